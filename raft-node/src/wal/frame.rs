@@ -9,7 +9,7 @@
 //! | 8 | the number of the frame, from 1 |
 //! | 8 | the number of the last frame that was durable when this one was written |
 //! | 8 | the position of the frame in the log |
-//! | 1 | flags for the fields that follow: hard state, snapshot reference, base, log change |
+//! | 1 | flags for the fields that follow: hard state, snapshot reference, base, log change, metadata |
 //!
 //! Commands are stored unchanged. Without the salt, a client could send a command that looks like a frame,
 //! and recovery would take it for one if a crash tore the frame around it.
@@ -17,7 +17,7 @@
 use std::sync::Arc;
 
 use super::File;
-use super::bytes::Reader;
+use super::bytes::{Reader, put_counted};
 use super::snapshot::SnapshotRef;
 use crate::entry::{Entries, Entry, EntryKind};
 use crate::membership::Configuration;
@@ -42,6 +42,7 @@ const HAS_HARD: u8 = 1;
 const HAS_SNAPSHOT: u8 = 2;
 const HAS_BASE: u8 = 4;
 const HAS_LOG: u8 = 8;
+const HAS_METADATA: u8 = 16;
 
 /// Returns the header of a file: its type (8 bytes), the version (4), the salt (4; 0 in a file without
 /// frames), and a CRC-32C of these (4).
@@ -87,6 +88,8 @@ pub(super) struct Frame<'a> {
     /// Its position in the log, also in its copy in the tail.
     pub(super) position: u64,
     pub(super) body: Body<'a>,
+    /// The host's own bytes. Every frame repeats them.
+    pub(super) metadata: &'a [u8],
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -116,6 +119,7 @@ pub(super) struct DecodedFrame {
     pub(super) snapshot: Option<SnapshotRef>,
     pub(super) base: Option<(LogIndex, Term)>,
     pub(super) log: Option<LogWrite>,
+    pub(super) metadata: Option<Arc<[u8]>>,
 }
 
 impl Frame<'_> {
@@ -136,6 +140,10 @@ impl Frame<'_> {
                 let log = log.map(|log| (log.first, log.entries.as_slice()));
                 put_body(out, hard, snapshot, None, log);
             }
+        }
+        if !self.metadata.is_empty() {
+            out[start + PREFIX_BYTES + NUMBERS_BYTES] |= HAS_METADATA;
+            put_counted(out, self.metadata);
         }
         let len = u32::try_from(out.len() - start - PREFIX_BYTES).expect("a write is shorter than 4 GiB");
         out[start..start + 4].copy_from_slice(&len.to_le_bytes());
@@ -222,7 +230,7 @@ impl DecodedFrame {
         // Recovery tries every position, and finds many plausible lengths, so the cheap checks come before
         // the checksum.
         let is_numbered = durable < seq && seq <= SEQ_MAX;
-        if flags & !(HAS_HARD | HAS_SNAPSHOT | HAS_BASE | HAS_LOG) != 0
+        if flags & !(HAS_HARD | HAS_SNAPSHOT | HAS_BASE | HAS_LOG | HAS_METADATA) != 0
             || !is_numbered
             || checksum(salt, len, body) != expected
         {
@@ -239,6 +247,7 @@ impl DecodedFrame {
             snapshot: if has(HAS_SNAPSHOT) { Some(SnapshotRef::read(&mut reader)?) } else { None },
             base: if has(HAS_BASE) { Some((LogIndex(reader.u64()?), Term(reader.u64()?))) } else { None },
             log: if has(HAS_LOG) { Some(read_log(&mut reader)?) } else { None },
+            metadata: if has(HAS_METADATA) { Some(reader.counted()?.into()) } else { None },
         };
         reader.0.is_empty().then_some((frame, len))
     }

@@ -153,6 +153,8 @@ pub struct Wal {
     tail_is_stale: bool,
     /// A reused buffer for one frame.
     scratch: Vec<u8>,
+    /// See [`Wal::set_metadata`].
+    metadata: Vec<u8>,
 }
 
 /// What a sync makes durable.
@@ -214,7 +216,23 @@ impl Wal {
         self.persist_with_log(id, write, (view.base, view.log), sink);
     }
 
-    fn persist_with_log(
+    /// Stores a few bytes of the host's own with every write from now on, such as a commit index.
+    pub fn set_metadata(&mut self, bytes: &[u8]) {
+        bytes.clone_into(&mut self.metadata);
+    }
+
+    /// Returns the bytes of [`Wal::set_metadata`]; after a recovery, those of the last recovered write.
+    #[must_use]
+    pub fn metadata(&self) -> &[u8] {
+        &self.metadata
+    }
+
+    /// Does the same as [`Wal::persist`], with the base and the entries of the log instead of a node's view.
+    ///
+    /// # Panics
+    ///
+    /// If a write is missing or out of order.
+    pub fn persist_with_log(
         &mut self,
         id: PersistId,
         write: &Write,
@@ -236,7 +254,8 @@ impl Wal {
         bytes.clear();
         let body = Body::Change { hard: write.hard, snapshot, log: write.log.as_ref() };
         let position = self.log_len as u64;
-        Frame { seq: self.seq, durable, position, body }.encode(self.salt, &mut bytes);
+        Frame { seq: self.seq, durable, position, body, metadata: &self.metadata }
+            .encode(self.salt, &mut bytes);
         self.log_len += bytes.len();
         let frame = EncodedFrame { seq: self.seq, durable, bytes };
         if self.waiting.is_empty() && !self.is_blocked() {
@@ -319,7 +338,8 @@ impl Wal {
         let state = CompleteState { hard: self.hard, snapshot: self.snapshot, base, log };
         let mut file = frame::header(File::Log, self.salt).to_vec();
         let position = file.len() as u64;
-        Frame { seq: self.seq, durable, position, body: Body::Complete(state) }.encode(self.salt, &mut file);
+        Frame { seq: self.seq, durable, position, body: Body::Complete(state), metadata: &self.metadata }
+            .encode(self.salt, &mut file);
         self.log_len = file.len();
         self.waiting.push_back(Step::Rewrite { seq: self.seq, file });
     }

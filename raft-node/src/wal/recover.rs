@@ -208,6 +208,7 @@ pub(super) fn recover(log: &[u8], tail: &[u8], snapshot: &[u8], new_salt: u32) -
     // Never reuse a number, not even that of a frame that is cut.
     let seq = if is_clean { state.seq } else { last + 1 };
     let mut wal = Wal::at(seq, salt, state.durable.hard, snapshot);
+    wal.set_metadata(state.metadata.as_deref().unwrap_or_default());
     if is_clean {
         wal.log_len = log.len();
         let lengths = tail_scan.offsets.windows(2).map(|pair| pair[1] - pair[0]);
@@ -253,6 +254,7 @@ impl Wal {
             tail_obsolete: (0, 0),
             tail_is_stale: true,
             scratch: Vec::new(),
+            metadata: Vec::new(),
         }
     }
 }
@@ -261,6 +263,7 @@ impl Wal {
 struct State {
     durable: Durable,
     snapshot: Option<SnapshotRef>,
+    metadata: Option<Arc<[u8]>>,
     /// The number of the last replayed frame.
     seq: u64,
     /// Where that frame ends in the log.
@@ -277,7 +280,14 @@ impl State {
         let first = log.frames.first().ok_or_else(|| corrupt("the first frame is damaged"))?;
         let base = first.base.ok_or_else(|| corrupt("the first frame lacks the complete state"))?;
         let durable = Durable { base, ..Durable::default() };
-        Ok(Self { durable, snapshot: None, seq: first.seq - 1, end: first.position, first: first.seq })
+        Ok(Self {
+            durable,
+            snapshot: None,
+            metadata: None,
+            seq: first.seq - 1,
+            end: first.position,
+            first: first.seq,
+        })
     }
 
     /// Replays frames while their numbers have no gap. Returns how many.
@@ -320,6 +330,7 @@ impl State {
             }
             self.durable.apply(Write { log: Some(log.clone()), ..Write::default() });
         }
+        self.metadata.clone_from(&frame.metadata);
         (self.seq, self.end) = (frame.seq, frame.end);
         Ok(())
     }

@@ -174,7 +174,8 @@ fn a_frame_with_an_invalid_number_is_damaged() {
         let mut files = Files::default();
         files.put(File::Log, |bytes| {
             bytes.extend_from_slice(&header(File::Log, SALT));
-            Frame { seq, durable: 0, position: 20, body: Body::Complete(state) }.encode(SALT, bytes);
+            Frame { seq, durable: 0, position: 20, body: Body::Complete(state), metadata: &[] }
+                .encode(SALT, bytes);
         });
         let refused = recover(&files).unwrap_err().to_string();
         assert_eq!(refused, "the log is corrupt at byte 20: the first frame is damaged", "{seq}");
@@ -193,7 +194,8 @@ fn frame_numbers_cannot_overflow() {
         let mut files = Files::default();
         files.put(File::Log, |bytes| {
             bytes.extend_from_slice(&header(File::Log, SALT));
-            Frame { seq, durable: 0, position: 20, body: Body::Complete(state) }.encode(SALT, bytes);
+            Frame { seq, durable: 0, position: 20, body: Body::Complete(state), metadata: &[] }
+                .encode(SALT, bytes);
         });
         files
     };
@@ -219,7 +221,7 @@ fn a_command_that_looks_like_a_frame_is_ignored_without_the_salt() {
         let position = files.read(File::Log).len() as u64 + 9;
         let body = Body::Change { hard: None, snapshot: None, log: None };
         let mut fake = Vec::new();
-        Frame { seq, durable, position, body }.encode(salt, &mut fake);
+        Frame { seq, durable, position, body, metadata: &[] }.encode(salt, &mut fake);
         files.append(File::Log, &[&[0; 9], &fake[..], &[0]].concat());
         files
     };

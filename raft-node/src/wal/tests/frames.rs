@@ -12,7 +12,7 @@ fn entry_of_kind(kind: u8, bytes: usize) -> Vec<u8> {
     let write = history::command(1, bytes);
     let body = Body::Change { hard: None, snapshot: None, log: write.log.as_ref() };
     let mut frame = Vec::new();
-    Frame { seq: 1, durable: 0, position: 20, body }.encode(SALT, &mut frame);
+    Frame { seq: 1, durable: 0, position: 20, body, metadata: &[] }.encode(SALT, &mut frame);
     // The kind is followed by the length and the content.
     let at = frame.len() - bytes - 5;
     assert_eq!(core::mem::replace(&mut frame[at], kind), 1);
@@ -48,7 +48,7 @@ fn a_log_change_that_leaves_a_gap_is_rejected() {
             let change = Body::Change { hard: None, snapshot: None, log: write.log.as_ref() };
             for (seq, body) in [(1, Body::Complete(state)), (2, change)] {
                 let position = bytes.len() as u64;
-                Frame { seq, durable: 0, position, body }.encode(SALT, bytes);
+                Frame { seq, durable: 0, position, body, metadata: &[] }.encode(SALT, bytes);
             }
         });
         let found = recover(&files).map(|recovered| recovered.durable.log.len()).map_err(|error| error.what);
