@@ -39,9 +39,8 @@ impl Oracle for CandidateIsVoter {
         };
         let Some(node) = seen.mirror.node(*process) else { return };
         violations.count_check(Self::PROPERTY);
-        let (members, index) = (&node.members, node.members_index);
-        let has_vote = members.voters.contains(process) || members.outgoing.contains(process);
-        if !has_vote && index <= node.commit {
+        let index = node.members_index;
+        if !node.members.is_voter(*process) && index <= node.commit {
             violations.report(Self::PROPERTY, stamp, *process, || {
                 format!(
                     "{process} campaigns in term {term} without a vote: it is no voter in the configuration at {index}, \

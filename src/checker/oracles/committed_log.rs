@@ -191,11 +191,20 @@ impl CommittedLog {
 
     /// Returns the last configuration in `log` above `covered`, with the index of its entry.
     pub(super) fn members_in<'a>(&'a self, log: &LogState, covered: u64) -> Option<(u64, &'a Members)> {
+        self.configurations_in(log, covered).next()
+    }
+
+    /// Returns all such configurations, the last one first.
+    pub(super) fn configurations_in<'a>(
+        &'a self,
+        log: &LogState,
+        covered: u64,
+    ) -> impl Iterator<Item = (u64, &'a Members)> {
         self.up_to(log.last_index())
             .iter()
             .rev()
-            .take_while(|c| c.index > covered)
-            .find(|c| log.prefix_at(c.index) == Some(c.prefix))
+            .take_while(move |c| c.index > covered)
+            .filter(|c| log.prefix_at(c.index) == Some(c.prefix))
             .map(|c| (c.index, &*c.members))
     }
 

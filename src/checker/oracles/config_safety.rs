@@ -20,7 +20,11 @@
 //! Not asserted: anything about nodes that never reported a configuration, or about learners, which do not vote. Nor that all
 //! nodes begin with the same configuration: one that joins later may begin with none.
 //!
+//! Nodes that use a configuration only once it is applied have other rules: see `on_apply.rs`.
+//!
 //! Cost: a few hash comparisons per reported configuration, election, and commit of a leader.
+
+mod on_apply;
 
 use super::{CommittedLog, Moment, Oracle, Seen, Violations};
 use crate::cluster_state::NodeState;
@@ -32,6 +36,7 @@ use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 #[derive(Clone, Debug)]
 pub struct ConfigSafety {
     starting_points: Vec<StartingPoint>,
+    pub(super) is_on_apply: bool,
 }
 
 /// The configuration of a node whose log holds none.
@@ -61,7 +66,7 @@ impl StartingPoint {
 
 impl ConfigSafety {
     pub(super) fn new(nodes: u16) -> Self {
-        Self { starting_points: vec![StartingPoint::default(); usize::from(nodes)] }
+        Self { starting_points: vec![StartingPoint::default(); usize::from(nodes)], is_on_apply: false }
     }
 
     fn check_report(
@@ -74,6 +79,9 @@ impl ConfigSafety {
     ) -> Result<(), String> {
         let Some(start) = self.starting_points.get_mut(process.index()) else { return Ok(()) };
         start.has_reported = true;
+        if self.is_on_apply {
+            return on_apply::check_report(process, node, (index, members), start.covered, committed);
+        }
         if index == 0 && start.snapshot.is_none() && start.initial.is_none() {
             start.initial = Some(members.clone());
         }
@@ -111,6 +119,9 @@ impl ConfigSafety {
         action: &str,
         committed: &CommittedLog,
     ) -> Result<(), String> {
+        if self.is_on_apply {
+            return on_apply::check_action(process, node, action, committed);
+        }
         let Some(start) = self.starting_points.get(process.index()) else { return Ok(()) };
         match start.expected(node, committed) {
             Some((_, expected)) if *expected != *node.members => {

@@ -131,6 +131,16 @@ impl Judge {
         self.oracles.election_safety.count_no_votes();
     }
 
+    /// Checks configurations by the rules for nodes that use one only once it is applied, as etcd does.
+    pub fn expect_configurations_on_apply(&mut self) {
+        self.oracles.config_safety.is_on_apply = true;
+    }
+
+    /// Accepts messages that were right when their sender queued them, although its term or role has changed since.
+    pub fn allow_late_sends(&mut self) {
+        self.oracles.message_sanity.allows_late_sends = true;
+    }
+
     /// Stops checking `property`. For faults under which Raft does not guarantee it.
     pub fn disable(&mut self, property: Property) {
         self.violations.disable(property);

@@ -34,6 +34,7 @@ use sim_core::{Interest, MessageId, ProcessId, RecordKind, Stamp};
 pub struct MessageSanity {
     /// By node.
     candidacies: Vec<Candidacies>,
+    pub(super) allows_late_sends: bool,
 }
 
 /// The length of a node's log each time it became a candidate since it started, by term.
@@ -53,7 +54,7 @@ impl Candidacies {
 
 impl MessageSanity {
     pub(super) fn new(nodes: u16) -> Self {
-        Self { candidacies: vec![Candidacies::default(); usize::from(nodes)] }
+        Self { candidacies: vec![Candidacies::default(); usize::from(nodes)], allows_late_sends: false }
     }
 
     fn of_this_life(&mut self, process: ProcessId, node: &NodeState) -> &mut Candidacies {
@@ -98,6 +99,24 @@ impl MessageSanity {
         } else {
             self.is_rare_and_sane(process, node, facts)
         }
+    }
+
+    /// Whether a message may have been sane when its sender queued it, for nodes that may send late.
+    #[cold]
+    fn is_only_late(&self, process: ProcessId, node: &NodeState, facts: &MessageFacts) -> bool {
+        self.allows_late_sends
+            && facts.term() <= node.durable.term
+            && match *facts {
+                MessageFacts::AppendEntries { term, commit: index, .. }
+                | MessageFacts::InstallSnapshot { term, index, .. } => {
+                    self.led(process, node, term) && index <= node.commit
+                }
+                MessageFacts::TimeoutNow { term } => self.led(process, node, term),
+                // Only the leader of a later term can have removed the entries since.
+                MessageFacts::AppendEntriesAccepted { term, .. }
+                | MessageFacts::InstallSnapshotResponse { term, .. } => term < node.durable.term,
+                _ => false,
+            }
     }
 
     /// Checks the messages that are not sent all the time.
@@ -147,7 +166,7 @@ impl Oracle for MessageSanity {
             Record::Sent { id, facts, .. } => {
                 let Some(node) = seen.mirror.node(id.from) else { return };
                 violations.count_check(Self::PROPERTY);
-                if !self.is_sane(id.from, node, facts) {
+                if !self.is_sane(id.from, node, facts) && !self.is_only_late(id.from, node, facts) {
                     let length = self.claimable_length(id.from, node, facts.term());
                     let led = self.led(id.from, node, facts.term());
                     violations
