@@ -39,7 +39,7 @@ pub fn catch<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
         let previous = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             if CATCHING.get() && cfg!(panic = "unwind") {
-                PLACE.set(info.location().map(ToString::to_string));
+                PLACE.set(info.location().map(|place| portable(&place.to_string())));
             } else {
                 previous(info);
             }
@@ -52,6 +52,13 @@ pub fn catch<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
         message: message_of(payload.as_ref()),
         place: PLACE.take().unwrap_or_else(|| "unknown location".to_string()),
     })
+}
+
+/// Returns a location without the directory into which Cargo unpacked its crate, which differs between machines.
+fn portable(place: &str) -> String {
+    let place = place.replace('\\', "/");
+    let below = |marker| Some(place.rsplit_once(marker)?.1.split_once('/')?.1);
+    below("/registry/src/").or_else(|| below("/git/checkouts/")).unwrap_or(&place).to_string()
 }
 
 fn message_of(payload: &(dyn Any + Send)) -> String {
