@@ -22,6 +22,7 @@
 //! | to | use |
 //! |---|---|
 //! | run a scenario | [`Scenario`], [`Run`], [`Outcome`] |
+//! | run your own Raft implementation | [`node`], then `main` for the command line, or [`adapt`] and [`Run`] |
 //! | test your state machine, node or protocol with proptest | [`strategy`] |
 //! | check a history of client calls | [`linear`] |
 //! | check what another Raft implementation did | [`external`] |
@@ -54,8 +55,12 @@ pub mod shrink;
 #[cfg(feature = "strategy")]
 pub mod strategy;
 
+#[cfg(feature = "cli")]
+#[doc(inline)]
+pub use cli::main_with as main;
 pub use seaworthy_checker::{external, linear, record, violation};
-pub use seaworthy_runner::{Limits, Outcome, Run, Verdict};
+pub use seaworthy_node as node;
+pub use seaworthy_runner::{Limits, Outcome, Run, Verdict, adapt, skip_reason};
 pub use seaworthy_scenario::{self as scenario, Scenario};
 
 // For the program, and for programs that build their own simulation or views.

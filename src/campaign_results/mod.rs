@@ -52,6 +52,9 @@ pub struct Campaign {
     /// The name of the injected bug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mutation: Option<String>,
+    /// The name and version of the Raft implementation, unless it is the built-in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub implementation: Option<String>,
 }
 
 impl Campaign {
@@ -65,7 +68,16 @@ impl Campaign {
     ) -> Self {
         let tool_version = env!("CARGO_PKG_VERSION").to_string();
         let scenario = scenario.map(Box::new);
-        Self { sim_version: SIM_VERSION, tool_version, build: None, seeds, strategy, scenario, mutation }
+        Self {
+            sim_version: SIM_VERSION,
+            tool_version,
+            build: None,
+            seeds,
+            strategy,
+            scenario,
+            mutation,
+            implementation: None,
+        }
     }
 
     /// Returns whether another program ran the other campaign, as far as is known.
@@ -84,11 +96,14 @@ impl Campaign {
         let name = |campaign: &Self| {
             campaign.scenario.as_ref().map_or_else(|| "drawn".to_string(), |scenario| scenario.name.clone())
         };
+        let node =
+            |campaign: &Self| campaign.implementation.as_deref().unwrap_or(crate::node::BUILTIN).to_string();
         let pairs = [
             ("sim_version", there.sim_version.to_string(), self.sim_version.to_string()),
             ("tool_version", there.tool_version.clone(), self.tool_version.clone()),
             ("seed", there.seeds.clone(), self.seeds.clone()),
             ("strategy", there.strategy.clone(), self.strategy.clone()),
+            ("node", node(there), node(self)),
             ("scenario", name(there), name(self)),
             (
                 "mutation",

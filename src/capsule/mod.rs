@@ -22,7 +22,7 @@ pub use replay::{Answer, Replayed};
 pub use schedule::Schedule;
 
 use crate::SIM_VERSION;
-use crate::execute::{Limits, Outcome, UnknownMutation};
+use crate::execute::{Limits, Outcome, Unavailable};
 use crate::fingerprint::Fingerprint;
 use crate::scenario::{Scenario, Seed};
 use crate::shrink::{Shrunk, Size, shrink};
@@ -96,12 +96,8 @@ impl Capsule {
     ///
     /// # Errors
     ///
-    /// When the scenario names an injected bug that this build does not have.
-    pub fn of(
-        scenario: &Scenario,
-        outcome: &Outcome,
-        limits: Limits,
-    ) -> Result<Option<Self>, UnknownMutation> {
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn of(scenario: &Scenario, outcome: &Outcome, limits: Limits) -> Result<Option<Self>, Unavailable> {
         let Some(violation) = outcome.violation() else { return Ok(None) };
         let seed = outcome.seed;
         let mut scenario = scenario.clone();
@@ -127,12 +123,12 @@ impl Capsule {
     ///
     /// # Errors
     ///
-    /// When the scenario names an injected bug that this build does not have.
+    /// When the scenario names a node or an injected bug that this build does not have.
     pub fn with_story(
         scenario: &Scenario,
         outcome: &Outcome,
         limits: Limits,
-    ) -> Result<Option<Self>, UnknownMutation> {
+    ) -> Result<Option<Self>, Unavailable> {
         let mut capsule = Self::of(scenario, outcome, limits)?;
         if let Some(capsule) = &mut capsule {
             capsule.shrink()?;
@@ -150,8 +146,8 @@ impl Capsule {
     ///
     /// # Errors
     ///
-    /// When the scenario names an injected bug that this build does not have.
-    pub fn shrink(&mut self) -> Result<bool, UnknownMutation> {
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn shrink(&mut self) -> Result<bool, Unavailable> {
         let shrunk = shrink(&self.scenario, self.seed.0, self.limits())?;
         let story = shrunk.and_then(MinimalReproduction::of);
         // This build may have a different failure.

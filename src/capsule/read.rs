@@ -96,6 +96,8 @@ impl Capsule {
         let property = self.violation.property;
         if own != other {
             Err(format!("has {}, expected {} as in its `scenario`", named(other), named(own)))
+        } else if story.scenario.implementation != self.scenario.implementation {
+            Err("names another `implementation` than its `scenario`".to_string())
         } else if story.scenario.expect != Expect::Violation(property) {
             Err(format!("does not expect a violation of {property}"))
         } else if self.sim_version == SIM_VERSION && story.violation.signature() != self.violation.signature()

@@ -3,7 +3,7 @@
 use super::Capsule;
 use super::schedule::Rerun;
 use crate::SIM_VERSION;
-use crate::execute::{How, Manner, Nearest, Outcome, UnknownMutation, run, run_logged};
+use crate::execute::{How, Manner, Nearest, Outcome, Unavailable, run, run_logged};
 use crate::fingerprint::Divergence;
 use crate::scenario::{Expect, Scenario};
 use crate::shrink::run_reproduction;
@@ -70,14 +70,14 @@ fn is_same(one: &Violation, other: &Violation) -> bool {
 }
 
 impl Capsule {
-    /// Replays the failure. If this build has the capsule's [`SIM_VERSION`], compares digests. Otherwise replays by nearest
-    /// match, as [`Capsule::replay_nearly`] does.
+    /// Replays the failure. If this build has the capsule's [`SIM_VERSION`] and version of the node, compares digests. Otherwise
+    /// replays by nearest match, as [`Capsule::replay_nearly`] does.
     ///
     /// # Errors
     ///
-    /// When the scenario names an injected bug that this build does not have.
-    pub fn replay(&self) -> Result<Replayed, UnknownMutation> {
-        if self.sim_version != SIM_VERSION {
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn replay(&self) -> Result<Replayed, Unavailable> {
+        if self.version_note().is_some() {
             return self.replay_nearly();
         }
         let rerun = Rerun::of(&self.scenario, self.seed.0, self.limits())?;
@@ -108,7 +108,7 @@ impl Capsule {
     }
 
     /// Replays the minimal reproduction after the run itself was reproduced.
-    fn replay_story(&self) -> Result<Answer, UnknownMutation> {
+    fn replay_story(&self) -> Result<Answer, Unavailable> {
         let Some(story) = &self.story else { return Ok(Answer::Reproduced) };
         let (outcome, size) = run_reproduction(&story.scenario, self.limits())?;
         let found = outcome.violation().filter(|found| is_same(found, &story.violation));
@@ -126,8 +126,8 @@ impl Capsule {
     ///
     /// # Errors
     ///
-    /// When the scenario names an injected bug that this build does not have.
-    pub fn replay_nearly(&self) -> Result<Replayed, UnknownMutation> {
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn replay_nearly(&self) -> Result<Replayed, Unavailable> {
         let scheduled = self.schedule.scenario(&self.scenario, &self.violation);
         let (first, impossible) = self.follow(&scheduled)?;
         if self.breaks(&first) {
@@ -181,7 +181,7 @@ impl Capsule {
     }
 
     /// Runs a scenario as closely as possible. Also returns the number of the first event that was not possible.
-    fn follow(&self, scenario: &Scenario) -> Result<(Outcome, Option<usize>), UnknownMutation> {
+    fn follow(&self, scenario: &Scenario) -> Result<(Outcome, Option<usize>), Unavailable> {
         let scenario = self.expecting_nothing(scenario);
         let manner = Manner::AsNear(Nearest::Oldest);
         let (outcome, (), done) = run_logged(&scenario, scenario.seed.0, self.limits(), (), manner)?;
@@ -204,12 +204,16 @@ impl Capsule {
         is_older && (found.property != Property::Expectation || is_same_step())
     }
 
-    /// Returns why the capsule is replayed by nearest match, if it has another [`SIM_VERSION`].
+    /// Returns why the capsule is replayed by nearest match, if it has another [`SIM_VERSION`] or version of the node.
     #[must_use]
     pub fn version_note(&self) -> Option<String> {
         let own = self.sim_version;
-        (own != SIM_VERSION)
-            .then(|| format!("the capsule has sim_version {own}, this program has {SIM_VERSION}"))
+        if own != SIM_VERSION {
+            return Some(format!("the capsule has sim_version {own}, this program has {SIM_VERSION}"));
+        }
+        let recorded = self.scenario.implementation.as_deref().filter(|label| label.contains('@'))?;
+        let running = crate::node::find(recorded)?.declaration().label();
+        (running != recorded).then(|| format!("the capsule has {recorded}, this program has {running}"))
     }
 
     /// Returns whether the run was too long to keep its schedule.

@@ -1,6 +1,6 @@
 //! The events of a run as a list. Deliveries and timers have a short text form, other steps are JSON as in a scenario.
 
-use crate::execute::{Limits, Outcome, UnknownMutation};
+use crate::execute::{Limits, Outcome, Unavailable};
 use crate::scenario::{DeliverOne, MessageKind, Scenario, Step, Target, Tick, TimerKind, document};
 use crate::shrink::{ByHand, Size, by_hand};
 use crate::violation::{Property, Violation};
@@ -34,7 +34,7 @@ pub(super) struct Rerun {
 }
 
 impl Rerun {
-    pub(super) fn of(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, UnknownMutation> {
+    pub(super) fn of(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         let (ByHand { events, .. }, size, outcome) = by_hand(scenario, seed, limits)?;
         let events = if events.len() <= EVENTS_MAX { events } else { Vec::new() };
         let schedule = Schedule(events.into_iter().map(|(at, step)| Entry { at, step }).collect());
@@ -47,8 +47,8 @@ impl Schedule {
     ///
     /// # Errors
     ///
-    /// When the scenario names an injected bug that this build does not have.
-    pub fn of(scenario: &Scenario, seed: u64, limits: Limits) -> Result<(Self, Size), UnknownMutation> {
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn of(scenario: &Scenario, seed: u64, limits: Limits) -> Result<(Self, Size), Unavailable> {
         let Rerun { schedule, size, .. } = Rerun::of(scenario, seed, limits)?;
         Ok((schedule, size))
     }

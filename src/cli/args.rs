@@ -2,8 +2,9 @@
 
 use crate::chain::Chain;
 use crate::cli::exit::Exit;
+use crate::cli::nodes::NodeArgs;
 use crate::cli::{check_history::CheckHistory, debug::Debug, import::Import, judge::Judge, show::Show};
-use crate::execute::{UnknownMutation, build};
+use crate::execute::{Unavailable, build};
 use crate::fuzz::Strategy;
 use crate::scenario::Seed;
 use crate::view::diff::TOLD;
@@ -38,7 +39,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("Work on a failure", &["explain", "shrink", "debug", "regress"]),
     ("Scenario files", &["check", "list", "schema", "mutations"]),
     ("Traces", &["show", "diff"]),
-    ("Other Raft implementations", &["judge", "import", "check-history"]),
+    ("Other Raft implementations", &["nodes", "judge", "import", "check-history"]),
     ("Installation", &["completions", "man"]),
 ];
 
@@ -136,7 +137,9 @@ pub(crate) enum Command {
     /// Print the scenario format as a JSON schema or a reference
     Schema(Schema),
     /// List the bugs that `--mutation` can inject
-    Mutations,
+    Mutations(NodeArgs),
+    /// List the Raft implementations that `--node` can run, with their features
+    Nodes(NodeArgs),
     /// Print shell completions
     Completions {
         /// Shell to complete for
@@ -174,6 +177,8 @@ pub(crate) struct Run {
     /// Write an HTML report: messages, and the state of every node at every moment
     #[arg(long, value_name = "FILE", help_heading = "Files of a single run (one scenario, one seed)")]
     pub(crate) html: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
 }
 
 /// Returns the number of processors.
@@ -244,6 +249,8 @@ pub(crate) struct Fuzz {
     pub(crate) shard_count: u64,
     #[command(flatten)]
     pub(crate) report: ReportOptions,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
 }
 
 /// How to report the results of a campaign.
@@ -283,6 +290,8 @@ pub(crate) struct Merge {
     pub(crate) scenario: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) report: ReportOptions,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
 }
 
 #[derive(Args, Debug)]
@@ -321,6 +330,8 @@ pub(crate) struct Replay {
     /// Write the drawn scenario to this file
     #[arg(long, value_name = "FILE", conflicts_with = "scenario", help_heading = "Options for a seed")]
     pub(crate) save: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
 }
 
 /// What `replay` replays.
@@ -354,6 +365,8 @@ pub(crate) struct Shrink {
     /// Write the minimal reproduction to this scenario file instead of printing it
     #[arg(long, value_name = "FILE")]
     pub(crate) save: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
 }
 
 #[derive(Args, Debug)]
@@ -364,6 +377,8 @@ pub(crate) struct Regress {
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
 }
 
 #[derive(Args, Debug)]
@@ -371,6 +386,8 @@ pub(crate) struct Explain {
     /// Capsule to explain
     #[arg(value_name = "CAPSULE")]
     pub(crate) capsule: PathBuf,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
 }
 
 #[derive(Args, Debug)]
@@ -423,7 +440,7 @@ pub(crate) struct Diff {
 }
 
 /// Checks that this build has the injected bug.
-pub(crate) fn injected_bug(name: &str) -> Result<String, UnknownMutation> {
+pub(crate) fn injected_bug(name: &str) -> Result<String, Unavailable> {
     build::injected_bug(name).map(|_| name.to_string())
 }
 

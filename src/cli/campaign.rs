@@ -4,6 +4,7 @@ use crate::SIM_VERSION;
 use crate::chain::Chain;
 use crate::cli::args::{Format, ReportOptions};
 use crate::cli::capsules::{self, Saved};
+use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::play::print_result;
 use crate::cli::run::{all_as, program};
@@ -30,6 +31,13 @@ pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) ->
         Some(scenario) => ((**scenario).clone(), Limits::of(scenario)),
         None => (draw_by(strategy, seed), LIMITS),
     };
+    if let (None, Some(label)) = (&campaign.scenario, &campaign.implementation) {
+        match crate::node::find(label) {
+            Some(node) => execute::adapt(&mut scenario, node.declaration()),
+            // The run reports that this program lacks the node.
+            None => scenario.implementation = Some(label.clone()),
+        }
+    }
     if campaign.mutation.is_some() {
         scenario.mutation.clone_from(&campaign.mutation);
     }
@@ -88,6 +96,7 @@ pub(crate) struct Context<'a> {
     /// The protocol states that were reached, if they were counted.
     pub(crate) states: Option<&'a States>,
     pub(crate) extent: &'a Extent,
+    pub(crate) nodes: &'a Nodes,
 }
 
 /// A kind of failure with its shortest run.
@@ -151,6 +160,7 @@ impl Kind<'_> {
                 });
                 json!({
                     "name": scenario.map_or_else(|| format!("fuzz_{}", campaign.strategy), |scenario| scenario.name.clone()),
+                    "implementation": campaign.implementation,
                     "seed": found.seed,
                     "verdict": "FAIL",
                     "expected": scenario.map_or(Expect::Pass, |scenario| scenario.expect),
@@ -246,6 +256,7 @@ fn replay<'a>(campaign: &Campaign, context: &Context<'_>, group: &'a Group<'a>) 
         scenario: context.scenario.map(Path::to_path_buf),
         strategy: context.strategy,
         mutation: campaign.mutation.clone(),
+        node: context.nodes.arguments(campaign.implementation.as_deref()),
     };
     let line = |chain: &Chain| replay.line(found.seed.0, chain);
     if campaign.sim_version != SIM_VERSION {
@@ -312,6 +323,8 @@ fn print_totals(
             let expect = ledger.campaign().scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect);
             let what = all_as(expect);
             let (verdict, runs) = (context.extent.verdict(), counted(tally.runs, "run"));
+            let runs =
+                crate::text::escaped(&report::on_node(&runs, ledger.campaign().implementation.as_deref()));
             output.line(&format!("{verdict} {runs}, {} events, {what}", tally.events))?;
             output.line(&tally.text())?;
             if let Some(States { reached, dangerous }) = context.states {
@@ -363,6 +376,7 @@ fn about(ledger: &Ledger, context: &Context<'_>, groups: &[Group<'_>]) -> Value 
         "sim_version": campaign.sim_version,
         key: campaign.seeds,
         "strategy": campaign.strategy,
+        "implementation": campaign.implementation,
         "runs_done": ledger.runs(),
         "failed": ledger.failed().count(),
         "failures": kinds.collect::<Vec<_>>(),

@@ -3,10 +3,11 @@
 use crate::capsule::{self, Answer, Capsule, KeepError, Story};
 use crate::cli::args::{Explain, Format, Regress, Replay, Shrink};
 use crate::cli::files::CAPSULE_MAX;
+use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::play::record;
 use crate::cli::{Exit, Failure, files, pages};
-use crate::execute::{self, Limits, Outcome, UnknownMutation};
+use crate::execute::{self, Limits, Outcome, Unavailable};
 use crate::inevitable::inevitable;
 use crate::scenario::Scenario;
 use crate::text::escaped;
@@ -15,18 +16,20 @@ use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// Reads a capsule.
-pub(crate) fn read(path: &Path) -> Result<Capsule, Failure> {
+pub(crate) fn read(path: &Path, nodes: &Nodes) -> Result<Capsule, Failure> {
     let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
     if !Capsule::is_meant_by(&text) && Scenario::parse(&path.to_string_lossy(), &text).is_ok() {
         let message = "this is a scenario, expected a capsule; use `run` or `shrink` for scenarios";
         return Err(Failure::file(path, message));
     }
-    parse(path, &text)
+    parse(path, &text, nodes)
 }
 
 /// Parses a capsule that was read from `path`.
-pub(crate) fn parse(path: &Path, text: &str) -> Result<Capsule, Failure> {
-    Capsule::parse(text).map_err(|error| Failure::file(path, escaped(&error.to_string())))
+pub(crate) fn parse(path: &Path, text: &str, nodes: &Nodes) -> Result<Capsule, Failure> {
+    let capsule = Capsule::parse(text).map_err(|error| Failure::file(path, escaped(&error.to_string())))?;
+    nodes.check_recorded(path, capsule.scenario.implementation.as_deref())?;
+    Ok(capsule)
 }
 
 fn replace(path: &Path, text: &str) -> Result<(), Failure> {
@@ -59,7 +62,7 @@ pub(crate) fn save(
     limits: Limits,
     shrinks: bool,
     output: &mut Output,
-) -> Result<Option<Saved>, UnknownMutation> {
+) -> Result<Option<Saved>, Unavailable> {
     let made = if shrinks { Capsule::with_story } else { Capsule::of };
     let Some(capsule) = made(scenario, outcome, limits)? else { return Ok(None) };
     let path = match capsule::keep(folder, &capsule) {
@@ -94,7 +97,13 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
         about
     });
     let file = path.map(Path::to_string_lossy);
-    json!({ "file": file, "signature": capsule.signature, "size": capsule.size, "story": story })
+    json!({
+        "file": file,
+        "implementation": capsule.scenario.implementation,
+        "signature": capsule.signature,
+        "size": capsule.size,
+        "story": story,
+    })
 }
 
 fn was_edited(field: &str) -> String {
@@ -168,8 +177,8 @@ const fn word(answer: &Answer) -> &'static str {
 
 /// `seaworthy replay CAPSULE`.
 pub(crate) fn replay(path: &Path, args: &Replay, output: &mut Output) -> Result<Exit, Failure> {
-    let capsule = read(path)?;
-    let unknown = |error: UnknownMutation| Failure::file(path, error);
+    let capsule = read(path, &Nodes::new(&args.node, output)?)?;
+    let unknown = |error: Unavailable| Failure::file(path, error);
     let replayed = if args.nearly { capsule.replay_nearly() } else { capsule.replay() }.map_err(unknown)?;
     let (what, exit) = explained(&replayed.answer, &capsule);
     if args.format == Format::Json {
@@ -183,7 +192,9 @@ pub(crate) fn replay(path: &Path, args: &Replay, output: &mut Output) -> Result<
         output.line(&printable(&document.to_string()))?;
     } else {
         let violation = &capsule.violation;
-        output.line(&format!("{}  seed {}  t={}", violation.property, capsule.seed, violation.at))?;
+        let title =
+            crate::report::on_node(violation.property.name(), capsule.scenario.implementation.as_deref());
+        output.line(&format!("{title}  seed {}  t={}", capsule.seed, violation.at))?;
         output.line(&format!("  {}", escaped(&violation.first_line())))?;
         output.line(&what)?;
         if let Some(story) = &capsule.story {
@@ -196,12 +207,13 @@ pub(crate) fn replay(path: &Path, args: &Replay, output: &mut Output) -> Result<
 /// `seaworthy shrink CAPSULE|SCENARIO`.
 pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure> {
     let path = &args.file;
+    let nodes = Nodes::new(&args.node, output)?;
     let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
     if Capsule::is_meant_by(&text) {
         if args.seed.is_some() {
             return Err(Failure::new(Exit::Usage, "--seed needs a scenario: a capsule has its own seed"));
         }
-        let mut capsule = parse(path, &text)?;
+        let mut capsule = parse(path, &text, &nodes)?;
         match capsule.replay().map_err(|error| Failure::file(path, error))?.answer {
             // Shrinking replaces a reproduction that does not match.
             Answer::Edited { field } if !field.starts_with("story.") => {
@@ -225,8 +237,9 @@ pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure
         print_story(&capsule, args, output)?;
         return written.map(|()| Exit::Clean);
     }
-    let scenario = files::parse(path, &text, output)?;
-    let unknown = |error: UnknownMutation| Failure::file(path, error);
+    let mut scenario = files::parse(path, &text, output)?;
+    nodes.fit(path, &mut scenario, None)?;
+    let unknown = |error: Unavailable| Failure::file(path, error);
     let (seed, limits) = (args.seed.unwrap_or(scenario.seed).0, Limits::of(&scenario));
     let (outcome, ()) = execute::run(&scenario, seed, limits, ()).map_err(unknown)?;
     let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
@@ -268,11 +281,12 @@ fn print_story(capsule: &Capsule, args: &Shrink, output: &mut Output) -> Result<
 /// `seaworthy regress FOLDER`.
 pub(crate) fn regress(args: &Regress, output: &mut Output) -> Result<Exit, Failure> {
     let paths = files::find_capsules(&args.files)?;
+    let nodes = Nodes::new(&args.node, output)?;
     let mut exits = Vec::new();
     let mut rows = Vec::new();
     for path in &paths {
         // An invalid capsule does not stop the others.
-        let (exit, what, row) = match check(path) {
+        let (exit, what, row) = match check(path, &nodes) {
             Ok(checked) => (checked.exit, format!("{}  {}", shown(path), checked.result), checked.row),
             Err(failure) => {
                 let row = json!({ "capsule": { "file": path.to_string_lossy() }, "error": failure.message });
@@ -308,8 +322,8 @@ struct Checked {
     row: Value,
 }
 
-fn check(path: &Path) -> Result<Checked, Failure> {
-    let capsule = read(path)?;
+fn check(path: &Path, nodes: &Nodes) -> Result<Checked, Failure> {
+    let capsule = read(path, nodes)?;
     let mut replayed = capsule.replay().map_err(|error| Failure::file(path, error))?;
     // An injected bug must still fail; every other bug was fixed.
     let is_injected = capsule.scenario.mutation.is_some();
@@ -348,8 +362,11 @@ fn check(path: &Path) -> Result<Checked, Failure> {
 
 /// `seaworthy explain CAPSULE`.
 pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failure> {
-    let capsule = read(&args.capsule)?;
-    let unknown = |error: UnknownMutation| Failure::file(&args.capsule, error);
+    let capsule = read(&args.capsule, &Nodes::new(&args.node, output)?)?;
+    if let Some(node) = &capsule.scenario.implementation {
+        output.line(&format!("Recorded with {node}."))?;
+    }
+    let unknown = |error: Unavailable| Failure::file(&args.capsule, error);
     let replayed = capsule.replay().map_err(unknown)?;
     if matches!(replayed.answer, Answer::OtherViolation | Answer::Edited { .. } | Answer::StoryDiffers { .. })
     {

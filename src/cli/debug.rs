@@ -4,6 +4,7 @@ use crate::capsule::{self, Capsule};
 use crate::cli::args::injected_bug;
 use crate::cli::capsules;
 use crate::cli::files::{self, CAPSULE_MAX};
+use crate::cli::nodes::{NodeArgs, Nodes};
 use crate::cli::output::{Output, labelled, shown};
 use crate::cli::{Exit, Failure, output_paths, text_file};
 use crate::debug::{COMMANDS, Debugger, Paper, Reply, STEPS};
@@ -38,6 +39,8 @@ pub(crate) struct Debug {
     /// Inject a bug into every node; `seaworthy mutations` lists them
     #[arg(long, value_name = "NAME", value_parser = injected_bug)]
     mutation: Option<String>,
+    #[command(flatten)]
+    node: NodeArgs,
 }
 
 const PROMPT: &str = "(debug) ";
@@ -67,18 +70,20 @@ pub(crate) fn debug(args: &Debug, output: &mut Output) -> Result<Exit, Failure> 
 }
 
 /// Returns the scenario to debug, and the limits of its run.
-fn read(args: &Debug, output: &Output) -> Result<(Scenario, Limits), Failure> {
+fn read(args: &Debug, output: &mut Output) -> Result<(Scenario, Limits), Failure> {
     let path = &args.file;
+    let nodes = Nodes::new(&args.node, output)?;
     let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
     if !Capsule::is_meant_by(&text) {
         if args.whole {
             return Err(Failure::new(Exit::Usage, "--whole needs a capsule, but this is a scenario"));
         }
-        let scenario = files::parse(path, &text, output)?;
+        let mut scenario = files::parse(path, &text, output)?;
+        nodes.fit(path, &mut scenario, args.mutation.as_ref())?;
         let limits = Limits::of(&scenario);
         return Ok((scenario, limits));
     }
-    let capsule = capsules::parse(path, &text)?;
+    let capsule = capsules::parse(path, &text, &nodes)?;
     let limits = capsule.limits();
     match capsule.story {
         Some(story) if !args.whole => Ok((story.scenario, limits)),

@@ -6,7 +6,7 @@ use crate::cli::output::{Output, counted, shown};
 pub(crate) use crate::cli::text_file::read_text;
 use crate::cli::text_file::text_of;
 use crate::cli::{Exit, Failure};
-use crate::execute::unknown_mutation;
+use crate::execute::unknown_name;
 use crate::scenario::{self, Expect, LibraryFile, Scenario, ScenarioError};
 use crate::text::escaped;
 use crate::view::printable;
@@ -82,7 +82,7 @@ pub(crate) fn read(path: &Path, output: &Output) -> Result<Scenario, Failure> {
 
 /// Reads a scenario from a text, which came from `path`.
 pub(crate) fn parse(path: &Path, text: &str, output: &Output) -> Result<Scenario, Failure> {
-    Scenario::of_bytes(path, text.as_bytes(), unknown_mutation).map_err(|error| invalid(path, &error, output))
+    Scenario::of_bytes(path, text.as_bytes(), unknown_name).map_err(|error| invalid(path, &error, output))
 }
 
 fn invalid(path: &Path, error: &ScenarioError, output: &Output) -> Failure {

@@ -4,17 +4,19 @@ use crate::campaign::{Flow, in_order};
 use crate::chain::Chain;
 use crate::cli::args::Fuzz;
 use crate::cli::campaign::{self, Context, Extent, scenario_of};
+use crate::cli::nodes::{self, Nodes};
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::progress::{Progress, Watch, rate};
 use crate::cli::results::{self, ResultsFile};
 use crate::cli::{Exit, Failure, files, interrupt, junit};
-use crate::execute::{self, UnknownMutation, build};
+use crate::execute::{self, Unavailable, build};
 use crate::fuzz::{CANARY, CANARY_RUNS, Coverage, States, Strategy, Tally, canary, has_canary, run_seed};
 use crate::ledger::{CHUNK, CHUNKS_MAX, Campaign, Chunk, Found, Ledger};
 use crate::scenario::{End, Seed};
 use core::time::Duration;
 use sim_core::Span;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The duration of a campaign without `--time`, `--runs` or `--seeds`.
 const TIME_DEFAULT: Span = Span::from_secs(30);
@@ -22,10 +24,10 @@ const TIME_DEFAULT: Span = Span::from_secs(30);
 /// Searches for an injected bug that every search must find, and returns the run that found it. Skipped with `--mutation`.
 pub(crate) fn find_canary(
     strategy: Strategy,
-    mutation: Option<&str>,
+    campaign: &Campaign,
     output: &mut Output,
 ) -> Result<Option<u64>, Failure> {
-    if mutation.is_some() {
+    if campaign.mutation.is_some() {
         return Ok(None);
     }
     if !has_canary() {
@@ -36,7 +38,8 @@ pub(crate) fn find_canary(
         let what = format!("{CANARY_RUNS} runs did not find the injected bug {CANARY}");
         return Err(Failure::new(Exit::Internal, format!("the search does not work: {what}")));
     };
-    output.info(&format!("canary: injected bug {CANARY} found in run {run}"));
+    let place = if campaign.implementation.is_some() { " of the built-in node" } else { "" };
+    output.info(&format!("canary: injected bug {CANARY}{place} found in run {run}"));
     Ok(Some(run))
 }
 
@@ -91,7 +94,7 @@ impl Plan<'_> {
     }
 
     /// Runs a chunk, until `--max-fail` runs have failed or `clock` ends it.
-    fn chunk(&self, number: u64, length: u64, clock: &Clock<'_>) -> Result<(Chunk, States), UnknownMutation> {
+    fn chunk(&self, number: u64, length: u64, clock: &Clock<'_>) -> Result<(Chunk, States), Unavailable> {
         let (mut tally, mut failed, mut states) = (Tally::default(), Vec::new(), States::default());
         let mut runs = 0;
         while runs < length && (failed.len() as u64) < self.args.max_fail {
@@ -128,7 +131,8 @@ impl Plan<'_> {
     }
 }
 
-/// How long the chunks in progress may take after a signal. Service managers wait for ten seconds or more before they kill.
+/// How long the chunks in progress may take after a signal or the time limit. Service managers wait for ten seconds or more
+/// before they kill.
 const GRACE: Duration = Duration::from_secs(5);
 
 /// Says when to end a campaign.
@@ -138,6 +142,8 @@ struct Clock<'a> {
     bound: Option<Duration>,
     /// When a signal was first noticed.
     signal: OnceLock<Duration>,
+    /// Set once the results of further runs would be dropped.
+    is_done: AtomicBool,
 }
 
 impl Clock<'_> {
@@ -148,6 +154,11 @@ impl Clock<'_> {
 
     /// Returns whether the chunks in progress must end now.
     fn is_urgent(&self) -> bool {
+        // A chunk of a slow node takes minutes.
+        let is_overdue = self.bound.is_some_and(|bound| self.watch.elapsed() >= bound + GRACE);
+        if is_overdue || self.is_done.load(Ordering::Relaxed) {
+            return true;
+        }
         interrupt::is_requested() && {
             let now = self.watch.elapsed();
             now >= *self.signal.get_or_init(|| now) + GRACE
@@ -203,10 +214,19 @@ pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     if let Some(path) = &args.report.junit {
         junit::begin(path)?;
     }
-    let scenario = args.scenario.as_deref().map(|path| files::read(path, output)).transpose()?;
-    if let Some(scenario) = &scenario {
-        build::mutation(scenario)?;
-    }
+    let nodes = Nodes::new(&args.node, output)?;
+    let (scenario, implementation) = match &args.scenario {
+        Some(path) => {
+            let mut scenario = files::read(path, output)?;
+            // The campaign holds the bug of the command line separately.
+            let own = scenario.mutation.clone();
+            nodes.fit(path, &mut scenario, args.mutation.as_ref())?;
+            scenario.mutation = own;
+            let implementation = scenario.implementation.clone();
+            (Some(scenario), implementation)
+        }
+        None => (None, nodes::label(nodes.declaration())),
+    };
     let (mut file, begun) =
         args.results.as_deref().map(|path| ResultsFile::open(path, output)).transpose()?.unzip();
     let begun = begun.flatten();
@@ -218,6 +238,8 @@ pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
         None => Seed(seed).to_string(),
     };
     let mut campaign = Campaign::new(seeds, args.strategy.to_string(), scenario, args.mutation.clone());
+    campaign.implementation = implementation;
+    build::mutation(&scenario_of(&campaign, args.strategy, seed).0)?;
     let mut ledger = match &mut file {
         Some(file) => {
             campaign.build = results::build();
@@ -236,10 +258,10 @@ pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
         output.info("this is a debug build; a release build is many times faster");
     }
     interrupt::listen();
-    let canary = find_canary(args.strategy, args.mutation.as_deref(), output)?;
+    let canary = find_canary(args.strategy, &plan.campaign, output)?;
     let watch = Watch::start();
     let bound = time.map(|time| Duration::from_nanos(time.nanos()));
-    let clock = Clock { watch: &watch, bound, signal: OnceLock::new() };
+    let clock = Clock { watch: &watch, bound, signal: OnceLock::new(), is_done: AtomicBool::new(false) };
     let mut states = States::default();
     let done = run_chunks(&plan, &mut ledger, &mut file, &clock, &mut states, output)?;
     let written = done.written.and_then(|()| file.map_or(Ok(()), |file| file.finish(&ledger)));
@@ -259,6 +281,7 @@ pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
         canary,
         states,
         extent: &extent,
+        nodes: &nodes,
     };
     // Before the report: a failure is the last thing on the screen.
     if done.chunks > 0 {
@@ -287,7 +310,7 @@ fn run_chunks(
     clock: &Clock<'_>,
     states: &mut States,
     output: &mut Output,
-) -> Result<Done, UnknownMutation> {
+) -> Result<Done, Unavailable> {
     let args = plan.args;
     let mut done = Done { chunks: 0, written: Ok(()) };
     let mut failed = ledger.failed().count() as u64;
@@ -323,7 +346,9 @@ fn run_chunks(
         if let Some(file) = file {
             done.written = file.add(&chunk, ledger);
         }
-        if failed >= args.max_fail || was_cut || done.written.is_err() { Flow::Stop } else { Flow::Continue }
+        let is_done = failed >= args.max_fail || was_cut || done.written.is_err();
+        clock.is_done.store(is_done, Ordering::Relaxed);
+        if is_done { Flow::Stop } else { Flow::Continue }
     });
     progress.finish();
     unknown.map_or(Ok(done), Err)

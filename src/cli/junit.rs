@@ -54,6 +54,9 @@ pub(crate) fn write(
     suite.add_property(("runs", ledger.runs().to_string().as_str()));
     suite.add_property(("seed", campaign.seeds.as_str()));
     suite.add_property(("strategy", campaign.strategy.as_str()));
+    if let Some(node) = &campaign.implementation {
+        suite.add_property(("implementation", node.as_str()));
+    }
     match extent.reason() {
         None if failures.is_empty() => {
             // A shard does not speak for the others.

@@ -4,10 +4,24 @@ use crate::capsule;
 use crate::cli::args::Merge;
 use crate::cli::campaign::{self, Context, Extent};
 use crate::cli::fuzz::find_canary;
+use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, shown};
 use crate::cli::{Exit, Failure, files, junit, results};
+use crate::execute::{adapt, build};
 use crate::fuzz::Strategy;
 use crate::ledger::Ledger;
+use crate::scenario::Scenario;
+
+/// Whether a campaign's scenario is that of a file, as it stands or fitted to the campaign's node.
+fn is_source(mut file: Scenario, own: &Scenario) -> Result<bool, Failure> {
+    file.implementation.clone_from(&own.implementation);
+    if file != *own
+        && let Some(node) = build::implementation(own)?
+    {
+        adapt(&mut file, node.declaration());
+    }
+    Ok(file == *own)
+}
 
 pub(crate) fn merge(args: &Merge, output: &mut Output) -> Result<Exit, Failure> {
     if let Some(path) = &args.report.junit {
@@ -31,8 +45,10 @@ pub(crate) fn merge(args: &Merge, output: &mut Output) -> Result<Exit, Failure> 
     let campaign = merged.campaign();
     let strategy: Strategy =
         campaign.strategy.parse().map_err(|why: String| Failure::new(Exit::BadInput, why))?;
+    let nodes = Nodes::new(&args.node, output)?;
+    nodes.check_recorded(&args.files[0], campaign.implementation.as_deref())?;
     match (&campaign.scenario, &args.scenario) {
-        (Some(own), Some(path)) if files::read(path, output)? != **own => {
+        (Some(own), Some(path)) if !is_source(files::read(path, output)?, own)? => {
             return Err(Failure::file(path, "the campaign ran another scenario"));
         }
         // A replay line without the file would draw a scenario from the seed.
@@ -58,8 +74,14 @@ pub(crate) fn merge(args: &Merge, output: &mut Output) -> Result<Exit, Failure> 
     } else {
         Extent::Incomplete(format!("missing runs: {}", campaign::ranges(&holes)))
     };
-    let canary = find_canary(strategy, campaign.mutation.as_deref(), output)?;
-    let context =
-        Context { strategy, scenario: args.scenario.as_deref(), canary, states: None, extent: &extent };
+    let canary = find_canary(strategy, campaign, output)?;
+    let context = Context {
+        strategy,
+        scenario: args.scenario.as_deref(),
+        canary,
+        states: None,
+        extent: &extent,
+        nodes: &nodes,
+    };
     campaign::print_report(&merged, &context, &args.report, output)
 }

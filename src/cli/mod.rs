@@ -17,6 +17,7 @@ mod judge;
 mod junit;
 pub mod limits;
 mod merge;
+mod nodes;
 mod output;
 mod output_paths;
 mod pages;
@@ -30,7 +31,7 @@ mod text_file;
 
 pub use exit::Exit;
 
-use crate::execute::UnknownMutation;
+use crate::execute::Unavailable;
 use crate::text::escaped;
 use args::{Cli, Command};
 use clap::FromArgMatches;
@@ -59,8 +60,8 @@ impl Failure {
     }
 }
 
-impl From<UnknownMutation> for Failure {
-    fn from(unknown: UnknownMutation) -> Self {
+impl From<Unavailable> for Failure {
+    fn from(unknown: Unavailable) -> Self {
         Self::new(Exit::BadInput, unknown.to_string())
     }
 }
@@ -69,6 +70,15 @@ impl From<std::io::Error> for Failure {
     fn from(error: std::io::Error) -> Self {
         Self::new(Exit::BadInput, format!("standard output: {error}"))
     }
+}
+
+/// Runs the command line of `seaworthy` with your Raft implementations. The first one is the default; `--node` chooses another.
+///
+/// `docs/your-raft.md` has a complete program.
+#[must_use]
+pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implementation>) -> ExitCode {
+    implementations.into_iter().for_each(crate::node::register);
+    main()
 }
 
 /// Runs the program.
@@ -134,7 +144,8 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
         Command::Judge(args) => judge::judge(args, output),
         Command::Import(args) => import::import(args, output),
         Command::Schema(args) => files::schema(args, output),
-        Command::Mutations => mutations(output),
+        Command::Mutations(args) => mutations(&nodes::Nodes::new(args, output)?, output),
+        Command::Nodes(args) => nodes::list(args, output),
         Command::Completions { shell } => {
             let mut text = Vec::new();
             clap_complete::generate(*shell, &mut args::command(), "seaworthy", &mut text);
@@ -151,8 +162,14 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
 }
 
 #[cfg(feature = "mutations")]
-fn mutations(output: &mut Output) -> Result<Exit, Failure> {
-    for mutation in crate::adapter::Mutation::ALL {
+fn mutations(nodes: &nodes::Nodes, output: &mut Output) -> Result<Exit, Failure> {
+    let mut scenario = crate::Scenario::new("any", 1);
+    scenario.implementation = nodes::label(nodes.declaration());
+    for mutation in crate::adapter::Mutation::every() {
+        scenario.mutation = Some(mutation.name().to_string());
+        if crate::execute::build::mutation(&scenario).is_err() {
+            continue;
+        }
         output.line(&format!("{}  (breaks {})", mutation.name(), mutation.breaks()))?;
         output.line(&format!("    {}", mutation.what()))?;
         output.line(&format!("    source: {}", mutation.source()))?;
@@ -161,7 +178,7 @@ fn mutations(output: &mut Output) -> Result<Exit, Failure> {
 }
 
 #[cfg(not(feature = "mutations"))]
-fn mutations(_: &mut Output) -> Result<Exit, Failure> {
+fn mutations(_: &nodes::Nodes, _: &mut Output) -> Result<Exit, Failure> {
     let message = "this build has no injected bugs: build it with the default features";
     Err(Failure::new(Exit::NothingSelected, message))
 }

@@ -74,7 +74,8 @@ impl<'a> Paths<'a> {
             | Command::Show(_)
             | Command::CheckHistory(_)
             | Command::Schema(_)
-            | Command::Mutations
+            | Command::Mutations(_)
+            | Command::Nodes(_)
             | Command::Completions { .. }
             | Command::Man => paths,
         }

@@ -4,7 +4,7 @@ use crate::capsule::{self, Capsule};
 use crate::cli::Failure;
 use crate::cli::play::record;
 use crate::cli::run::program;
-use crate::execute::UnknownMutation;
+use crate::execute::Unavailable;
 use crate::execute::build::disks::beginnings;
 use crate::mirror::DurableMirror;
 use crate::report::{self, quoted};
@@ -86,7 +86,7 @@ pub(crate) fn next_to(path: &Path, capsule: &Capsule) -> Result<Option<PathBuf>,
     }
     let (seed, limits) =
         (if capsule.story.is_some() { shown.seed.0 } else { capsule.seed.0 }, capsule.limits());
-    let unknown = |error: UnknownMutation| bad(&error);
+    let unknown = |error: Unavailable| bad(&error);
     let (outcome, kept) = record(shown, seed, limits).map_err(unknown)?;
     let inevitable = report::inevitable(shown, limits, &kept.lines).map_err(unknown)?;
     let replay = format!("{} replay {}", quoted(&program()), quoted(&path.to_string_lossy()));

@@ -5,7 +5,7 @@ use crate::cli::args::{Format, View};
 use crate::cli::output::Output;
 use crate::cli::{Failure, pages};
 use crate::execute::build::disks::beginnings;
-use crate::execute::{self, Limits, Outcome, UnknownMutation};
+use crate::execute::{self, Limits, Outcome, Unavailable};
 use crate::inevitable::is_by_hand;
 use crate::record::{MessageFacts, Note, Record};
 use crate::report::{self, Replay};
@@ -54,11 +54,7 @@ pub(crate) fn keeper(scenario: &Scenario) -> Keeper {
 }
 
 /// Runs a scenario and keeps its records.
-pub(crate) fn record(
-    scenario: &Scenario,
-    seed: u64,
-    limits: Limits,
-) -> Result<(Outcome, Kept), UnknownMutation> {
+pub(crate) fn record(scenario: &Scenario, seed: u64, limits: Limits) -> Result<(Outcome, Kept), Unavailable> {
     let (outcome, keeper) = execute::run(scenario, seed, limits, keeper(scenario))?;
     Ok((outcome, keeper.finish()))
 }
@@ -169,7 +165,7 @@ impl Play<'_> {
             None => focus(self.view, outcome.records, violation, output),
         };
         let heading = Heading {
-            name: self.scenario.name.clone(),
+            name: report::title(self.scenario),
             verdict: report::verdict(
                 outcome.verdict.word(),
                 outcome.violation().map(|violation| violation.property),

@@ -2,11 +2,12 @@
 
 use crate::chain::Chain;
 use crate::cli::args::{Format, Replay as Args, SeedOrCapsule};
+use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, shown};
 use crate::cli::play::Play;
 use crate::cli::run::{announce, program};
 use crate::cli::{Exit, Failure, capsules, files};
-use crate::execute::{Limits, Outcome};
+use crate::execute::{Limits, Outcome, adapt};
 use crate::fuzz::{self, Strategy};
 use crate::report::{self, Replay};
 use crate::scenario::{Scenario, Seed};
@@ -34,17 +35,20 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
         return Err(Failure::new(Exit::Usage, "--nearly needs a capsule: a seed has no recorded schedule"));
     }
     let strategy = args.strategy.unwrap_or(Strategy::Portfolio);
-    let (mut scenario, limits) = match &args.scenario {
+    let nodes = Nodes::new(&args.node, output)?;
+    let (scenario, limits) = match &args.scenario {
         Some(path) => {
-            let scenario = files::read(path, output)?;
+            let mut scenario = files::read(path, output)?;
+            nodes.fit(path, &mut scenario, args.mutation.as_ref())?;
             let limits = Limits::of(&scenario);
             (scenario, limits)
         }
-        None => (fuzz::draw_by(strategy, seed), fuzz::LIMITS),
+        None => {
+            let mut scenario = Scenario { mutation: args.mutation.clone(), ..fuzz::draw_by(strategy, seed) };
+            adapt(&mut scenario, nodes.declaration());
+            (scenario, fuzz::LIMITS)
+        }
     };
-    if args.mutation.is_some() {
-        scenario.mutation.clone_from(&args.mutation);
-    }
     if let Some(path) = &args.save {
         // Keeps the limit, so that a livelock is one in the saved scenario too.
         let saved = Scenario { events_max: Some(limits.events_max), ..scenario.clone() };
@@ -66,6 +70,7 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
             scenario: args.scenario.clone(),
             strategy,
             mutation: args.mutation.clone(),
+            node: nodes.arguments(scenario.implementation.as_deref()),
         },
     };
     let outcome = play.play(output)?;

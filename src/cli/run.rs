@@ -3,10 +3,11 @@
 use crate::campaign::{Flow, in_order};
 use crate::chain::Chain;
 use crate::cli::args::{Format, Run, View};
+use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted};
 use crate::cli::play::{Play, print_result};
 use crate::cli::{Exit, Failure, files};
-use crate::execute::{self, Limits, Outcome, Verdict, build, resolved};
+use crate::execute::{self, Limits, Outcome, Verdict, resolved};
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::text::escaped;
@@ -33,26 +34,32 @@ pub(crate) fn run(args: &Run, output: &mut Output) -> Result<Exit, Failure> {
             "--view needs a single seed; use `replay` to look at one of a range",
         ));
     }
+    let nodes = Nodes::new(&args.node, output)?;
     // Read all files first, so that an error in the last one is reported at once.
     let mut scenarios = Vec::new();
     for path in paths {
         let mut scenario = files::read(&path, output)?;
-        if args.mutation.is_some() {
-            scenario.mutation.clone_from(&args.mutation);
-        }
-        build::mutation(&scenario).map_err(|unknown| Failure::file(&path, unknown))?;
+        let skipped = nodes.fit_or_skip(&path, &mut scenario, args.mutation.as_ref())?;
         let replay = Replay {
             program: program(),
             scenario: Some(path),
             mutation: args.mutation.clone(),
+            node: nodes.arguments(scenario.implementation.as_deref()),
             ..Replay::default()
         };
-        scenarios.push((scenario, replay));
+        scenarios.push((scenario, replay, skipped));
     }
     let mut documents = Vec::new();
-    let mut failed = 0;
+    let (mut failed, mut skipped) = (0, Vec::new());
     let count = scenarios.len();
-    for (scenario, replay) in scenarios {
+    for (scenario, replay, reason) in scenarios {
+        if let Some(reason) = reason {
+            if args.format == Format::Text && !output.quiet {
+                output.line(&format!("SKIP {}  {reason}", escaped(&scenario.name)))?;
+            }
+            skipped.push(json!({ "name": scenario.name, "reason": reason }));
+            continue;
+        }
         let as_expected = match &args.seeds {
             Some(seeds) => sweep(args, &scenario, &replay, seeds.0.clone(), output, &mut documents)?,
             None => {
@@ -64,11 +71,15 @@ pub(crate) fn run(args: &Run, output: &mut Output) -> Result<Exit, Failure> {
         failed += usize::from(!as_expected);
     }
     if args.format == Format::Json {
-        output.line(&printable(&report::document(documents, json!({})).to_string()))?;
-    } else if count > 1 {
+        output.line(&printable(&report::document(documents, json!({ "skipped": skipped })).to_string()))?;
+    } else if count > 1 && skipped.len() < count {
         let result =
             if failed == 0 { "all as expected".to_string() } else { format!("{failed} not as expected") };
-        output.info(&format!("{count} scenarios, {result}"));
+        let rest = if skipped.is_empty() { String::new() } else { format!("; {} skipped", skipped.len()) };
+        output.info(&format!("{}, {result}{rest}", counted(count - skipped.len(), "scenario")));
+    }
+    if skipped.len() == count {
+        return Err(Failure::new(Exit::NothingSelected, "nothing was run: every scenario was skipped"));
     }
     Ok(if failed == 0 { Exit::Clean } else { Exit::Violation })
 }
@@ -187,6 +198,7 @@ fn sweep(
     if args.format == Format::Json {
         documents.push(json!({
             "name": name,
+            "implementation": scenario.implementation,
             "seeds": [Seed(seeds.start).to_string(), Seed(seeds.end).to_string()],
             "as_expected": count - failed,
             "failed": failed,
@@ -205,7 +217,7 @@ fn sweep(
             ("FAIL", format!("{failed} failed: {}", broken.iter().map(count).collect::<Vec<_>>().join(", ")))
         };
         let seeds = counted(count, "seed");
-        let name = escaped(name);
+        let name = escaped(&report::title(scenario));
         output.line(&format!("{word} {name}  {seeds}, {result}  digest {digest:016x}"))?;
         for (caveat, runs) in &caveats {
             output.line(&format!("  {caveat} ({runs} of {count} runs)"))?;

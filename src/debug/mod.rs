@@ -36,7 +36,7 @@ pub use recording::{NodeStates as Picture, Recording as Tape};
 pub use render::Renderer as Paper;
 pub use render::Renderer;
 
-use crate::execute::{Limits, UnknownMutation};
+use crate::execute::{Limits, Unavailable};
 use crate::scenario::{Predicate, Scenario};
 use crate::text::escaped;
 use snapshots::Snapshots;
@@ -93,13 +93,13 @@ impl Debugger {
     ///
     /// # Errors
     ///
-    /// When the scenario names an injected bug that this build does not have.
+    /// When the scenario names a node or an injected bug that this build does not have.
     pub fn new(
         scenario: Scenario,
         seed: u64,
         limits: Limits,
         renderer: Renderer,
-    ) -> Result<Self, UnknownMutation> {
+    ) -> Result<Self, Unavailable> {
         let recording = Recording::of(scenario, seed, limits)?;
         let run = Run { what: String::new(), recording, snapshots: Snapshots::default(), at: 0 };
         Ok(Self { runs: vec![run], now: 0, breakpoints: Vec::new(), breakpoints_ever: 0, renderer })

@@ -1,7 +1,7 @@
 //! A recorded run, divided into events, with the state of all nodes after each event.
 
 use crate::execute::build::disks::beginnings;
-use crate::execute::{Limits, Looking, Outcome, Sight, UnknownMutation, run_looked_at};
+use crate::execute::{Limits, Looking, Outcome, Sight, Unavailable, run_looked_at};
 use crate::mirror::Mirror;
 use crate::record::Record;
 use crate::scenario::Scenario;
@@ -162,8 +162,8 @@ impl Recording {
     ///
     /// # Errors
     ///
-    /// When the scenario names an injected bug that this build does not have.
-    pub fn of(scenario: Scenario, seed: u64, limits: Limits) -> Result<Self, UnknownMutation> {
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn of(scenario: Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         Self::part_of(scenario, seed, limits, Part::Last, RECORDS_MAX)
     }
 
@@ -174,7 +174,7 @@ impl Recording {
         limits: Limits,
         part: Part,
         most: usize,
-    ) -> Result<Self, UnknownMutation> {
+    ) -> Result<Self, Unavailable> {
         let mut keeper = part.keeper(&scenario, most);
         let mut course = Course { part, most, events: VecDeque::new(), active_steps: Vec::new() };
         let looking = Looking::after(0, |sight| Some(course.see(sight)));

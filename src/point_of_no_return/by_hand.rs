@@ -2,7 +2,7 @@
 //! so each branch releases all messages and timers after one of the steps.
 
 use super::{BRANCHES, BRANCHES_PROOF, Inevitable, Moment};
-use crate::execute::{Limits, Outcome, Turn, UnknownMutation, run, run_redrawn};
+use crate::execute::{Limits, Outcome, Turn, Unavailable, run, run_redrawn};
 use crate::record::{BEGINNINGS, MessageFacts, Note, Record};
 use crate::scenario::{End, Expect, Scenario, Sleep, Step, document};
 use crate::violation::{Property, Violation};
@@ -53,11 +53,11 @@ pub fn is_by_hand(scenario: &Scenario) -> bool {
 ///
 /// # Errors
 ///
-/// When the scenario names an injected bug that this build does not have.
+/// When the scenario names a node or an injected bug that this build does not have.
 pub fn point_of_no_return_by_hand(
     scenario: &Scenario,
     limits: Limits,
-) -> Result<Option<Inevitable>, UnknownMutation> {
+) -> Result<Option<Inevitable>, Unavailable> {
     if !is_by_hand(scenario) || scenario.steps.len() > STEPS_MAX {
         return Ok(None);
     }
@@ -115,14 +115,14 @@ impl Branches<'_> {
     }
 
     /// Runs the scenario up to a step. Also returns the first event after `records` records, or else the first record.
-    fn up_to(&self, step: usize, records: u64) -> Result<(Outcome, Option<Stamp>), UnknownMutation> {
+    fn up_to(&self, step: usize, records: u64) -> Result<(Outcome, Option<Stamp>), Unavailable> {
         let cut = self.cut(step, Vec::new());
         let watcher = FirstAfter { records, event: None, any: None };
         let (outcome, first) = run(&cut, cut.seed.0, self.limits, watcher)?;
         Ok((outcome, first.event.or(first.any)))
     }
 
-    fn moment(&self, place: Place, of: u32) -> Result<Moment, UnknownMutation> {
+    fn moment(&self, place: Place, of: u32) -> Result<Moment, Unavailable> {
         let mut more: Vec<Step> = document(RELEASE_ALL).expect("these are steps");
         let longest = self.scenario.raft.election_timeout.1;
         more.push(Step::Sleep(Sleep::For(Span::from_nanos(longest.nanos().saturating_mul(TIMEOUTS)))));

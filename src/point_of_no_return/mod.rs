@@ -15,7 +15,7 @@ pub use by_hand::point_of_no_return_by_hand as inevitable_in_story;
 #[doc(hidden)]
 pub use {BRANCHES as FUTURES, BRANCHES_PROOF as FUTURES_PROOF, point_of_no_return as inevitable};
 
-use crate::execute::{Limits, Outcome, Turn, UnknownMutation, run, run_redrawn};
+use crate::execute::{Limits, Outcome, Turn, Unavailable, run, run_redrawn};
 use crate::record::{BEGINNINGS, MessageFacts, Note, Record};
 use crate::scenario::Scenario;
 use crate::violation::{Property, Violation};
@@ -63,7 +63,7 @@ struct Branches<'a> {
 impl Branches<'_> {
     /// Returns whether a branch fails. Any violated property counts, because the first one to be noticed is random. Only
     /// expectations of the file are kept apart from properties of the cluster.
-    fn fails(&mut self, after: Stamp, which: usize) -> Result<bool, UnknownMutation> {
+    fn fails(&mut self, after: Stamp, which: usize) -> Result<bool, Unavailable> {
         let next = self.seeds[which];
         let outcome = if after.number == 0 {
             run(self.scenario, next, self.limits, ())?.0
@@ -76,7 +76,7 @@ impl Branches<'_> {
         Ok(outcome.violations.iter().any(counts))
     }
 
-    fn moment(&mut self, after: Stamp, of: u32) -> Result<Moment, UnknownMutation> {
+    fn moment(&mut self, after: Stamp, of: u32) -> Result<Moment, Unavailable> {
         let mut failed = 0;
         for which in 0..of as usize {
             failed += u32::from(self.fails(after, which)?);
@@ -85,7 +85,7 @@ impl Branches<'_> {
     }
 
     /// Returns whether all branches from a moment fail. Stops at the first that passes.
-    fn all_fail(&mut self, after: Stamp) -> Result<bool, UnknownMutation> {
+    fn all_fail(&mut self, after: Stamp) -> Result<bool, Unavailable> {
         for which in 0..self.seeds.len() {
             if !self.fails(after, which)? {
                 return Ok(false);
@@ -101,12 +101,12 @@ impl Branches<'_> {
 ///
 /// # Errors
 ///
-/// When the scenario names an injected bug that this build does not have.
+/// When the scenario names a node or an injected bug that this build does not have.
 pub fn point_of_no_return(
     scenario: &Scenario,
     seed: u64,
     limits: Limits,
-) -> Result<Option<Inevitable>, UnknownMutation> {
+) -> Result<Option<Inevitable>, Unavailable> {
     let (outcome, beginnings) = run(scenario, seed, limits, Beginnings::default())?;
     let Some((violation, moments)) = moments(&outcome, beginnings.0) else { return Ok(None) };
     let in_all = u64::from(BRANCHES) * MOMENTS_IN_ALL;

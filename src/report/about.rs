@@ -1,7 +1,7 @@
 //! The heading of an HTML report.
 
 use crate::execute::build::disks::beginnings;
-use crate::execute::{Limits, Outcome, UnknownMutation};
+use crate::execute::{Limits, Outcome, Unavailable};
 use crate::inevitable::inevitable_in_story;
 use crate::record::Record;
 use crate::scenario::{Scenario, Seed};
@@ -13,7 +13,7 @@ use sim_core::Stamp;
 #[must_use]
 pub fn about_scenario(scenario: &Scenario) -> About {
     About {
-        name: scenario.name.clone(),
+        name: super::title(scenario),
         shows: scenario.shows.clone(),
         captions: scenario.captions(),
         disks: beginnings(scenario).collect(),
@@ -56,12 +56,12 @@ pub fn verdict(word: &str, property: Option<Property>) -> String {
 ///
 /// # Errors
 ///
-/// If the scenario names an injected bug that this build does not have.
+/// If the scenario names a node or an injected bug that this build does not have.
 pub fn inevitable(
     story: &Scenario,
     limits: Limits,
     lines: &[(Stamp, Record)],
-) -> Result<Option<(u64, String)>, UnknownMutation> {
+) -> Result<Option<(u64, String)>, Unavailable> {
     let found = inevitable_in_story(story, limits)?;
     Ok(found.and_then(|found| since(story.nodes, lines, &found)))
 }

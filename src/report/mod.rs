@@ -29,6 +29,8 @@ pub struct Replay {
     pub strategy: Strategy,
     /// The injected bug from the command line.
     pub mutation: Option<String>,
+    /// The arguments that choose the Raft implementation.
+    pub node: Vec<String>,
 }
 
 impl Replay {
@@ -44,6 +46,9 @@ impl Replay {
         }
         if self.strategy != Strategy::default() {
             line.push_str(&format!(" --strategy {}", self.strategy));
+        }
+        for argument in &self.node {
+            line.push_str(&format!(" {}", quoted(argument)));
         }
         if let Some(mutation) = &self.mutation {
             line.push_str(&format!(" --mutation {mutation}"));
@@ -74,10 +79,21 @@ pub(crate) fn quoted(word: &str) -> String {
     }
 }
 
+/// Returns the name of a scenario, with its node unless that is the built-in one.
+#[must_use]
+pub fn title(scenario: &Scenario) -> String {
+    on_node(&scenario.name, scenario.implementation.as_deref())
+}
+
+/// Returns "`what` on `node`", or only `what` for the built-in node.
+pub(crate) fn on_node(what: &str, node: Option<&str>) -> String {
+    node.map_or_else(|| what.to_string(), |node| format!("{what} on {node}"))
+}
+
 /// Returns the verdict of a run and its replay line as text.
 #[must_use]
 pub fn text(scenario: &Scenario, outcome: &Outcome, replay: &str) -> String {
-    let name = &escaped(&scenario.name);
+    let name = &escaped(&title(scenario));
     let seed = Seed(outcome.seed);
     let ended = format!("t={} records {} digest {:016x}", outcome.at, outcome.records, outcome.digest);
     let mut lines = Vec::new();
@@ -124,7 +140,7 @@ fn waived(outcome: &Outcome) -> Vec<String> {
 
 fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
     let Violation { property, record, at, what, cause, .. } = violation;
-    let (name, seed) = (escaped(&scenario.name), Seed(outcome.seed));
+    let (name, seed) = (escaped(&title(scenario)), Seed(outcome.seed));
     let mut lines = vec![
         format!("FAIL {property}  in {name}  seed {seed}  t={at}  record #{record}"),
         format!("  {}", clipped(what)),
@@ -156,6 +172,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         outcome.voided.iter().map(|(property, because)| json!({ "property": property, "because": because }));
     json!({
         "name": scenario.name,
+        "implementation": scenario.implementation,
         "seed": Seed(outcome.seed).to_string(),
         "verdict": outcome.verdict.word(),
         "expected": scenario.expect,

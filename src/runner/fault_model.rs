@@ -6,6 +6,7 @@ use crate::all_nodes;
 use crate::{Halt, Runner};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::violation::Property;
+use seaworthy_node::Difference;
 use seaworthy_scenario::Scenario;
 use sim_core::{ClockChange, ProcessId};
 
@@ -97,13 +98,20 @@ impl Runner<'_> {
         self.annotate(format!("outside the fault model: {because}"));
     }
 
+    fn waive_for_disks(&mut self, because: &str) {
+        let may_panic = crate::build::differs(self.scenario, Difference::PanicsAfterDataLoss);
+        let properties: Vec<Property> =
+            NEEDS_DISKS.into_iter().chain(may_panic.then_some(Property::NoPanic)).collect();
+        self.waive(&properties, because);
+    }
+
     /// Waives what depends on disks if one has lost durable data.
     #[inline]
     pub(super) fn waive_for_lost_data(&mut self) {
         self.follow_damage();
         for node in self.sim.observer_mut().judge.take_data_losses() {
             let what = format!("both copies of durable data on the disk of node {node} were damaged");
-            self.waive(&NEEDS_DISKS, &what);
+            self.waive_for_disks(&what);
         }
         if self.sim.observer().requests.lost.is_empty() {
             return;
@@ -112,7 +120,7 @@ impl Runner<'_> {
             let what = format!(
                 "the disk of node {node} lost {operations} operations that it had reported as durable"
             );
-            self.waive(&NEEDS_DISKS, &what);
+            self.waive_for_disks(&what);
         }
     }
 
@@ -121,7 +129,7 @@ impl Runner<'_> {
         let has_begun = self.evaluator().node(node).life > 0;
         let initial = self.scenario.initial.contains_key(&seaworthy_scenario::NodeKey(node.0));
         if has_durable_state(self.evaluator().node(node)) || (!has_begun && initial) {
-            self.waive(&NEEDS_DISKS, &format!("the disk of node {node} was wiped"));
+            self.waive_for_disks(&format!("the disk of node {node} was wiped"));
         }
     }
 

@@ -27,6 +27,7 @@
 //! | [`Verdict`] | whether the run met the scenario's expectation |
 //! | [`Limits`] | bounds the number of events |
 //! | [`RunStats`] | counts elections, faults that took effect and client operations |
+//! | [`adapt`], [`skip_reason`] | fit a scenario to another Raft implementation |
 //!
 //! The module [`adapter`] connects the Raft node to the simulator, for programs that build their own simulation.
 
@@ -37,6 +38,7 @@ pub mod build;
 mod damage;
 mod dyn_observer;
 mod fault_model;
+mod fit;
 mod inspector;
 mod liveness;
 mod observers;
@@ -50,7 +52,8 @@ mod schedule;
 mod steps;
 mod targets;
 
-pub use build::{UnknownMutation, resolved, unknown_mutation};
+pub use build::{Unavailable, resolved, unknown_name};
+pub use fit::{adapt, skip_reason};
 pub use outcome::{Limits, Outcome, Verdict};
 pub use run::{Reseed, Run};
 pub use run_stats::{DISK_FAULTS, RunStats};
@@ -71,7 +74,9 @@ pub use {
 #[doc(hidden)]
 pub use {
     Inspection as Sight, Inspector as Looking, Reseed as Turn, RunStats as Happened,
+    Unavailable as UnknownMutation,
     run::{run, run_logged, run_looked_at, run_redrawn},
+    unknown_name as unknown_mutation,
 };
 
 use runner::{Bound, Halt, Marked, Memory, Runner, all_nodes};

@@ -2,7 +2,7 @@
 
 use crate::runner::Runner;
 use crate::schedule::Log;
-use crate::{Done, DynObserver, Inspector, Limits, Manner, Outcome, UnknownMutation, build};
+use crate::{Done, DynObserver, Inspector, Limits, Manner, Outcome, Unavailable, build};
 use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_scenario::Scenario;
 use sim_core::Observer;
@@ -106,10 +106,10 @@ impl<'a> Run<'a> {
     ///
     /// # Errors
     ///
-    /// If the scenario names an injected bug that this build does not have.
-    pub fn run(self) -> Result<Outcome, UnknownMutation> {
+    /// If the scenario names a node or an injected bug that this build does not have.
+    pub fn run(self) -> Result<Outcome, Unavailable> {
         let Self { scenario, seed, limits, observer, manner, steps, reseed, inspector } = self;
-        let sim = build::cluster(scenario, seed, observer)?;
+        let sim = build::cluster(scenario, seed, observer, inspector.is_some())?;
         let log = (steps.is_some() || manner != Manner::default()).then(|| Log::new(manner));
         let runner = Runner { log, reseed, inspector, ..Runner::new(scenario, seed, limits, sim) };
         let (outcome, done) = runner.run();
@@ -124,13 +124,13 @@ impl<'a> Run<'a> {
 ///
 /// # Errors
 ///
-/// If the scenario names an injected bug that this build does not have.
+/// If the scenario names a node or an injected bug that this build does not have.
 pub fn run<T: Observer<MessageFacts, Note>>(
     scenario: &Scenario,
     seed: u64,
     limits: Limits,
     mut watcher: T,
-) -> Result<(Outcome, T), UnknownMutation> {
+) -> Result<(Outcome, T), Unavailable> {
     let outcome = Run::new(scenario).seed(seed).limits(limits).observer(&mut watcher).run()?;
     Ok((outcome, watcher))
 }
@@ -139,13 +139,13 @@ pub fn run<T: Observer<MessageFacts, Note>>(
 ///
 /// # Errors
 ///
-/// If the scenario names an injected bug that this build does not have.
+/// If the scenario names a node or an injected bug that this build does not have.
 pub fn run_redrawn(
     scenario: &Scenario,
     seed: u64,
     limits: Limits,
     turn: Reseed,
-) -> Result<Outcome, UnknownMutation> {
+) -> Result<Outcome, Unavailable> {
     Run::new(scenario).seed(seed).limits(limits).reseed(turn).run()
 }
 
@@ -153,14 +153,14 @@ pub fn run_redrawn(
 ///
 /// # Errors
 ///
-/// If the scenario names an injected bug that this build does not have.
+/// If the scenario names a node or an injected bug that this build does not have.
 pub fn run_logged<T: Observer<MessageFacts, Note>>(
     scenario: &Scenario,
     seed: u64,
     limits: Limits,
     mut watcher: T,
     manner: Manner,
-) -> Result<(Outcome, T, Vec<Done>), UnknownMutation> {
+) -> Result<(Outcome, T, Vec<Done>), Unavailable> {
     let mut steps = Vec::new();
     let run = Run::new(scenario).seed(seed).limits(limits).manner(manner);
     let outcome = run.log(&mut steps).observer(&mut watcher).run()?;
@@ -171,14 +171,14 @@ pub fn run_logged<T: Observer<MessageFacts, Note>>(
 ///
 /// # Errors
 ///
-/// If the scenario names an injected bug that this build does not have.
+/// If the scenario names a node or an injected bug that this build does not have.
 pub fn run_looked_at<'w>(
     scenario: &'w Scenario,
     seed: u64,
     limits: Limits,
     watcher: impl Observer<MessageFacts, Note> + 'w,
     looking: Inspector<'w>,
-) -> Result<Outcome, UnknownMutation> {
+) -> Result<Outcome, Unavailable> {
     Run::new(scenario).seed(seed).limits(limits).observer(watcher).inspector(looking).run()
 }
 

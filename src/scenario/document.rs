@@ -85,6 +85,13 @@ pub struct Scenario {
     /// The name of an injected bug, active in every node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mutation: Option<String>,
+    /// The Raft implementation to run, as `name` or `name@version`; `--node` overrides it. Default: that of the program.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub implementation: Option<String>,
+    /// Differences of other Raft implementations with which the scenario cannot hold, such as `configuration_on_apply`. It is
+    /// skipped for a node that declares one of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_for: Vec<String>,
 }
 
 impl Scenario {
@@ -112,6 +119,8 @@ impl Scenario {
             expect: Expect::default(),
             events_max: None,
             mutation: None,
+            implementation: None,
+            not_for: Vec::new(),
         }
     }
 

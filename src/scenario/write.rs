@@ -7,11 +7,13 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 18] = [
+pub(super) const ORDER: [&str; 20] = [
     "name",
     "shows",
     "nodes",
     "seed",
+    "implementation",
+    "not_for",
     "mutation",
     "members",
     "down",

@@ -26,7 +26,7 @@ mod values;
 pub use recorded::Size;
 pub(crate) use recorded::{ByHand, by_hand, is_set_up, run_reproduction};
 
-use crate::execute::{self, Limits, Nearest, Outcome, UnknownMutation};
+use crate::execute::{self, Limits, Nearest, Outcome, Unavailable};
 use crate::scenario::{self, Expect, Scenario, Seed};
 use crate::violation::{Property, Violation};
 use plan::{Form, Plan};
@@ -105,8 +105,8 @@ const MUCH_LONGER: u64 = 10;
 ///
 /// # Errors
 ///
-/// When the scenario names an injected bug that this build does not have.
-pub fn shrink(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Option<Shrunk>, UnknownMutation> {
+/// When the scenario names a node or an injected bug that this build does not have.
+pub fn shrink(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Option<Shrunk>, Unavailable> {
     let mut scenario = scenario.clone();
     (scenario.seed, scenario.expect) = (Seed(seed), Expect::Pass);
     let run = Recorded::run(&scenario, seed, limits)?;
@@ -210,7 +210,7 @@ impl Search {
         scenario: &Scenario,
         run: &Recorded,
         limits: Limits,
-    ) -> Result<Option<Shrunk>, UnknownMutation> {
+    ) -> Result<Option<Shrunk>, Unavailable> {
         self.reducer.limits = limits;
         let with_earlier_check = resample::with_earlier_check(&mut self.reducer, scenario, run, limits);
         self.begin();
@@ -334,7 +334,7 @@ impl Search {
 
     /// Returns whether the reproduction of a livelock also exceeds the original limit, in at most twice the time of the run.
     /// With its lower limit alone it could be just a long run.
-    fn exceeds_original_limit(&mut self, plan: &Plan) -> Result<bool, UnknownMutation> {
+    fn exceeds_original_limit(&mut self, plan: &Plan) -> Result<bool, Unavailable> {
         if plan.header.events_max.is_none_or(|events_max| events_max >= self.limits.events_max) {
             return Ok(true);
         }

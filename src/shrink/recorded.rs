@@ -2,7 +2,7 @@
 
 use super::disks;
 use super::plan::{self, Event, FailedRun, Form, Plan, Recorder};
-use crate::execute::{Done, Limits, Manner, Outcome, UnknownMutation, run_logged};
+use crate::execute::{Done, Limits, Manner, Outcome, Unavailable, run_logged};
 use crate::scenario::{Scenario, Step};
 use crate::violation::{Property, Violation};
 use sim_core::{Span, Stamp};
@@ -37,7 +37,7 @@ pub(super) struct Recorded {
 }
 
 impl Recorded {
-    pub(super) fn run(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, UnknownMutation> {
+    pub(super) fn run(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         let (outcome, recorder, done) =
             run_logged(scenario, seed, limits, Recorder::default(), Manner::ToTheLetter)?;
         let begins_with = disks::size(scenario);
@@ -105,7 +105,7 @@ pub(crate) fn by_hand(
     scenario: &Scenario,
     seed: u64,
     limits: Limits,
-) -> Result<(ByHand, Size, Outcome), UnknownMutation> {
+) -> Result<(ByHand, Size, Outcome), Unavailable> {
     let run = Recorded::run(scenario, seed, limits)?;
     let over = Stamp { number: run.outcome.records, at: run.outcome.at };
     let nothing = Violation::new(Property::Expectation, over, None, String::new());
@@ -117,10 +117,7 @@ pub(crate) fn by_hand(
 }
 
 /// Runs a minimal reproduction. Returns its outcome and size.
-pub(crate) fn run_reproduction(
-    scenario: &Scenario,
-    limits: Limits,
-) -> Result<(Outcome, Size), UnknownMutation> {
+pub(crate) fn run_reproduction(scenario: &Scenario, limits: Limits) -> Result<(Outcome, Size), Unavailable> {
     let run = Recorded::run(scenario, scenario.seed.0, limits)?;
     let size = run.size_as_reproduction();
     Ok((run.outcome, size))

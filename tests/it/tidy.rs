@@ -88,8 +88,19 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("raft-node", &[]),
     ("src/checker", &["sim-core"]),
     ("src/kv", &["sim-core"]),
+    ("src/node", &["raft-node", "seaworthy-checker"]),
     ("src/scenario", &["sim-core", "seaworthy-checker", "seaworthy-kv"]),
-    ("src/runner", &["sim-core", "raft-node", "seaworthy-checker", "seaworthy-kv", "seaworthy-scenario"]),
+    (
+        "src/runner",
+        &[
+            "sim-core",
+            "raft-node",
+            "seaworthy-checker",
+            "seaworthy-kv",
+            "seaworthy-node",
+            "seaworthy-scenario",
+        ],
+    ),
     ("src/view", &["sim-core", "seaworthy-checker"]),
 ];
 
@@ -122,7 +133,7 @@ fn only_the_adapter_uses_the_raft_node() {
         }
         let uses_node =
             text.lines().any(|line| !line.trim_start().starts_with("//") && line.contains("raft_node::"));
-        let may = ["src/runner/adapter/", "raft-node/", "tests/", "benches/"];
+        let may = ["src/node/", "src/runner/adapter/", "raft-node/", "tests/", "benches/"];
         assert!(!uses_node || may.iter().any(|place| path.starts_with(place)), "{path} uses raft-node");
     }
 }

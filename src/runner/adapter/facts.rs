@@ -1,9 +1,10 @@
 //! Describes messages for the record.
 
 use super::{Answered, Message};
-use raft_node::{AppendResult, Message as Raft, MessageKind};
+use raft_node::{Message as Raft, MessageKind};
 use seaworthy_checker::record::{MessageFacts, Reply};
 use seaworthy_kv::{Answer, Body};
+use seaworthy_node::{Builtin, Envelope, Node};
 use sim_core::{Label, ProcessId};
 
 /// The size of a client request without the command: ids and lengths.
@@ -46,6 +47,9 @@ fn rare_label(message: &Message) -> Label {
         Message::Raft(message) => {
             Label { kind: kind(message.kind()), epoch: message.term().0, bytes: message.bytes() }
         }
+        Message::Guest(Envelope { facts, bytes, .. }) => {
+            Label { kind: facts.kind(), epoch: facts.term(), bytes: *bytes }
+        }
         Message::Asked(request) => {
             let bytes = match &request.body {
                 Body::Log(command) => u32::try_from(command.encode().len()).unwrap_or(u32::MAX),
@@ -61,51 +65,14 @@ fn rare_label(message: &Message) -> Label {
 
 #[inline(always)]
 pub(super) fn facts(message: &Message) -> MessageFacts {
-    if let Message::Raft(Raft::AppendEntries {
-        term,
-        prev_log_index,
-        prev_log_term,
-        entries,
-        leader_commit,
-        round: _,
-    }) = message
-    {
-        MessageFacts::AppendEntries {
-            term: term.0,
-            prev_index: prev_log_index.0,
-            prev_term: prev_log_term.0,
-            entries: u32::try_from(entries.len()).unwrap_or(u32::MAX),
-            commit: leader_commit.0,
-        }
-    } else if let Message::Raft(Raft::AppendEntriesResponse { term, result, round: _, holds: _ }) = message {
-        answer(term.0, *result)
-    } else {
-        rare_facts(message)
-    }
-}
-
-#[inline]
-const fn answer(term: u64, result: AppendResult) -> MessageFacts {
-    match result {
-        AppendResult::Accepted { match_index } => {
-            MessageFacts::AppendEntriesAccepted { term, match_index: match_index.0 }
-        }
-        AppendResult::Rejected { prev_log_index, conflict } => MessageFacts::AppendEntriesRefused {
-            term,
-            prev_index: prev_log_index.0,
-            conflict_index: conflict.index.0,
-            conflict_term: match conflict.term {
-                Some(term) => Some(term.0),
-                None => None,
-            },
-        },
-    }
+    if let Message::Raft(message) = message { Builtin::describe(message) } else { rare_facts(message) }
 }
 
 #[inline(never)]
 fn rare_facts(message: &Message) -> MessageFacts {
     match message {
-        Message::Raft(message) => raft(message),
+        Message::Raft(message) => Builtin::describe(message),
+        Message::Guest(envelope) => envelope.facts,
         Message::Asked(request) => MessageFacts::ClientRequest {
             number: request.id.request,
             read: matches!(request.body, Body::Read { .. }),
@@ -119,56 +86,6 @@ fn rare_facts(message: &Message) -> MessageFacts {
                 Answer::SessionExpired => Reply::SessionExpired,
             };
             MessageFacts::ClientReply { number: id.request, reply }
-        }
-    }
-}
-
-fn raft(message: &Raft) -> MessageFacts {
-    match message {
-        Raft::AppendEntries { .. } | Raft::AppendEntriesResponse { .. } => {
-            unreachable!("`facts` handles the frequent messages")
-        }
-        Raft::RequestVote { term, last_log_index, last_log_term, forced, priority: _ } => {
-            MessageFacts::RequestVote {
-                term: term.0,
-                last_index: last_log_index.0,
-                last_term: last_log_term.0,
-                transfer: *forced,
-            }
-        }
-        Raft::RequestVoteResponse { term, granted } => {
-            MessageFacts::RequestVoteResponse { term: term.0, granted: *granted }
-        }
-        Raft::PreVote { term, last_log_index, last_log_term, priority: _ } => {
-            MessageFacts::PreVote { term: term.0, last_index: last_log_index.0, last_term: last_log_term.0 }
-        }
-        Raft::PreVoteResponse { term, granted } => {
-            MessageFacts::PreVoteResponse { term: term.0, granted: *granted }
-        }
-        Raft::InstallSnapshot { term, meta, offset, total, chunk, round: _ } => {
-            MessageFacts::InstallSnapshot {
-                term: term.0,
-                index: meta.index.0,
-                offset: *offset,
-                bytes: u32::try_from(chunk.len()).unwrap_or(u32::MAX),
-                done: offset.saturating_add(chunk.len() as u64) >= *total,
-            }
-        }
-        Raft::InstallSnapshotResponse { term, index, received, done, round: _ } => {
-            MessageFacts::InstallSnapshotResponse {
-                term: term.0,
-                index: index.0,
-                received: *received,
-                installed: *done,
-            }
-        }
-        Raft::TimeoutNow { term } => MessageFacts::TimeoutNow { term: term.0 },
-        Raft::ReadIndex { term, id } => MessageFacts::ReadIndex { term: term.0, read: id.0 },
-        Raft::ReadIndexResponse { term, id, index } => {
-            MessageFacts::ReadIndexResponse { term: term.0, read: id.0, index: index.map(|index| index.0) }
-        }
-        Raft::Forward { term, payload } => {
-            MessageFacts::Forward { term: term.0, bytes: u32::try_from(payload.len()).unwrap_or(u32::MAX) }
         }
     }
 }

@@ -1,7 +1,7 @@
-//! Connects the Raft node to the simulator: the only module that knows both.
+//! Connects Raft nodes to the simulator: the only module that knows both.
 //!
-//! It turns simulator events into inputs of the node, and outputs of the node into effects and records. Around the node it
-//! adds what a server has: a state machine (`service.rs`) and files (`store.rs`). Clients are processes too (`client.rs`). It
+//! It turns simulator events into events of a node (`node.rs`), and the node's actions into effects and records (`server.rs`).
+//! Around the node it adds a state machine (`service.rs`) and files (`store.rs`). Clients are processes too (`client.rs`). It
 //! decides nothing about Raft.
 
 mod client;
@@ -12,11 +12,12 @@ mod node;
 mod notes;
 mod recovered;
 mod request;
+mod server;
 mod service;
 mod store;
 
 pub use client::{ClientConfig, ClientProcess};
-pub use node::{NodeConfig, RaftProcess};
+pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
 pub use recovered::{RecoveredState, recover_state};
 #[doc(hidden)]
@@ -40,6 +41,8 @@ pub use {AnyProcess as Member, ProcessConfig as MemberConfig, raft_node::Configu
 pub use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, GIVE_UP, HEARTBEAT, THINK, TIMEOUT};
 use seaworthy_checker::record::{MESSAGE_KINDS, MessageFacts, Note};
 use seaworthy_kv as kv;
+use seaworthy_node::{BuiltinSettings, Envelope, Guest, GuestSettings};
+use server::Server;
 use sim_core::{DiskError, DiskView, Effects, Label, Process, ProcessId, TimerId, WriteId};
 
 /// A message between processes.
@@ -51,6 +54,21 @@ pub enum Message {
     Asked(Box<kv::Request>),
     /// The answer of a node to a client.
     Answered(Box<Answered>),
+    /// A message between nodes of another implementation.
+    Guest(Envelope),
+}
+
+impl From<raft_node::Message> for Message {
+    #[inline(always)]
+    fn from(message: raft_node::Message) -> Self {
+        Self::Raft(message)
+    }
+}
+
+impl From<Envelope> for Message {
+    fn from(message: Envelope) -> Self {
+        Self::Guest(message)
+    }
 }
 
 /// The answer of a node to a client.
@@ -71,6 +89,8 @@ pub enum ProcessConfig {
     Node(Box<NodeConfig>),
     /// A client.
     Client(Box<ClientConfig>),
+    /// A node of another implementation.
+    Guest(Box<(NodeConfig, GuestSettings)>),
 }
 
 /// A process of the simulation. Nodes come first, then clients.
@@ -86,16 +106,36 @@ pub enum AnyProcess {
     Refused,
     /// A client.
     Client(Box<ClientProcess>),
+    /// A node of another implementation.
+    Guest(Box<NodeProcess<Guest>>),
 }
 
 impl AnyProcess {
-    /// Returns the node, if this is one.
+    /// Returns the built-in node, if this is one.
     #[must_use]
     pub const fn node(&self) -> Option<&RaftProcess> {
         match self {
             Self::Node(node) => Some(node),
+            Self::Refused | Self::Client(_) | Self::Guest(_) => None,
+        }
+    }
+
+    /// Returns the server, if this is a node of any implementation.
+    pub(crate) fn server(&self) -> Option<&Server> {
+        match self {
+            Self::Node(node) => Some(&node.server),
+            Self::Guest(node) => Some(&node.server),
             Self::Refused | Self::Client(_) => None,
         }
+    }
+
+    /// Returns an entry of the node's log.
+    pub(crate) fn entry(&self, index: u64) -> Option<&Entry> {
+        if let Self::Guest(guest) = self {
+            return guest.node.entry(LogIndex(index));
+        }
+        let view = self.node()?.node().view();
+        view.log.get(usize::try_from(index.checked_sub(view.base.0.0 + 1)?).ok()?)
     }
 
     /// Returns the client, if this is one.
@@ -103,7 +143,7 @@ impl AnyProcess {
     pub const fn client(&self) -> Option<&ClientProcess> {
         match self {
             Self::Client(client) => Some(client),
-            Self::Node(_) | Self::Refused => None,
+            Self::Node(_) | Self::Refused | Self::Guest(_) => None,
         }
     }
 }
@@ -139,7 +179,17 @@ impl Process for AnyProcess {
     ) -> Self {
         match config {
             ProcessConfig::Node(config) => {
-                RaftProcess::boot(life, config, disk, fx).map_or(Self::Refused, Self::Node)
+                let settings = |is_repairing| BuiltinSettings { is_repairing, knows_founders: true };
+                let has_window = config.raft.options.apply_window > 0;
+                RaftProcess::boot(life, config, settings, has_window, disk, fx)
+                    .map_or(Self::Refused, Self::Node)
+            }
+            ProcessConfig::Guest(guest) => {
+                let (config, settings) = &**guest;
+                let settings = |is_repairing| GuestSettings { is_repairing, ..settings.clone() };
+                NodeProcess::boot(life, config, settings, true, disk, fx)
+                    .map(Box::new)
+                    .map_or(Self::Refused, Self::Guest)
             }
             ProcessConfig::Client(config) => Self::Client(Box::new(ClientProcess::boot(config, fx))),
         }
@@ -147,10 +197,8 @@ impl Process for AnyProcess {
 
     #[inline]
     fn on_message(&mut self, from: ProcessId, message: Message, fx: &mut Effects<'_, Self>) {
-        // Messages that mean nothing to the receiver are dropped. A Raft message is large, so the node reads it in place
-        // instead of moving it.
-        let mut message = message;
-        if let Message::Raft(message) = &mut message {
+        // Messages that mean nothing to the receiver are dropped. The frequent ones come first.
+        if let Message::Raft(message) = message {
             if let Self::Node(node) = self {
                 node.on_message(from, message, fx);
             }
@@ -158,11 +206,16 @@ impl Process for AnyProcess {
         }
         match message {
             Message::Raft(_) => {}
-            Message::Asked(request) => {
-                if let Self::Node(node) = self {
-                    node.on_client(from, *request, fx);
+            Message::Guest(message) => {
+                if let Self::Guest(node) = self {
+                    node.on_message(from, message, fx);
                 }
             }
+            Message::Asked(request) => match self {
+                Self::Node(node) => node.on_client(from, *request, fx),
+                Self::Guest(node) => node.on_client(from, *request, fx),
+                Self::Refused | Self::Client(_) => {}
+            },
             Message::Answered(answered) => {
                 if let Self::Client(client) = self {
                     client.on_answer(*answered, fx);
@@ -174,6 +227,7 @@ impl Process for AnyProcess {
     fn on_timer(&mut self, timer: TimerId, fx: &mut Effects<'_, Self>) {
         match self {
             Self::Node(node) => node.on_timer(timer, fx),
+            Self::Guest(node) => node.on_timer(timer, fx),
             Self::Client(client) => client.on_timer(timer, fx),
             Self::Refused => {}
         }
@@ -182,6 +236,8 @@ impl Process for AnyProcess {
     #[inline]
     fn on_durable(&mut self, write: WriteId, fx: &mut Effects<'_, Self>) {
         if let Self::Node(node) = self {
+            node.on_durable(write, fx);
+        } else if let Self::Guest(node) = self {
             node.on_durable(write, fx);
         }
     }
@@ -195,6 +251,7 @@ impl Process for AnyProcess {
     fn on_request(&mut self, request: Request, fx: &mut Effects<'_, Self>) {
         match self {
             Self::Node(node) => node.on_request(request, fx),
+            Self::Guest(node) => node.on_request(request, fx),
             Self::Client(client) => client.on_request(&request, fx),
             Self::Refused => {}
         }

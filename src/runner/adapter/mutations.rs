@@ -7,6 +7,7 @@
 use core::fmt;
 use core::str::FromStr;
 use seaworthy_checker::diagnostics::did_you_mean;
+use seaworthy_node::{Feature, Tampering};
 
 /// An injected bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,6 +16,8 @@ pub enum Mutation {
     Node(raft_node::Mutation),
     /// A bug of the server around the node.
     Host(HostMutation),
+    /// A bug that changes the events and actions of any node.
+    Tampering(Tampering),
 }
 
 /// A row of the catalogue.
@@ -86,7 +89,7 @@ catalogue! {
 const OF_NODES: usize = raft_node::Mutation::ALL.len();
 
 impl Mutation {
-    /// Every injected bug: those of the node, then those of the server.
+    /// The bugs in our own code: those of the node, then those of the server.
     pub const ALL: [Self; OF_NODES + HostMutation::ALL.len()] = {
         let mut all = [Self::Host(HostMutation::RetryApplied); OF_NODES + HostMutation::ALL.len()];
         let mut place = 0;
@@ -101,12 +104,29 @@ impl Mutation {
         all
     };
 
+    /// Returns [`Mutation::ALL`], then the bugs that tamper with any node.
+    pub fn every() -> impl Iterator<Item = Self> + Clone {
+        Self::ALL.into_iter().chain(Tampering::ALL.iter().copied().map(Self::Tampering))
+    }
+
+    /// Returns the features of another node without which the bug has no effect.
+    #[must_use]
+    pub const fn needs(self) -> &'static [Feature] {
+        match self {
+            Self::Tampering(mutation) => mutation.needs(),
+            Self::Host(HostMutation::SessionsNotInSnapshot) => &[Feature::Snapshots],
+            Self::Host(HostMutation::ReadBeforeApplied) => &[Feature::Reads],
+            Self::Host(_) | Self::Node(_) => &[],
+        }
+    }
+
     /// Returns the name in `snake_case`, which [`Mutation::from_str`] reads.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Node(mutation) => mutation.name(),
             Self::Host(mutation) => mutation.row().name,
+            Self::Tampering(mutation) => mutation.name(),
         }
     }
 
@@ -116,6 +136,7 @@ impl Mutation {
         match self {
             Self::Node(mutation) => mutation.breaks(),
             Self::Host(mutation) => mutation.row().breaks,
+            Self::Tampering(mutation) => mutation.breaks(),
         }
     }
 
@@ -125,6 +146,7 @@ impl Mutation {
         match self {
             Self::Node(mutation) => mutation.what(),
             Self::Host(mutation) => mutation.row().what,
+            Self::Tampering(mutation) => mutation.what(),
         }
     }
 
@@ -134,6 +156,9 @@ impl Mutation {
         match self {
             Self::Node(mutation) => mutation.source(),
             Self::Host(mutation) => mutation.row().source,
+            Self::Tampering(Tampering::ReadWithoutQuorum) => "Raft, section 8",
+            Self::Tampering(Tampering::OldConfigurationInSnapshot) => "Raft, section 7",
+            Self::Tampering(_) => "Raft, figure 2",
         }
     }
 
@@ -142,7 +167,7 @@ impl Mutation {
     pub const fn of_node(self) -> Option<raft_node::Mutation> {
         match self {
             Self::Node(mutation) => Some(mutation),
-            Self::Host(_) => None,
+            Self::Host(_) | Self::Tampering(_) => None,
         }
     }
 
@@ -150,7 +175,7 @@ impl Mutation {
     #[must_use]
     pub const fn of_host(self) -> Option<HostMutation> {
         match self {
-            Self::Node(_) => None,
+            Self::Node(_) | Self::Tampering(_) => None,
             Self::Host(mutation) => Some(mutation),
         }
     }
@@ -167,7 +192,7 @@ impl fmt::Display for NoSuchMutation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self(name) = self;
         write!(f, "there is no injected bug `{name}`: expected one that `seaworthy mutations` lists")?;
-        f.write_str(&did_you_mean(name, Mutation::ALL.iter().map(|mutation| mutation.name())))
+        f.write_str(&did_you_mean(name, Mutation::every().map(Mutation::name)))
     }
 }
 
@@ -177,7 +202,7 @@ impl FromStr for Mutation {
     type Err = NoSuchMutation;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
-        let named = Self::ALL.into_iter().find(|mutation| mutation.name() == name);
+        let named = Self::every().find(|mutation| mutation.name() == name);
         named.ok_or_else(|| NoSuchMutation(name.to_owned()))
     }
 }
@@ -189,14 +214,15 @@ mod tests {
 
     #[test]
     fn every_injected_bug_has_a_name_a_broken_property_and_a_source() {
-        for mutation in Mutation::ALL {
+        for mutation in Mutation::every() {
             assert_eq!(mutation.name().parse(), Ok(mutation));
             assert!(
                 Property::ALL.iter().any(|property| property.name() == mutation.breaks()),
                 "{mutation:?}"
             );
             assert!(!mutation.what().is_empty() && !mutation.source().is_empty());
-            assert_ne!(mutation.of_node().is_some(), mutation.of_host().is_some());
+            let is_ours = mutation.of_node().is_some() != mutation.of_host().is_some();
+            assert_eq!(is_ours, Mutation::ALL.contains(&mutation));
         }
         let last = Mutation::ALL[Mutation::ALL.len() - 1];
         assert_eq!(last, Mutation::Host(HostMutation::TornEndRefused));

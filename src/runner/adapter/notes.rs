@@ -89,7 +89,7 @@ fn rare_event(event: &Event, fx: &mut Effects<'_, AnyProcess>) {
             rare(fx, Note::Members { index: index.0, members: Box::new(members(membership)) });
         }
         Event::Compacted { base } => rare(fx, Note::Compacted { base: base.0 }),
-        // `service.rs` and `node.rs` record snapshots, since they know the contents.
+        // `server.rs` records snapshots, since it knows the contents.
         Event::SnapshotTaken { .. } | Event::SnapshotInstalled { .. } => {}
     }
 }

@@ -6,7 +6,7 @@
 use super::AnyProcess;
 use super::notes::{self, process};
 use raft_node::wal::{File, Persisted, Recovered, Sink, Wal};
-use raft_node::{Durable, PersistId, RaftNode, Write};
+use raft_node::{Durable, Entry, LogIndex, PersistId, Term, Write};
 use seaworthy_checker::record::Note;
 use sim_core::{DiskError, DiskView, Effects, FileId, WriteId};
 use std::collections::BTreeSet;
@@ -118,6 +118,14 @@ impl Store {
         Ok((store, durable))
     }
 
+    pub(super) fn metadata(&self) -> &[u8] {
+        self.wal.metadata()
+    }
+
+    pub(super) fn set_metadata(&mut self, bytes: &[u8]) {
+        self.wal.set_metadata(bytes);
+    }
+
     /// Whether the repair at the start is not durable yet.
     pub(super) const fn is_repairing(&self) -> bool {
         self.repairing.is_some()
@@ -140,13 +148,14 @@ impl Store {
         act(wal, &mut Disk { fx, epoch, issued, next, failed })
     }
 
-    /// Issues a write of the node, or queues it until it may be issued.
+    /// Issues a write of the node, or queues it until it may be issued. `remaining` is the log after a compaction.
     #[inline]
     pub(super) fn persist(
         &mut self,
         id: PersistId,
         write: &Write,
-        node: &RaftNode,
+        remaining: ((LogIndex, Term), &[Entry]),
+        epoch: u64,
         fx: &mut Effects<'_, AnyProcess>,
     ) {
         // Queued writes are issued in order with one sync each, and a snapshot has its own sync: this gives the number of the
@@ -162,8 +171,7 @@ impl Store {
         if write.compact.0 > 0 {
             notes::rare(fx, Note::PersistCompacted { write: sync_to_come, base: write.compact.0 });
         }
-        let view = node.view();
-        self.with_disk(view.term.0, fx, |wal, disk| wal.persist(id, write, &view, disk));
+        self.with_disk(epoch, fx, |wal, disk| wal.persist_with_log(id, write, remaining, disk));
     }
 
     /// Notes that a sync finished. Returns the writes of the node that are now durable. The node may learn this out of order,

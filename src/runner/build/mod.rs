@@ -4,8 +4,12 @@ pub mod clients;
 pub(crate) mod clocks;
 pub mod disks;
 pub(crate) mod keys;
+mod names;
 mod resolved;
 
+pub use names::{Unavailable, implementation, injected_bug, mutation, named_implementation, unknown_name};
+#[doc(hidden)]
+pub use names::{Unavailable as UnknownMutation, injected_bug as planted, unknown_name as unknown_mutation};
 pub use resolved::resolved;
 
 use crate::adapter::{
@@ -13,71 +17,14 @@ use crate::adapter::{
 };
 use crate::{Cluster, DynObserver, Observers, RequestTracker, StatsCollector};
 use clients::Clients;
-use core::fmt;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_kv as kv;
+use seaworthy_node::{Builtin, Difference, GuestSettings};
 use seaworthy_scenario::{Fate, Pin, RaftOptions, Scenario, Target};
 use sim_core::{Fault, ProcessId, Settings, Simulation};
 
-/// The scenario names an injected bug that this build does not have.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UnknownMutation {
-    /// The name.
-    pub name: String,
-}
-
-impl fmt::Display for UnknownMutation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = &self.name;
-        #[cfg(feature = "mutations")]
-        {
-            fmt::Display::fmt(&crate::adapter::NoSuchMutation(name.clone()), f)
-        }
-        #[cfg(not(feature = "mutations"))]
-        {
-            write!(f, "the injected bug `{name}` needs a build with `--features mutations`")
-        }
-    }
-}
-
-impl core::error::Error for UnknownMutation {}
-
-/// An injected bug.
-#[cfg(feature = "mutations")]
-pub(crate) type Bug = crate::adapter::Mutation;
-#[cfg(not(feature = "mutations"))]
-pub(crate) type Bug = core::convert::Infallible;
-
 /// An injected bug, if there is one.
-type OptionalBug = Option<Bug>;
-
-/// Returns the injected bug with this name.
-pub fn injected_bug(name: &str) -> Result<Bug, UnknownMutation> {
-    let unknown = || UnknownMutation { name: name.to_owned() };
-    #[cfg(feature = "mutations")]
-    {
-        name.parse().map_err(|_| unknown())
-    }
-    #[cfg(not(feature = "mutations"))]
-    {
-        Err(unknown())
-    }
-}
-
-#[doc(hidden)]
-pub use injected_bug as planted;
-
-/// Returns the injected bug that a scenario names.
-pub fn mutation(scenario: &Scenario) -> Result<OptionalBug, UnknownMutation> {
-    scenario.mutation.as_deref().map(injected_bug).transpose()
-}
-
-/// Returns the field `mutation` and an error message if this build has injected bugs, but not the one that the scenario names.
-#[must_use]
-pub fn unknown_mutation(scenario: &Scenario) -> Option<(&'static str, String)> {
-    let unknown = mutation(scenario).err()?;
-    cfg!(feature = "mutations").then(|| ("mutation", unknown.to_string()))
-}
+type OptionalBug = Option<names::Bug>;
 
 /// Returns the initial configuration that a node knows. It is empty if the node is not in it.
 pub(crate) fn membership(scenario: &Scenario, node: ProcessId) -> Configuration {
@@ -143,20 +90,39 @@ fn machine_options(raft: &RaftOptions) -> kv::Config {
     kv::Config::new(raft.sessions_max).expect("the scenario was checked")
 }
 
+/// Whether the node of a scenario differs from the built-in one in this way.
+pub(crate) fn differs(scenario: &Scenario, difference: Difference) -> bool {
+    matches!(implementation(scenario), Ok(Some(node)) if node.declaration().differs(difference))
+}
+
 pub(crate) fn cluster<'w>(
     scenario: &Scenario,
     seed: u64,
     observer: DynObserver<'w>,
-) -> Result<Cluster<'w>, UnknownMutation> {
+    may_be_cloned: bool,
+) -> Result<Cluster<'w>, Unavailable> {
     let mutation = mutation(scenario)?;
+    let tampering = mutation.and_then(names::tampering);
+    // With a bug around it, the built-in node runs like any other.
+    let guest = implementation(scenario)?.or_else(|| tampering.map(|_| Builtin::implementation()));
+    let guest = guest.map(|implementation| GuestSettings {
+        implementation,
+        nodes: scenario.nodes,
+        tampering,
+        may_be_cloned,
+        is_repairing: false,
+    });
     let nodes = ProcessId::all(scenario.nodes).map(|node| {
         let raft = Config {
             id: node_id(node),
-            membership: membership(scenario, node),
+            membership: if guest.is_some() { first_membership(scenario) } else { membership(scenario, node) },
             options: node_options(&scenario.options_of(node.0), mutation),
         };
         let service = service_options(&scenario.options_of(node.0), mutation);
-        ProcessConfig::Node(Box::new(NodeConfig { raft, service }))
+        match &guest {
+            Some(guest) => ProcessConfig::Guest(Box::new((NodeConfig { raft, service }, guest.clone()))),
+            None => ProcessConfig::Node(Box::new(NodeConfig { raft, service })),
+        }
     });
     let clients = Clients::of(scenario);
     let configs: Vec<_> = nodes.chain(clients.configs(scenario)).collect();
@@ -165,7 +131,13 @@ pub(crate) fn cluster<'w>(
     let requests = RequestTracker::new(scenario.nodes, clients::binds_an_answering_node(&scenario.steps));
     let disks = (0..scenario.nodes).map(|node| scenario.storage.of(node));
     let stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
-    let judge = Judge::new(scenario.nodes);
+    let mut judge = Judge::new(scenario.nodes);
+    if differs(scenario, Difference::ConfigurationOnApply) {
+        judge.expect_configurations_on_apply();
+    }
+    if differs(scenario, Difference::LateSends) {
+        judge.allow_late_sends();
+    }
     let observer = Observers { judge, requests, stats, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);
     for node in ProcessId::all(scenario.nodes) {

@@ -61,7 +61,7 @@ impl Runner<'_> {
         let machine = |node| {
             self.sim
                 .process(node)
-                .and_then(|member| member.node())
+                .and_then(|member| member.server())
                 .map(|node| node.machine().snapshot().len())
         };
         let machines = all_nodes(&self.sim).filter_map(machine).max();

@@ -146,8 +146,8 @@ impl<'a> Leadership<'a> {
         if is_joint
             && sim
                 .process(self.leader)
-                .and_then(|member| member.node())
-                .is_some_and(|node| node.leaves_joint())
+                .and_then(|member| member.server())
+                .is_some_and(|node| node.leaves_joint)
         {
             return Err(Pending::Joint);
         }

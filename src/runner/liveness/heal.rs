@@ -100,7 +100,7 @@ impl Runner<'_> {
         let holds = self
             .sim
             .process(process)
-            .and_then(|member| member.node())
+            .and_then(|member| member.server())
             .is_some_and(|node| node.holds_applies());
         if holds {
             self.log_action(Step::ReleaseApplies(Nodes { nodes: Target::Node(process.0) }));

@@ -47,7 +47,7 @@ impl Evaluator<'_> {
     }
 
     fn machine(&self, node: ProcessId) -> Option<&kv::Machine> {
-        self.sim.process(node).and_then(AnyProcess::node).map(|node| node.machine())
+        self.sim.process(node).and_then(AnyProcess::server).map(|node| node.machine())
     }
 
     /// Returns the value of a key in the state machine of a node, or `None` if the node is down.

@@ -1,7 +1,7 @@
 //! Predicates about configurations.
 
 use super::{Evaluation, Evaluator, no};
-use crate::adapter::{self, AnyProcess, EntryKind};
+use crate::adapter::{self, EntryKind};
 use crate::steps::listed;
 use seaworthy_checker::record::Members;
 use seaworthy_scenario::{InConfig, MembersAre, Membership, Target};
@@ -21,9 +21,7 @@ impl Evaluator<'_> {
 
     /// Returns the configuration at an index in the log of a node.
     fn in_log(&self, node: ProcessId, index: u64) -> Option<Members> {
-        let view = self.sim.process(node).and_then(AnyProcess::node)?.node().view();
-        let place = usize::try_from(index.checked_sub(view.base.0.0 + 1)?).ok()?;
-        match &view.log.get(place)?.kind {
+        match &self.sim.process(node)?.entry(index)?.kind {
             EntryKind::Change(membership) => Some(adapter::members(membership)),
             EntryKind::Noop | EntryKind::Command(_) => None,
         }

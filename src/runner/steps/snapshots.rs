@@ -60,7 +60,8 @@ impl Runner<'_> {
     fn complete_apply(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
         for node in nodes {
-            let behind = self.sim.process(node).and_then(|member| member.node()).map_or(0, |it| it.behind());
+            let behind =
+                self.sim.process(node).and_then(|member| member.server()).map_or(0, |it| it.behind());
             if behind == 0 {
                 let what = format!("node {node} has no entry to apply");
                 return Err(self.unmet(format!("{what}: `hold_applies` it before something is committed")));

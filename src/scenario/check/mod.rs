@@ -186,6 +186,17 @@ impl Checker {
                 c.wrong_if(!is_bound, || format!("a limit of {events} events: expected 1 to {EVENTS_MAX}"));
             });
         }
+        if let Some(label) = &scenario.implementation {
+            let is_word = |word: &str| {
+                (1..=64).contains(&word.len())
+                    && word.chars().all(|c| c.is_ascii_alphanumeric() || "._+-".contains(c))
+            };
+            self.under("implementation", |c| {
+                c.wrong_if(!label.splitn(2, '@').all(is_word), || {
+                    "not the name of a node: expected `name` or `name@version`, as `seaworthy nodes` lists them".to_owned()
+                });
+            });
+        }
         if let Some(mutation) = &scenario.mutation {
             self.under("mutation", |c| {
                 let is_name = !mutation.is_empty()

@@ -1,7 +1,7 @@
 //! Runs a scenario for the playground: returns the verdict as JSON, followed by the HTML report.
 
 use crate::locked;
-use seaworthy::execute::{Limits, Outcome, UnknownMutation, run, unknown_mutation};
+use seaworthy::execute::{Limits, Outcome, Unavailable, run, unknown_name};
 use seaworthy::fingerprint::Fingerprint;
 use seaworthy::point_of_no_return::is_by_hand;
 use seaworthy::record::{MessageFacts, Note, Record};
@@ -52,7 +52,7 @@ impl Question {
     /// Returns the scenario and the seed, or the errors in them as JSON.
     fn scenario(&self) -> Result<(Scenario, u64), Value> {
         let file = Path::new(&self.file);
-        let scenario = Scenario::of_bytes(file, self.text.as_bytes(), unknown_mutation);
+        let scenario = Scenario::of_bytes(file, self.text.as_bytes(), unknown_name);
         let scenario = scenario.map_err(|error| problems(&error))?;
         match self.seed.trim() {
             "" => Ok((scenario.clone(), scenario.seed.0)),
@@ -75,7 +75,7 @@ pub(crate) fn play(question: &str) -> String {
         .unwrap_or_else(|unknown| json!({ "bug": unknown.to_string() }).to_string())
 }
 
-fn run_and_answer(input: &Question, scenario: &Scenario, seed: u64) -> Result<String, UnknownMutation> {
+fn run_and_answer(input: &Question, scenario: &Scenario, seed: u64) -> Result<String, Unavailable> {
     let limits = Limits::of(scenario);
     let (outcome, KeepRecords) = run(scenario, seed, limits, KeepRecords)?;
     let kept = locked(&RECORDS);

@@ -21,7 +21,7 @@ fn scenario() -> Scenario {
 
 /// Returns a run after its steps.
 fn played(scenario: &Scenario) -> Runner<'_> {
-    let sim = build::cluster(scenario, 1, DynObserver::new(())).unwrap();
+    let sim = build::cluster(scenario, 1, DynObserver::new(()), true).unwrap();
     let mut runner = Runner::new(scenario, 1, Limits::default(), sim);
     runner.play().unwrap();
     runner

@@ -1,0 +1,144 @@
+//! Chooses the Raft implementation that a command runs.
+
+use crate::cli::output::{Output, shown};
+use crate::cli::{Exit, Failure};
+use crate::execute::{adapt, build, skip_reason};
+use crate::node::{BUILTIN, Declaration, Difference, Feature, Implementation};
+use crate::scenario::Scenario;
+use crate::text::escaped;
+use clap::Args;
+use std::path::Path;
+
+/// The options that choose a node.
+#[derive(Args, Debug)]
+pub(crate) struct NodeArgs {
+    /// Raft implementation to run; `nodes` lists them [default: the one that the file names, or this program's]
+    #[arg(long, value_name = "NAME", help_heading = "Raft implementation")]
+    node: Option<String>,
+}
+
+/// The choice of a node for one command.
+pub(crate) struct Nodes {
+    /// The node that the command line names.
+    chosen: Option<Implementation>,
+    /// The node for scenarios that name none.
+    usual: Implementation,
+    /// The arguments that connect to the node, for replay lines.
+    connection: Vec<String>,
+}
+
+impl Nodes {
+    /// Looks up the node of the command line.
+    pub(crate) fn new(args: &NodeArgs, output: &mut Output) -> Result<Self, Failure> {
+        // The first node that the program registered comes after the built-in one.
+        let usual =
+            crate::node::registered().into_iter().take(2).next_back().expect("there is a built-in node");
+        let mut nodes = Self { chosen: None, usual, connection: Vec::new() };
+        if let Some(label) = &args.node {
+            let named = build::named_implementation(label)
+                .map_err(|error| Failure::new(Exit::Usage, error.message))?;
+            let own = named.declaration().label();
+            if label.contains('@') && *label != own {
+                output.warn(&format!("warning: running {own} instead of {}", escaped(label)));
+            }
+            nodes.chosen = Some(named);
+        }
+        Ok(nodes)
+    }
+
+    /// Returns the node for drawn scenarios.
+    pub(crate) fn declaration(&self) -> &Declaration {
+        self.chosen.as_ref().unwrap_or(&self.usual).declaration()
+    }
+
+    /// Gives the scenario of a file its node, and the injected bug of the command line. Returns the reason if it must be skipped.
+    pub(crate) fn fit_or_skip(
+        &self,
+        path: &Path,
+        scenario: &mut Scenario,
+        mutation: Option<&String>,
+    ) -> Result<Option<String>, Failure> {
+        let own = scenario.implementation.as_deref().map(build::named_implementation).transpose();
+        let node = match &self.chosen {
+            Some(chosen) => chosen,
+            None => own.as_ref().map_err(|error| Failure::file(path, error))?.as_ref().unwrap_or(&self.usual),
+        };
+        let node = node.declaration();
+        if mutation.is_some() {
+            scenario.mutation = None;
+        }
+        // A scenario that was written for this node runs to the letter.
+        if matches!(&own, Ok(Some(own)) if own.declaration() == node) {
+            scenario.implementation = label(node);
+        } else if let Some(reason) = skip_reason(scenario, node) {
+            return Ok(Some(reason));
+        } else {
+            adapt(scenario, node);
+        }
+        if mutation.is_some() {
+            scenario.mutation = mutation.cloned();
+        }
+        build::mutation(scenario).map_err(|error| Failure::file(path, error))?;
+        Ok(None)
+    }
+
+    /// Does the same for a command with a single scenario, which has nothing to do if that is skipped.
+    pub(crate) fn fit(
+        &self,
+        path: &Path,
+        scenario: &mut Scenario,
+        mutation: Option<&String>,
+    ) -> Result<(), Failure> {
+        self.fit_or_skip(path, scenario, mutation)?.map_or(Ok(()), |reason| {
+            Err(Failure::new(Exit::NothingSelected, format!("{}: skipped: {reason}", shown(path))))
+        })
+    }
+
+    /// Checks that the command line names no other node than the one that a file was recorded with.
+    pub(crate) fn check_recorded(&self, path: &Path, recorded: Option<&str>) -> Result<(), Failure> {
+        let recorded = recorded.unwrap_or(BUILTIN);
+        match self.chosen.as_ref().map(|chosen| chosen.declaration().name()) {
+            Some(name) if recorded.split('@').next() != Some(name) => Err(Failure::file(
+                path,
+                format!("this was recorded with the node {recorded}, not with {name}"),
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the arguments that make `replay` run an implementation; `None` is the built-in one.
+    pub(crate) fn arguments(&self, implementation: Option<&str>) -> Vec<String> {
+        let is_plain = self.chosen.is_none() && self.usual.declaration().name() == BUILTIN;
+        if implementation.is_none() && is_plain {
+            return Vec::new();
+        }
+        let named = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
+        [&named[..], &self.connection].concat()
+    }
+}
+
+/// Returns how files name a node: not at all if it is the built-in one.
+pub(crate) fn label(node: &Declaration) -> Option<String> {
+    (node.name() != BUILTIN).then(|| node.label())
+}
+
+/// `seaworthy nodes`.
+pub(crate) fn list(args: &NodeArgs, output: &mut Output) -> Result<Exit, Failure> {
+    let nodes = Nodes::new(args, output)?;
+    let all = nodes.chosen.clone().map_or_else(crate::node::registered, |chosen| vec![chosen]);
+    for node in all.iter().map(Implementation::declaration) {
+        let usual = if node == nodes.usual.declaration() { "  (default)" } else { "" };
+        output.line(&format!("{}{usual}", node.label()))?;
+        for (heading, has) in [("has", true), ("lacks", false)] {
+            let features = Feature::ALL.iter().filter(|feature| node.has(**feature) == has);
+            let names: Vec<&str> = features.map(|feature| feature.name()).collect();
+            for (row, names) in names.chunks(5).enumerate() {
+                output.line(&format!("  {:<9}{}", if row == 0 { heading } else { "" }, names.join(" ")))?;
+            }
+        }
+        for difference in Difference::ALL.iter().filter(|difference| node.differs(**difference)) {
+            output.line(&format!("  differs  {}: {difference}", difference.name()))?;
+        }
+    }
+    Ok(Exit::Clean)
+}

@@ -1,0 +1,146 @@
+//! Seaworthy's own Raft node behind the trait.
+
+mod facts;
+
+use crate::{
+    Configuration, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node, NodeId, Start, Term,
+};
+use raft_node::{Config, Input, Message, Output, Outputs, RaftNode};
+
+/// The name of Seaworthy's own node.
+pub const BUILTIN: &str = "builtin";
+
+/// Seaworthy's own node.
+#[derive(Clone, Debug)]
+pub struct Builtin {
+    raft: RaftNode,
+    /// Empty between events; kept to reuse its memory.
+    outputs: Outputs,
+}
+
+/// How the built-in node starts.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct BuiltinSettings {
+    /// Whether the state on the disk is durable only with write 0; see [`RaftNode::start_repairing`].
+    pub is_repairing: bool,
+    /// Whether a node that is not in the founding configuration knows it all the same.
+    pub knows_founders: bool,
+}
+
+/// The placeholder for a message that was moved out of the outputs.
+const SENT: Message = Message::TimeoutNow { term: Term(0) };
+
+impl Builtin {
+    /// Returns it as an implementation like any other.
+    #[must_use]
+    pub fn implementation() -> Implementation {
+        let declaration = Declaration::new(BUILTIN, env!("CARGO_PKG_VERSION"));
+        Implementation::new::<Self>(
+            declaration.with_features(Feature::ALL.iter().copied()),
+            BuiltinSettings::default(),
+        )
+    }
+
+    /// Returns the Raft node.
+    #[inline]
+    #[must_use]
+    pub const fn raft(&self) -> &RaftNode {
+        &self.raft
+    }
+
+    /// Passes the outputs on. In place: outputs are large, and moving one costs as much as handling it.
+    fn perform(&mut self, host: &mut impl Host<Message>) {
+        for output in &mut self.outputs {
+            match output {
+                Output::Send { to, message } => host.send(*to, core::mem::replace(message, SENT)),
+                Output::Persist { write, .. } => {
+                    let view = self.raft.view();
+                    host.persist_from(write, (view.base, view.log));
+                }
+                Output::RearmTimer(timer) => host.rearm_timer(*timer),
+                Output::Event(report) => host.report(report),
+                Output::Apply { index, entry } => host.apply(*index, entry),
+                Output::SetTimer { timer, range } => host.set_timer(*timer, *range),
+                Output::CancelTimer(timer) => host.cancel_timer(*timer),
+                Output::Accepted { index, term } => host.accept(*index, *term),
+                Output::Refused { reason } => host.refuse(*reason),
+                Output::Forwarded { to } => host.forward(*to),
+                Output::Install { snapshot } => host.install(snapshot),
+                Output::ReadReady { id, index } => host.serve_read(*id, *index),
+                Output::ReadRefused { id, .. } => host.refuse_read(*id),
+            }
+        }
+        self.outputs.clear();
+    }
+}
+
+impl Node for Builtin {
+    type Message = Message;
+    type Settings = BuiltinSettings;
+
+    fn start(settings: &BuiltinSettings, start: &Start, host: &mut impl Host<Message>) -> Self {
+        let knows = settings.knows_founders || start.configuration.contains(start.id);
+        let membership = if knows { start.configuration.clone() } else { Configuration::default() };
+        let config = Config { id: start.id, membership, options: start.options.clone() };
+        let begin = if settings.is_repairing { RaftNode::start_repairing } else { RaftNode::start };
+        let mut outputs = Outputs::new();
+        let raft = begin(config, &start.durable, host.now(), &mut outputs);
+        // The state machine has the snapshot from the disk already.
+        outputs.retain(|output| !matches!(output, Output::Install { .. }));
+        let mut node = Self { raft, outputs };
+        node.perform(host);
+        node
+    }
+
+    // Inlined, so that the kind of event is known and nothing is converted at run time.
+    #[inline(always)]
+    fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
+        let input = match event {
+            Event::Message { from, mut message } => {
+                self.raft.step_message(host.now(), from, &mut message, &mut self.outputs);
+                return self.perform(host);
+            }
+            Event::Timer(timer) => Input::TimerFired(timer),
+            Event::Durable(id) => Input::Persisted(id),
+            Event::Propose(command) => Input::Propose(command),
+            Event::Campaign => Input::Campaign,
+            Event::Applied(index) => Input::Applied(index),
+            Event::Read { id, mode } => Input::Read { id, mode },
+            Event::Transfer { to } => Input::Transfer { to },
+            Event::Change(request) => Input::Change(request),
+            Event::SnapshotTaken { index, data } => Input::Snapshot { index, data },
+            Event::Compact { keep } => Input::Compact { keep },
+            Event::SendSnapshot { to } => Input::SendSnapshot { to },
+            Event::ForgetLeader => Input::ForgetLeader,
+            Event::Unreachable(node) => Input::Unreachable(node),
+        };
+        self.raft.step(host.now(), input, &mut self.outputs);
+        self.perform(host);
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.raft.view().leader
+    }
+
+    #[inline(always)]
+    fn describe(message: &Message) -> MessageFacts {
+        facts::facts(message)
+    }
+
+    fn size(message: &Message) -> u32 {
+        message.bytes()
+    }
+
+    fn set_term(message: &mut Message, new: Term) {
+        if let Message::RequestVoteResponse { term, .. }
+        | Message::AppendEntries { term, .. }
+        | Message::AppendEntriesResponse { term, .. } = message
+        {
+            *term = new;
+        }
+    }
+
+    fn duplicate(&self) -> Option<Self> {
+        Some(self.clone())
+    }
+}

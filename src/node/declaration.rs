@@ -1,0 +1,222 @@
+//! What an implementation says about itself: its name, its features, and how it differs from the Raft paper.
+
+#[cfg(doc)]
+use crate::{Event, Options};
+use core::fmt;
+use core::str::FromStr;
+use seaworthy_checker::diagnostics::did_you_mean;
+use seaworthy_checker::text::escaped;
+
+/// Defines an enum with one row per variant: documentation, name in Rust, name in files, and a phrase for messages.
+macro_rules! table {
+    ($(#[$doc:meta])+ $type:ident $noun:literal { $($(#[$row:meta])+ $variant:ident $name:literal $phrase:literal;)+ }) => {
+        $(#[$doc])+
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[non_exhaustive]
+        pub enum $type {
+            $($(#[$row])+ $variant,)+
+        }
+
+        impl $type {
+            #[doc = concat!("Every ", $noun, ".")]
+            pub const ALL: &[Self] = &[$(Self::$variant),+];
+
+            /// Returns the name in files and in the protocol of `--node-command`.
+            #[must_use]
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $name,)+
+                }
+            }
+        }
+
+        impl fmt::Display for $type {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(match self {
+                    $(Self::$variant => $phrase,)+
+                })
+            }
+        }
+
+        impl FromStr for $type {
+            type Err = String;
+
+            fn from_str(name: &str) -> Result<Self, String> {
+                Self::ALL.iter().copied().find(|one| one.name() == name).ok_or_else(|| {
+                    let names = [$($name),+];
+                    let hint = did_you_mean(name, names);
+                    format!("there is no {} `{}`: expected one of {}{hint}", $noun, escaped(name), names.join(", "))
+                })
+            }
+        }
+    };
+}
+
+table! {
+    /// Something that a node can do besides elections and log replication.
+    ///
+    /// `run` skips a scenario that needs a feature which the node lacks, and `fuzz` draws scenarios without it.
+    Feature "feature" {
+        /// Follows [`Options::noop_on_election`]. A node without a choice declares [`Difference::AlwaysNoop`] or nothing.
+        OptionalNoop "optional_noop" "an empty entry after an election";
+        /// Follows [`Options::pre_vote`].
+        PreVote "pre_vote" "PreVote";
+        /// Follows [`Options::check_quorum`].
+        CheckQuorum "check_quorum" "CheckQuorum";
+        /// Follows [`Options::priority`].
+        Priority "priority" "election priorities";
+        /// Handles [`Event::Transfer`].
+        Transfer "transfer" "leadership transfer";
+        /// Handles [`Event::ForgetLeader`].
+        ForgetLeader "forget_leader" "a request to forget the leader";
+        /// Handles [`Event::Unreachable`].
+        ReportUnreachable "report_unreachable" "reports of unreachable nodes";
+        /// Follows [`Options::forward_proposals`].
+        ForwardProposals "forward_proposals" "forwarding of proposals";
+        /// Handles [`Event::Read`] as the leader. Without it, clients read through the log.
+        Reads "reads" "reads that bypass the log";
+        /// Handles [`Event::Read`] as a follower too.
+        FollowerReads "follower_reads" "reads at followers";
+        /// Follows [`Options::lease_reads`].
+        LeaseReads "lease_reads" "lease reads";
+        /// Handles an [`Event::Change`] that adds or removes one voter, and can start outside the configuration.
+        ConfigurationChanges "configuration_changes" "configuration changes";
+        /// Handles changes of several voters, through a joint configuration that the leader leaves by itself.
+        JointConsensus "joint_consensus" "joint consensus";
+        /// Stays in a joint configuration until it is asked to leave, if the change says so.
+        ExplicitJoint "explicit_joint" "joint configurations that are left on request";
+        /// Has members that receive the log and do not vote.
+        Learners "learners" "learners";
+        /// Keeps leading after its own removal if [`Options::step_down_on_removal`] is off.
+        LeadAfterRemoval "lead_after_removal" "a leader that stays after its removal";
+        /// Handles [`Event::SnapshotTaken`] and [`Event::Compact`], and sends snapshots to followers that need them.
+        Snapshots "snapshots" "snapshots";
+        /// Handles [`Event::SendSnapshot`].
+        SendSnapshot "send_snapshot" "sending a snapshot on request";
+        /// Follows [`Options::snapshot_chunk_bytes`].
+        SnapshotChunks "snapshot_chunks" "snapshots in chunks";
+        /// Follows [`Options::entries_per_append_max`].
+        EntriesPerAppend "entries_per_append" "a limit on the entries in one message";
+        /// Follows [`Options::bytes_per_append_max`].
+        BytesPerAppend "bytes_per_append" "a limit on the bytes in one message";
+        /// Follows [`Options::in_flight_messages_max`].
+        InFlightMessages "in_flight_messages" "a limit on the messages in flight";
+        /// Follows [`Options::in_flight_bytes_max`].
+        InFlightBytes "in_flight_bytes" "a limit on the bytes in flight";
+        /// Follows [`Options::uncommitted_bytes_max`].
+        UncommittedBytes "uncommitted_bytes" "a limit on uncommitted bytes";
+        /// Follows [`Options::batch_delay_ns`].
+        BatchDelay "batch_delay" "a delay for batching proposals";
+        /// Follows [`Options::apply_window`].
+        ApplyWindow "apply_window" "a limit on the entries that wait to be applied";
+        /// Implements [`Node::set_term`](crate::Node::set_term).
+        SetTerm "set_term" "a way to change the term in a message";
+    }
+}
+
+table! {
+    /// A way in which a correct node may differ from the built-in one. The checks respect it, and `run` skips scenarios that
+    /// cannot hold with it.
+    Difference "difference" {
+        /// A configuration takes effect when its entry is applied, as in etcd, instead of when it is appended.
+        ConfigurationOnApply "configuration_on_apply" "uses a configuration only once it is applied";
+        /// A new leader always appends an empty entry.
+        AlwaysNoop "always_noop" "always appends an entry after an election";
+        /// A message that waited in a queue still leaves after the node has changed its term or role.
+        LateSends "late_sends" "sends queued messages late";
+        /// The node panics on purpose when it notices that a disk has lost durable data.
+        PanicsAfterDataLoss "panics_after_data_loss" "panics after a disk has lost durable data";
+    }
+}
+
+/// The name, version, features and differences of an implementation.
+///
+/// ```
+/// use seaworthy_node::{Declaration, Difference, Feature};
+///
+/// let declaration = Declaration::new("my-raft", "0.3.1")
+///     .with_features([Feature::PreVote, Feature::Snapshots])
+///     .with_differences([Difference::AlwaysNoop]);
+/// assert!(declaration.has(Feature::PreVote) && !declaration.has(Feature::Transfer));
+/// ```
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Declaration {
+    name: String,
+    version: String,
+    features: Vec<Feature>,
+    differences: Vec<Difference>,
+}
+
+impl Declaration {
+    /// Declares a node that elects leaders and replicates a log as in the Raft paper, and has no other feature.
+    ///
+    /// # Panics
+    ///
+    /// If [`Declaration::try_new`] fails.
+    #[must_use]
+    pub fn new(name: &str, version: &str) -> Self {
+        Self::try_new(name, version).unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    /// Does the same as [`Declaration::new`], for a name and a version from outside the program.
+    ///
+    /// # Errors
+    ///
+    /// Unless both have 1 to 64 ASCII letters, digits and `.`, `_`, `+`, `-`, and begin with a letter or digit.
+    pub fn try_new(name: &str, version: &str) -> Result<Self, String> {
+        for (what, word) in [("name", name), ("version", version)] {
+            let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "._+-".contains(c));
+            if !is_plain || word.len() > 64 || !word.starts_with(|c: char| c.is_ascii_alphanumeric()) {
+                let word = escaped(&word.chars().take(70).collect::<String>());
+                return Err(format!(
+                    "the {what} `{word}` is invalid: expected 1 to 64 letters, digits and . _ + -, first a letter or digit"
+                ));
+            }
+        }
+        Ok(Self { name: name.into(), version: version.into(), features: Vec::new(), differences: Vec::new() })
+    }
+
+    /// Adds features.
+    #[must_use]
+    pub fn with_features(mut self, features: impl IntoIterator<Item = Feature>) -> Self {
+        self.features.extend(features);
+        self
+    }
+
+    /// Adds differences.
+    #[must_use]
+    pub fn with_differences(mut self, differences: impl IntoIterator<Item = Difference>) -> Self {
+        self.differences.extend(differences);
+        self
+    }
+
+    /// Returns the name, which `--node` takes.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the version.
+    #[must_use]
+    pub fn version(&self) -> &str {
+        &self.version
+    }
+
+    /// Returns `name@version`, as it stands in replay lines, capsules and reports.
+    #[must_use]
+    pub fn label(&self) -> String {
+        format!("{}@{}", self.name, self.version)
+    }
+
+    /// Returns whether the node has a feature.
+    #[must_use]
+    pub fn has(&self, feature: Feature) -> bool {
+        self.features.contains(&feature)
+    }
+
+    /// Returns whether the node differs in this way.
+    #[must_use]
+    pub fn differs(&self, difference: Difference) -> bool {
+        self.differences.contains(&difference)
+    }
+}

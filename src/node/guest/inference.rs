@@ -1,0 +1,231 @@
+//! Passes the actions of a guest to the host, with the reports that follow from them and without repeated ones.
+//!
+//! [`Host::report`] states the rules.
+
+use super::contract::Contract;
+use super::writes::Writes;
+use crate::{
+    Action, Configuration, Entries, Envelope, HardState, Host, LogIndex, LogWrite, NodeId, Payload, Report,
+    Role, Snapshot, Start, Term, Write,
+};
+use std::sync::Arc;
+
+/// What the host has been told about a guest.
+#[derive(Clone, Debug)]
+pub(super) struct Inference {
+    pub(super) hard: HardState,
+    pub(super) commit: LogIndex,
+    pub(super) writes: Writes,
+    contract: Contract,
+    role: (Role, Term),
+    configuration: Option<(LogIndex, Arc<Configuration>)>,
+    /// The metadata for the next write.
+    metadata: Option<Payload>,
+    configuration_on_apply: bool,
+    reports_log: bool,
+    reports_commits: bool,
+}
+
+impl Inference {
+    pub(super) fn new(start: &Start, nodes: u16, configuration_on_apply: bool) -> Self {
+        let writes = Writes::new(start.durable.clone());
+        Self {
+            hard: start.durable.hard,
+            commit: writes.snapshot_index(),
+            contract: Contract::new(start.id, nodes, writes.snapshot_index()),
+            writes,
+            role: (Role::Follower, start.durable.hard.term),
+            configuration: None,
+            metadata: None,
+            configuration_on_apply,
+            reports_log: false,
+            reports_commits: false,
+        }
+    }
+
+    pub(super) fn leads(&self) -> bool {
+        self.role == (Role::Leader, self.hard.term)
+    }
+
+    /// Reports the configuration that a node starts with, unless its first `actions` do.
+    pub(super) fn begin(
+        &mut self,
+        start: &Start,
+        actions: &[Action<Envelope>],
+        host: &mut impl Host<Envelope>,
+    ) {
+        let reports =
+            actions.iter().any(|action| matches!(action, Action::Report(Report::Membership { .. })));
+        if reports && !self.configuration_on_apply {
+            return;
+        }
+        let (index, membership) = match &start.durable.snapshot {
+            Some(snapshot) => (snapshot.index, Arc::clone(&snapshot.membership)),
+            None if start.configuration.contains(start.id) => {
+                (LogIndex::ZERO, Arc::new(start.configuration.clone()))
+            }
+            None => (LogIndex::ZERO, Arc::default()),
+        };
+        self.report(&Report::Membership { index, membership }, host);
+    }
+
+    /// Passes on all actions, and empties the list.
+    ///
+    /// # Panics
+    ///
+    /// If one breaks the contract.
+    pub(super) fn perform(&mut self, actions: &mut Vec<Action<Envelope>>, host: &mut impl Host<Envelope>) {
+        let mut actions = actions.drain(..);
+        while let Some(action) = actions.next() {
+            if let Err(what) = self.contract.check(&action, &self.writes) {
+                panic!("invalid action: the node {what}");
+            }
+            match action {
+                Action::Report(report) => self.report(&report, host),
+                Action::Persist(write) => self.persist(write, host),
+                Action::SetMetadata(bytes) => self.metadata = Some(bytes),
+                Action::Install(snapshot) => self.install(&snapshot, host),
+                Action::Apply(index, entry) => {
+                    if index > self.commit && !self.reports_commits {
+                        // A leader commits entries of earlier terms together with one of its own, not one by one.
+                        self.commit = last_applied(actions.as_slice()).max(index);
+                        host.report(&Report::Committed(self.commit));
+                    }
+                    host.apply(index, &entry);
+                }
+                other => other.perform(host),
+            }
+        }
+    }
+
+    fn report(&mut self, report: &Report, host: &mut impl Host<Envelope>) {
+        let is_news = match *report {
+            Report::Term(term) if term != self.hard.term => {
+                self.hard = HardState { term, vote: None };
+                true
+            }
+            Report::Vote { term, candidate } => return self.vote(term, Some(candidate), host),
+            Report::Role { role, term } => {
+                self.vote(term, None, host);
+                let before = core::mem::replace(&mut self.role, (role, term));
+                role != before.0 || (term != before.1 && role != Role::Follower)
+            }
+            Report::Committed(index) => {
+                self.reports_commits = true;
+                // A node may count from 0 again although its snapshot is committed.
+                index >= self.covered() && core::mem::replace(&mut self.commit, index) != index
+            }
+            Report::Appended { .. } | Report::Truncated { .. } => {
+                self.reports_log = true;
+                true
+            }
+            Report::Membership { index, ref membership } => {
+                let covered = self.covered();
+                let before = self.configuration.replace((index, Arc::clone(membership)));
+                before
+                    .is_none_or(|(at, before)| at.max(covered) != index.max(covered) || before != *membership)
+            }
+            Report::Term(_)
+            | Report::SnapshotTaken { .. }
+            | Report::SnapshotInstalled { .. }
+            | Report::Compacted { .. } => false,
+        };
+        if is_news {
+            host.report(report);
+        }
+    }
+
+    /// Returns the index of the latest snapshot.
+    fn covered(&self) -> LogIndex {
+        self.contract.installed.unwrap_or_else(|| self.writes.snapshot_index())
+    }
+
+    /// Reports a later term, and a new vote in the current one.
+    fn vote(&mut self, term: Term, vote: Option<NodeId>, host: &mut impl Host<Envelope>) {
+        if term > self.hard.term {
+            self.report(&Report::Term(term), host);
+        }
+        if let Some(candidate) = vote
+            && term == self.hard.term
+            && self.hard.vote.replace(candidate) != vote
+        {
+            host.report(&Report::Vote { term, candidate });
+        }
+    }
+
+    fn install(&mut self, snapshot: &Arc<Snapshot>, host: &mut impl Host<Envelope>) {
+        host.install(snapshot);
+        self.commit = self.commit.max(snapshot.index);
+        let keeps_later = self.writes.holds(snapshot.index, snapshot.term)
+            && self.configuration.as_ref().is_some_and(|(index, _)| *index > snapshot.index);
+        if !keeps_later {
+            self.configuration = None;
+            let membership = Arc::clone(&snapshot.membership);
+            self.report(&Report::Membership { index: snapshot.index, membership }, host);
+        }
+    }
+
+    fn persist(&mut self, mut write: Write, host: &mut impl Host<Envelope>) {
+        if let Some(HardState { term, vote }) = write.hard {
+            self.vote(term, vote, host);
+        }
+        if let Some(snapshot) = &write.snapshot {
+            if self.contract.installed.take_if(|index| *index == snapshot.index).is_none() {
+                host.report(&Report::SnapshotTaken { index: snapshot.index, term: snapshot.term });
+            }
+            // The snapshot has a file of its own, so a crash can come between it and the log.
+            if write.log.is_some() || write.compact != LogIndex::ZERO {
+                let first =
+                    Write { hard: write.hard.take(), snapshot: write.snapshot.take(), ..Write::default() };
+                self.writes.issue(&first, false, host);
+            }
+        }
+        if let Some(log) = write.log.as_ref().filter(|_| !self.reports_log) {
+            self.report_log(log, host);
+        }
+        if let Some(bytes) = self.metadata.take() {
+            host.set_metadata(bytes.as_slice());
+        }
+        if write.compact <= self.writes.state.base.0 {
+            write.compact = LogIndex::ZERO;
+        } else {
+            // The checks take the entries of a write from the log in memory, so they must still be there.
+            if write.log.as_ref().is_some_and(|log| log.first <= write.compact) {
+                let first = Write { hard: write.hard.take(), log: write.log.take(), ..Write::default() };
+                self.writes.issue(&first, false, host);
+            }
+            host.report(&Report::Compacted { base: write.compact });
+        }
+        self.writes.issue(&write, true, host);
+    }
+
+    /// Reports what a write changes in the log. Entries that it only writes again are no change.
+    fn report_log(&self, LogWrite { first, entries }: &LogWrite, host: &mut impl Host<Envelope>) {
+        let indexed = (first.0..).map(LogIndex).zip(entries.as_slice());
+        let same = indexed.take_while(|(index, entry)| self.writes.entry(*index) == Some(entry)).count();
+        let first = first.advanced_by(same);
+        if first <= self.writes.state.last_index() {
+            host.report(&Report::Truncated { from: first });
+        }
+        if same < entries.len() {
+            let entries =
+                if same == 0 { entries.clone() } else { Entries::from_slice(&entries.as_slice()[same..]) };
+            host.report(&Report::Appended { first, entries });
+        }
+    }
+}
+
+/// Returns the last index that is applied before the log changes again; 0 if there is none.
+fn last_applied(actions: &[Action<Envelope>]) -> LogIndex {
+    let mut last = LogIndex::ZERO;
+    for action in actions {
+        match action {
+            Action::Apply(index, _) => last = *index,
+            Action::Persist(Write { log: Some(_), .. })
+            | Action::Install(_)
+            | Action::Report(Report::Appended { .. }) => break,
+            _ => {}
+        }
+    }
+    last
+}

@@ -1,0 +1,198 @@
+//! Runs any implementation as one node type, and keeps the promises that the traits make to it.
+//!
+//! A guest gets only the events that it declared, and learns of durable writes in order. Its actions pass the injected bug
+//! (`tampering.rs`), are validated (`contract.rs`), and get the reports that it left out (`inference.rs`).
+
+mod contract;
+mod inference;
+mod instance;
+mod writes;
+
+use crate::tampering::Tamperer;
+use crate::{
+    Actions, BadChange, Change, ChangeRequest, Difference, Entry, Envelope, Event, Feature, Host,
+    Implementation, LogIndex, MessageFacts, Node, NodeId, PersistId, Refusal, Start, Tampering, Transition,
+};
+use inference::Inference;
+use instance::Instance;
+
+/// Which implementation a guest runs, and how.
+#[derive(Clone, Debug)]
+pub struct GuestSettings {
+    /// The implementation.
+    pub implementation: Implementation,
+    /// The number of nodes in the cluster.
+    pub nodes: u16,
+    /// The injected bug.
+    pub tampering: Option<Tampering>,
+    /// Whether the run may clone the node.
+    pub may_be_cloned: bool,
+    /// Whether the state on the disk is durable only with write 0.
+    pub is_repairing: bool,
+}
+
+/// A node of any implementation.
+#[derive(Clone, Debug)]
+pub struct Guest {
+    settings: GuestSettings,
+    phase: Phase,
+    /// Empty between events.
+    actions: Actions<Envelope>,
+    tamperer: Option<Tamperer>,
+    inference: Inference,
+}
+
+#[derive(Clone, Debug)]
+enum Phase {
+    /// The server repairs its log. Like a real one, it starts Raft only afterwards.
+    Repairing(Box<Start>),
+    Running(Instance),
+}
+
+impl Guest {
+    /// Returns an entry of the log that the node has written.
+    #[must_use]
+    pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
+        self.inference.writes.entry(index)
+    }
+
+    fn launch(&mut self, host: &mut impl Host<Envelope>) {
+        let Phase::Repairing(start) = &mut self.phase else { return };
+        if let Some(tamperer) = &self.tamperer {
+            tamperer.change_start(start);
+        }
+        self.actions.now = host.now();
+        let GuestSettings { implementation, may_be_cloned, .. } = &self.settings;
+        let instance = Instance::start(implementation, start, *may_be_cloned, &mut self.actions);
+        self.inference.begin(start, &self.actions.list, host);
+        self.phase = Phase::Running(instance);
+        self.perform(host);
+    }
+
+    fn step(&mut self, event: Event<Envelope>, host: &mut impl Host<Envelope>) {
+        let Phase::Running(instance) = &mut self.phase else { return };
+        self.actions.now = host.now();
+        let event = match &mut self.tamperer {
+            Some(tamperer) => {
+                let Inference { hard, commit, .. } = self.inference;
+                tamperer.change_event(event, hard.term, commit, &mut self.actions)
+            }
+            None => Some(event),
+        };
+        if let Some(event) = event {
+            instance.handle(event, &mut self.actions);
+        }
+        self.perform(host);
+    }
+
+    fn perform(&mut self, host: &mut impl Host<Envelope>) {
+        if let Some(tamperer) = &mut self.tamperer {
+            tamperer.change_actions(&mut self.actions.list);
+        }
+        self.inference.perform(&mut self.actions.list, host);
+        while let Some(write) = self.tamperer.as_ref().and_then(Tamperer::early_write) {
+            self.step(Event::Durable(write), host);
+        }
+    }
+
+    fn has(&self, feature: Feature) -> bool {
+        self.settings.implementation.declaration().has(feature)
+    }
+
+    /// Whether the node has the features for an event.
+    fn handles(&self, event: &Event<Envelope>) -> bool {
+        match event {
+            Event::Message { .. }
+            | Event::Timer(_)
+            | Event::Durable(_)
+            | Event::Propose(_)
+            | Event::Campaign
+            | Event::Applied(_) => true,
+            Event::Read { .. } => {
+                self.has(Feature::Reads) && (self.inference.leads() || self.has(Feature::FollowerReads))
+            }
+            Event::Transfer { .. } => self.has(Feature::Transfer),
+            Event::Change(request) => self.handles_change(request),
+            Event::SnapshotTaken { .. } | Event::Compact { .. } => self.has(Feature::Snapshots),
+            Event::SendSnapshot { .. } => self.has(Feature::SendSnapshot),
+            Event::ForgetLeader => self.has(Feature::ForgetLeader),
+            Event::Unreachable(_) => self.has(Feature::ReportUnreachable),
+        }
+    }
+
+    fn handles_change(&self, ChangeRequest { changes, transition }: &ChangeRequest) -> bool {
+        let is_explicit = changes.is_empty() || *transition == Transition::Explicit;
+        let is_joint = changes.len() != 1 || *transition != Transition::Auto;
+        let adds_learner = changes.iter().any(|change| matches!(change, Change::AddLearner(_)));
+        self.has(Feature::ConfigurationChanges)
+            && (!is_explicit || self.has(Feature::ExplicitJoint))
+            && (!is_joint || self.has(Feature::JointConsensus))
+            && (!adds_learner || self.has(Feature::Learners))
+    }
+}
+
+/// Refuses an event if it expects an answer.
+fn decline(event: &Event<Envelope>, is_running: bool, host: &mut impl Host<Envelope>) {
+    match event {
+        Event::Read { id, .. } => host.refuse_read(*id),
+        Event::Change(_) if is_running => host.refuse(Refusal::BadChange(BadChange::NotJoint)),
+        Event::Transfer { to } | Event::SendSnapshot { to } if is_running => {
+            host.refuse(Refusal::NotAMember(*to))
+        }
+        Event::Propose(_) | Event::Change(_) | Event::Transfer { .. } | Event::SendSnapshot { .. } => {
+            host.refuse(Refusal::NotLeader { leader: None });
+        }
+        _ => {}
+    }
+}
+
+impl Node for Guest {
+    type Message = Envelope;
+    type Settings = GuestSettings;
+
+    fn start(settings: &GuestSettings, start: &Start, host: &mut impl Host<Envelope>) -> Self {
+        let implementation = &settings.implementation;
+        let on_apply = implementation.declaration().differs(Difference::ConfigurationOnApply);
+        let mut guest = Self {
+            settings: settings.clone(),
+            phase: Phase::Repairing(Box::new(start.clone())),
+            actions: Actions::default(),
+            tamperer: settings.tampering.map(|bug| Tamperer::new(bug, implementation, start)),
+            inference: Inference::new(start, settings.nodes, on_apply),
+        };
+        if !settings.is_repairing {
+            guest.launch(host);
+        }
+        guest
+    }
+
+    fn handle(&mut self, event: Event<Envelope>, host: &mut impl Host<Envelope>) {
+        let is_running = matches!(self.phase, Phase::Running(_));
+        match event {
+            Event::Durable(PersistId(0)) => self.launch(host),
+            Event::Durable(write) => {
+                self.inference.writes.finish(write);
+                while let Some(write) = self.inference.writes.next_durable() {
+                    self.step(Event::Durable(write), host);
+                }
+            }
+            event if is_running && self.handles(&event) => self.step(event, host),
+            event => decline(&event, is_running, host),
+        }
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        match &self.phase {
+            Phase::Repairing(_) => None,
+            Phase::Running(instance) => instance.leader().filter(|leader| leader.0 < self.settings.nodes),
+        }
+    }
+
+    fn describe(message: &Envelope) -> MessageFacts {
+        message.facts
+    }
+
+    fn size(message: &Envelope) -> u32 {
+        message.bytes
+    }
+}

@@ -1,0 +1,87 @@
+//! What a node can do.
+
+use crate::{
+    Entry, LocalTime, LogIndex, NodeId, PersistId, ReadId, Refusal, Report, Snapshot, Term, TimeoutRange,
+    Timer, Write,
+};
+#[cfg(doc)]
+use crate::{Event, Start};
+use std::sync::Arc;
+
+/// The server around a node. `M` is the type of the node's messages.
+///
+/// Calls take effect in their order. One that cannot be carried out, such as a write that leaves a gap in the log, counts as a
+/// panic of the node, with a message that says what is wrong.
+pub trait Host<M> {
+    /// Returns what the node's clock shows, in nanoseconds. It stands still during an event. Faults make it drift, and jump in
+    /// both directions.
+    fn now(&self) -> LocalTime;
+
+    /// Sends a message to another node now.
+    fn send(&mut self, to: NodeId, message: M);
+
+    /// Begins an atomic write. Returns the id that [`Event::Durable`] will report: 1 for the first write since the start, then 2,
+    /// and so on. A crash may lose any write that is not durable yet, together with all later ones.
+    ///
+    /// A snapshot has a file of its own: a crash may keep it, with the term and vote, and lose the rest of the same write.
+    fn persist(&mut self, write: &Write) -> PersistId;
+
+    /// Does the same as [`Host::persist`], for a node that lends its log: the base, and the entries after it. A host that
+    /// rewrites the log file then needs no copy of its own.
+    #[doc(hidden)]
+    fn persist_from(&mut self, write: &Write, log: ((LogIndex, Term), &[Entry])) -> PersistId {
+        let _ = log;
+        self.persist(write)
+    }
+
+    /// Adds bytes to the next write, for durable state that [`Write`] has no field for, such as a commit index. They replace
+    /// earlier ones, and come back in [`Start::metadata`].
+    fn set_metadata(&mut self, bytes: &[u8]);
+
+    /// Starts a timer with a delay that the host draws from the range. Replaces a running timer.
+    ///
+    /// Scenarios and the shrinker hold and fire [`Timer::Election`] and [`Timer::Heartbeat`]. Use [`Timer::Batch`] for any other
+    /// deadline.
+    fn set_timer(&mut self, timer: Timer, range: TimeoutRange);
+
+    /// Starts a timer again with the delay that was last drawn for it.
+    fn rearm_timer(&mut self, timer: Timer);
+
+    /// Stops a timer.
+    fn cancel_timer(&mut self, timer: Timer);
+
+    /// Hands a committed entry to the state machine. Call it for every entry, also empty ones and configurations, in order. After
+    /// a start or an [install](Host::install), begin with the entry after the snapshot.
+    fn apply(&mut self, index: LogIndex, entry: &Entry);
+
+    /// Replaces the state machine by a snapshot from the leader. Then [persist](Host::persist) the snapshot.
+    fn install(&mut self, snapshot: &Arc<Snapshot>);
+
+    /// Answers the current proposal or change: it is in the leader's log at this index.
+    fn accept(&mut self, index: LogIndex, term: Term);
+
+    /// Answers the current request: it has no effect, now or later.
+    fn refuse(&mut self, reason: Refusal);
+
+    /// Answers the current proposal: the node sent it on to the leader.
+    fn forward(&mut self, to: NodeId);
+
+    /// Serves a read as soon as the state machine has applied everything up to `index`.
+    fn serve_read(&mut self, id: ReadId, index: LogIndex);
+
+    /// Refuses a read.
+    fn refuse_read(&mut self, id: ReadId);
+
+    /// Reports a change of the node's state in memory. Repeating a term, vote, role, commit index or configuration is harmless.
+    ///
+    /// A node must report each [role](Report::Role), and each [configuration](Report::Membership) other than the one of its
+    /// snapshot or the founding one. The host infers the rest:
+    ///
+    /// | state | inferred from | report it yourself if |
+    /// |---|---|---|
+    /// | term and vote | [`Write::hard`] | the node acts on them before it persists them |
+    /// | log | [`Write::log`], until the node first reports a change of its log | the node commits entries before it persists them |
+    /// | commit index | [`Host::apply`] | the node commits entries before it applies them |
+    /// | snapshot, compaction | [`Write::snapshot`], [`Write::compact`] | never |
+    fn report(&mut self, report: &Report);
+}

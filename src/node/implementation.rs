@@ -1,0 +1,103 @@
+//! Hides the types of a node and its messages, so that the simulator is compiled once for all implementations.
+
+use crate::actions::Converting;
+use crate::{Actions, Declaration, Event, MessageFacts, Node, NodeId, Start, Term};
+use core::any::Any;
+use core::fmt;
+use std::sync::Arc;
+
+/// A [`Node`] type with its declaration and settings. Clones share them.
+#[derive(Clone)]
+pub struct Implementation {
+    declaration: Arc<Declaration>,
+    start: Arc<StartFn>,
+    with_term: fn(Envelope, Term) -> Envelope,
+}
+
+type StartFn = dyn Fn(&Start, &mut Actions<Envelope>) -> Box<dyn AnyNode> + Send + Sync;
+
+impl Implementation {
+    /// Creates an implementation whose nodes have the type `N`.
+    #[must_use]
+    pub fn new<N: Node>(declaration: Declaration, settings: N::Settings) -> Self {
+        let start = move |start: &Start, actions: &mut Actions<Envelope>| -> Box<dyn AnyNode> {
+            Box::new(N::start(&settings, start, &mut Converting(actions, Envelope::seal::<N>)))
+        };
+        Self {
+            declaration: Arc::new(declaration),
+            start: Arc::new(start),
+            with_term: Envelope::with_term::<N>,
+        }
+    }
+
+    /// Returns the declaration.
+    #[must_use]
+    pub fn declaration(&self) -> &Declaration {
+        &self.declaration
+    }
+
+    /// Returns a message of this implementation with another term.
+    pub(crate) fn with_term(&self, message: Envelope, term: Term) -> Envelope {
+        (self.with_term)(message, term)
+    }
+
+    pub(crate) fn start(&self, start: &Start, actions: &mut Actions<Envelope>) -> Box<dyn AnyNode> {
+        (self.start)(start, actions)
+    }
+}
+
+impl fmt::Debug for Implementation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.declaration.label())
+    }
+}
+
+/// A message of any implementation.
+#[derive(Clone, Debug)]
+pub struct Envelope {
+    /// The result of [`Node::describe`].
+    pub facts: MessageFacts,
+    /// The result of [`Node::size`].
+    pub bytes: u32,
+    message: Arc<dyn Any + Send + Sync>,
+}
+
+impl Envelope {
+    fn seal<N: Node>(message: N::Message) -> Self {
+        Self { facts: N::describe(&message), bytes: N::size(&message), message: Arc::new(message) }
+    }
+
+    fn with_term<N: Node>(self, term: Term) -> Self {
+        let mut message = self.open::<N>();
+        N::set_term(&mut message, term);
+        Self::seal::<N>(message)
+    }
+
+    fn open<N: Node>(self) -> N::Message {
+        Arc::unwrap_or_clone(self.message.downcast().expect("all nodes of a cluster have one implementation"))
+    }
+}
+
+/// A [`Node`] of any type.
+pub(crate) trait AnyNode: Send {
+    /// Handles an event.
+    fn step(&mut self, event: Event<Envelope>, actions: &mut Actions<Envelope>);
+
+    fn known_leader(&self) -> Option<NodeId>;
+
+    fn copy(&self) -> Option<Box<dyn AnyNode>>;
+}
+
+impl<N: Node> AnyNode for N {
+    fn step(&mut self, event: Event<Envelope>, actions: &mut Actions<Envelope>) {
+        self.handle(event.map(Envelope::open::<N>), &mut Converting(actions, Envelope::seal::<N>));
+    }
+
+    fn known_leader(&self) -> Option<NodeId> {
+        self.leader()
+    }
+
+    fn copy(&self) -> Option<Box<dyn AnyNode>> {
+        Some(Box::new(self.duplicate()?))
+    }
+}

@@ -1,0 +1,94 @@
+//! Connects any Raft implementation to the Seaworthy simulator.
+//!
+//! A [`Node`] is the Raft state machine of one server. [`Event`]s go in, and it acts through a [`Host`]. The simulator is the
+//! rest of the server: the network, timers, a write-ahead log on a disk that fails, a key-value store and its clients.
+//!
+//! This node elects itself in a cluster of one. `docs/your-raft.md` builds a complete Raft in the same way.
+//!
+//! ```
+//! use seaworthy_node::*;
+//!
+//! struct Solo {
+//!     id: NodeId,
+//!     term: Term,
+//!     leads: bool,
+//! }
+//!
+//! impl Node for Solo {
+//!     type Message = std::convert::Infallible;
+//!     type Settings = ();
+//!
+//!     fn start((): &(), start: &Start, host: &mut impl Host<Self::Message>) -> Self {
+//!         let term = start.durable.hard.term.next();
+//!         host.persist(&Write { hard: Some(HardState { term, vote: Some(start.id) }), ..Write::default() });
+//!         host.report(&Report::Role { role: Role::Candidate, term });
+//!         Self { id: start.id, term, leads: false }
+//!     }
+//!
+//!     fn handle(&mut self, event: Event<Self::Message>, host: &mut impl Host<Self::Message>) {
+//!         // A vote counts once it is durable.
+//!         if let Event::Durable(_) = event {
+//!             self.leads = true;
+//!             host.report(&Report::Role { role: Role::Leader, term: self.term });
+//!         }
+//!     }
+//!
+//!     fn leader(&self) -> Option<NodeId> {
+//!         self.leads.then_some(self.id)
+//!     }
+//!
+//!     fn describe(message: &Self::Message) -> MessageFacts {
+//!         match *message {}
+//!     }
+//! }
+//!
+//! // Pass it to `seaworthy::main` for the command line, or register it for scenarios that name it.
+//! register(Implementation::new::<Solo>(Declaration::new("solo", "1.0"), ()));
+//! assert_eq!(find("solo").unwrap().declaration().label(), "solo@1.0");
+//! ```
+//!
+//! | type | use |
+//! |---|---|
+//! | [`Node`] | the trait that you implement, and its rules |
+//! | [`Start`], [`Event`] | what goes in |
+//! | [`Host`] | what a node can do |
+//! | [`Declaration`] | name, version, the [`Feature`]s that a node has, and its [`Difference`]s from the Raft paper |
+//! | [`Implementation`] | a node type with its declaration, ready to run |
+//! | [`Tampering`] | bugs to inject around your node, to see that the search finds them |
+//! | [`Actions`] | a host that only records, for unit tests and for async code |
+
+mod actions;
+mod builtin;
+mod declaration;
+mod event;
+mod guest;
+mod host;
+mod implementation;
+mod node;
+mod registry;
+mod tampering;
+
+pub use actions::{Action, Actions};
+pub use builtin::BUILTIN;
+pub use declaration::{Declaration, Difference, Feature};
+pub use event::{Event, Start};
+pub use host::Host;
+pub use implementation::Implementation;
+pub use node::Node;
+pub use registry::{find, register, registered};
+pub use tampering::Tampering;
+
+pub use raft_node::{
+    BadChange, Change, ChangeRequest, Configuration, Durable, Entries, Entry, EntryKind, Event as Report,
+    HardState, LocalTime, LogIndex, LogWrite, NodeId, Options, Payload, PersistId, ReadId, ReadMode, Refusal,
+    RoleKind as Role, Snapshot, Term, TimeoutRange, Timer, Transition, Write,
+};
+pub use seaworthy_checker::record::MessageFacts;
+
+// For the runner.
+#[doc(hidden)]
+pub use {
+    builtin::{Builtin, BuiltinSettings},
+    guest::{Guest, GuestSettings},
+    implementation::Envelope,
+};

@@ -1,0 +1,267 @@
+//! What a server has besides its Raft node: files, a state machine and pending reads. It carries out what the node asks for.
+
+#[cfg(feature = "mutations")]
+use super::HostMutation;
+use super::notes::{self, command_hash, process};
+use super::service::{self, Reader, Service, ServiceOptions, answer_to};
+use super::store::Store;
+use super::{Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message};
+use seaworthy_checker::record::{Hash64, Note};
+use seaworthy_kv::{Answer, Machine};
+use seaworthy_node::{
+    Durable, Entry, Host, LocalTime, LogIndex, NodeId, PersistId, ReadId, Refusal, Report, Role, Snapshot,
+    Term, TimeoutRange, Timer, Write,
+};
+use sim_core::{DiskView, Effects, Span, TimerId};
+use std::sync::Arc;
+
+/// A server without its Raft node.
+#[derive(Clone, Debug)]
+pub(crate) struct Server {
+    pub(super) store: Store,
+    pub(super) service: Service,
+    /// Reads whose index is not known yet.
+    pub(super) reads: Vec<(ReadId, Reader)>,
+    pub(super) last_read: u64,
+    last_write: PersistId,
+    /// The term that the node reported last.
+    pub(super) term: u64,
+    pub(super) leads: bool,
+    /// Whether a joint configuration is in force that the leader leaves by itself.
+    pub(crate) leaves_joint: bool,
+    /// Whether the node's next snapshot comes from its own state machine.
+    took_snapshot: bool,
+    /// Whether the node has handed over entries since it last learned what is applied.
+    pub(super) got_entries: bool,
+    /// Why the node refused the current request.
+    pub(super) refusal: Option<Refusal>,
+}
+
+impl Server {
+    /// Starts a server from its disk. Returns `None` if the disk is corrupt; the process has stopped then.
+    pub(super) fn boot(
+        life: u32,
+        options: ServiceOptions,
+        disk: &DiskView<'_>,
+        fx: &mut Effects<'_, AnyProcess>,
+    ) -> Option<(Self, Durable)> {
+        let (store, durable) = match Store::recover(disk, fx) {
+            Ok(recovered) => recovered,
+            Err(what) => return refuse(what, fx),
+        };
+        #[cfg(feature = "mutations")]
+        let durable = match options.mutation {
+            Some(HostMutation::RecoveryDropsLastEntry) => without_last_entry(durable),
+            Some(HostMutation::TornEndRefused) if store.is_repairing() => {
+                return refuse("the end of the log is corrupt".into(), fx);
+            }
+            _ => durable,
+        };
+        let (snapshot, contents) = match durable.snapshot.as_deref().map(service::read).transpose() {
+            Ok(snapshot) => snapshot.unzip(),
+            Err(what) => return refuse(what, fx),
+        };
+        let from: (u64, Hash64) =
+            snapshot.as_ref().map_or_else(Default::default, |facts| (facts.index, facts.log));
+        let skip =
+            usize::try_from(from.0 - durable.base.0.0).expect("a log in memory has a length in memory");
+        let after = durable.log.iter().skip(skip);
+        let last_hash = after.fold(from.1, |hash, entry| hash.then(entry.term.0, command_hash(entry)));
+        notes::rare(
+            fx,
+            Note::Recovered {
+                term: durable.hard.term.0,
+                vote: durable.hard.vote.map(process),
+                last_index: durable.last_index().0.max(from.0),
+                last_hash,
+                snapshot: snapshot.map(Box::new),
+            },
+        );
+        let mut service = Service::new(options);
+        if let Some(contents) = contents {
+            service.install(contents, fx);
+        }
+        let server = Self {
+            store,
+            service,
+            reads: Vec::new(),
+            // Read ids are never reused after a restart: answers to old reads may still be on their way.
+            last_read: u64::from(life - 1) << 32,
+            last_write: PersistId(0),
+            term: durable.hard.term.0,
+            leads: false,
+            leaves_joint: false,
+            took_snapshot: false,
+            got_entries: false,
+            refusal: None,
+        };
+        Some((server, durable))
+    }
+
+    pub(crate) const fn machine(&self) -> &Machine {
+        self.service.machine()
+    }
+
+    /// Returns the number of committed entries that are not applied.
+    pub(crate) fn behind(&self) -> usize {
+        self.service.behind()
+    }
+
+    /// Whether the state machine is held.
+    pub(crate) const fn holds_applies(&self) -> bool {
+        self.service.is_held()
+    }
+
+    fn take_reader(&mut self, id: ReadId) -> Option<Reader> {
+        let place = self.reads.iter().position(|(read, _)| *read == id)?;
+        Some(self.reads.swap_remove(place).1)
+    }
+
+    /// Remembers what the server needs of a rare report.
+    #[cold]
+    fn remember(&mut self, report: &Report) {
+        match report {
+            Report::Term(term) => self.term = term.0,
+            Report::Role { role, .. } => self.leads = *role == Role::Leader,
+            Report::Membership { membership, .. } => self.leaves_joint = membership.auto_leave(),
+            Report::SnapshotTaken { .. } => self.took_snapshot = true,
+            _ => {}
+        }
+    }
+}
+
+/// Only for an injected bug.
+#[cfg(feature = "mutations")]
+fn without_last_entry(mut durable: Durable) -> Durable {
+    durable.log.pop();
+    durable
+}
+
+/// Stops the node because its disk is corrupt.
+fn refuse(what: String, fx: &mut Effects<'_, AnyProcess>) -> Option<(Server, Durable)> {
+    notes::rare(fx, Note::StorageCorrupt { what: what.into() });
+    fx.stop();
+    None
+}
+
+const fn timer_id(timer: Timer) -> TimerId {
+    match timer {
+        Timer::Election => ELECTION,
+        Timer::Heartbeat => HEARTBEAT,
+        Timer::Batch => BATCH,
+    }
+}
+
+/// A server during one event.
+pub(super) struct ServerHost<'a, 'w> {
+    pub(super) server: &'a mut Server,
+    pub(super) fx: &'a mut Effects<'w, AnyProcess>,
+}
+
+impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
+    #[inline(always)]
+    fn now(&self) -> LocalTime {
+        LocalTime(self.fx.clock().0)
+    }
+
+    #[inline(always)]
+    fn send(&mut self, to: NodeId, message: M) {
+        self.fx.send(process(to), message.into());
+    }
+
+    fn persist(&mut self, write: &Write) -> PersistId {
+        assert!(write.compact == LogIndex::ZERO, "a node that compacts its log lends the rest of it");
+        Host::<M>::persist_from(self, write, Default::default())
+    }
+
+    #[inline(always)]
+    fn persist_from(&mut self, write: &Write, log: ((LogIndex, Term), &[Entry])) -> PersistId {
+        let Self { server, fx } = self;
+        if core::mem::take(&mut server.took_snapshot)
+            && let Some(snapshot) = &write.snapshot
+        {
+            let facts =
+                service::facts(snapshot).expect("a node persists a snapshot as the state machine wrote it");
+            notes::rare(fx, Note::Snapshot(Box::new(facts)));
+        }
+        server.last_write = server.last_write.next();
+        server.store.persist(server.last_write, write, log, server.term, fx);
+        server.last_write
+    }
+
+    fn set_metadata(&mut self, bytes: &[u8]) {
+        self.server.store.set_metadata(bytes);
+    }
+
+    #[inline]
+    fn set_timer(&mut self, timer: Timer, range: TimeoutRange) {
+        let (min, max) = (Span::from_nanos(range.min_ns), Span::from_nanos(range.max_ns));
+        self.fx.set_random_timer(timer_id(timer), min, max, self.server.term);
+    }
+
+    #[inline(always)]
+    fn rearm_timer(&mut self, timer: Timer) {
+        self.fx.rearm_timer(timer_id(timer));
+    }
+
+    #[inline]
+    fn cancel_timer(&mut self, timer: Timer) {
+        self.fx.cancel_timer(timer_id(timer));
+    }
+
+    #[inline(always)]
+    fn apply(&mut self, index: LogIndex, entry: &Entry) {
+        self.server.service.take(index, entry, self.fx);
+        self.server.got_entries = true;
+    }
+
+    fn install(&mut self, snapshot: &Arc<Snapshot>) {
+        match service::read(snapshot) {
+            Ok((facts, contents)) => {
+                notes::rare(self.fx, Note::Installed(Box::new(facts)));
+                self.server.service.install(contents, self.fx);
+            }
+            Err(what) => {
+                notes::rare(self.fx, Note::StorageFailed { what: what.into() });
+                self.fx.stop();
+            }
+        }
+    }
+
+    #[inline]
+    fn accept(&mut self, index: LogIndex, term: Term) {
+        self.fx.note(Note::Accepted { index: index.0, term: term.0 });
+    }
+
+    fn refuse(&mut self, reason: Refusal) {
+        self.server.refusal = Some(reason);
+        let (leader, why) = notes::refusal(reason);
+        notes::rare(self.fx, Note::Refused { leader, why });
+    }
+
+    fn forward(&mut self, to: NodeId) {
+        notes::rare(self.fx, Note::Forwarded { to: process(to) });
+    }
+
+    fn serve_read(&mut self, id: ReadId, index: LogIndex) {
+        notes::rare(self.fx, Note::ReadReady { read: id.0, index: index.0 });
+        if let Some(reader) = self.server.take_reader(id) {
+            self.server.service.serve(index.0, reader, self.fx);
+        }
+    }
+
+    fn refuse_read(&mut self, id: ReadId) {
+        notes::rare(self.fx, Note::ReadRefused { read: id.0 });
+        if let Some(Reader { client: Some((client, id)), .. }) = self.server.take_reader(id) {
+            answer_to(client, Answered { id, answer: Answer::Unavailable, index: 0 }, self.fx);
+        }
+    }
+
+    #[inline(always)]
+    fn report(&mut self, report: &Report) {
+        if !matches!(report, Report::Appended { .. } | Report::Committed(_)) {
+            self.server.remember(report);
+        }
+        notes::event(report, self.fx);
+    }
+}

@@ -1,0 +1,102 @@
+//! Looks up what a scenario names: its implementation of Raft and its injected bug.
+
+use core::fmt;
+use seaworthy_checker::diagnostics::did_you_mean;
+use seaworthy_checker::text::escaped;
+use seaworthy_node::{BUILTIN, Difference, Implementation, Tampering};
+use seaworthy_scenario::Scenario;
+
+/// The scenario names a node or an injected bug that this program does not have, or a bug that its node cannot have.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unavailable {
+    /// The name.
+    pub name: String,
+    /// What is wrong, and what to do.
+    pub message: String,
+}
+
+impl fmt::Display for Unavailable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl core::error::Error for Unavailable {}
+
+/// An injected bug.
+#[cfg(feature = "mutations")]
+pub(crate) type Bug = crate::adapter::Mutation;
+#[cfg(not(feature = "mutations"))]
+pub(crate) type Bug = core::convert::Infallible;
+
+/// Returns the injected bug with this name.
+pub fn injected_bug(name: &str) -> Result<Bug, Unavailable> {
+    #[cfg(feature = "mutations")]
+    let bug = name.parse::<Bug>().map_err(|error| error.to_string());
+    #[cfg(not(feature = "mutations"))]
+    let bug = Err(format!("the injected bug `{name}` needs a build with `--features mutations`"));
+    bug.map_err(|message| Unavailable { name: name.to_owned(), message })
+}
+
+/// Returns the injected bug that a scenario names, if its node can have it.
+pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
+    let bug = scenario.mutation.as_deref().map(injected_bug).transpose()?;
+    #[cfg(feature = "mutations")]
+    if let Some(bug) = bug
+        && let Some(implementation) = implementation(scenario)?
+    {
+        let (name, declaration) = (bug.name(), implementation.declaration());
+        let lacking = bug.needs().iter().find(|feature| !declaration.has(**feature));
+        let message = match (bug.of_node(), lacking) {
+            (Some(_), _) => format!("the injected bug `{name}` exists only in the built-in node"),
+            (_, Some(feature)) => {
+                format!("the injected bug `{name}` needs {feature}, which {} lacks", declaration.name())
+            }
+            (None, None) => return Ok(Some(bug)),
+        };
+        return Err(Unavailable { name: name.to_owned(), message });
+    }
+    Ok(bug)
+}
+
+/// Returns the bug if it tampers with the events and actions of a node.
+pub(super) const fn tampering(bug: Bug) -> Option<Tampering> {
+    #[cfg(feature = "mutations")]
+    if let Bug::Tampering(tampering) = bug {
+        return Some(tampering);
+    }
+    let _: Bug = bug;
+    None
+}
+
+/// Returns the registered implementation for `name` or `name@version`.
+pub fn named_implementation(label: &str) -> Result<Implementation, Unavailable> {
+    seaworthy_node::find(label).ok_or_else(|| {
+        let all = seaworthy_node::registered();
+        let names: Vec<&str> = all.iter().map(|one| one.declaration().name()).collect();
+        let message = format!(
+            "this program has no node `{}`, only {}: use the program that registers it, or give its --node-command{}",
+            escaped(label),
+            names.join(", "),
+            did_you_mean(label, names.iter().copied())
+        );
+        Unavailable { name: label.to_owned(), message }
+    })
+}
+
+/// Returns the implementation that a scenario names, unless it is the built-in one.
+pub fn implementation(scenario: &Scenario) -> Result<Option<Implementation>, Unavailable> {
+    let named = scenario.implementation.as_deref().map(named_implementation).transpose()?;
+    Ok(named.filter(|named| named.declaration().name() != BUILTIN))
+}
+
+/// Returns a field and an error message if the scenario names an injected bug or a difference that does not exist. A build
+/// without injected bugs accepts every name of one.
+#[must_use]
+pub fn unknown_name(scenario: &Scenario) -> Option<(&'static str, String)> {
+    if let Some(error) = scenario.not_for.iter().find_map(|name| name.parse::<Difference>().err()) {
+        return Some(("not_for", error));
+    }
+    let unknown = injected_bug(scenario.mutation.as_deref()?).err()?;
+    cfg!(feature = "mutations").then_some(("mutation", unknown.message))
+}

@@ -1,0 +1,76 @@
+//! The options of a scenario that belong to each feature.
+
+use core::mem::take;
+use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_scenario::{RaftChange, RaftOptions, Scenario};
+
+/// Whether a scenario that sets the options of this feature is usually about something else.
+pub(super) const fn is_tuning(feature: Feature) -> bool {
+    matches!(
+        feature,
+        Feature::OptionalNoop
+            | Feature::SnapshotChunks
+            | Feature::EntriesPerAppend
+            | Feature::BytesPerAppend
+            | Feature::InFlightMessages
+            | Feature::InFlightBytes
+            | Feature::UncommittedBytes
+            | Feature::BatchDelay
+            | Feature::ApplyWindow
+    )
+}
+
+/// Sets the options of a feature to what a node without it does.
+pub(super) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declaration) {
+    let without =
+        RaftOptions { noop_on_election: node.differs(Difference::AlwaysNoop), ..RaftOptions::default() };
+    macro_rules! reset {
+        ($($option:ident),+) => {{
+            $(scenario.raft.$option = without.$option;)+
+            scenario.node_options.retain(|_, own| {
+                let was_set = $(own.$option.take().is_some())|+;
+                !was_set || *own != RaftChange::default()
+            });
+        }};
+    }
+    match feature {
+        Feature::OptionalNoop => reset!(noop_on_election),
+        Feature::PreVote => reset!(pre_vote),
+        Feature::CheckQuorum => reset!(check_quorum, lease_reads),
+        Feature::Priority => reset!(priority),
+        Feature::ForwardProposals => reset!(forward_proposals),
+        Feature::LeaseReads => reset!(lease_reads),
+        Feature::LeadAfterRemoval => reset!(step_down_on_removal),
+        Feature::SnapshotChunks => reset!(snapshot_chunk),
+        Feature::EntriesPerAppend => reset!(entries_per_append),
+        Feature::BytesPerAppend => reset!(bytes_per_append),
+        Feature::InFlightMessages => reset!(in_flight_messages),
+        Feature::InFlightBytes => reset!(in_flight_bytes),
+        Feature::UncommittedBytes => reset!(uncommitted_bytes),
+        Feature::BatchDelay => reset!(batch_delay),
+        Feature::ApplyWindow => reset!(apply_window),
+        Feature::Snapshots => {
+            reset!(snapshot_after);
+            scenario.initial.retain(|_, disk| disk.snapshot.is_none());
+        }
+        Feature::ConfigurationChanges => {
+            let nodes = usize::from(scenario.nodes);
+            scenario.members.take_if(|members| members.voters.len() + members.learners.len() < nodes);
+        }
+        Feature::Learners => {
+            if let Some(members) = scenario.members.as_mut().filter(|members| !members.learners.is_empty()) {
+                members.voters.append(&mut members.learners);
+                members.voters.sort_unstable();
+            }
+        }
+        Feature::Reads | Feature::FollowerReads => {
+            if let Some(reads) = scenario.workload.as_mut().map(|workload| &mut workload.reads) {
+                reads.log += take(&mut reads.follower);
+                if feature == Feature::Reads {
+                    reads.log += take(&mut reads.read_index) + take(&mut reads.lease);
+                }
+            }
+        }
+        _ => {}
+    }
+}
