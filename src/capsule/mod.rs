@@ -14,9 +14,11 @@ mod tests;
 
 #[doc(hidden)]
 pub use MinimalReproduction as Story;
+#[cfg(feature = "strategy")]
+pub(crate) use keep::write;
 pub use keep::{KeepError, keep};
-#[cfg(any(feature = "cli", feature = "strategy"))]
-pub(crate) use keep::{replace, target, write};
+#[cfg(feature = "cli")]
+pub(crate) use keep::{replace, target};
 pub use read::CapsuleError;
 pub use replay::{Answer, Replayed};
 pub use schedule::Schedule;
