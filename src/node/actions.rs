@@ -25,6 +25,8 @@ pub enum Action<M> {
     Apply(LogIndex, Entry),
     /// [`Host::install`].
     Install(Arc<Snapshot>),
+    /// [`Host::request_snapshot`].
+    RequestSnapshot,
     /// [`Host::accept`].
     Accept(LogIndex, Term),
     /// [`Host::refuse`].
@@ -52,6 +54,7 @@ impl<M> Action<M> {
             Self::CancelTimer(timer) => host.cancel_timer(timer),
             Self::Apply(index, entry) => host.apply(index, &entry),
             Self::Install(snapshot) => host.install(&snapshot),
+            Self::RequestSnapshot => host.request_snapshot(),
             Self::Accept(index, term) => host.accept(index, term),
             Self::Refuse(reason) => host.refuse(reason),
             Self::Forward(to) => host.forward(to),
@@ -116,6 +119,10 @@ macro_rules! record_calls {
 
         fn install(&mut $this, snapshot: &Arc<Snapshot>) {
             $actions.list.push(Action::Install(Arc::clone(snapshot)));
+        }
+
+        fn request_snapshot(&mut $this) {
+            $actions.list.push(Action::RequestSnapshot);
         }
 
         fn accept(&mut $this, index: LogIndex, term: Term) {

@@ -57,6 +57,10 @@ pub trait Host<M> {
     /// Replaces the state machine by a snapshot from the leader. Then [persist](Host::persist) the snapshot.
     fn install(&mut self, snapshot: &Arc<Snapshot>);
 
+    /// Asks the state machine for a snapshot now, for example for a member that joined after the latest one.
+    /// [`Event::SnapshotTaken`] follows, unless nothing was applied since the latest snapshot.
+    fn request_snapshot(&mut self);
+
     /// Answers the current proposal or change: it is in the leader's log at this index.
     fn accept(&mut self, index: LogIndex, term: Term);
 

@@ -128,7 +128,9 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             );
         }
         self.server.got_entries = false;
-        if let Some((index, data)) = self.server.service.snapshot(false) {
+        if let Some((index, data)) =
+            self.server.service.snapshot(core::mem::take(&mut self.server.wants_snapshot))
+        {
             self.step_rarely(Event::SnapshotTaken { index, data }, fx);
         }
     }

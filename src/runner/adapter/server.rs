@@ -31,8 +31,10 @@ pub(crate) struct Server {
     pub(crate) leaves_joint: bool,
     /// Whether the node's next snapshot comes from its own state machine.
     took_snapshot: bool,
-    /// Whether the node has handed over entries since it last learned what is applied.
+    /// Whether the node has handed over entries, or asked for a snapshot, since it last learned what is applied.
     pub(super) got_entries: bool,
+    /// Whether the node has asked for a snapshot.
+    pub(super) wants_snapshot: bool,
     /// Why the node refused the current request.
     pub(super) refusal: Option<Refusal>,
 }
@@ -93,6 +95,7 @@ impl Server {
             leaves_joint: false,
             took_snapshot: false,
             got_entries: false,
+            wants_snapshot: false,
             refusal: None,
         };
         Some((server, durable))
@@ -226,6 +229,10 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
                 self.fx.stop();
             }
         }
+    }
+
+    fn request_snapshot(&mut self) {
+        (self.server.wants_snapshot, self.server.got_entries) = (true, true);
     }
 
     #[inline]
