@@ -19,6 +19,7 @@ mod store;
 pub use client::{ClientConfig, ClientProcess};
 pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
+pub(crate) use recovered::recover_configurations;
 pub use recovered::{RecoveredState, recover_state};
 #[doc(hidden)]
 pub use recovered::{RecoveredState as Found, recover_state as found};

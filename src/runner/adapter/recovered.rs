@@ -3,8 +3,8 @@
 //! Owns the way from files to the state that the node would recover. Must not depend on the simulator's disks.
 
 use super::{notes, service};
-use raft_node::EntryKind;
 use raft_node::wal::{Recovered, Wal};
+use raft_node::{Configuration, Durable, EntryKind};
 use seaworthy_checker::record::Members;
 
 /// The state that a node recovers from its disk.
@@ -30,11 +30,9 @@ pub fn recover_state(log: &[u8], tail: &[u8], snapshot: &[u8]) -> Result<Recover
     snapshot.map(service::facts).transpose()?;
     let covered = snapshot.map(|snapshot| (snapshot.index.0, snapshot.term.0, &*snapshot.membership));
     let (covered_index, covered_term) = covered.map_or((0, 0), |(index, term, _)| (index, term));
-    let changes = (durable.base.0.0 + 1..).zip(&durable.log).filter_map(|(index, entry)| match &entry.kind {
-        EntryKind::Change(membership) if index > covered_index => Some((index, &**membership)),
-        EntryKind::Change(_) | EntryKind::Noop | EntryKind::Command(_) => None,
-    });
-    let in_force = changes.last().or_else(|| covered.map(|(index, _, membership)| (index, membership)));
+    let in_force = changes(&durable, covered_index)
+        .last()
+        .or_else(|| covered.map(|(index, _, membership)| (index, membership)));
     let last_index = durable.last_index().0;
     let last = match durable.log.last() {
         Some(entry) if last_index >= covered_index => (entry.term.0, last_index),
@@ -44,6 +42,29 @@ pub fn recover_state(log: &[u8], tail: &[u8], snapshot: &[u8]) -> Result<Recover
         members: in_force.map(|(_, membership)| notes::members(membership)),
         members_index: in_force.map_or(0, |(index, _)| index),
         last,
+    })
+}
+
+/// Reads the configuration of the snapshot, or else takes `initial`, and then all later ones in the log, each with its index.
+pub(crate) fn recover_configurations(
+    log: &[u8],
+    tail: &[u8],
+    snapshot: &[u8],
+    initial: Members,
+) -> Vec<(u64, Members)> {
+    let durable = Wal::recover(log, tail, snapshot, 0).map(|found| found.durable).unwrap_or_default();
+    let snapshot = durable.snapshot.as_ref();
+    let first =
+        snapshot.map_or((0, initial), |snapshot| (snapshot.index.0, notes::members(&snapshot.membership)));
+    let later = changes(&durable, first.0).map(|(index, membership)| (index, notes::members(membership)));
+    [first].into_iter().chain(later).collect()
+}
+
+/// Returns the configurations in the log after an index.
+fn changes(durable: &Durable, after: u64) -> impl Iterator<Item = (u64, &Configuration)> {
+    (durable.base.0.0 + 1..).zip(&durable.log).filter_map(move |(index, entry)| match &entry.kind {
+        EntryKind::Change(membership) if index > after => Some((index, &**membership)),
+        EntryKind::Change(_) | EntryKind::Noop | EntryKind::Command(_) => None,
     })
 }
 

@@ -6,6 +6,8 @@
 //! can be elected. If only some of its links work, this node must also have working links in both directions with a quorum,
 //! and no node of the core may disrupt a leader that it does not hear: all need pre_vote and check_quorum (thesis §9.6; H.
 //! Howard and I. Abraham, "Raft does not guarantee liveness in the face of network faults", 2020).
+//!
+//! A node that uses a configuration only once it is applied may campaign with any from its current one to the last in its log.
 
 use seaworthy_checker::record::Members;
 use seaworthy_scenario::Connectivity;
@@ -23,6 +25,8 @@ pub(super) struct NodeFacts {
     pub(super) members: Arc<Members>,
     /// The index of the entry with this configuration.
     pub(super) members_index: u64,
+    /// The later configurations in its log, with their indexes. Empty unless it uses them only once they are applied.
+    pub(super) unapplied: Vec<(u64, Members)>,
     /// The term and index of its last entry.
     pub(super) last: (u64, u64),
     /// Its priority as a leader.
@@ -33,6 +37,14 @@ pub(super) struct NodeFacts {
     pub(super) leads: bool,
     /// Whether it can start from its disk.
     pub(super) boots: bool,
+}
+
+impl NodeFacts {
+    /// Returns the configurations that the node uses now, or may use without a change of its log.
+    fn configurations(&self) -> impl Iterator<Item = (u64, &Members)> {
+        let unapplied = self.unapplied.iter().map(|(index, members)| (*index, members));
+        [(self.members_index, &*self.members)].into_iter().chain(unapplied)
+    }
 }
 
 /// The facts about all nodes.
@@ -71,9 +83,9 @@ impl Survey {
     /// Returns the configurations that may come into force if only `core` runs.
     fn relevant<'a>(&'a self, core: &'a [ProcessId]) -> impl Iterator<Item = &'a Members> {
         // Earlier configurations are committed, or will be replaced by committed ones.
-        let later = core.iter().map(|node| self.facts(*node));
-        let later = later.filter(|facts| facts.members_index > self.committed);
-        self.settled.iter().chain(later.map(|facts| &*facts.members))
+        let later = core.iter().flat_map(|node| self.facts(*node).configurations());
+        let later = later.filter(|(index, _)| *index > self.committed);
+        self.settled.iter().chain(later.map(|(_, members)| members))
     }
 
     /// Returns the first configuration that may come into force and of which `core` has no quorum.
@@ -89,9 +101,10 @@ impl Survey {
 
     /// Whether `electors`, with `node` among them, can elect `node`.
     fn can_win(&self, node: ProcessId, electors: &[ProcessId]) -> bool {
-        let members = &self.facts(node).members;
         let votes = |voter: ProcessId| electors.contains(&voter) && self.votes_for(voter, node);
-        members.is_voter(node) && members.is_quorum(votes)
+        self.facts(node)
+            .configurations()
+            .all(|(_, members)| members.is_voter(node) && members.is_quorum(votes))
     }
 
     fn can_progress(&self, core: &[ProcessId]) -> bool {
@@ -142,8 +155,8 @@ impl Survey {
     /// Whether `core` can make progress with everything that `node`, a node outside of it, replicates until it steps down.
     fn is_harmless(&self, node: ProcessId, core: &[ProcessId]) -> bool {
         let facts = self.facts(node);
-        let is_in_force = facts.members_index <= self.committed;
-        !facts.leads || is_in_force || facts.members.is_quorum(|one| core.contains(&one))
+        let mut later = facts.configurations().filter(|(index, _)| *index > self.committed);
+        !facts.leads || later.all(|(_, members)| members.is_quorum(|one| core.contains(&one)))
     }
 
     /// Returns a core of all nodes with all links.
@@ -200,6 +213,9 @@ impl Survey {
         let full = Core::full(nodes.clone());
         if !nodes.iter().all(|node| self.facts(*node).is_guarded) {
             return Core { instead: Some("not all nodes have pre_vote and check_quorum"), ..full };
+        }
+        if nodes.iter().any(|node| !self.facts(*node).unapplied.is_empty()) {
+            return Core { instead: Some("a node has a configuration that it has not applied"), ..full };
         }
         let mut order = nodes;
         for _ in 0..TRIES {

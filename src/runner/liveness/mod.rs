@@ -8,12 +8,13 @@ mod converge;
 mod core;
 mod heal;
 
-use crate::adapter::{self, LOG, SNAPSHOT, TAIL, recover_state};
-use crate::build::membership;
+use crate::adapter::{self, LOG, SNAPSHOT, TAIL, recover_configurations, recover_state};
+use crate::build::{differs, membership};
 use crate::{Halt, Runner, all_nodes};
 use core::{Core, EVERY_NODE, NodeFacts, Survey};
 use seaworthy_checker::record::Members;
 use seaworthy_checker::violation::Property;
+use seaworthy_node::Difference;
 use seaworthy_scenario::{Connectivity, Core as Asked, End, Live};
 use sim_core::{Fault, ProcessId};
 use std::sync::Arc;
@@ -141,6 +142,7 @@ impl Runner<'_> {
         let mut facts = NodeFacts {
             members: Arc::default(),
             members_index: 0,
+            unapplied: Vec::new(),
             last: (0, 0),
             priority: raft.priority,
             is_guarded: raft.pre_vote && raft.check_quorum,
@@ -148,15 +150,28 @@ impl Runner<'_> {
             boots: true,
         };
         let state = &self.sim.observer().judge.cluster().nodes[node.index()];
+        let is_on_apply = differs(self.scenario, Difference::ConfigurationOnApply);
         if state.up {
             facts.leads = state.leads();
             facts.members = Arc::clone(&state.members);
             facts.members_index = state.members_index;
             facts.last = (state.log.last_term(), state.log.last_index());
+            if is_on_apply {
+                let later = state.members_index.max(state.log.base()) + 1..=state.log.last_index();
+                facts.unapplied =
+                    later.filter_map(|index| Some((index, self.evaluator().in_log(node, index)?))).collect();
+            }
             return facts;
         }
         let file = |file| self.sim.file(node, file);
         match recover_state(file(LOG), file(TAIL), file(SNAPSHOT)) {
+            // Only the node knows how much of its log it will apply when it starts.
+            Ok(found) if is_on_apply => {
+                facts.unapplied =
+                    recover_configurations(file(LOG), file(TAIL), file(SNAPSHOT), self.first_members(node));
+                let (index, members) = facts.unapplied.remove(0);
+                (facts.members_index, facts.members, facts.last) = (index, Arc::new(members), found.last);
+            }
             Ok(found) => {
                 facts.members = Arc::new(found.members.unwrap_or_else(|| self.first_members(node)));
                 facts.members_index = found.members_index;

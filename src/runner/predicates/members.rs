@@ -20,7 +20,7 @@ impl Evaluator<'_> {
     }
 
     /// Returns the configuration at an index in the log of a node.
-    fn in_log(&self, node: ProcessId, index: u64) -> Option<Members> {
+    pub(crate) fn in_log(&self, node: ProcessId, index: u64) -> Option<Members> {
         match &self.sim.process(node)?.entry(index)?.kind {
             EntryKind::Change(membership) => Some(adapter::members(membership)),
             EntryKind::Noop | EntryKind::Command(_) => None,

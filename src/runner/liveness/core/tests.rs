@@ -16,6 +16,7 @@ fn cluster(lasts: &[(u64, u64)]) -> Survey {
     let facts = |last: &(u64, u64)| NodeFacts {
         members: Arc::new(members.clone()),
         members_index: 0,
+        unapplied: Vec::new(),
         last: *last,
         priority: 0,
         is_guarded: true,
@@ -216,4 +217,35 @@ fn a_leader_outside_sends_the_core_no_configuration_without_a_quorum_in_it() {
     led.nodes[2].members_index = 2;
     led.nodes[2].members = Arc::new(Members { voters: ids(&[0, 1, 2]), ..Members::default() });
     assert!(links_from_outside(&led) > 10);
+}
+
+/// Returns four nodes whose logs end with the removal of node 3, which none of them has applied.
+fn with_unapplied_removal() -> Survey {
+    let mut survey = cluster(&[(1, 2); 4]);
+    survey.nodes.iter_mut().for_each(|node| node.unapplied = vec![(2, Members::voters(3))]);
+    survey
+}
+
+#[test]
+fn a_node_needs_the_quorum_of_its_old_configuration_until_it_applies_the_new_one() {
+    let mut survey = Survey { committed: 2, settled: vec![Members::voters(3)], ..with_unapplied_removal() };
+    assert!(!survey.can_progress(&ids(&[0, 1])));
+    assert!(survey.can_progress(&ids(&[0, 1, 2])));
+    let (index, members) = survey.nodes[0].unapplied.remove(0);
+    (survey.nodes[0].members_index, survey.nodes[0].members) = (index, Arc::new(members));
+    assert!(survey.can_progress(&ids(&[0, 1])));
+}
+
+#[test]
+fn a_core_needs_a_quorum_of_an_unapplied_configuration_in_any_of_its_logs() {
+    let mut survey = cluster(&[(1, 2); 3]);
+    survey.nodes[1].unapplied = vec![(2, Members { voters: ids(&[1, 2]), ..Members::default() })];
+    assert!(!survey.can_progress(&ids(&[0, 1])));
+    assert!(survey.can_progress(&ids(&[0, 2])) && survey.can_progress(&ids(&[1, 2])));
+}
+
+#[test]
+fn a_core_with_an_unapplied_configuration_gets_every_link() {
+    let cores = draws(&with_unapplied_removal(), Connectivity::Chain);
+    assert!(cores.iter().all(|core| core.connectivity == Connectivity::Full && core.instead.is_some()));
 }
