@@ -1,0 +1,162 @@
+//! A `RawNode` behind Seaworthy's trait: its state, its start, and which call each event becomes.
+
+use crate::convert::{optional_node_id, raft_id};
+use crate::guards::Guards;
+use crate::messages;
+use crate::reads::Reads;
+use crate::ready::Unsynced;
+use crate::store::Store;
+use crate::timers::{ELECTION_TICKS, Timers};
+use prost::Message as _;
+use raft::eraftpb::Message;
+use raft::{Config, RawNode, ReadOnlyOption, StateRole};
+use seaworthy::node::{
+    Event, HardState, Host, MessageFacts, Node, NodeId, Options, Start, Term, Timer, Write,
+};
+use std::collections::VecDeque;
+
+/// The messages in flight to one follower if the scenario sets no limit. The crate needs one.
+const IN_FLIGHT_MAX: usize = 4_096;
+
+pub struct Settings {
+    /// Whether the node avoids the known findings; see `guards.rs`.
+    pub is_guarded: bool,
+}
+
+pub struct RaftRs {
+    pub raw: RawNode<Store>,
+    pub options: Options,
+    pub timers: Timers,
+    pub reads: Reads,
+    pub guards: Option<Guards>,
+    /// The writes that are not durable yet, oldest first.
+    pub unsynced: VecDeque<Unsynced>,
+    /// The term and vote of the last write.
+    pub hard: HardState,
+    /// The role and term that the host knows.
+    pub role: (StateRole, u64),
+    /// The commit index that the host knows.
+    pub commit: u64,
+    /// The index that the state machine has reached.
+    pub applied: u64,
+}
+
+fn config(settings: &Settings, Start { id, options, .. }: &Start, applied: u64) -> Config {
+    let limit = |bytes| if bytes == 0 { raft::NO_LIMIT } else { bytes };
+    let trusts_lease = options.lease_reads && !settings.is_guarded;
+    Config {
+        id: raft_id(*id),
+        applied,
+        election_tick: ELECTION_TICKS,
+        heartbeat_tick: ELECTION_TICKS - 1,
+        // This leaves `thread_rng` one value to draw.
+        max_election_tick: ELECTION_TICKS + 1,
+        pre_vote: options.pre_vote,
+        check_quorum: options.check_quorum,
+        priority: options.priority,
+        read_only_option: if trusts_lease { ReadOnlyOption::LeaseBased } else { ReadOnlyOption::Safe },
+        // The crate allows no message above its limit on uncommitted bytes.
+        max_size_per_msg: limit(options.bytes_per_append_max).min(limit(options.uncommitted_bytes_max)),
+        max_uncommitted_size: limit(options.uncommitted_bytes_max),
+        max_inflight_msgs: match options.in_flight_messages_max {
+            0 => IN_FLIGHT_MAX,
+            count => count as usize,
+        },
+        ..Config::default()
+    }
+}
+
+impl RaftRs {
+    pub fn leads(&self) -> bool {
+        self.raw.raft.state == StateRole::Leader
+    }
+}
+
+impl Node for RaftRs {
+    type Message = Message;
+    type Settings = Settings;
+
+    fn start(settings: &Settings, start: &Start, host: &mut impl Host<Message>) -> Self {
+        let store = Store::recover(start);
+        let applied = store.snapshot_index();
+        let logger = slog::Logger::root(slog::Discard, slog::o!());
+        let mut node = Self {
+            raw: RawNode::new(&config(settings, start, applied), store, &logger)
+                .expect("the options are valid"),
+            options: start.options.clone(),
+            timers: Timers::start(start, host),
+            reads: Reads::default(),
+            guards: settings.is_guarded.then(|| Guards::new(host.now())),
+            unsynced: VecDeque::new(),
+            hard: start.durable.hard,
+            role: (StateRole::Follower, start.durable.hard.term.0),
+            commit: applied,
+            applied,
+        };
+        node.process_ready(host);
+        node
+    }
+
+    fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
+        self.timers.before_event(&mut self.raw.raft, host.now());
+        match event {
+            Event::Message { mut message, .. } => {
+                if self.admit(&mut message, host.now()) {
+                    // An error means that the crate dropped the message: a proposal, or a response from a removed node.
+                    _ = self.raw.step(message);
+                }
+            }
+            Event::Timer(Timer::Election) => {
+                self.timers.expire(&mut self.raw.raft);
+                if self.leads() || self.may_time_out(host.now()) {
+                    self.raw.tick();
+                }
+            }
+            Event::Timer(Timer::Heartbeat) => {
+                host.rearm_timer(Timer::Heartbeat);
+                if !self.renew_lease(host.now()) {
+                    self.raw.ping();
+                }
+            }
+            Event::Campaign if self.may_time_out(host.now()) => _ = self.raw.campaign(),
+            Event::Durable(write) => self.on_durable(write, host),
+            Event::Applied(index) => self.on_applied(index.0, host),
+            Event::Propose(command) => self.propose(&command, host),
+            Event::Change(request) => self.change(&request, host),
+            Event::Transfer { to } => self.transfer(to, host),
+            Event::Read { id, mode } => self.read(id, mode, host),
+            Event::Unreachable(node) => self.raw.report_unreachable(raft_id(node)),
+            Event::SnapshotTaken { index, data } => {
+                let store = self.raw.mut_store();
+                let snapshot = Some(store.add_snapshot(index, data));
+                let compact = store.compact(self.options.snapshot_keep).unwrap_or_default();
+                host.persist(&Write { snapshot, compact, ..Write::default() });
+            }
+            Event::Compact { keep } => {
+                if let Some(compact) = self.raw.mut_store().compact(keep) {
+                    host.persist(&Write { compact, ..Write::default() });
+                }
+            }
+            _ => {}
+        }
+        self.update_reads(host);
+        self.process_ready(host);
+        self.timers.after_event(&self.raw.raft, host);
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        optional_node_id(self.raw.raft.leader_id)
+    }
+
+    fn describe(message: &Message) -> MessageFacts {
+        messages::describe(message)
+    }
+
+    fn size(message: &Message) -> u32 {
+        messages::saturated(message.encoded_len())
+    }
+
+    fn set_term(message: &mut Message, term: Term) {
+        message.term = term.0;
+    }
+}

@@ -1,0 +1,77 @@
+//! Reads through `RawNode::read_index`. The crate drops a read that it cannot serve, so the adapter tracks them.
+
+use crate::node::RaftRs;
+use raft::eraftpb::Message;
+use raft::{ReadOnlyOption, ReadState};
+use seaworthy::node::{Host, LogIndex, ReadId, ReadMode};
+
+/// What the crate carries along with a read. It is unique in the cluster, as the crate requires.
+pub struct Context {
+    /// The node that reads, or `INVALID_ID` for a round that renews the lease.
+    pub node: u64,
+    /// The id of the read, or the number of the round.
+    pub number: u64,
+}
+
+impl Context {
+    pub fn encode(&self) -> Vec<u8> {
+        [self.node.to_le_bytes(), self.number.to_le_bytes()].concat()
+    }
+
+    /// Decodes the output of [`Context::encode`], and ignores what follows it.
+    pub fn decode(bytes: &[u8]) -> Self {
+        let (words, _) = bytes.as_chunks();
+        Self { node: u64::from_le_bytes(words[0]), number: u64::from_le_bytes(words[1]) }
+    }
+}
+
+#[derive(Default)]
+pub struct Reads {
+    /// The reads that wait for the leader's first commit in its term.
+    waiting: Vec<(ReadId, ReadMode)>,
+    /// The reads that the crate has.
+    asked: Vec<ReadId>,
+    /// The term and the leader that all of them depend on.
+    leadership: (u64, u64),
+}
+
+impl RaftRs {
+    pub fn read(&mut self, id: ReadId, mode: ReadMode, host: &mut impl Host<Message>) {
+        let raft = &self.raw.raft;
+        if raft.leader_id == raft::INVALID_ID {
+            return host.refuse_read(id);
+        }
+        if self.leads() && !raft.commit_to_current_term() {
+            return self.reads.waiting.push((id, mode));
+        }
+        self.reads.asked.push(id);
+        let (context, usual) = (Context { node: raft.id, number: id.0 }, raft.read_only.option);
+        if mode == ReadMode::Lease && self.holds_lease(host.now()) {
+            self.raw.raft.read_only.option = ReadOnlyOption::LeaseBased;
+        }
+        self.raw.read_index(context.encode());
+        self.raw.raft.read_only.option = usual;
+    }
+
+    /// Refuses the reads of an earlier leadership, and passes on those that need not wait any more.
+    pub fn update_reads(&mut self, host: &mut impl Host<Message>) {
+        let (raft, Reads { waiting, asked, leadership }) = (&self.raw.raft, &mut self.reads);
+        if *leadership != (raft.term, raft.leader_id) {
+            *leadership = (raft.term, raft.leader_id);
+            asked.drain(..).chain(waiting.drain(..).map(|(id, _)| id)).for_each(|id| host.refuse_read(id));
+        } else if !waiting.is_empty() && raft.commit_to_current_term() {
+            for (id, mode) in std::mem::take(waiting) {
+                self.read(id, mode, host);
+            }
+        }
+    }
+
+    pub fn finish_read(&mut self, state: &ReadState, host: &mut impl Host<Message>) {
+        let Context { node, number } = Context::decode(&state.request_ctx);
+        if node == raft::INVALID_ID {
+            self.confirm_lease(number);
+        } else if let Some(place) = self.reads.asked.iter().position(|id| id.0 == number) {
+            host.serve_read(self.reads.asked.remove(place), LogIndex(state.index));
+        }
+    }
+}
