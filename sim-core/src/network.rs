@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, VecDeque};
 /// A link in one direction.
 #[derive(Clone, Debug)]
 pub(crate) struct Link {
+    /// Where its message numbers begin in `Network::ordinals`.
+    first_ordinal: u32,
     pub(crate) quality: LinkQuality,
     cut: bool,
     /// Whether it carries messages, considering all kinds of cuts.
@@ -72,6 +74,9 @@ impl MessagePin {
 /// The group of a process that every partition leaves connected to all groups.
 const ALL_GROUPS: u16 = u16::MAX;
 
+/// The place of the message numbers of a link without messages: beyond all others.
+const UNUSED: u32 = 1 << 31;
+
 /// Returns whether a partition separates two groups.
 #[inline]
 fn are_separated(one: u16, other: u16) -> bool {
@@ -88,7 +93,7 @@ pub(crate) struct Network {
     count: u16,
     kinds: usize,
     links: Vec<Link>,
-    /// The numbers of messages by link and kind, as far as links were used: see [`Network::pair`].
+    /// The numbers of messages by link and kind, in the order in which the links were first used.
     ordinals: Vec<Ordinals>,
     isolated: Vec<bool>,
     /// The group of each process. Without a partition, all are in group 0. A bystander that the partition does not
@@ -114,6 +119,7 @@ impl Network {
             clogged_until: VirtualTime::ZERO,
             last_due: VirtualTime::ZERO,
             stream: 0,
+            first_ordinal: UNUSED,
             waiting: VecDeque::new(),
         };
         let links = usize::from(count) * usize::from(count);
@@ -156,30 +162,25 @@ impl Network {
         &mut self.links[index]
     }
 
-    /// Returns the place of a link in an order that begins with the links of process 0, then those of process 1 with later
-    /// processes, and so on. Clients send only to servers, whose links come first. So a thousand clients need no room for
-    /// the million links between them.
-    #[inline]
-    fn pair(&self, from: ProcessId, to: ProcessId) -> usize {
-        let (low, high) = (from.index().min(to.index()), from.index().max(to.index()));
-        let first = low * (2 * usize::from(self.count) - low);
-        first + 2 * (high - low) - usize::from(from.index() < to.index())
-    }
-
     /// Returns the number of the next message of this kind and epoch on a link.
     #[inline]
     pub(crate) fn ordinal(&mut self, from: ProcessId, to: ProcessId, kind: u8, epoch: u64) -> u32 {
-        let index = self.pair(from, to) * self.kinds + usize::from(kind);
-        if index >= self.ordinals.len() {
-            self.make_room(index);
+        let first = self.link(from, to).first_ordinal as usize;
+        match self.ordinals.get_mut(first.wrapping_add(kind.into())) {
+            Some(ordinals) => ordinals.take(epoch),
+            None => self.first_use(from, to)[usize::from(kind)].take(epoch),
         }
-        self.ordinals[index].take(epoch)
     }
 
+    /// Gives a link its numbers. Only used links have any, so a thousand clients need no room for the million between them.
     #[cold]
-    fn make_room(&mut self, index: usize) {
-        let all = self.links.len() * self.kinds;
-        self.ordinals.resize((2 * index + self.kinds).min(all), Ordinals::default());
+    fn first_use(&mut self, from: ProcessId, to: ProcessId) -> &mut [Ordinals] {
+        let first = self.ordinals.len();
+        let place = u32::try_from(first).ok().filter(|_| first + self.kinds <= UNUSED as usize);
+        self.link_mut(from, to).first_ordinal =
+            place.expect("fewer than 2^31 pairs of link and kind are used");
+        self.ordinals.resize_with(first + self.kinds, Ordinals::default);
+        &mut self.ordinals[first..]
     }
 
     /// Returns the fate of a message if it is pinned. The newest matching pin applies.
