@@ -120,25 +120,6 @@ const fn is_worth(note: &Note) -> bool {
         | Note::PersistCompacted { .. }
         | Note::Accepted { .. }
         | Note::Submitted { .. } => false,
-        Note::Term { .. }
-        | Note::Vote { .. }
-        | Note::Append { .. }
-        | Note::Truncate { .. }
-        | Note::Commit { .. }
-        | Note::Apply { .. }
-        | Note::Proposed { .. }
-        | Note::Refused { .. }
-        | Note::Forwarded { .. }
-        | Note::Snapshot(_)
-        | Note::Installed(_)
-        | Note::Compacted { .. }
-        | Note::ReadAsked { .. }
-        | Note::ReadReady { .. }
-        | Note::ReadRefused { .. }
-        | Note::StorageFailed { .. }
-        | Note::StorageCorrupt { .. }
-        | Note::Mending { .. }
-        | Note::Call(_)
-        | Note::Return(_) => true,
+        _ => true,
     }
 }

@@ -258,27 +258,6 @@ impl<'a> Teller<'a> {
                 | MessageFacts::ClientReply { .. } => false,
             },
             Record::Noted { note, .. } => match note {
-                Note::Role { .. }
-                | Note::Term { .. }
-                | Note::Vote { .. }
-                | Note::Append { .. }
-                | Note::Truncate { .. }
-                | Note::Commit { .. }
-                | Note::Apply { .. }
-                | Note::Proposed { .. }
-                | Note::Refused { .. }
-                | Note::Forwarded { .. }
-                | Note::Snapshot(_)
-                | Note::Installed(_)
-                | Note::Compacted { .. }
-                | Note::ReadAsked { .. }
-                | Note::ReadReady { .. }
-                | Note::ReadRefused { .. }
-                | Note::StorageFailed { .. }
-                | Note::StorageCorrupt { .. }
-                | Note::Mending { .. }
-                | Note::Call(_)
-                | Note::Return(_) => true,
                 // The initial configuration is no change.
                 Note::Members { index, .. } => *index > 0,
                 Note::Recovered { .. }
@@ -287,6 +266,7 @@ impl<'a> Teller<'a> {
                 | Note::PersistSnapshot { .. }
                 | Note::PersistCompacted { .. }
                 | Note::Submitted { .. } => false,
+                _ => true,
             },
         }
     }
