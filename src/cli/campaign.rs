@@ -25,6 +25,10 @@ const GROUPS_SHOWN: usize = 20;
 /// At most this many seeds are listed for a kind of failure.
 const SEEDS_SHOWN: usize = 10;
 
+/// Advice for a node that gives different runs for one seed.
+pub(crate) const DETERMINISM: &str =
+    "look for a clock, unseeded randomness, the order of a hash map, or global state";
+
 /// Returns the scenario and the limits of one run of a campaign.
 pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) -> (Scenario, Limits) {
     let (mut scenario, limits) = match &campaign.scenario {
@@ -265,7 +269,14 @@ fn replay<'a>(campaign: &Campaign, context: &Context<'_>, group: &'a Group<'a>) 
     let (scenario, limits) = scenario_of(campaign, context.strategy, found.seed.0);
     let (outcome, ()) = execute::run(&scenario, found.seed.0, limits, ())?;
     if let Err(divergence) = found.digest.check(&outcome) {
-        let what = format!("run {} is not reproduced: {divergence}", found.run + 1);
+        let mut what = format!("run {} is not reproduced: {divergence}", found.run + 1);
+        if let Some(node) = &scenario.implementation {
+            what += &format!(
+                "\n  {node} has changed since that run (seed {}), or is not deterministic",
+                found.seed
+            );
+            what += &format!("\n  {DETERMINISM}");
+        }
         return Err(Failure::new(Exit::NotReproduced, what));
     }
     let line = line(&Chain::of(&outcome));

@@ -21,6 +21,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// The duration of a campaign without `--time`, `--runs` or `--seeds`.
 const TIME_DEFAULT: Span = Span::from_secs(30);
 
+/// The number of runs that are made twice, to see that another node is deterministic.
+const RUNS_TWICE: u64 = 4;
+
 /// Searches for an injected bug that every search must find, and returns the run that found it. Skipped with `--mutation`.
 pub(crate) fn find_canary(
     strategy: Strategy,
@@ -91,6 +94,29 @@ impl Plan<'_> {
         Extent::Nothing(format!(
             "nothing to run: {file} already has every planned run; for new ones, use another --seed and another --results file"
         ))
+    }
+
+    /// Makes the first runs on another node twice. If they differ, no failure could be replayed or shrunk.
+    fn check_determinism(&self) -> Result<(), Failure> {
+        let Some(node) = &self.campaign.implementation else { return Ok(()) };
+        for seed in (0..self.bound.unwrap_or(u64::MAX).min(RUNS_TWICE)).map(|run| self.seed_of(run)) {
+            let (scenario, limits) = scenario_of(&self.campaign, self.args.strategy, seed);
+            let run = || execute::run(&scenario, seed, limits, ()).map(|(outcome, ())| outcome);
+            let first = run()?;
+            // A failure is replayed anyway, before it is reported.
+            if !first.verdict.as_expected() || interrupt::is_requested() {
+                break;
+            }
+            if let Err(divergence) = Chain::of(&first).check(&run()?) {
+                let what =
+                    format!("{node} is not deterministic: seed {} gives two different runs", Seed(seed));
+                return Err(Failure::new(
+                    Exit::NotReproduced,
+                    format!("{what}: {divergence}\n  {}", campaign::DETERMINISM),
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// Runs a chunk, until `--max-fail` runs have failed or `clock` ends it.
@@ -259,6 +285,7 @@ pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     }
     interrupt::listen();
     let canary = find_canary(args.strategy, &plan.campaign, output)?;
+    plan.check_determinism()?;
     let watch = Watch::start();
     let bound = time.map(|time| Duration::from_nanos(time.nanos()));
     let clock = Clock { watch: &watch, bound, signal: OnceLock::new(), is_done: AtomicBool::new(false) };
