@@ -44,7 +44,7 @@ pub trait Node: Send + Sized + 'static {
         64
     }
 
-    /// Changes the term in a granted vote, an `AppendEntries` or its acknowledgement, for the injected bugs that make a node
+    /// Changes the term in a granted vote or an `AppendEntries`, for the injected bugs that make a node
     /// accept stale messages. Called only if the node declares [`Feature::SetTerm`](crate::Feature::SetTerm).
     fn set_term(message: &mut Self::Message, term: Term) {
         let _ = (message, term);

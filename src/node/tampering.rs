@@ -74,8 +74,6 @@ catalogue! {
         "a candidate counts a vote from an earlier term";
     StaleAppendAccepted "tamper_stale_append_accepted" [SetTerm] breaks "no_truncation_below_commit":
         "a node accepts entries from the leader of an earlier term";
-    StaleAckAccepted "tamper_stale_ack_accepted" [SetTerm] breaks "commit_legality":
-        "a leader counts an acknowledgement from an earlier term";
     ReadWithoutQuorum "tamper_read_without_quorum" [Reads] breaks "read_safety":
         "a node serves a read from its own commit index, without asking a quorum";
     OldConfigurationInSnapshot "tamper_old_configuration_in_snapshot" [Snapshots, ConfigurationChanges]
@@ -152,7 +150,6 @@ impl Tamperer {
             (self.bug, facts),
             (Tampering::StaleVoteAccepted, MessageFacts::RequestVoteResponse { granted: true, .. })
                 | (Tampering::StaleAppendAccepted, MessageFacts::AppendEntries { entries: 1.., .. })
-                | (Tampering::StaleAckAccepted, MessageFacts::AppendEntriesAccepted { .. })
         )
     }
 

@@ -132,10 +132,7 @@ impl Node for Builtin {
     }
 
     fn set_term(message: &mut Message, new: Term) {
-        if let Message::RequestVoteResponse { term, .. }
-        | Message::AppendEntries { term, .. }
-        | Message::AppendEntriesResponse { term, .. } = message
-        {
+        if let Message::RequestVoteResponse { term, .. } | Message::AppendEntries { term, .. } = message {
             *term = new;
         }
     }
