@@ -84,6 +84,16 @@ mod tests {
     }
 
     #[test]
+    fn a_location_is_the_same_on_every_machine() {
+        for directory in ["/home/a/.cargo/registry/src/index-1/", r"C:\b\.cargo\registry\src\index-2\", ""] {
+            assert_eq!(
+                portable(&format!("{directory}queue-0.7.0/src/lib.rs:3:1")),
+                "queue-0.7.0/src/lib.rs:3:1"
+            );
+        }
+    }
+
+    #[test]
     fn catches_can_be_nested() {
         let outer = catch(|| {
             assert!(catch(|| panic!("inner")).is_err());

@@ -87,10 +87,12 @@ pub struct Scenario {
     pub mutation: Option<String>,
     /// The Raft implementation to run, as `name` or `name@version`; `--node` overrides it. Default: that of the program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["raft-rs"]))]
     pub implementation: Option<String>,
     /// Differences of other Raft implementations with which the scenario cannot hold, such as `configuration_on_apply`. It is
     /// skipped for a node that declares one of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["configuration_on_apply"]]))]
     pub not_for: Vec<String>,
 }
 

@@ -25,6 +25,7 @@ mod linear;
 mod liveness_check;
 mod liveness_failures;
 mod merging;
+mod nodes;
 mod output_files;
 mod point_of_no_return;
 mod scenario_semantics;

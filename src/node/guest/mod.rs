@@ -6,6 +6,8 @@
 mod contract;
 mod inference;
 mod instance;
+#[cfg(test)]
+mod tests;
 mod writes;
 
 use crate::tampering::Tamperer;

@@ -102,11 +102,12 @@ impl<'a> Examples<'a> {
         shown * 2 >= fields.len() && self.settings.keys().any(|(name, _)| *name == definition)
     }
 
-    /// Returns the most frequent value of a field, or else its default.
+    /// Returns the most frequent value of a field, or else its default or the example in its schema.
     pub(super) fn setting(&self, definition: &str, name: &str, field: &Value) -> Option<String> {
         let given = self.settings.get(&(definition, name)).into_iter().flatten();
         let most = given.min_by_key(|(text, count)| (text.len() > SHORT, u32::MAX - **count, text.len()));
-        most.map(|(text, _)| text.clone()).or_else(|| field.get("default").map(one_line))
+        most.map(|(text, _)| text.clone())
+            .or_else(|| field.get("default").or_else(|| field.pointer("/examples/0")).map(one_line))
     }
 
     fn add(&mut self, name: &'static str, file: &'a str, what: &impl Serialize) {

@@ -8,21 +8,24 @@ mod voter;
 use std::fs;
 use std::path::Path;
 
-/// All code in the guide is copied from this directory, so it compiles and passes.
+/// All code in the guides is copied from programs that the tests compile and run.
 #[test]
-fn code_in_the_guide_is_tested() {
+fn code_in_the_guides_is_tested() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let read = |path: &str| fs::read_to_string(root.join(path)).expect(path);
-    let programs: String = ["cluster", "lock", "machine", "voter"]
-        .map(|name| read(&format!("tests/it/guide/{name}.rs")))
-        .join("\n");
-    let guide = read("docs/testing-your-code.md");
-    let blocks: Vec<&str> =
-        guide.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
-    assert_eq!(blocks.len(), 5, "the guide has five blocks of code");
-    for block in blocks {
-        for part in block.split("// …\n") {
-            assert!(programs.contains(part.trim()), "this code of the guide is in no test:\n{part}");
+    let here = ["cluster", "lock", "machine", "voter"].map(|name| read(&format!("tests/it/guide/{name}.rs")));
+    let small =
+        ["examples/small-raft/src/main.rs", "examples/small-raft/src/raft.rs", "tests/it/nodes/search.rs"];
+    for (page, programs, count) in [
+        ("docs/testing-your-code.md", here.join("\n"), 5),
+        ("docs/your-raft.md", small.map(read).join("\n"), 6),
+    ] {
+        let guide = read(page);
+        let blocks: Vec<&str> =
+            guide.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+        assert_eq!(blocks.len(), count, "blocks of code in {page}");
+        for part in blocks.iter().flat_map(|block| block.split("// …\n")) {
+            assert!(programs.contains(part.trim()), "this code of {page} is in no test:\n{part}");
         }
     }
 }

@@ -5,6 +5,7 @@ mod disk;
 mod frames;
 mod header;
 mod history;
+mod metadata;
 mod snapshots;
 
 use std::cell::Cell;

@@ -1,0 +1,23 @@
+//! Other Raft implementations behind the trait: the small Raft of `docs/your-raft.md`, and the built-in node as a guest.
+
+mod command_line;
+mod fitting;
+#[path = "../../../examples/small-raft/src/raft.rs"]
+mod raft;
+mod search;
+
+use seaworthy::Scenario;
+use seaworthy::node::{Builtin, BuiltinSettings, Declaration, Feature, Implementation, find, register};
+
+/// Returns the declaration of a node. `guest` is the built-in node, run like any other.
+fn node(name: &str) -> Declaration {
+    raft::implementations().into_iter().for_each(register);
+    let guest = Declaration::new("guest", "1").with_features(Feature::ALL.iter().copied());
+    register(Implementation::new::<Builtin>(guest, BuiltinSettings::default()));
+    find(name).expect("the node is registered").declaration().clone()
+}
+
+fn on(name: &str, mut scenario: Scenario) -> Scenario {
+    seaworthy::adapt(&mut scenario, &node(name));
+    scenario
+}
