@@ -86,6 +86,7 @@ fn every_file_begins_with_its_documentation() {
 const LAYERS: &[(&str, &[&str])] = &[
     ("sim-core", &[]),
     ("raft-node", &[]),
+    ("src/runtime", &[]),
     ("src/checker", &["sim-core"]),
     ("src/kv", &["sim-core"]),
     ("src/node", &["raft-node", "seaworthy-checker"]),
