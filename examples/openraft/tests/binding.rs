@@ -1,0 +1,9 @@
+//! Runs openraft's test suite for runtimes. A program of its own, so that the test does not compile the node again.
+
+#[path = "../src/binding/mod.rs"]
+mod binding;
+
+#[test]
+fn the_binding_passes_the_runtime_suite_of_openraft() {
+    openraft::rt::testing::Suite::<binding::Deterministic>::test_all();
+}
