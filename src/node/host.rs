@@ -84,7 +84,7 @@ pub trait Host<M> {
     /// | state | inferred from | report it yourself if |
     /// |---|---|---|
     /// | term and vote | [`Write::hard`] | the node acts on them before it persists them |
-    /// | log | [`Write::log`], until the node first reports a change of its log | the node commits entries before it persists them |
+    /// | log | [`Write::log`], until the node reports a change of it | the node commits entries before it persists them |
     /// | commit index | [`Host::apply`] | the node commits entries before it applies them |
     /// | snapshot, compaction | [`Write::snapshot`], [`Write::compact`] | never |
     fn report(&mut self, report: &Report);
