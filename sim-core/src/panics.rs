@@ -31,6 +31,8 @@ static HOOK: Once = Once::new();
 ///
 /// After a panic, whatever `body` was modifying may be inconsistent and must not be used.
 ///
+/// For a failure without a location in Rust, pass your own [`PanicReport`] to [`std::panic::resume_unwind`].
+///
 /// # Errors
 ///
 /// If `body` panics.
@@ -48,9 +50,12 @@ pub fn catch<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
     let outer = CATCHING.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(body));
     CATCHING.set(outer);
-    result.map_err(|payload| PanicReport {
-        message: message_of(payload.as_ref()),
-        place: PLACE.take().unwrap_or_else(|| "unknown location".to_string()),
+    result.map_err(|payload| match payload.downcast::<PanicReport>() {
+        Ok(report) => *report,
+        Err(payload) => PanicReport {
+            message: message_of(payload.as_ref()),
+            place: PLACE.take().unwrap_or_else(|| "unknown location".to_string()),
+        },
     })
 }
 
@@ -91,6 +96,12 @@ mod tests {
                 "queue-0.7.0/src/lib.rs:3:1"
             );
         }
+    }
+
+    #[test]
+    fn a_panic_may_bring_its_own_report() {
+        let report = PanicReport { message: "KeyError".into(), place: "node.py:7".into() };
+        assert_eq!(catch::<()>(|| panic::resume_unwind(Box::new(report.clone()))), Err(report));
     }
 
     #[test]
