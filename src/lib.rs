@@ -37,6 +37,7 @@ pub mod capsule;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod cli;
+mod cost;
 #[doc(hidden)]
 pub mod debug;
 #[doc(hidden)]

@@ -92,6 +92,7 @@ pub fn main() -> ExitCode {
     interrupt::survive_size_limit();
     let mut output = Output::new(&cli.common);
     let result = sim_core::catch(|| dispatch(&cli, &mut output));
+    nodes::disconnect();
     let exit = match result.map(|done| done.and_then(|exit| output.take_unwritten().map_or(Ok(exit), Err))) {
         Ok(Ok(exit)) => exit,
         Ok(Err(failure)) => {

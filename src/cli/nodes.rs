@@ -4,10 +4,16 @@ use crate::cli::output::{Output, shown};
 use crate::cli::{Exit, Failure};
 use crate::execute::{adapt, build, skip_reason};
 use crate::node::{BUILTIN, Declaration, Difference, Feature, Implementation};
+use crate::report::quoted;
 use crate::scenario::Scenario;
 use crate::text::escaped;
 use clap::Args;
+use seaworthy_process::Program;
+use sim_core::Span;
+use std::io::Write;
 use std::path::Path;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 /// The options that choose a node.
 #[derive(Args, Debug)]
@@ -15,6 +21,57 @@ pub(crate) struct NodeArgs {
     /// Raft implementation to run; `nodes` lists them [default: the one that the file names, or this program's]
     #[arg(long, value_name = "NAME", help_heading = "Raft implementation")]
     node: Option<String>,
+    /// Shell command that starts a Raft implementation in any language; see docs/node-protocol.md
+    #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = command)]
+    node_command: Option<String>,
+    /// Time limit for each answer of --node-command [default: 1s]
+    #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
+    #[arg(requires = "node_command", value_parser = timeout)]
+    node_timeout: Option<Span>,
+}
+
+const TIMEOUT_DEFAULT: Span = Span::from_secs(1);
+
+fn command(text: &str) -> Result<String, &'static str> {
+    if text.trim().is_empty() {
+        Err("expected a command, such as \"python3 raft.py\"")
+    } else {
+        Ok(text.into())
+    }
+}
+
+fn timeout(text: &str) -> Result<Span, String> {
+    let span = text.parse::<Span>().map_err(|error| error.to_string())?;
+    if span < Span::from_millis(1) { Err("expected at least 1ms".into()) } else { Ok(span) }
+}
+
+/// The program of `--node-command`, and the arguments that connect to it. Like the registry, it outlives every [`Nodes`].
+static CONNECTED: OnceLock<(Arc<Program>, Vec<String>)> = OnceLock::new();
+
+/// Starts the program of `--node-command`, and registers its node.
+fn connect(command: &str, timeout: Option<Span>) -> Result<Implementation, Failure> {
+    let limit = Duration::from_nanos(timeout.unwrap_or(TIMEOUT_DEFAULT).nanos());
+    let program = Program::connect(command, limit, |text| _ = writeln!(std::io::stderr().lock(), "{text}"))
+        .map_err(|why| {
+        Failure::new(Exit::BadInput, format!("--node-command {}: {why}", quoted(command)))
+    })?;
+    let mut arguments = vec!["--node-command".to_string(), command.to_string()];
+    arguments.extend(timeout.iter().flat_map(|timeout| ["--node-timeout".to_string(), timeout.to_string()]));
+    let implementation = CONNECTED.get_or_init(|| (program, arguments)).0.implementation();
+    crate::node::register(implementation.clone());
+    Ok(implementation)
+}
+
+/// Returns the arguments that connect to the node, for replay lines.
+pub(crate) fn connection() -> &'static [String] {
+    CONNECTED.get().map_or(&[], |(_, arguments)| arguments)
+}
+
+/// Ends the processes of `--node-command`.
+pub(crate) fn disconnect() {
+    if let Some((program, _)) = CONNECTED.get() {
+        program.close();
+    }
 }
 
 /// The choice of a node for one command.
@@ -23,8 +80,6 @@ pub(crate) struct Nodes {
     chosen: Option<Implementation>,
     /// The node for scenarios that name none.
     usual: Implementation,
-    /// The arguments that connect to the node, for replay lines.
-    connection: Vec<String>,
 }
 
 impl Nodes {
@@ -33,8 +88,16 @@ impl Nodes {
         // The first node that the program registered comes after the built-in one.
         let usual =
             crate::node::registered().into_iter().take(2).next_back().expect("there is a built-in node");
-        let mut nodes = Self { chosen: None, usual, connection: Vec::new() };
+        let chosen =
+            args.node_command.as_ref().map(|command| connect(command, args.node_timeout)).transpose()?;
+        let mut nodes = Self { chosen, usual };
         if let Some(label) = &args.node {
+            if let Some(started) = nodes.chosen.as_ref().map(|started| started.declaration().name())
+                && label.split('@').next() != Some(started)
+            {
+                let message = format!("--node {}: --node-command starts the node {started}", escaped(label));
+                return Err(Failure::new(Exit::Usage, message));
+            }
             let named = build::named_implementation(label)
                 .map_err(|error| Failure::new(Exit::Usage, error.message))?;
             let own = named.declaration().label();
@@ -113,7 +176,7 @@ impl Nodes {
             return Vec::new();
         }
         let named = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
-        [&named[..], &self.connection].concat()
+        [&named[..], connection()].concat()
     }
 }
 

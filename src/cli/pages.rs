@@ -2,6 +2,7 @@
 
 use crate::capsule::{self, Capsule};
 use crate::cli::Failure;
+use crate::cli::nodes::connection;
 use crate::cli::play::record;
 use crate::cli::run::program;
 use crate::execute::Unavailable;
@@ -89,7 +90,8 @@ pub(crate) fn next_to(path: &Path, capsule: &Capsule) -> Result<Option<PathBuf>,
     let unknown = |error: Unavailable| bad(&error);
     let (outcome, kept) = record(shown, seed, limits).map_err(unknown)?;
     let inevitable = report::inevitable(shown, limits, &kept.lines).map_err(unknown)?;
-    let replay = format!("{} replay {}", quoted(&program()), quoted(&path.to_string_lossy()));
+    let mut replay = format!("{} replay {}", quoted(&program()), quoted(&path.to_string_lossy()));
+    replay.extend(connection().iter().map(|argument| format!(" {}", quoted(argument))));
     let about = report::about(shown, &outcome, replay, inevitable);
     let mut text = Vec::new();
     kept.records().page(&about, &mut text).map_err(|error| bad(&error))?;

@@ -12,6 +12,7 @@ pub struct Implementation {
     declaration: Arc<Declaration>,
     start: Arc<StartFn>,
     with_term: fn(Envelope, Term) -> Envelope,
+    is_in_child_process: bool,
 }
 
 type StartFn = dyn Fn(&Start, &mut Actions<Envelope>) -> Box<dyn AnyNode> + Send + Sync;
@@ -27,7 +28,22 @@ impl Implementation {
             declaration: Arc::new(declaration),
             start: Arc::new(start),
             with_term: Envelope::with_term::<N>,
+            is_in_child_process: false,
         }
+    }
+
+    /// Marks the nodes as running in a child process. Searches then make fewer runs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_child_process(self) -> Self {
+        Self { is_in_child_process: true, ..self }
+    }
+
+    /// Returns whether the nodes run in a child process.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn is_in_child_process(&self) -> bool {
+        self.is_in_child_process
     }
 
     /// Returns the declaration.

@@ -1,7 +1,7 @@
 //! Finds the point of no return in a scenario whose steps deliver every message and fire every timer. Nothing in it is random,
 //! so each branch releases all messages and timers after one of the steps.
 
-use super::{BRANCHES, BRANCHES_PROOF, Inevitable, Moment};
+use super::{BRANCHES, BRANCHES_PROOF, Budget, Inevitable, Moment, Stop};
 use crate::execute::{Limits, Outcome, Turn, Unavailable, run, run_redrawn};
 use crate::record::{BEGINNINGS, MessageFacts, Note, Record};
 use crate::scenario::{End, Expect, Scenario, Sleep, Step, document};
@@ -16,6 +16,9 @@ const TIMEOUTS: u64 = 10;
 
 /// The events of a branch beyond those of the scenario.
 const EVENTS_MAX: u64 = 5_000;
+
+/// What the branches of a node in a child process may cost beyond their events. Every HTML report waits for them.
+const EXTRA_MAX: u64 = 2_000_000;
 
 /// Longer scenarios are skipped.
 const STEPS_MAX: usize = 100;
@@ -46,7 +49,8 @@ pub fn is_by_hand(scenario: &Scenario) -> bool {
 }
 
 /// Finds the step after which the failure of a scenario always occurs. Returns `None` if the scenario does not begin by holding
-/// messages and timers, does not fail, has more than 100 steps, or fails a liveness check or an expectation.
+/// messages and timers, does not fail, has more than 100 steps, fails a liveness check or an expectation, or if its node runs in
+/// a child process and would take too long.
 ///
 /// Branches begin after a step. Equal scenarios give equal results. The result is a sample: it can miss branches that occur
 /// less than once in a hundred.
@@ -58,6 +62,10 @@ pub fn point_of_no_return_by_hand(
     scenario: &Scenario,
     limits: Limits,
 ) -> Result<Option<Inevitable>, Unavailable> {
+    search(scenario, limits).or_else(Stop::result)
+}
+
+fn search(scenario: &Scenario, limits: Limits) -> Result<Option<Inevitable>, Stop> {
     if !is_by_hand(scenario) || scenario.steps.len() > STEPS_MAX {
         return Ok(None);
     }
@@ -66,7 +74,8 @@ pub fn point_of_no_return_by_hand(
     let mut stream = RandomStream::new(scenario.seed.0, "futures", 0);
     let seeds = (0..BRANCHES_PROOF).map(|_| stream.bits()).collect();
     let events_max = limits.within(scenario).events_max.min(whole.stats.events + EVENTS_MAX);
-    let branches = Branches { scenario, seeds, limits: Limits { events_max } };
+    let budget = Budget::new(scenario, EXTRA_MAX);
+    let mut branches = Branches { scenario, seeds, budget, limits: Limits { events_max } };
     let mut course: Vec<Moment> = Vec::new();
     let mut places = Vec::new();
     let mut records = 0;
@@ -103,6 +112,7 @@ struct Branches<'a> {
     scenario: &'a Scenario,
     seeds: Vec<u64>,
     limits: Limits,
+    budget: Budget,
 }
 
 impl Branches<'_> {
@@ -122,7 +132,7 @@ impl Branches<'_> {
         Ok((outcome, first.event.or(first.any)))
     }
 
-    fn moment(&self, place: Place, of: u32) -> Result<Moment, Unavailable> {
+    fn moment(&mut self, place: Place, of: u32) -> Result<Moment, Stop> {
         let mut more: Vec<Step> = document(RELEASE_ALL).expect("these are steps");
         let longest = self.scenario.raft.election_timeout.1;
         more.push(Step::Sleep(Sleep::For(Span::from_nanos(longest.nanos().saturating_mul(TIMEOUTS)))));
@@ -131,6 +141,7 @@ impl Branches<'_> {
         for next in self.seeds.iter().take(of as usize) {
             let turn = Turn { after: place.records, next: *next };
             let outcome = run_redrawn(&cut, cut.seed.0, self.limits, turn)?;
+            self.budget.pay(&outcome)?;
             failed += u32::from(outcome.violations.iter().any(counts));
         }
         Ok(Moment { after: place.after, failed, of })

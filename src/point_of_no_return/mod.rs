@@ -15,6 +15,7 @@ pub use by_hand::point_of_no_return_by_hand as inevitable_in_story;
 #[doc(hidden)]
 pub use {BRANCHES as FUTURES, BRANCHES_PROOF as FUTURES_PROOF, point_of_no_return as inevitable};
 
+use crate::cost::Meter;
 use crate::execute::{Limits, Outcome, Turn, Unavailable, run, run_redrawn};
 use crate::record::{BEGINNINGS, MessageFacts, Note, Record};
 use crate::scenario::Scenario;
@@ -50,6 +51,48 @@ impl Observer<MessageFacts, Note> for Beginnings {
     }
 }
 
+/// Why a search ends without a result.
+enum Stop {
+    Unavailable(Unavailable),
+    OverBudget,
+}
+
+impl From<Unavailable> for Stop {
+    fn from(error: Unavailable) -> Self {
+        Self::Unavailable(error)
+    }
+}
+
+impl Stop {
+    fn result(self) -> Result<Option<Inevitable>, Unavailable> {
+        match self {
+            Self::Unavailable(error) => Err(error),
+            Self::OverBudget => Ok(None),
+        }
+    }
+}
+
+/// The cost of the branches so far.
+struct Budget {
+    meter: Meter,
+    spent: u64,
+    /// How much the branches may still cost beyond their events. Only a node in a child process uses this up.
+    extra: u64,
+}
+
+impl Budget {
+    fn new(scenario: &Scenario, extra: u64) -> Self {
+        Self { meter: Meter::of(scenario), spent: 0, extra }
+    }
+
+    fn pay(&mut self, outcome: &Outcome) -> Result<(), Stop> {
+        let cost = self.meter.cost(outcome);
+        self.spent += cost;
+        self.extra = self.extra.checked_sub(cost - outcome.stats.events).ok_or(Stop::OverBudget)?;
+        Ok(())
+    }
+}
+
 /// The branches of a run.
 struct Branches<'a> {
     scenario: &'a Scenario,
@@ -57,26 +100,26 @@ struct Branches<'a> {
     limits: Limits,
     property: Property,
     seeds: Vec<u64>,
-    events: u64,
+    budget: Budget,
 }
 
 impl Branches<'_> {
     /// Returns whether a branch fails. Any violated property counts, because the first one to be noticed is random. Only
     /// expectations of the file are kept apart from properties of the cluster.
-    fn fails(&mut self, after: Stamp, which: usize) -> Result<bool, Unavailable> {
+    fn fails(&mut self, after: Stamp, which: usize) -> Result<bool, Stop> {
         let next = self.seeds[which];
         let outcome = if after.number == 0 {
             run(self.scenario, next, self.limits, ())?.0
         } else {
             run_redrawn(self.scenario, self.seed, self.limits, Turn { after: after.number, next })?
         };
-        self.events += outcome.stats.events;
+        self.budget.pay(&outcome)?;
         let is_own = |property: Property| property == Property::Expectation;
         let counts = |found: &Violation| is_own(found.property) == is_own(self.property);
         Ok(outcome.violations.iter().any(counts))
     }
 
-    fn moment(&mut self, after: Stamp, of: u32) -> Result<Moment, Unavailable> {
+    fn moment(&mut self, after: Stamp, of: u32) -> Result<Moment, Stop> {
         let mut failed = 0;
         for which in 0..of as usize {
             failed += u32::from(self.fails(after, which)?);
@@ -85,7 +128,7 @@ impl Branches<'_> {
     }
 
     /// Returns whether all branches from a moment fail. Stops at the first that passes.
-    fn all_fail(&mut self, after: Stamp) -> Result<bool, Unavailable> {
+    fn all_fail(&mut self, after: Stamp) -> Result<bool, Stop> {
         for which in 0..self.seeds.len() {
             if !self.fails(after, which)? {
                 return Ok(false);
@@ -107,10 +150,14 @@ pub fn point_of_no_return(
     seed: u64,
     limits: Limits,
 ) -> Result<Option<Inevitable>, Unavailable> {
+    search(scenario, seed, limits).or_else(Stop::result)
+}
+
+fn search(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Option<Inevitable>, Stop> {
     let (outcome, beginnings) = run(scenario, seed, limits, Beginnings::default())?;
     let Some((violation, moments)) = moments(&outcome, beginnings.0) else { return Ok(None) };
     let in_all = u64::from(BRANCHES) * MOMENTS_IN_ALL;
-    if outcome.stats.events.saturating_mul(in_all) > EVENTS_MAX {
+    if Meter::of(scenario).cost(&outcome).saturating_mul(in_all) > EVENTS_MAX {
         return Ok(None);
     }
     let mut stream = RandomStream::new(seed, "futures", 0);
@@ -120,7 +167,7 @@ pub fn point_of_no_return(
         limits,
         property: violation.property,
         seeds: (0..BRANCHES_PROOF).map(|_| stream.bits()).collect(),
-        events: 0,
+        budget: Budget::new(scenario, EVENTS_MAX),
     };
     let last = moments.len() - 1;
     let mut course = Vec::new();
@@ -134,7 +181,8 @@ pub fn point_of_no_return(
         places.push(place);
         // Branches can be longer than the run was.
         let left = MOMENTS_IN_ALL.saturating_sub(number as u64);
-        if branches.events / (number as u64 + 1) * left > EVENTS_MAX - branches.events.min(EVENTS_MAX) {
+        let spent = branches.budget.spent;
+        if spent / (number as u64 + 1) * left > EVENTS_MAX - spent.min(EVENTS_MAX) {
             return Ok(None);
         }
     }

@@ -26,6 +26,7 @@ mod values;
 pub use recorded::Size;
 pub(crate) use recorded::{ByHand, by_hand, is_set_up, run_reproduction};
 
+use crate::cost::Meter;
 use crate::execute::{self, Limits, Nearest, Outcome, Unavailable};
 use crate::scenario::{self, Expect, Scenario, Seed};
 use crate::violation::{Property, Violation};
@@ -98,7 +99,8 @@ const MUCH_LONGER: u64 = 10;
 /// Shrinks a failing run. Returns `None` if it does not fail, or if no reproduction was found.
 ///
 /// The result violates the same property, with the same message except for numbers and names. It may have another seed, with
-/// which the failure comes sooner. Equal runs give equal results, byte for byte.
+/// which the failure comes sooner. Equal runs give equal results, byte for byte, unless a node in a child process is so
+/// slow that time runs out.
 ///
 /// The reproduction of a livelock contains its own limit of events ([`Scenario::events_max`]), which may be lower than that of
 /// the run. It then also exceeds the run's limit, in at most twice the time.
@@ -136,6 +138,7 @@ pub fn shrink(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Option<S
         replays: 0,
         events: 0,
         enough: EVENTS_MAX,
+        meter: Meter::of(&scenario),
     };
     if let Some(ending) = run.outcome.ending.filter(|_| reducer.makes_no_progress()) {
         let asked = run.outcome.at.nanos().saturating_sub(ending.at.nanos());

@@ -2,6 +2,7 @@
 
 use super::plan::{Form, Plan};
 use super::{REPLAYS_MAX, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
+use crate::cost::Meter;
 use crate::execute::{Done, Limits, Manner, Nearest, Outcome, run, run_logged};
 use crate::record::{MessageFacts, Note};
 use crate::scenario::{self, Expect, Scenario, Seed};
@@ -36,10 +37,11 @@ pub(super) struct Reducer {
     pub(super) nearest: Nearest,
     pub(super) from: End,
     pub(super) replays: u32,
-    /// The events of all candidates so far.
+    /// The events of all candidates so far, as the meter counts them.
     pub(super) events: u64,
     /// The most events of all candidates.
     pub(super) enough: u64,
+    pub(super) meter: Meter,
 }
 
 impl Reducer {
@@ -120,7 +122,7 @@ impl Reducer {
             live.within = live.within.or(self.patience);
         }
         let (outcome, _, done) = run_logged(&scenario, scenario.seed.0, limits, observer, manner).ok()?;
-        self.events += SET_UP + outcome.stats.events;
+        self.events += SET_UP + self.meter.cost(&outcome);
         Some((outcome, done))
     }
 
@@ -132,7 +134,7 @@ impl Reducer {
     ) -> Option<W> {
         self.replays += 1;
         let (outcome, observer) = run(scenario, scenario.seed.0, self.limits, observer).ok()?;
-        self.events += SET_UP + outcome.stats.events;
+        self.events += SET_UP + self.meter.cost(&outcome);
         Some(observer)
     }
 
@@ -140,7 +142,7 @@ impl Reducer {
     pub(super) fn record(&mut self, scenario: &Scenario, limits: Limits) -> Option<Recorded> {
         self.replays += 1;
         let run = Recorded::run(scenario, scenario.seed.0, limits).ok()?;
-        self.events += SET_UP + run.outcome.stats.events;
+        self.events += SET_UP + self.meter.cost(&run.outcome);
         Some(run)
     }
 
@@ -341,6 +343,7 @@ mod tests {
             replays: 0,
             events,
             enough: EVENTS_MAX,
+            meter: Meter::default(),
         };
         let plan = plan::written(&scenario);
         assert_eq!(reducer.fails(&plan), None, "the budget stops it");
@@ -386,6 +389,7 @@ mod tests {
             replays: 0,
             events: 0,
             enough: EVENTS_MAX,
+            meter: Meter::default(),
         };
         let plan = plan::written(&Scenario { seed: Seed(seed), ..scenario.clone() });
         assert_eq!((reducer.fails_with_some_seed(&plan, limits, SEEDS), reducer.replays), (None, 1));

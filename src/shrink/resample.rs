@@ -214,6 +214,7 @@ mod tests {
             replays: 0,
             events: 0,
             enough: super::super::EVENTS_MAX,
+            meter: crate::cost::Meter::default(),
         }
     }
 

@@ -25,6 +25,8 @@ mod linear;
 mod liveness_check;
 mod liveness_failures;
 mod merging;
+#[cfg(unix)]
+mod node_command;
 mod nodes;
 mod output_files;
 mod point_of_no_return;

@@ -90,6 +90,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("src/checker", &["sim-core"]),
     ("src/kv", &["sim-core"]),
     ("src/node", &["raft-node", "seaworthy-checker"]),
+    ("src/node/process", &["sim-core", "seaworthy-checker", "seaworthy-node"]),
     ("src/scenario", &["sim-core", "seaworthy-checker", "seaworthy-kv"]),
     (
         "src/runner",

@@ -1,0 +1,105 @@
+//! What a run costs the budget of a search, in events of the built-in node.
+//!
+//! A node in a child process is slower, and may hang. Fixed weights keep the results of its searches repeatable. The wall clock
+//! counts only if the node is far slower than they assume.
+
+use crate::execute::Outcome;
+use crate::scenario::Scenario;
+
+/// Counts the cost of the runs of one search.
+#[derive(Debug, Default)]
+pub(crate) struct Meter {
+    #[cfg(feature = "cli")]
+    child: Option<child::Meter>,
+}
+
+#[cfg(feature = "cli")]
+impl Meter {
+    /// Starts to count for the node of a scenario.
+    pub(crate) fn of(scenario: &Scenario) -> Self {
+        let node = scenario.implementation.as_deref().and_then(crate::node::find);
+        Self {
+            child: node
+                .filter(crate::node::Implementation::is_in_child_process)
+                .map(|_| child::Meter::start()),
+        }
+    }
+
+    /// Returns the cost of the run that has just ended.
+    pub(crate) fn cost(&mut self, outcome: &Outcome) -> u64 {
+        self.child.as_mut().map_or(outcome.stats.events, |child| child.cost(outcome))
+    }
+}
+
+#[cfg(not(feature = "cli"))]
+impl Meter {
+    /// Starts to count. This build has no child processes.
+    pub(crate) const fn of(_: &Scenario) -> Self {
+        Self {}
+    }
+
+    /// Returns the cost of the run that has just ended.
+    pub(crate) const fn cost(&mut self, outcome: &Outcome) -> u64 {
+        outcome.stats.events
+    }
+}
+
+#[cfg(feature = "cli")]
+#[expect(clippy::disallowed_types, reason = "only the wall clock can tell that a process is slow")]
+mod child {
+    use crate::execute::Outcome;
+    use seaworthy_process::Loss;
+    use std::time::{Duration, Instant};
+
+    /// The cost of an event.
+    const EVENT: u64 = 12;
+
+    /// The cost of replacing a process.
+    const RESTART: u64 = 20_000;
+
+    /// The cost of a hang: the budget of a shrink pays for 20.
+    const HANG: u64 = 400_000;
+
+    /// The time that costs nothing.
+    const FREE: Duration = Duration::from_secs(30);
+
+    /// The least cost of each later millisecond: the budget of a shrink lasts 80 seconds.
+    const MILLISECOND: u64 = 100;
+
+    #[derive(Debug)]
+    pub(super) struct Meter {
+        began: Instant,
+        total: u64,
+    }
+
+    impl Meter {
+        pub(super) fn start() -> Self {
+            Self { began: Instant::now(), total: 0 }
+        }
+
+        pub(super) fn cost(&mut self, outcome: &Outcome) -> u64 {
+            let losses =
+                outcome.violations.iter().filter_map(|violation| Loss::in_violation(&violation.what));
+            let losses: u64 = losses.map(|loss| if loss == Loss::Hang { HANG } else { RESTART }).sum();
+            self.add(outcome.stats.events * EVENT + losses, self.began.elapsed())
+        }
+
+        /// Adds a cost, raised so that the total keeps up with the time, and returns it.
+        fn add(&mut self, cost: u64, elapsed: Duration) -> u64 {
+            let late = u64::try_from(elapsed.saturating_sub(FREE).as_millis()).expect("a search ends");
+            let cost = cost.max((late * MILLISECOND).saturating_sub(self.total));
+            self.total += cost;
+            cost
+        }
+    }
+
+    #[test]
+    fn time_counts_only_when_the_runs_fall_behind_it() {
+        let mut meter = Meter::start();
+        let costs = [(7, 29), (999_993, 35), (7, 40), (7, 50)];
+        assert_eq!(
+            costs.map(|(cost, at)| meter.add(cost, Duration::from_secs(at))),
+            [7, 999_993, 7, 999_993]
+        );
+    }
+}

@@ -1,0 +1,141 @@
+//! One child process: exchanges lines with it, within limits of time and size.
+
+use crate::group::Group;
+use crate::pipes::{Pipes, Received};
+use std::io;
+use std::process::ExitStatus;
+use std::time::Duration;
+
+/// The longest answer, in bytes.
+const LINE_MAX: usize = 64 << 20;
+
+/// Of standard error during one event, only this many bytes are kept: the last ones.
+const ERRORS_MAX: usize = 64 << 10;
+
+/// The longest single wait. In between, an exit is noticed even if another process keeps the pipes open.
+const SLICE: Duration = Duration::from_millis(50);
+
+/// The ways to lose a process. Each takes far longer than an event, so searches count them against their budgets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Loss {
+    /// It did not answer in time.
+    Hang,
+    /// It ended, or broke the protocol.
+    Other,
+}
+
+const HANG: &str = "did not answer within --node-timeout: it hangs, or does not end its line and flush it";
+
+impl Loss {
+    /// Returns the loss that the text of a violation reports, if any.
+    #[must_use]
+    pub fn in_violation(what: &str) -> Option<Self> {
+        let (_, rest) = what.split_once("panicked: the program ")?;
+        Some(if rest.starts_with(HANG) { Self::Hang } else { Self::Other })
+    }
+}
+
+/// Why there is no valid answer. The process is of no use afterwards.
+#[derive(Debug)]
+pub(crate) enum Fault {
+    Hang,
+    Exit(ExitStatus),
+    /// What the program did, and the line that shows it.
+    Invalid(String, Vec<u8>),
+}
+
+impl Fault {
+    /// Returns the text of the finding. It enters the digest, so it must not depend on the machine or the time limit.
+    pub(crate) fn message(&self) -> String {
+        let what = match self {
+            Self::Hang => HANG.to_string(),
+            Self::Invalid(what, _) => what.clone(),
+            // Some shells wait for the program, and report its signal as a code above 128.
+            Self::Exit(status) => match status.code() {
+                None | Some(129..=192) => "was killed by a signal".to_string(),
+                Some(code) => format!("exited with code {code}"),
+            },
+        };
+        format!("the program {what}")
+    }
+}
+
+/// A running child process.
+pub(crate) struct Child {
+    group: Group,
+    pipes: Pipes,
+    received: Received,
+}
+
+impl Child {
+    /// Starts a shell command.
+    pub(crate) fn spawn(command: &str) -> io::Result<Self> {
+        let mut group = Group::spawn(command)?;
+        Ok(Self { pipes: Pipes::of(&mut group.shell)?, group, received: Received::default() })
+    }
+
+    /// Writes a line, and reads the next one. The time limit covers both.
+    pub(crate) fn exchange(&mut self, line: &str, mut left: Duration) -> Result<Vec<u8>, Fault> {
+        self.pipes.send(line.as_bytes());
+        let (mut searched, mut exit) = (0, None);
+        loop {
+            let output = &mut self.received.output;
+            let end = output[searched..].iter().position(|byte| *byte == b'\n').map(|place| searched + place);
+            searched = output.len();
+            if end.unwrap_or(searched) > LINE_MAX {
+                let what = format!("wrote a line of more than {} MiB", LINE_MAX >> 20);
+                return Err(Fault::Invalid(what, core::mem::take(output)));
+            }
+            if let Some(end) = end {
+                let rest = output.split_off(end + 1);
+                return Ok(core::mem::replace(output, rest));
+            }
+            if left.is_zero() {
+                return Err(exit.map_or(Fault::Hang, Fault::Exit));
+            }
+            if !self.wait(&mut left) {
+                // An exit counts after one more wait, which reads the last output.
+                if let Some(status) = exit {
+                    return Err(Fault::Exit(status));
+                }
+                exit = self.exit();
+            }
+        }
+    }
+
+    /// Closes the input, and waits until the program ends or the time is over.
+    pub(crate) fn finish(&mut self, mut left: Duration) {
+        self.pipes.close_input();
+        while !left.is_zero()
+            && self.unread().len() <= LINE_MAX
+            && (self.wait(&mut left) || self.exit().is_none())
+        {}
+    }
+
+    /// Returns the output after the last line that was read.
+    pub(crate) fn unread(&self) -> &[u8] {
+        &self.received.output
+    }
+
+    /// Takes what the program has written to standard error.
+    pub(crate) fn take_errors(&mut self) -> Vec<u8> {
+        core::mem::take(&mut self.received.errors)
+    }
+
+    fn exit(&mut self) -> Option<ExitStatus> {
+        self.group.shell.try_wait().ok().flatten()
+    }
+
+    /// Serves the pipes once, and subtracts the time. Returns whether one was ready.
+    #[expect(clippy::disallowed_types, reason = "only the wall clock can tell that a process hangs")]
+    fn wait(&mut self, left: &mut Duration) -> bool {
+        let slice = if self.received.is_closed { Duration::from_millis(1) } else { SLICE }.min(*left);
+        let began = std::time::Instant::now();
+        let was_ready = self.pipes.wait(slice, &mut self.received);
+        // More time passes only if Seaworthy itself was suspended.
+        *left -= began.elapsed().min(slice);
+        let errors = &mut self.received.errors;
+        errors.drain(..errors.len().saturating_sub(ERRORS_MAX));
+        was_ready
+    }
+}

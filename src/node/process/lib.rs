@@ -1,0 +1,14 @@
+//! Runs nodes in a child process: one JSON line in, one JSON line out. `docs/node-protocol.md` describes the protocol.
+//!
+//! Owns the child processes and their time limits. Must not know scenarios or the command line.
+
+mod child;
+mod console;
+mod group;
+mod node;
+mod pipes;
+mod program;
+mod wire;
+
+pub use child::Loss;
+pub use program::Program;

@@ -1,0 +1,206 @@
+//! A node in a child process.
+//!
+//! A node keeps its events, so that it can be rebuilt in another process. A lost process then takes only the guilty node with it.
+//! And a hang or an exit becomes a finding only if it happens again there: a busy machine or a stray signal is no bug.
+
+use crate::child::{Child, Fault};
+use crate::console::details;
+use crate::program::{Problem, Program, Worker, lock};
+use crate::wire::{self, Answer, Message, excerpt};
+use seaworthy_node::{Event, Host, MessageFacts, Node, NodeId, Start, Term};
+use sim_core::{Digest, PanicReport};
+use std::sync::{Arc, Mutex};
+
+/// A node with more bytes of events forgets them, and can no longer be rebuilt.
+const JOURNAL_MAX: usize = 32 << 20;
+
+/// The most losses that a program remembers.
+const LOSSES_MAX: usize = 10_000;
+
+/// A node that forwards each event to its slot in a process.
+pub(crate) struct ProcessNode {
+    program: Arc<Program>,
+    worker: Arc<Mutex<Worker>>,
+    id: NodeId,
+    slot: usize,
+    /// The generation of the process that holds the node.
+    generation: u64,
+    /// The answered events, one in each line; `None` if they became too many.
+    journal: Option<String>,
+    /// The digest of all events.
+    history: Digest,
+    leader: Option<NodeId>,
+}
+
+/// An event without a valid answer.
+struct Failed {
+    problem: Problem,
+    /// Whether something else than this node may be the cause.
+    is_doubtful: bool,
+}
+
+impl ProcessNode {
+    fn step(&mut self, event: &str, host: &mut impl Host<Message>) {
+        self.history.text(event);
+        let known = lock(&self.program.losses).get(&self.history.value()).cloned();
+        match known.map_or_else(|| self.ask(event), Err) {
+            Ok(answer) => self.leader = answer.perform(host),
+            Err(message) => std::panic::resume_unwind(Box::new(PanicReport { message, place: place(event) })),
+        }
+        self.journal.take_if(|journal| journal.len() + event.len() > JOURNAL_MAX);
+        if let Some(journal) = &mut self.journal {
+            journal.extend([event, "\n"]);
+        }
+    }
+
+    /// Returns the answer to an event, or the text of the finding.
+    fn ask(&mut self, event: &str) -> Result<Answer, String> {
+        let mut result = self.attempt(event);
+        if self.journal.is_some()
+            && let Err(Failed { problem: (what, details), is_doubtful: true }) = result
+        {
+            result = self.attempt(event);
+            if result.is_ok() {
+                self.show(
+                    &format!("warning: no finding, because a new process did not repeat it: {what}"),
+                    event,
+                    &details,
+                );
+            }
+        }
+        let (answer, errors) = result.map_err(|Failed { problem: (what, details), .. }| {
+            self.show(&what, event, &details);
+            let mut losses = lock(&self.program.losses);
+            if losses.len() < LOSSES_MAX {
+                losses.insert(self.history.value(), what.clone());
+            }
+            what
+        })?;
+        if let Some(message) = answer.panic() {
+            if !errors.is_empty() {
+                self.show(&format!("panicked: {message}"), event, &details(&[], &errors));
+            }
+            return Err(message);
+        }
+        if !errors.is_empty() {
+            lock(&self.program.console).ordinary(&format!("node {}", self.id), &errors);
+        }
+        Ok(answer)
+    }
+
+    /// Sends an event, to a new process if the last one was lost. Returns the answer and the standard error.
+    fn attempt(&mut self, event: &str) -> Result<(Answer, Vec<u8>), Failed> {
+        let mut worker = lock(&self.worker);
+        let mut child = match worker.child.take() {
+            Some(child) => child,
+            None => self.program.spawn().map_err(|problem| Failed { problem, is_doubtful: true })?,
+        };
+        let is_there = core::mem::replace(&mut self.generation, worker.generation) == worker.generation;
+        let rebuilt = if is_there { Ok(()) } else { self.rebuild(&mut child) };
+        let answer = rebuilt.and_then(|()| self.exchange(&mut child, event));
+        let errors = child.take_errors();
+        match answer {
+            Ok(answer) => {
+                worker.child = Some(child);
+                Ok((answer, errors))
+            }
+            Err(fault) => {
+                worker.lose();
+                let (output, is_doubtful) = match &fault {
+                    Fault::Hang | Fault::Exit(_) => (child.unread(), true),
+                    // The first line of a run may be left over from the previous run.
+                    Fault::Invalid(_, line) => {
+                        (line.as_slice(), self.slot == 0 && self.journal.as_deref() == Some(""))
+                    }
+                };
+                Err(Failed { problem: (fault.message(), details(output, &errors)), is_doubtful })
+            }
+        }
+    }
+
+    fn rebuild(&self, child: &mut Child) -> Result<(), Fault> {
+        let too_many =
+            || Fault::Invalid("was replaced, and this node has too many events to repeat".into(), Vec::new());
+        for event in self.journal.as_ref().ok_or_else(too_many)?.lines() {
+            self.exchange(child, event)?;
+            child.take_errors();
+        }
+        Ok(())
+    }
+
+    fn exchange(&self, child: &mut Child, event: &str) -> Result<Answer, Fault> {
+        let fields = event.strip_prefix('{').expect("an event is an object");
+        let line = child.exchange(&format!("{{\"slot\":{},{fields}\n", self.slot), self.program.timeout)?;
+        Answer::parse(&line).map_err(|what| Fault::Invalid(what, line))
+    }
+
+    fn show(&self, what: &str, event: &str, details: &str) {
+        let heading = format!("node {}: {what} ({})", self.id, place(event));
+        lock(&self.program.console).failure(&heading, &format!("\n  event  | {}{details}", excerpt(event)));
+    }
+}
+
+/// Names an event. It stands where a panic in Rust has its file and line.
+fn place(event: &str) -> String {
+    let event: serde_json::Value = serde_json::from_str(event).unwrap_or_default();
+    match (event["message"]["type"].as_str(), event["timer"].as_str()) {
+        (Some(kind), _) => format!("on {kind}"),
+        (_, Some(timer)) => format!("on the {timer} timer"),
+        // Only a message can be nested too deeply to be read.
+        _ => format!("on the event {}", event["event"].as_str().unwrap_or("message")),
+    }
+}
+
+impl Node for ProcessNode {
+    type Message = Message;
+    type Settings = Arc<Program>;
+
+    fn start(program: &Arc<Program>, start: &Start, host: &mut impl Host<Message>) -> Self {
+        let worker = program.worker();
+        let (slot, generation) = {
+            let Worker { slots, generation, .. } = &mut *lock(&worker);
+            let slot = slots.iter().position(|is_used| !is_used).unwrap_or(slots.len());
+            slots.resize(slots.len().max(slot + 1), false);
+            slots[slot] = true;
+            (slot, *generation)
+        };
+        let mut node = Self {
+            program: Arc::clone(program),
+            worker,
+            id: start.id,
+            slot,
+            generation,
+            journal: Some(String::new()),
+            history: Digest::new(),
+            leader: None,
+        };
+        node.step(&wire::start(host.now(), start), host);
+        node
+    }
+
+    fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
+        self.step(&wire::event(host.now(), &event), host);
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.leader
+    }
+
+    fn describe(message: &Message) -> MessageFacts {
+        message.facts
+    }
+
+    fn size(message: &Message) -> u32 {
+        message.bytes
+    }
+
+    fn set_term(message: &mut Message, term: Term) {
+        *message = message.with_term(term);
+    }
+}
+
+impl Drop for ProcessNode {
+    fn drop(&mut self) {
+        lock(&self.worker).slots[self.slot] = false;
+    }
+}

@@ -1,0 +1,173 @@
+//! A command and its processes: one for each thread that runs nodes.
+
+use crate::child::{Child, Fault};
+use crate::console::{Console, details};
+use crate::node::ProcessNode;
+use crate::wire;
+use seaworthy_node::{Declaration, Implementation};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread::ThreadId;
+use std::time::Duration;
+
+/// The answer to `hello` may take this many time limits: an interpreter or a compiler must start first.
+const HELLO_FACTOR: u32 = 10;
+
+/// How long a process may take to end after its input is closed.
+const GRACE: Duration = Duration::from_secs(1);
+
+/// A program that speaks the protocol.
+pub struct Program {
+    command: String,
+    declaration: Declaration,
+    pub(crate) timeout: Duration,
+    workers: Mutex<Vec<(ThreadId, Arc<Mutex<Worker>>)>>,
+    pub(crate) console: Mutex<Console>,
+    /// The findings that cost a process, by the digest of the node's events. A report repeats a run several times, and need not
+    /// wait for the same hang again.
+    pub(crate) losses: Mutex<BTreeMap<u64, String>>,
+}
+
+/// A process, its replacements, and the slots of the nodes in them.
+#[derive(Default)]
+pub(crate) struct Worker {
+    pub(crate) child: Option<Child>,
+    /// How many processes were lost.
+    pub(crate) generation: u64,
+    /// Whether each slot holds a node.
+    pub(crate) slots: Vec<bool>,
+}
+
+/// Locks a mutex. A finding unwinds, but leaves nothing half done.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the thread decides which process runs a node, not what the node does"
+)]
+fn this_thread() -> ThreadId {
+    std::thread::current().id()
+}
+
+impl Program {
+    /// Starts a shell command, and reads its declaration. `timeout` limits each answer; `print` shows a diagnostic to the user.
+    ///
+    /// # Errors
+    ///
+    /// If the command does not start, or gives no valid answer to `hello`. The message is safe to print.
+    pub fn connect(command: &str, timeout: Duration, print: fn(&str)) -> Result<Arc<Self>, String> {
+        let (mut child, declaration) = greet(command, timeout).map_err(|(what, details)| what + &details)?;
+        let mut console = Console::new(print);
+        console.ordinary(declaration.name(), &child.take_errors());
+        let worker = Worker { child: Some(child), ..Worker::default() };
+        Ok(Arc::new(Self {
+            command: command.to_string(),
+            declaration,
+            timeout,
+            workers: Mutex::new(vec![(this_thread(), Arc::new(Mutex::new(worker)))]),
+            console: Mutex::new(console),
+            losses: Mutex::default(),
+        }))
+    }
+
+    /// Returns the implementation whose nodes run in this program.
+    #[must_use]
+    pub fn implementation(self: &Arc<Self>) -> Implementation {
+        Implementation::new::<ProcessNode>(self.declaration.clone(), Arc::clone(self)).in_child_process()
+    }
+
+    /// Ends all processes. Each gets a second to end by itself, for example to write a coverage report.
+    pub fn close(&self) {
+        let workers = core::mem::take(&mut *lock(&self.workers));
+        let mut children: Vec<Child> = workers.iter().filter_map(|(_, worker)| lock(worker).lose()).collect();
+        children.iter_mut().for_each(|child| child.finish(Duration::ZERO));
+        for mut child in children {
+            child.finish(GRACE);
+            lock(&self.console).ordinary(self.declaration.name(), &child.take_errors());
+        }
+    }
+
+    /// Returns the worker of this thread, or else one without nodes, or else a new one.
+    pub(crate) fn worker(&self) -> Arc<Mutex<Worker>> {
+        let (mut workers, thread) = (lock(&self.workers), this_thread());
+        let own = workers.iter().position(|(user, _)| *user == thread);
+        let idle = || workers.iter().position(|(_, worker)| Arc::strong_count(worker) == 1);
+        let place = own.or_else(idle).unwrap_or(workers.len());
+        if place == workers.len() {
+            workers.push((thread, Arc::default()));
+        }
+        workers[place].0 = thread;
+        Arc::clone(&workers[place].1)
+    }
+
+    /// Starts one more process.
+    pub(crate) fn spawn(&self) -> Result<Child, Problem> {
+        let (mut child, declaration) = greet(&self.command, self.timeout).map_err(|(what, details)| {
+            ("the program could not be started again".into(), format!("\n  {what}{details}"))
+        })?;
+        if declaration != self.declaration {
+            return Err((
+                "the program changed its declaration when it was started again".into(),
+                String::new(),
+            ));
+        }
+        // The first process has shown the same.
+        child.take_errors();
+        Ok(child)
+    }
+}
+
+impl Worker {
+    /// Gives up the process. Its nodes are rebuilt in the next one when they are needed.
+    pub(crate) fn lose(&mut self) -> Option<Child> {
+        self.generation += 1;
+        self.child.take()
+    }
+}
+
+/// A message, and the [`details`] that follow it.
+pub(crate) type Problem = (String, String);
+
+/// Starts a process, and exchanges the first lines.
+fn greet(command: &str, timeout: Duration) -> Result<(Child, Declaration), Problem> {
+    let mut child =
+        Child::spawn(command).map_err(|error| (format!("cannot start a shell: {error}"), String::new()))?;
+    let limit = timeout.saturating_mul(HELLO_FACTOR);
+    let answer = child.exchange(&wire::hello(), limit);
+    let fault =
+        match answer.and_then(|line| wire::declaration(&line).map_err(|what| Fault::Invalid(what, line))) {
+            Ok(declaration) => return Ok((child, declaration)),
+            Err(fault) => fault,
+        };
+    let what = match &fault {
+        Fault::Exit(status) if status.code() == Some(127) => "the command was not found".into(),
+        Fault::Exit(status) if status.code() == Some(126) => "the command cannot be executed".into(),
+        Fault::Exit(_) => format!("{} before it answered `hello`", fault.message()),
+        Fault::Invalid(_, line) => {
+            return Err((
+                format!("{} (event `hello`)", fault.message()),
+                details(line, &child.take_errors()),
+            ));
+        }
+        Fault::Hang if !child.unread().is_empty() => {
+            "the program did not end its answer to `hello` with a newline".into()
+        }
+        Fault::Hang => {
+            // A program flushes its output when it ends.
+            child.finish(GRACE);
+            if child.unread().is_empty() {
+                format!(
+                    "the program did not answer `hello` within {limit:?}, which is {HELLO_FACTOR} times --node-timeout"
+                )
+            } else {
+                "the program answered `hello` only after its input was closed: read one line at a time, and flush standard \
+                 output after each answer"
+                    .into()
+            }
+        }
+    };
+    let errors = child.take_errors();
+    Err((what, details(child.unread(), &errors)))
+}

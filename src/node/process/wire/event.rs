@@ -1,0 +1,158 @@
+//! Writes events.
+
+use super::Message;
+use super::values::{Bytes, Configuration, Entry, Snapshot, TimerName};
+use seaworthy_node::{Change, Event, LocalTime, Options, ReadMode, Start, Timer, Transition};
+use serde::Serialize;
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+/// JavaScript reads integers of up to 53 bits exactly.
+const SEED_MASK: u64 = (1 << 53) - 1;
+
+#[derive(Serialize)]
+struct Line<'a> {
+    now: u64,
+    #[serde(flatten)]
+    event: Fields<'a>,
+}
+
+#[derive(Serialize)]
+#[serde(tag = "event", rename_all = "snake_case")]
+enum Fields<'a> {
+    Start {
+        id: u16,
+        configuration: Configuration,
+        options: Value,
+        seed: u64,
+        term: u64,
+        vote: Option<u16>,
+        snapshot: Option<Snapshot>,
+        base_index: u64,
+        base_term: u64,
+        entries: Vec<Entry>,
+        metadata: Option<&'a RawValue>,
+    },
+    Message {
+        from: u16,
+        message: &'a RawValue,
+    },
+    Timer {
+        #[serde(with = "TimerName")]
+        timer: Timer,
+    },
+    Durable {
+        write: u64,
+    },
+    Propose {
+        command: Bytes,
+    },
+    Campaign,
+    Applied {
+        index: u64,
+    },
+    Read {
+        read: u64,
+        lease: bool,
+    },
+    Transfer {
+        to: u16,
+    },
+    Change {
+        changes: Vec<Value>,
+        transition: &'static str,
+    },
+    SnapshotTaken {
+        index: u64,
+        data: Bytes,
+    },
+    Compact {
+        keep: u64,
+    },
+    SendSnapshot {
+        to: u16,
+    },
+    ForgetLeader,
+    Unreachable {
+        node: u16,
+    },
+}
+
+fn line(now: LocalTime, event: Fields<'_>) -> String {
+    serde_json::to_string(&Line { now: now.0, event }).expect("an event is plain data")
+}
+
+/// Returns the event `start` as a JSON object, without its slot.
+pub(crate) fn start(now: LocalTime, start: &Start) -> String {
+    let durable = &start.durable;
+    let fields = Fields::Start {
+        id: start.id.0,
+        configuration: Configuration(Arc::new(start.configuration.clone())),
+        options: options(&start.options),
+        seed: start.seed & SEED_MASK,
+        term: durable.hard.term.0,
+        vote: durable.hard.vote.map(|node| node.0),
+        snapshot: durable.snapshot.as_deref().map(Snapshot::from),
+        base_index: durable.base.0.0,
+        base_term: durable.base.1.0,
+        entries: durable.log.iter().cloned().map(Entry).collect(),
+        metadata: serde_json::from_slice(&start.metadata).ok(),
+    };
+    line(now, fields)
+}
+
+/// Returns an event as a JSON object, without its slot.
+pub(crate) fn event(now: LocalTime, event: &Event<Message>) -> String {
+    let fields = match event {
+        Event::Message { from, message } => Fields::Message { from: from.0, message: &message.json },
+        Event::Timer(timer) => Fields::Timer { timer: *timer },
+        Event::Durable(write) => Fields::Durable { write: write.0 },
+        Event::Propose(command) => Fields::Propose { command: Bytes(command.as_slice().to_vec()) },
+        Event::Campaign => Fields::Campaign,
+        Event::Applied(index) => Fields::Applied { index: index.0 },
+        Event::Read { id, mode } => Fields::Read { read: id.0, lease: *mode == ReadMode::Lease },
+        Event::Transfer { to } => Fields::Transfer { to: to.0 },
+        Event::Change(request) => Fields::Change {
+            changes: request.changes.iter().map(change).collect(),
+            transition: match request.transition {
+                Transition::Auto => "auto",
+                Transition::Implicit => "implicit",
+                Transition::Explicit => "explicit",
+            },
+        },
+        Event::SnapshotTaken { index, data } => {
+            Fields::SnapshotTaken { index: index.0, data: Bytes(data.to_vec()) }
+        }
+        Event::Compact { keep } => Fields::Compact { keep: *keep },
+        Event::SendSnapshot { to } => Fields::SendSnapshot { to: to.0 },
+        Event::ForgetLeader => Fields::ForgetLeader,
+        Event::Unreachable(node) => Fields::Unreachable { node: node.0 },
+        other => unreachable!("the protocol has every event, but lacks {other:?}"),
+    };
+    line(now, fields)
+}
+
+fn change(change: &Change) -> Value {
+    let (kind, node) = match change {
+        Change::AddVoter(node) => ("add_voter", node),
+        Change::AddLearner(node) => ("add_learner", node),
+        Change::Remove(node) => ("remove", node),
+    };
+    json!({ "node": node.0, "type": kind })
+}
+
+fn options(options: &Options) -> Value {
+    macro_rules! object {
+        ($($name:ident)+) => {{
+            // A new option does not compile until it is listed.
+            let Options { $($name,)+ mutation: _ } = options;
+            json!({ $(stringify!($name): $name),+ })
+        }};
+    }
+    object! {
+        apply_window batch_delay_ns bytes_per_append_max check_quorum clock_drift_max_ppm election_timeout_ns
+        entries_per_append_max forward_proposals heartbeat_ns in_flight_bytes_max in_flight_messages_max lease_reads
+        noop_on_election pre_vote priority snapshot_chunk_bytes snapshot_keep step_down_on_removal uncommitted_bytes_max
+    }
+}

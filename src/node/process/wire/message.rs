@@ -1,0 +1,139 @@
+//! Messages between nodes: JSON objects with the fields of the Raft paper, and any others.
+
+use super::reason;
+use super::values::List;
+use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_node::{MessageFacts, Term};
+use serde::Deserialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::value::{RawValue, to_raw_value};
+use std::collections::BTreeMap;
+
+/// The size of a message that states none. The length of its JSON says little about a real transport.
+const BYTES_DEFAULT: u32 = 64;
+
+/// A message as its sender wrote it.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(try_from = "Box<RawValue>")]
+pub(crate) struct Message {
+    pub(crate) facts: MessageFacts,
+    pub(crate) bytes: u32,
+    pub(super) json: Box<RawValue>,
+}
+
+impl TryFrom<Box<RawValue>> for Message {
+    type Error = String;
+
+    fn try_from(json: Box<RawValue>) -> Result<Self, String> {
+        let fields = Fields::of(&json)?;
+        let (facts, bytes) = (fields.facts()?, fields.optional("wire_bytes")?.unwrap_or(BYTES_DEFAULT));
+        Ok(Self { facts, bytes, json })
+    }
+}
+
+impl Message {
+    /// Returns the message with another `term`.
+    pub(crate) fn with_term(&self, term: Term) -> Self {
+        let term = to_raw_value(&term.0).expect("a number is JSON");
+        let mut fields = Fields::of(&self.json).expect("the message was read before");
+        fields.0.insert("term".into(), &term);
+        let json = to_raw_value(&fields.0).expect("the fields are JSON");
+        json.try_into().expect("a message is valid with any term")
+    }
+}
+
+/// The fields of a message. Only those of its type are read, so the others may hold anything.
+struct Fields<'a>(BTreeMap<String, &'a RawValue>);
+
+impl<'a> Fields<'a> {
+    fn of(json: &'a RawValue) -> Result<Self, String> {
+        serde_json::from_str(json.get()).map(Self).map_err(|_| "a message must be a JSON object".into())
+    }
+
+    fn optional<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, String> {
+        let Some(value) = self.0.get(name) else { return Ok(None) };
+        serde_json::from_str(value.get())
+            .map_err(|error| format!("`{name}` of the message: {}", reason(&error)))
+    }
+
+    fn or_default<T: DeserializeOwned + Default>(&self, name: &str) -> Result<T, String> {
+        self.optional(name).map(Option::unwrap_or_default)
+    }
+
+    fn required<T: DeserializeOwned>(&self, name: &str) -> Result<T, String> {
+        self.optional(name)?.ok_or_else(|| format!("the message lacks the field `{name}`"))
+    }
+
+    /// Returns the number of entries: the length of an array, or a number.
+    fn entries(&self) -> Result<u32, String> {
+        match self.or_default::<List<IgnoredAny>>("entries") {
+            Ok(entries) => Ok(entries.0.len().try_into().unwrap_or(u32::MAX)),
+            Err(error) => self.required("entries").map_err(|_| error),
+        }
+    }
+
+    fn facts(&self) -> Result<MessageFacts, String> {
+        let (kind, term): (String, u64) = (self.required("type")?, self.required("term")?);
+        Ok(match kind.as_str() {
+            "RequestVote" => MessageFacts::RequestVote {
+                term,
+                last_index: self.required("last_log_index")?,
+                last_term: self.required("last_log_term")?,
+                transfer: self.or_default("transfer")?,
+            },
+            "RequestVoteResponse" => {
+                MessageFacts::RequestVoteResponse { term, granted: self.required("vote_granted")? }
+            }
+            "AppendEntries" => MessageFacts::AppendEntries {
+                term,
+                prev_index: self.required("prev_log_index")?,
+                prev_term: self.required("prev_log_term")?,
+                entries: self.entries()?,
+                commit: self.required("leader_commit")?,
+            },
+            "AppendEntriesResponse" if self.required("success")? => {
+                MessageFacts::AppendEntriesAccepted { term, match_index: self.required("match_index")? }
+            }
+            "AppendEntriesResponse" => MessageFacts::AppendEntriesRefused {
+                term,
+                prev_index: self.or_default("prev_log_index")?,
+                conflict_index: self.or_default("conflict_index")?,
+                conflict_term: self.optional("conflict_term")?,
+            },
+            "PreVote" => MessageFacts::PreVote {
+                term,
+                last_index: self.required("last_log_index")?,
+                last_term: self.required("last_log_term")?,
+            },
+            "PreVoteResponse" => {
+                MessageFacts::PreVoteResponse { term, granted: self.required("vote_granted")? }
+            }
+            "InstallSnapshot" => MessageFacts::InstallSnapshot {
+                term,
+                index: self.required("last_included_index")?,
+                offset: self.or_default("offset")?,
+                bytes: self.or_default("bytes")?,
+                done: self.optional("done")?.unwrap_or(true),
+            },
+            "InstallSnapshotResponse" => MessageFacts::InstallSnapshotResponse {
+                term,
+                index: self.required("last_included_index")?,
+                received: self.or_default("received")?,
+                installed: self.required("installed")?,
+            },
+            "TimeoutNow" => MessageFacts::TimeoutNow { term },
+            "ReadIndex" => MessageFacts::ReadIndex { term, read: self.required("read")? },
+            "ReadIndexResponse" => MessageFacts::ReadIndexResponse {
+                term,
+                read: self.required("read")?,
+                index: self.optional("index")?,
+            },
+            "Forward" => MessageFacts::Forward { term, bytes: self.or_default("bytes")? },
+            _ => {
+                let kinds: Vec<_> =
+                    MESSAGE_KINDS.iter().copied().filter(|kind| !kind.starts_with("Client")).collect();
+                return Err(format!("unknown message type `{kind}`, expected one of {}", kinds.join(", ")));
+            }
+        })
+    }
+}

@@ -1,0 +1,274 @@
+//! `--node-command`, with nodes that are shell scripts. `examples/python` and `examples/etcd` check real ones.
+
+use crate::support::{interruptible_program, root, text};
+use core::time::Duration;
+use serde_json::Value;
+use std::fs;
+use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
+use std::process::{Command, Output, Stdio};
+
+const HELLO: &str = r#"echo '{"protocol":1,"name":"mock","version":"1"}'"#;
+
+const CAMPAIGN: &str = r#"{ "sleep": "1ms" }, { "campaign": 1 }, { "sleep": "1ms" }"#;
+
+/// A directory with the node `node.sh` and the scenario `scenario.json`.
+struct Mock(PathBuf);
+
+impl Mock {
+    /// Creates a node that runs `on_campaign` for that event, and answers every event without actions.
+    fn new(name: &str, on_campaign: &str, steps: &str) -> Self {
+        let mock = Self(PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("node_command").join(name));
+        let _ = fs::remove_dir_all(&mock.0);
+        fs::create_dir_all(&mock.0).expect("a directory can be made");
+        let each = format!(
+            "echo \"$line\" >>events; case $line in *'\"campaign\"'*) {on_campaign};; esac; echo '{{}}'"
+        );
+        let script = format!(
+            "echo $$ >>pids; read -r line; {HELLO}; while read -r line; do {each}; done; echo end >ended"
+        );
+        let scenario = format!(
+            r#"{{ "name": "mock", "nodes": 2, "end": {{ "stop": "no Raft" }}, "steps": [{steps}] }}"#
+        );
+        for (name, content) in [("node.sh", script), ("scenario.json", scenario)] {
+            fs::write(mock.0.join(name), content).expect("it can be written");
+        }
+        mock
+    }
+
+    fn command(&self, arguments: &str, node: &str) -> Command {
+        let mut command = interruptible_program();
+        command.current_dir(&self.0).args(arguments.split(' ')).args(["--node-command", node]);
+        command
+    }
+
+    #[track_caller]
+    fn run(&self, arguments: &str, code: i32) -> (String, String) {
+        streams(self.command(arguments, "sh node.sh").output(), code)
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.0.join(name)).unwrap_or_default()
+    }
+
+    /// Waits until every process in the file `pids` has ended.
+    #[track_caller]
+    fn assert_no_process_is_left(&self) {
+        assert!(!self.read("pids").is_empty());
+        for pid in self.read("pids").lines() {
+            // A container may have no process that reaps orphans.
+            let is_zombie =
+                || fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| stat.contains(") Z"));
+            wait_until(|| is_zombie() || !kill("0", pid));
+        }
+    }
+}
+
+/// Returns standard output and standard error, which must be safe to print.
+#[track_caller]
+fn streams(output: std::io::Result<Output>, code: i32) -> (String, String) {
+    let output = output.expect("the program starts");
+    let (out, errors) = (text(&output.stdout), text(&output.stderr));
+    assert_eq!(output.status.code(), Some(code), "{out}{errors}");
+    assert!(!format!("{out}{errors}").contains(|c: char| c.is_control() && c != '\n'), "{out:?}{errors:?}");
+    (out, errors)
+}
+
+fn kill(signal: &str, target: &str) -> bool {
+    let output = Command::new("sh").args(["-c", &format!("kill -s {signal} -- {target}")]).output();
+    output.expect("there is a shell").status.success()
+}
+
+#[track_caller]
+#[expect(clippy::disallowed_methods, reason = "another process needs time")]
+fn wait_until(holds: impl Fn() -> bool) {
+    assert!((0..3_000).inspect(|_| std::thread::sleep(Duration::from_millis(10))).any(|_| holds()));
+}
+
+#[test]
+fn a_program_that_does_not_connect_gets_an_error_with_the_cause() {
+    let mock = Mock::new("hello", ":", CAMPAIGN);
+    for (command, cause) in [
+        ("./missing", "the command was not found"),
+        ("./node.sh", "the command cannot be executed"),
+        (
+            "echo SyntaxError >&2; exit 1",
+            "exited with code 1 before it answered `hello`\n  stderr | SyntaxError",
+        ),
+        (
+            r"printf 'starting\033[2J\n'",
+            "debug output to standard error (event `hello`)\n  stdout | starting",
+        ),
+        (r#"echo '{"protocol":2,"new":0}'"#, "speaks version 2 of the protocol: expected version 1"),
+        (&HELLO.replace("mock", "builtin"), "belongs to Seaworthy's own node"),
+        (&HELLO.replace("mock", "my raft"), "the name `my raft` is invalid"),
+        (&HELLO.replace('}', r#","features":["prevote"]}"#), "there is no feature `prevote`"),
+        (&format!("read a; read b; {HELLO}"), "flush standard output"),
+        ("printf '{}'; read a; read b", "with a newline"),
+        ("read a; read b", "did not answer `hello` within 1s"),
+    ] {
+        let arguments = if command.contains("read b") { "nodes --node-timeout 100ms" } else { "nodes" };
+        let (_, errors) = streams(mock.command(arguments, command).output(), 3);
+        assert!(errors.contains(cause), "{errors}");
+    }
+    assert!(mock.run("nodes --node builtin", 2).1.contains("starts the node mock"));
+    assert!(mock.run("nodes --node-timeout 0s", 2).1.contains("at least 1ms"));
+    assert!(streams(mock.command("nodes", " ").output(), 2).1.contains("expected a command"));
+}
+
+#[test]
+fn one_process_serves_all_nodes_lives_and_runs_and_ends_by_itself() {
+    let with_bom_and_crlf =
+        r#"printf '\357\273\277{"actions":[{"persist":{"term":7,"metadata":[1]}}]}\r\n'; continue"#;
+    let steps =
+        r#"{ "campaign": 1 }, { "sleep": "1s" }, { "crash": 1 }, { "restart": 1 }, { "sleep": "1s" }"#;
+    let mock = Mock::new("lives", with_bom_and_crlf, steps);
+    mock.run("run scenario.json --seeds 0..5 --jobs 1 --node-timeout 60s", 0);
+    let events = mock.read("events");
+    assert_eq!(
+        events
+            .lines()
+            .filter(|line| line.contains(r#""term":7"#) && line.contains(r#""metadata":[1]"#))
+            .count(),
+        5
+    );
+    assert!(!events.contains(r#""slot":2"#), "{events}");
+    assert_eq!((mock.read("pids").lines().count(), mock.read("ended").as_str()), (1, "end\n"));
+}
+
+#[test]
+fn a_broken_answer_is_a_finding_for_its_seed_and_the_campaign_goes_on() {
+    let sometimes = r#"{ "choose": [{ "steps": [{ "campaign": 1 }] }, { "steps": [{ "sleep": "1ms" }] }] }"#;
+    let mut failed_seeds = Vec::new();
+    for (script, finding) in [
+        ("exit 7", "the program exited with code 7"),
+        ("sleep 600 & echo $! >>pids; exit 0", "the program exited with code 0"),
+        ("kill -s KILL $$", "the program was killed by a signal"),
+        ("sleep 600 & echo $! >>pids; wait", "the program did not answer within --node-timeout"),
+        ("echo debug $$", "the program wrote a line that is not a JSON object"),
+        (r"printf '\377\n'", "the program wrote a line that is not UTF-8"),
+        (r#"echo '{"action":[]}'"#, "the program wrote an invalid answer: column 9: unknown field `action`"),
+        (r#"printf '%s\n' '{"panic":"KeyError\u001b[2J"}'; continue"#, "KeyError"),
+    ] {
+        let mock = Mock::new("findings", script, sometimes);
+        let timeout = if script.ends_with("wait") { "300ms" } else { "60s" };
+        let fuzz = format!(
+            "fuzz scenario.json --seeds 0..6 --max-fail 6 --no-capsule --format json --node-timeout {timeout}"
+        );
+        let report: Value = serde_json::from_str(&mock.run(&fuzz, 1).0).unwrap();
+        assert_eq!(report["runs_done"], 6, "{report}");
+        failed_seeds.push(report["failures"][0]["seeds"].as_array().unwrap().clone());
+        let line = report["runs"][0]["replay"].as_str().unwrap();
+        assert!(line.contains("--node mock@1 --node-command 'sh node.sh' --node-timeout "), "{line}");
+        let (out, errors) = streams(Command::new("sh").current_dir(&mock.0).args(["-c", line]).output(), 1);
+        assert!(
+            out.contains(&format!("1 panicked: {finding}")) && out.contains("(on the event campaign)"),
+            "{out}"
+        );
+        assert!(errors.lines().any(|line| line.starts_with("reproduced")), "{errors}");
+        mock.assert_no_process_is_left();
+    }
+    failed_seeds.dedup();
+    assert!(matches!(&failed_seeds[..], [seeds] if (1..6).contains(&seeds.len())), "{failed_seeds:?}");
+}
+
+#[test]
+fn endless_output_ends_in_a_finding() {
+    let (out, errors) =
+        Mock::new("long", "cat /dev/zero", CAMPAIGN).run("run scenario.json --node-timeout 10min", 1);
+    assert!(out.contains("a line of more than 64 MiB") && errors.len() < 5_000, "{out}");
+    let (out, errors) =
+        Mock::new("noisy", "yes >&2", CAMPAIGN).run("run scenario.json --node-timeout 300ms", 1);
+    assert!(out.contains("did not answer") && errors.len() < 5_000, "{out}");
+}
+
+#[test]
+fn a_program_that_stops_reading_does_not_block_a_long_event() {
+    let send =
+        r#"{"actions":[{"send":{"to":0,"message":{"type":"Forward","term":0,"padding":"%02000000d"}}}]}"#;
+    let mock = Mock::new("deaf", ":", r#"{ "sleep": "1s" }"#);
+    let node = format!("{HELLO}; echo '{{}}'; [ -e sent ] || printf '{send}\\n' 0; : >sent; sleep 600");
+    let (out, _) = streams(mock.command("run scenario.json --view none", &node).output(), 1);
+    assert!(out.contains("did not answer") && out.contains("(on Forward)"), "{out}");
+}
+
+#[test]
+fn a_loss_that_does_not_repeat_is_a_warning_and_every_node_is_rebuilt() {
+    let mock = Mock::new(
+        "once",
+        "[ -e died ] || { : >died; : >events; exit 1; }",
+        r#"{ "campaign": 1 }, { "campaign": 0 }"#,
+    );
+    let (disturbed, errors) = mock.run("run scenario.json --node-timeout 60s", 0);
+    assert!(errors.contains("a new process did not repeat it: the program exited with code 1"), "{errors}");
+    let events = mock.read("events");
+    let events = events.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let events: Vec<_> =
+        events.map(|event| format!("{} {}", event["slot"], event["event"].as_str().unwrap())).collect();
+    assert_eq!(events[..4], ["1 start", "1 campaign", "0 start", "0 campaign"]);
+    assert_eq!(disturbed, mock.run("run scenario.json --node-timeout 60s", 0).0);
+}
+
+#[test]
+fn a_hang_is_shrunk_with_one_traceback_and_its_capsule_holds_no_command() {
+    let steps = format!(r#"{{ "isolate": 0 }}, {{ "sleep": "1s" }}, "heal", {CAMPAIGN}"#);
+    let mock = Mock::new("shrunk", r"printf 'Traceback\033[2J\n' >&2; sleep 600", &steps);
+    let (out, errors) = mock.run("fuzz scenario.json --seeds 0..1 --node-timeout 300ms --results results", 1);
+    assert!(out.contains("minimal reproduction: 0 messages and 1 other event"), "{out}");
+    assert_eq!(errors.matches("stderr | Traceback").count(), 1, "{errors}");
+    let capsule = out.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
+    assert!(mock.read(&capsule.replace(".json", ".html")).contains("--node-command"));
+    for file in [capsule, "results"] {
+        assert!(mock.read(file).contains("mock@1") && !mock.read(file).contains("node.sh"));
+    }
+    assert!(mock.run(&format!("explain {capsule} --node-timeout 310ms"), 0).1.contains("too long to search"));
+    assert!(mock.read("pids").lines().count() < 60);
+    let alone = interruptible_program().current_dir(&mock.0).args(["replay", capsule]).output();
+    assert!(streams(alone, 3).1.contains("give its --node-command"));
+}
+
+#[test]
+fn standard_error_is_shown_with_its_node_up_to_a_limit() {
+    let mock = Mock::new("log", r"printf 'voting\033[2J\n' >&2", CAMPAIGN);
+    let (_, errors) = mock.run("run scenario.json --seeds 0..250 --node-timeout 60s", 0);
+    assert_eq!(
+        (errors.matches("node 1 | voting").count(), errors.matches("2>>FILE").count()),
+        (200, 1),
+        "{errors}"
+    );
+}
+
+#[test]
+fn ctrl_c_is_no_finding_and_no_signal_leaves_a_process() {
+    for (signal, script, code) in
+        [("INT", ": >ready", Some(130)), ("KILL", "sleep 600 & echo $! >>pids; : >ready; wait", None)]
+    {
+        let mock = Mock::new("signals", script, CAMPAIGN);
+        let mut command =
+            mock.command("fuzz scenario.json --time 10min --jobs 2 --node-timeout 10min", "sh node.sh");
+        let child = command.process_group(0).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        wait_until(|| mock.0.join("ready").exists());
+        // A terminal signals the whole process group.
+        assert!(kill(signal, &format!("-{}", child.id())));
+        let output = child.wait_with_output().unwrap();
+        assert_eq!(output.status.code(), code);
+        assert!(!text(&output.stderr).contains("the program"), "{}", text(&output.stderr));
+        mock.assert_no_process_is_left();
+    }
+}
+
+#[test]
+fn the_protocol_page_names_every_feature_difference_and_field_of_a_start() {
+    use seaworthy::node::{Difference, Feature};
+    let page = fs::read_to_string(root().join("docs/node-protocol.md")).unwrap();
+    let mock = Mock::new("page", ":", CAMPAIGN);
+    mock.run("run scenario.json", 0);
+    let start: Value = serde_json::from_str(mock.read("events").lines().next().unwrap()).unwrap();
+    let objects = [&start, &start["options"], &start["configuration"]];
+    let mut names: Vec<&str> =
+        objects.iter().flat_map(|object| object.as_object().unwrap().keys()).map(String::as_str).collect();
+    names.extend(Feature::ALL.iter().map(|feature| feature.name()));
+    names.extend(Difference::ALL.iter().map(|difference| difference.name()));
+    names.retain(|name| !page.contains(&format!("`{name}`")));
+    assert!(names.is_empty(), "docs/node-protocol.md lacks {names:?}");
+}
