@@ -53,3 +53,86 @@ pub(super) fn check_action(
         )),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::oracles::Judge;
+    use crate::oracles::testing::{Run, joint, run, voters};
+    use crate::record::{Members, Note};
+    use crate::violation::Property;
+    use sim_core::Observer;
+
+    /// 0 leads the voters 0, 1, 2. All five nodes have its four entries, and only 0 knows that three are committed.
+    fn ready() -> Run {
+        let run = run(5).boot_all().begin(&[0, 1, 2]).elect(0, 1, &[1]);
+        let run = ["a", "b", "c", "d"].into_iter().fold(run, |run, name| run.lead(0, name));
+        (1..5).fold(run, |run, node| run.replicate(0, node, 4)).commit(0, 3)
+    }
+
+    fn uses(run: Run, node: u16, index: u64, members: Members) -> Run {
+        run.note(node, Note::Members { index, members: Box::new(members) })
+    }
+
+    /// Lets a node add 3 with the entry at 2, and 4 with the next.
+    fn grown_by(node: u16) -> Run {
+        let run = uses(ready().commit(node, 3), node, 2, voters(&[0, 1, 2, 3]));
+        uses(run, node, 3, voters(&[0, 1, 2, 3, 4]))
+    }
+
+    fn violation(run: &Run) -> Option<String> {
+        let mut judge = Judge::new(run.nodes());
+        judge.expect_configurations_on_apply();
+        run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+        let first = judge.violations().first()?;
+        assert_eq!(first.property, Property::ConfigSafety, "{first:?}");
+        Some(first.what.clone())
+    }
+
+    #[test]
+    fn a_configuration_may_be_used_at_the_commit_index_but_not_above() {
+        let at = |index| violation(&uses(ready(), 0, index, voters(&[0, 1])));
+        assert_eq!(at(3), None);
+        assert_eq!(at(4).unwrap(), "0 uses the configuration at 4, but has committed only up to 3");
+    }
+
+    #[test]
+    fn all_nodes_get_the_same_configuration_from_an_entry() {
+        let with = |ids| violation(&uses(grown_by(0).commit(1, 3), 1, 2, voters(ids)));
+        assert_eq!(with(&[0, 1, 2, 3]), None);
+        assert!(with(&[0, 1, 2, 4]).unwrap().starts_with("1 has another configuration at 2"));
+    }
+
+    #[test]
+    fn two_voters_change_only_through_a_joint_configuration() {
+        let entered = uses(ready(), 0, 2, joint(&[0, 1, 3], &[0, 1, 2]));
+        assert_eq!(violation(&uses(entered.clone(), 0, 3, voters(&[0, 1, 3]))), None);
+        for run in [uses(entered, 0, 3, voters(&[0, 1, 4])), uses(ready(), 0, 3, voters(&[0, 1, 3]))] {
+            assert!(violation(&run).unwrap().contains("at 3 that need not overlap"));
+        }
+    }
+
+    #[test]
+    fn a_candidate_may_be_one_configuration_behind_its_log_but_not_two() {
+        let one_behind = uses(grown_by(0).commit(1, 2), 1, 2, voters(&[0, 1, 2, 3]));
+        assert_eq!(violation(&one_behind.candidate(1, 2)), None);
+        assert_eq!(
+            violation(&grown_by(0).candidate(1, 2)).unwrap(),
+            "1 starts an election with the configuration at 0, but its log has 2 later ones"
+        );
+    }
+
+    #[test]
+    fn a_leader_may_commit_one_configuration_behind_its_log_but_not_two() {
+        assert_eq!(violation(&uses(grown_by(1), 0, 2, voters(&[0, 1, 2, 3])).commit(0, 4)), None);
+        assert!(
+            violation(&grown_by(1).commit(0, 4))
+                .unwrap()
+                .starts_with("0 commits with the configuration at 0")
+        );
+    }
+
+    #[test]
+    fn a_restarted_node_may_return_to_an_earlier_configuration() {
+        assert_eq!(violation(&uses(grown_by(1).restart(1), 1, 0, voters(&[0, 1, 2]))), None);
+    }
+}
