@@ -130,10 +130,11 @@ pub(crate) fn cluster<'w>(
     let settings = Settings { link: scenario.network.quality(), bystanders, ..Settings::default() };
     let requests = RequestTracker::new(scenario.nodes, clients::binds_an_answering_node(&scenario.steps));
     let disks = (0..scenario.nodes).map(|node| scenario.storage.of(node));
-    let stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
+    let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
     let mut judge = Judge::new(scenario.nodes);
     if differs(scenario, Difference::ConfigurationOnApply) {
         judge.expect_configurations_on_apply();
+        stats.expect_configurations_on_apply();
     }
     if differs(scenario, Difference::LateSends) {
         judge.allow_late_sends();

@@ -8,7 +8,7 @@ pub use disks::DISK_FAULTS;
 
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{MessageFacts, Note, Outcome, Record, Role};
+use seaworthy_checker::record::{Members, MessageFacts, Note, Outcome, Record, Role};
 use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeMap;
 
@@ -45,6 +45,8 @@ pub struct StatsCollector {
     disks: Disks,
     /// By node: the indexes of configurations in its log that are not known to be committed.
     pending: BTreeMap<ProcessId, Vec<u64>>,
+    /// The latest configuration and its index, if nodes use one only once it is applied.
+    applied: Option<(u64, Members)>,
     /// The highest index that any node knows to be committed.
     committed: u64,
     /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as faults.
@@ -59,6 +61,11 @@ impl StatsCollector {
     /// Creates a collector for nodes whose disks begin with these settings.
     pub(crate) fn new(disks: impl Iterator<Item = (DiskQuality, CrashMode)>) -> Self {
         Self { disks: Disks::new(disks), ..Self::default() }
+    }
+
+    /// Counts a configuration change when the first node applies it.
+    pub(crate) fn expect_configurations_on_apply(&mut self) {
+        self.applied = Some((0, Members::default()));
     }
 
     /// Notes that the steps are done, with the highest committed index.
@@ -92,7 +99,15 @@ impl StatsCollector {
         match note {
             Note::Role { role: Role::Leader, .. } => self.stats.elections += 1,
             Note::Installed(_) => self.stats.installed += 1,
-            Note::Members { index, .. } => {
+            Note::Members { index, members } => {
+                if let Some((at, latest)) = &mut self.applied {
+                    // A snapshot repeats a configuration at a later index, and a node that joins begins without one.
+                    if *index >= *at && **members != *latest && !members.voters.is_empty() {
+                        self.stats.changes += u64::from(!latest.voters.is_empty());
+                        (*at, *latest) = (*index, Members::clone(members));
+                    }
+                    return;
+                }
                 let pending = self.pending.entry(process).or_default();
                 // A node that returns to an earlier configuration has truncated the later ones.
                 pending.retain(|other| other < index);
@@ -185,7 +200,6 @@ impl Observer<MessageFacts, Note> for StatsCollector {
 mod tests {
     use super::*;
     use seaworthy_checker::oracles::testing::story;
-    use seaworthy_checker::record::Members;
 
     fn watch(records: &[(Stamp, Record)]) -> StatsCollector {
         let mut collector = StatsCollector::default();
@@ -203,6 +217,17 @@ mod tests {
         assert_eq!(watch(&truncated.history).stats.changes, 0);
         let collector = watch(&run.commit(0, 2).commit(1, 3).history);
         assert_eq!((collector.stats.changes, collector.stats.elections), (1, 1));
+    }
+
+    #[test]
+    fn an_applied_configuration_counts_once_and_not_again_with_a_snapshot_or_a_restart() {
+        let mut collector = StatsCollector::default();
+        collector.expect_configurations_on_apply();
+        for (index, voters) in [(0, 2), (0, 0), (0, 2), (3, 3), (3, 3), (5, 3), (0, 2), (3, 3), (6, 2)] {
+            collector
+                .note(ProcessId(0), &Note::Members { index, members: Box::new(Members::voters(voters)) });
+        }
+        assert_eq!(collector.stats.changes, 2);
     }
 
     #[test]
