@@ -59,6 +59,14 @@ impl RaftRs {
             MessageType::MsgAppend | MessageType::MsgHeartbeat if message.term >= raft.term => {
                 guards.promised_at = now
             }
+            // `mixed_check_quorum`: the response that the crate sends if it has one of these options.
+            MessageType::MsgAppend | MessageType::MsgHeartbeat if !raft.check_quorum && !raft.pre_vote => {
+                let mut response =
+                    Message { from: raft.id, to: message.from, term: raft.term, ..Message::default() };
+                response.set_msg_type(MessageType::MsgAppendResponse);
+                self.raw.raft.msgs.push(response);
+            }
+            MessageType::MsgPropose => return !self.must_wait_for_term(),
             MessageType::MsgTimeoutNow => return self.may_campaign(),
             // `duplicated_read_request`
             MessageType::MsgReadIndex => {
@@ -81,7 +89,7 @@ impl RaftRs {
         true
     }
 
-    /// Whether a leader must hold back its messages because its term is not durable (`sole_voter_sends_before_write`).
+    /// Whether a leader must neither send nor append, because its term is not durable (`sole_voter_sends_before_write`).
     pub fn must_wait_for_term(&self) -> bool {
         self.guards.is_some() && self.leads() && self.unsynced.iter().any(|write| write.has_hard_state)
     }

@@ -89,6 +89,12 @@ impl RaftRs {
         if before != state.commit {
             host.set_metadata(&state.commit.to_le_bytes());
         }
+        // A crash can follow the write at once, so the report comes first, unless it covers entries of this write.
+        let report = Report::Committed(LogIndex(state.commit));
+        let is_written = log.as_ref().is_none_or(|log| state.commit < log.first.0);
+        if before != state.commit && is_written {
+            host.report(&report);
+        }
         if ready.must_sync() || (ready.hs().is_some() && store.next_change(before, state.commit).is_some()) {
             self.unsynced.push_back(Unsynced {
                 write: host.persist(&Write { hard, snapshot, log, ..Write::default() }),
@@ -97,8 +103,8 @@ impl RaftRs {
                 has_hard_state: hard.is_some(),
             });
         }
-        if before != state.commit {
-            host.report(&Report::Committed(LogIndex(state.commit)));
+        if !is_written {
+            host.report(&report);
         }
     }
 

@@ -7,7 +7,7 @@ use seaworthy::node::{ChangeRequest, Host, LogIndex, Node, NodeId, Payload, Refu
 
 impl RaftRs {
     pub fn propose(&mut self, command: &Payload, host: &mut impl Host<Message>) {
-        if !self.leads() && !self.options.forward_proposals {
+        if (!self.leads() && !self.options.forward_proposals) || self.must_wait_for_term() {
             return host.refuse(self.not_leader());
         }
         let result = self.raw.propose(convert::context(command), command.as_slice().to_vec());
@@ -25,7 +25,7 @@ impl RaftRs {
     /// Refuses a change that the crate would replace by an empty entry, or reject only when it is applied.
     fn check_change(&self, request: &ChangeRequest) -> Result<(), Refusal> {
         let raft = &self.raw.raft;
-        if !self.leads() {
+        if !self.leads() || self.must_wait_for_term() {
             return Err(self.not_leader());
         }
         if raft.has_pending_conf() {
