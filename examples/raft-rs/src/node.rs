@@ -70,6 +70,13 @@ impl RaftRs {
     pub fn leads(&self) -> bool {
         self.raw.raft.state == StateRole::Leader
     }
+
+    fn receive(&mut self, mut message: Message, host: &impl Host<Message>) {
+        if self.admit(&mut message, host.now()) {
+            // An error means that the crate dropped the message: a proposal, or a response from a removed node.
+            _ = self.raw.step(message);
+        }
+    }
 }
 
 impl Node for RaftRs {
@@ -100,12 +107,7 @@ impl Node for RaftRs {
     fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
         self.timers.before_event(&mut self.raw.raft, host.now());
         match event {
-            Event::Message { mut message, .. } => {
-                if self.admit(&mut message, host.now()) {
-                    // An error means that the crate dropped the message: a proposal, or a response from a removed node.
-                    _ = self.raw.step(message);
-                }
-            }
+            Event::Message { message, .. } => self.receive(message, host),
             Event::Timer(Timer::Election) => {
                 self.timers.expire(&mut self.raw.raft);
                 if self.leads() || self.may_time_out(host.now()) {
