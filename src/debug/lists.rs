@@ -83,7 +83,7 @@ impl Inspector<'_> {
         let head = self.recording.head(self.event).number;
         let outcome = &self.recording.outcome;
         let heading = Heading {
-            name: self.recording.scenario.name.clone(),
+            name: crate::report::title(&self.recording.scenario),
             verdict: outcome.verdict.word().to_string(),
             failed: !outcome.verdict.as_expected() || outcome.violation().is_some(),
             seed: Seed(self.recording.seed).to_string(),

@@ -109,7 +109,8 @@ impl Debugger {
     #[must_use]
     pub fn greeting(&self) -> String {
         let Run { recording, .. } = &self.runs[0];
-        let mut out = format!("{}  {}\n", escaped(&recording.scenario.name), self.summary(0));
+        let mut out =
+            format!("{}  {}\n", escaped(&crate::report::title(&recording.scenario)), self.summary(0));
         if let Some(left_out) = recording.left_out() {
             out.push_str(&format!("{left_out}; `goto` a record or a time to see them\n"));
         }
