@@ -15,7 +15,7 @@ use crate::ledger::{Campaign, FailedRun, Group, Ledger};
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::view::printable;
-use crate::violation::Signature;
+use crate::violation::{Signature, Violation};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -119,6 +119,28 @@ struct Replayed {
     outcome: Outcome,
 }
 
+impl Replayed {
+    /// Removes the injected bug if another node fails in the same way without it, and returns whether it did. `regress` expects a
+    /// capsule with an injected bug to fail, so that capsule would hide a real bug.
+    fn drop_needless_bug(&mut self) -> bool {
+        let signature = |outcome: &Outcome| outcome.violation().map(Violation::signature);
+        if self.scenario.implementation.is_none()
+            || self.scenario.mutation.is_none()
+            || self.outcome.violation().is_none()
+        {
+            return false;
+        }
+        let plain = Scenario { mutation: None, ..self.scenario.clone() };
+        match execute::run(&plain, self.outcome.seed, self.limits, ()) {
+            Ok((outcome, ())) if signature(&outcome) == signature(&self.outcome) => {
+                (self.scenario, self.outcome) = (plain, outcome);
+                true
+            }
+            _ => false,
+        }
+    }
+}
+
 impl Kind<'_> {
     /// Returns what is wrong in the run, in one line.
     pub(crate) fn what(&self) -> String {
@@ -216,7 +238,7 @@ pub(crate) fn print_report(
     }
     let mut failures = Vec::new();
     for group in groups.iter().take(GROUPS_SHOWN) {
-        let mut one = replay(ledger.campaign(), context, group)?;
+        let mut one = replay(ledger.campaign(), context, group, output)?;
         if args.format == Format::Text {
             // Printed first, since shrinking and writing files can fail.
             print_result(&one.text(), true, output)?;
@@ -253,18 +275,27 @@ pub(crate) fn print_report(
     Ok(context.extent.exit())
 }
 
-fn replay<'a>(campaign: &Campaign, context: &Context<'_>, group: &'a Group<'a>) -> Result<Kind<'a>, Failure> {
+fn replay<'a>(
+    campaign: &Campaign,
+    context: &Context<'_>,
+    group: &'a Group<'a>,
+    output: &mut Output,
+) -> Result<Kind<'a>, Failure> {
     let found = group.shortest;
-    let replay = Replay {
+    let mut replay = Replay {
         program: program(),
         scenario: context.scenario.map(Path::to_path_buf),
         strategy: context.strategy,
         mutation: campaign.mutation.clone(),
         node: context.nodes.arguments(campaign.implementation.as_deref()),
     };
-    let line = |chain: &Chain| replay.line(found.seed.0, chain);
     if campaign.sim_version != SIM_VERSION {
-        return Ok(Kind { group, replayed: None, line: line(&found.digest), saved: None });
+        return Ok(Kind {
+            group,
+            replayed: None,
+            line: replay.line(found.seed.0, &found.digest),
+            saved: None,
+        });
     }
     let (scenario, limits) = scenario_of(campaign, context.strategy, found.seed.0);
     let (outcome, ()) = execute::run(&scenario, found.seed.0, limits, ())?;
@@ -279,8 +310,15 @@ fn replay<'a>(campaign: &Campaign, context: &Context<'_>, group: &'a Group<'a>) 
         }
         return Err(Failure::new(Exit::NotReproduced, what));
     }
-    let line = line(&Chain::of(&outcome));
-    Ok(Kind { group, replayed: Some(Replayed { scenario, limits, outcome }), line, saved: None })
+    let mut run = Replayed { scenario, limits, outcome };
+    if campaign.scenario.as_ref().is_none_or(|file| file.mutation.is_none()) && run.drop_needless_bug() {
+        output.warn(
+            "warning: this run fails in the same way without the injected bug: the failure is the node's own",
+        );
+        replay.mutation = None;
+    }
+    let line = replay.line(found.seed.0, &Chain::of(&run.outcome));
+    Ok(Kind { group, replayed: Some(run), line, saved: None })
 }
 
 /// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that can take minutes.

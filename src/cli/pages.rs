@@ -29,7 +29,7 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
     let property = violations.first().map(|violation| violation.property);
     let said = end.map_or_else(|| "CUT OFF".to_string(), |_| word(of_end("verdict")));
     About {
-        name: crate::report::on_node(
+        name: report::on_node(
             &word(&about["scenario"]["name"]),
             about["scenario"]["implementation"].as_str(),
         ),
