@@ -181,9 +181,7 @@ impl Process for AnyProcess {
         match config {
             ProcessConfig::Node(config) => {
                 let settings = |is_repairing| BuiltinSettings { is_repairing, knows_founders: true };
-                let has_window = config.raft.options.apply_window > 0;
-                RaftProcess::boot(life, config, settings, has_window, disk, fx)
-                    .map_or(Self::Refused, Self::Node)
+                RaftProcess::boot(life, config, settings, false, disk, fx).map_or(Self::Refused, Self::Node)
             }
             ProcessConfig::Guest(guest) => {
                 let (config, settings) = &**guest;

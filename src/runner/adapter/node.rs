@@ -83,11 +83,12 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         life: u32,
         NodeConfig { raft, service }: &NodeConfig,
         settings: impl FnOnce(bool) -> N::Settings,
-        reports_applied: bool,
+        is_guest: bool,
         disk: &DiskView<'_>,
         fx: &mut Effects<'_, AnyProcess>,
     ) -> Option<Self> {
         let (mut server, durable) = Server::boot(life, *service, disk, fx)?;
+        server.is_guest = is_guest;
         let repairs = server.store.is_repairing();
         #[cfg(feature = "mutations")]
         let repairs = repairs && service.mutation != Some(super::HostMutation::VouchesBeforeMended);
@@ -95,7 +96,8 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         start.durable = durable;
         start.metadata = server.store.metadata().to_vec();
         start.seed = fx.draw(SEED, life.into(), u64::MAX);
-        let reported_applied = reports_applied.then(|| server.machine().applied());
+        let reported_applied =
+            (is_guest || raft.options.apply_window > 0).then(|| server.machine().applied());
         let node = N::start(&settings(repairs), &start, &mut ServerHost { server: &mut server, fx });
         let mut booted = Self { node, server, reported_applied };
         booted.follow_up(fx);

@@ -27,6 +27,8 @@ pub(crate) struct Server {
     /// The term that the node reported last.
     pub(super) term: u64,
     pub(super) leads: bool,
+    /// Whether the node is of another implementation.
+    pub(super) is_guest: bool,
     /// Whether a joint configuration is in force that the leader leaves by itself.
     pub(crate) leaves_joint: bool,
     /// Whether the node's next snapshot comes from its own state machine.
@@ -92,6 +94,7 @@ impl Server {
             last_write: PersistId(0),
             term: durable.hard.term.0,
             leads: false,
+            is_guest: false,
             leaves_joint: false,
             took_snapshot: false,
             got_entries: false,
@@ -223,6 +226,9 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
             Ok((facts, contents)) => {
                 notes::rare(self.fx, Note::Installed(Box::new(facts)));
                 self.server.service.install(contents, self.fx);
+            }
+            Err(what) if self.server.is_guest => {
+                panic!("invalid action: the node installs a snapshot that no state machine wrote: {what}")
             }
             Err(what) => {
                 notes::rare(self.fx, Note::StorageFailed { what: what.into() });
