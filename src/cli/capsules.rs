@@ -214,6 +214,11 @@ pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure
             return Err(Failure::new(Exit::Usage, "--seed needs a scenario: a capsule has its own seed"));
         }
         let mut capsule = parse(path, &text, &nodes)?;
+        if let Some(note) = capsule.version_note() {
+            output.info(&format!(
+                "{note}; the reproduction comes from this program, and keeps the capsule's label"
+            ));
+        }
         match capsule.replay().map_err(|error| Failure::file(path, error))?.answer {
             // Shrinking replaces a reproduction that does not match.
             Answer::Edited { field } if !field.starts_with("story.") => {
@@ -281,7 +286,7 @@ fn print_story(capsule: &Capsule, args: &Shrink, output: &mut Output) -> Result<
 /// `seaworthy regress FOLDER`.
 pub(crate) fn regress(args: &Regress, output: &mut Output) -> Result<Exit, Failure> {
     let paths = files::find_capsules(&args.files)?;
-    let nodes = Nodes::new(&args.node, output)?;
+    let nodes = Nodes::for_any_file(&args.node, output)?;
     let mut exits = Vec::new();
     let mut rows = Vec::new();
     for path in &paths {

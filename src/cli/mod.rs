@@ -75,9 +75,18 @@ impl From<std::io::Error> for Failure {
 /// Runs the command line of `seaworthy` with your Raft implementations. The first one is the default; `--node` chooses another.
 ///
 /// `docs/your-raft.md` has a complete program.
+///
+/// # Panics
+///
+/// If two implementations have the same name.
 #[must_use]
 pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implementation>) -> ExitCode {
-    implementations.into_iter().for_each(crate::node::register);
+    let mut names = std::collections::BTreeSet::new();
+    for implementation in implementations {
+        let name = implementation.declaration().name();
+        assert!(names.insert(name.to_string()), "two implementations are named `{name}`");
+        crate::node::register(implementation);
+    }
     main()
 }
 

@@ -5,7 +5,7 @@ use crate::cli::{Exit, Failure};
 use crate::execute::{adapt, build, skip_reason};
 use crate::node::{BUILTIN, Declaration, Difference, Feature, Implementation};
 use crate::report::quoted;
-use crate::scenario::Scenario;
+use crate::scenario::{Expect, Scenario};
 use crate::text::escaped;
 use clap::Args;
 use seaworthy_process::Program;
@@ -109,6 +109,12 @@ impl Nodes {
         Ok(nodes)
     }
 
+    /// Does the same for a command whose files may have different nodes: `--node-command` then only makes its node available.
+    pub(crate) fn for_any_file(args: &NodeArgs, output: &mut Output) -> Result<Self, Failure> {
+        let nodes = Self::new(args, output)?;
+        Ok(Self { chosen: nodes.chosen.filter(|_| args.node.is_some()), ..nodes })
+    }
+
     /// Returns the node for drawn scenarios.
     pub(crate) fn declaration(&self) -> &Declaration {
         self.chosen.as_ref().unwrap_or(&self.usual).declaration()
@@ -130,8 +136,8 @@ impl Nodes {
         if mutation.is_some() {
             scenario.mutation = None;
         }
-        // A scenario that was written for this node runs to the letter.
-        if matches!(&own, Ok(Some(own)) if own.declaration() == node) {
+        // A reproduction on this node runs to the letter: shrinking may have added steps that the node ignores.
+        if scenario.expect != Expect::Pass && matches!(&own, Ok(Some(own)) if own.declaration() == node) {
             scenario.implementation = label(node);
         } else if let Some(reason) = skip_reason(scenario, node) {
             return Ok(Some(reason));

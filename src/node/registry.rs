@@ -17,8 +17,10 @@ pub fn register(implementation: Implementation) {
     let name = implementation.declaration().name();
     assert!(name != BUILTIN, "the name `{BUILTIN}` belongs to Seaworthy's own node");
     let mut all = REGISTRY.write().unwrap_or_else(PoisonError::into_inner);
-    all.retain(|other| other.declaration().name() != name);
-    all.push(implementation);
+    match all.iter_mut().find(|other| other.declaration().name() == name) {
+        Some(earlier) => *earlier = implementation,
+        None => all.push(implementation),
+    }
 }
 
 /// Returns the implementation for `name` or `name@version`. The version is not compared: a failure of one version is replayed on

@@ -64,13 +64,18 @@ fn failure(scenario: &Scenario, outcome: &Outcome, folder: &Path, capsule: &Caps
             format!("capsule: {path} (shrunk to {} of {} events)", story.size.events(), capsule.size.events())
         },
     );
-    format!("{}\n{summary}", text(scenario, outcome, &format!("seaworthy replay {path}")))
+    format!("{}\n{summary}", text(scenario, outcome, &format!("{} replay {path}", program(scenario))))
+}
+
+/// Returns the program that can replay a scenario. Another node exists only in a program that passes it to `seaworthy::main`.
+const fn program(scenario: &Scenario) -> &'static str {
+    if scenario.implementation.is_some() { "YOUR_PROGRAM" } else { "seaworthy" }
 }
 
 fn replay_of_scenario(scenario: &Scenario, outcome: &Outcome, folder: &Path) -> String {
     match write(scenario, folder) {
         Ok(path) => {
-            let program = "seaworthy".to_string();
+            let program = program(scenario).to_string();
             let replay = Replay { program, scenario: Some(path), ..Replay::default() };
             text(scenario, outcome, &replay.line(outcome.seed, &Fingerprint::of(outcome)))
         }
