@@ -12,6 +12,8 @@ use std::sync::Arc;
 ///
 /// Calls take effect in their order. One that cannot be carried out, such as a write that leaves a gap in the log, counts as a
 /// panic of the node, with a message that says what is wrong.
+///
+/// [`Host::accept`], [`Host::refuse`] and [`Host::forward`] answer the event that is being handled, so they cannot wait.
 pub trait Host<M> {
     /// Returns what the node's clock shows, in nanoseconds. It stands still during an event. Faults make it drift, and jump in
     /// both directions.
@@ -85,7 +87,10 @@ pub trait Host<M> {
     /// |---|---|---|
     /// | term and vote | [`Write::hard`] | the node acts on them before it persists them |
     /// | log | [`Write::log`], until the node reports a change of it | the node commits entries before it persists them |
-    /// | commit index | [`Host::apply`] | the node commits entries before it applies them |
+    /// | commit index | [`Host::apply`], until the node reports one | the node commits entries before it applies them |
     /// | snapshot, compaction | [`Write::snapshot`], [`Write::compact`] | never |
+    ///
+    /// A node with [`ConfigurationOnApply`](crate::Difference::ConfigurationOnApply) must report its commits: only it knows
+    /// which configuration they were made under.
     fn report(&mut self, report: &Report);
 }

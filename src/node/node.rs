@@ -16,7 +16,7 @@ use core::fmt::Debug;
 /// - **Act in the order in which things happen.** The checks run after every action: report that you lead before you send as
 ///   the leader, and persist or report an entry before you commit it.
 ///
-/// A panic crashes this node only, and violates the property `no_panic`.
+/// A panic crashes this node only, and violates the property `no_panic`. The actions of that event are lost with it.
 pub trait Node: Send + Sized + 'static {
     /// A message between nodes. The simulator delays, drops and duplicates it, but never changes or serializes it.
     type Message: Clone + Debug + Send + Sync + 'static;

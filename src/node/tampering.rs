@@ -90,7 +90,7 @@ pub(crate) struct Tamperer {
     replays: bool,
     /// The last write that the node began.
     written: PersistId,
-    /// The last write that the node takes for durable.
+    /// The last write that the node believes is durable.
     reported: PersistId,
     /// The last write to report before it is durable.
     early: PersistId,
@@ -189,7 +189,7 @@ impl Tamperer {
         None
     }
 
-    /// Returns the next write that the node is to take for durable too early.
+    /// Returns the next write to report before it is durable.
     pub(crate) fn early_write(&self) -> Option<PersistId> {
         (self.reported < self.early).then(|| self.reported.next())
     }

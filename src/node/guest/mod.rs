@@ -29,7 +29,7 @@ pub struct GuestSettings {
     pub tampering: Option<Tampering>,
     /// Whether the run may clone the node.
     pub may_be_cloned: bool,
-    /// Whether the state on the disk is durable only with write 0.
+    /// Whether the log is being repaired. `Durable(0)` marks the end.
     pub is_repairing: bool,
 }
 
