@@ -126,6 +126,10 @@ table! {
         LateSends "late_sends" "sends queued messages late";
         /// The node panics on purpose when it notices that a disk has lost durable data.
         PanicsAfterDataLoss "panics_after_data_loss" "panics after a disk has lost durable data";
+        /// A leader takes over and passes on a commit index that it has heard from the leader of an earlier term.
+        InheritedCommitIndex "inherited_commit_index" "takes over the commit index of an earlier leader";
+        /// A new leader refuses proposals and changes until a quorum has answered it.
+        SlowStart "slow_start" "refuses proposals right after its election";
     }
 }
 

@@ -47,6 +47,11 @@ impl Oracle for CommitLegality {
         }
         violations.count_check(Self::PROPERTY);
         if let Err(breach) = check(node, *index, seen) {
+            let is_inherited =
+                matches!(breach, Breach::OtherTerm { .. }) && *index <= seen.canon.last_index();
+            if is_inherited && violations.allows_inherited_commits {
+                return;
+            }
             violations
                 .report(Self::PROPERTY, stamp, *process, || breach.describe(*process, *index, node, seen));
         }

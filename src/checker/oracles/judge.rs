@@ -141,6 +141,11 @@ impl Judge {
         self.oracles.message_sanity.allows_late_sends = true;
     }
 
+    /// Lets a leader commit and announce any index that some leader has committed already.
+    pub fn allow_inherited_commits(&mut self) {
+        self.violations.allows_inherited_commits = true;
+    }
+
     /// Stops checking `property`. For faults under which Raft does not guarantee it.
     pub fn disable(&mut self, property: Property) {
         self.violations.disable(property);
@@ -341,5 +346,7 @@ impl Judge {
     }
 }
 
+#[cfg(test)]
+mod inherited_commits;
 #[cfg(test)]
 mod tests;

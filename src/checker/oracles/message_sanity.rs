@@ -119,6 +119,20 @@ impl MessageSanity {
             }
     }
 
+    /// Whether a message is sane except for a commit index that only another node has reached, for nodes that inherit it.
+    #[cold]
+    fn only_inherits(
+        &self,
+        process: ProcessId,
+        node: &NodeState,
+        mut facts: MessageFacts,
+        committed: u64,
+    ) -> bool {
+        let MessageFacts::AppendEntries { commit, .. } = &mut facts else { return false };
+        core::mem::take(commit) <= committed
+            && (self.is_sane(process, node, &facts) || self.is_only_late(process, node, &facts))
+    }
+
     /// Checks the messages that are not sent all the time.
     #[inline(never)]
     fn is_rare_and_sane(&self, process: ProcessId, node: &NodeState, facts: &MessageFacts) -> bool {
@@ -166,7 +180,11 @@ impl Oracle for MessageSanity {
             Record::Sent { id, facts, .. } => {
                 let Some(node) = seen.mirror.node(id.from) else { return };
                 violations.count_check(Self::PROPERTY);
-                if !self.is_sane(id.from, node, facts) && !self.is_only_late(id.from, node, facts) {
+                if !self.is_sane(id.from, node, facts)
+                    && !self.is_only_late(id.from, node, facts)
+                    && !(violations.allows_inherited_commits
+                        && self.only_inherits(id.from, node, *facts, seen.canon.last_index()))
+                {
                     let length = self.claimable_length(id.from, node, facts.term());
                     let led = self.led(id.from, node, facts.term());
                     violations

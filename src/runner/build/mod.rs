@@ -136,6 +136,9 @@ pub(crate) fn cluster<'w>(
         judge.expect_configurations_on_apply();
         stats.expect_configurations_on_apply();
     }
+    if differs(scenario, Difference::InheritedCommitIndex) {
+        judge.allow_inherited_commits();
+    }
     if differs(scenario, Difference::LateSends) {
         judge.allow_late_sends();
     }

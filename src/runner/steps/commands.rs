@@ -46,7 +46,7 @@ impl Runner<'_> {
             self.memory.padded.remove(command);
         }
         self.annotate(format!("propose {command:?} to {node}"));
-        let response = self.ask(node, Request::propose_as(&bytes, command));
+        let response = self.ask_leader(node, || Request::propose_as(&bytes, command), propose.expect)?;
         self.expect(node, &format!("{command:?}"), response, propose.expect)?;
         Ok(response == Response::Replied(NodeReply::Accepted))
     }

@@ -61,7 +61,7 @@ impl Runner<'_> {
         let nodes = self.annotate_step(step, to, &rest)?;
         self.require_node(to, &nodes, expected)?;
         for node in nodes {
-            let response = self.ask(node, Request::Change(Box::new(request.clone())));
+            let response = self.ask_leader(node, || Request::Change(Box::new(request.clone())), expected)?;
             self.expect(node, "the change", response, expected)?;
         }
         Ok(())

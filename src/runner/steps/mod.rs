@@ -21,8 +21,9 @@ use crate::request_tracker::NodeReply;
 use crate::{Halt, Runner};
 use seaworthy_checker::record::Refusal;
 use seaworthy_checker::violation::Property;
+use seaworthy_node::Difference;
 use seaworthy_scenario::{Answer, Step, Target};
-use sim_core::{Fault, ProcessId};
+use sim_core::{Fault, ProcessId, Span};
 
 /// The immediate response of a node to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,6 +100,29 @@ impl Runner<'_> {
             return Response::Paused;
         }
         self.sim.observer().requests.reply(node).map_or(Response::Silent, Response::Replied)
+    }
+
+    /// Sends a request that needs the leader. If it must be accepted, a leader with [`Difference::SlowStart`] is asked again
+    /// each millisecond, for at most one election timeout.
+    fn ask_leader(
+        &mut self,
+        node: ProcessId,
+        request: impl Fn() -> Request,
+        expected: Answer,
+    ) -> Result<Response, Halt> {
+        let began = self.sim.now();
+        loop {
+            let response = self.ask(node, request());
+            let retries = expected == Answer::Accepted
+                && response == Response::Replied(NodeReply::Refused(Refusal::NotLeader))
+                && crate::build::differs(self.scenario, Difference::SlowStart)
+                && self.evaluator().node(node).leads()
+                && self.sim.now() < began.after(self.scenario.options_of(node.0).election_timeout.1);
+            if !retries {
+                return Ok(response);
+            }
+            self.advance(Span::from_millis(1))?;
+        }
     }
 
     /// Sends a request to each node of a step. Fails if one of them is down.

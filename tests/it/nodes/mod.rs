@@ -5,6 +5,7 @@ mod fitting;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;
 mod search;
+mod slow_start;
 
 use seaworthy::Scenario;
 use seaworthy::node::{Builtin, BuiltinSettings, Declaration, Feature, Implementation, find, register};
