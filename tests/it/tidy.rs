@@ -86,7 +86,6 @@ fn every_file_begins_with_its_documentation() {
 const LAYERS: &[(&str, &[&str])] = &[
     ("sim-core", &[]),
     ("raft-node", &[]),
-    ("src/runtime", &[]),
     ("src/checker", &["sim-core"]),
     ("src/kv", &["sim-core"]),
     ("src/node", &["raft-node", "seaworthy-checker"]),
@@ -103,6 +102,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             "seaworthy-scenario",
         ],
     ),
+    ("src/runtime", &[]),
     ("src/view", &["sim-core", "seaworthy-checker"]),
 ];
 

@@ -42,7 +42,12 @@ fn declaration(name: &str) -> Declaration {
             Feature::Snapshots,
             Feature::EntriesPerAppend,
         ])
-        .with_differences([Difference::AlwaysNoop, Difference::LateSends, Difference::InheritedCommitIndex, Difference::SlowStart])
+        .with_differences([
+            Difference::AlwaysNoop,
+            Difference::LateSends,
+            Difference::InheritedCommitIndex,
+            Difference::SlowStart,
+        ])
 }
 
 /// Translates the options of a scenario. openraft needs heartbeat < shortest timeout < longest timeout, in whole milliseconds.
