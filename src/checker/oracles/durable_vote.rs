@@ -4,7 +4,8 @@
 //!
 //! - No node sends votes for two candidates in one term, even across restarts.
 //! - When a vote is sent, it is on the sender's disk. Either the durable term and vote are those of the message, or the durable
-//!   term is higher and the last durable vote in the message's term was for the same candidate.
+//!   term is higher and the last durable vote in the message's term was for the same candidate. A node that sends late may
+//!   have written the higher term in place of the vote, as etcd does: it can then never vote in the earlier term again.
 //! - A node does not decide (`Vote`) for another candidate before a restart, nor after its first vote was durable or sent.
 //!
 //! Source: Raft §5.2 and Figure 2, "updated on stable storage before responding to RPCs".
@@ -27,6 +28,7 @@ use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 pub struct DurableVote {
     /// By node.
     ballots: Vec<Ballots>,
+    pub(super) allows_late_sends: bool,
 }
 
 /// The votes of one node in the most recent terms, in the order of terms.
@@ -52,7 +54,7 @@ struct Ballot {
 
 impl DurableVote {
     pub(super) fn new(nodes: u16) -> Self {
-        Self { ballots: vec![Ballots::default(); usize::from(nodes)] }
+        Self { ballots: vec![Ballots::default(); usize::from(nodes)], allows_late_sends: false }
     }
 
     /// The maximum number of ballots kept for a node.
@@ -122,7 +124,9 @@ impl DurableVote {
             return Err(format!("{voter} gave two votes in term {term}: to {first} and to {candidate}"));
         }
         if node.durable.term < term || ballot.durable != Some(candidate) {
-            let holds = match ballot.durable {
+            let durable = ballot.durable;
+            let holds = match durable {
+                None if self.allows_late_sends && node.durable.term > term => return Ok(()),
                 Some(other) if node.durable.term >= term => format!("a vote for {other}"),
                 _ if node.durable.term >= term => "no vote in that term".to_string(),
                 _ => format!("term {}", node.durable.term),
@@ -195,10 +199,11 @@ impl Oracle for DurableVote {
 #[cfg(test)]
 mod tests {
     use super::DurableVote as Oracle;
-    use crate::oracles::testing::{grant, request_vote, run};
+    use crate::oracles::Judge;
+    use crate::oracles::testing::{Run, grant, request_vote, run};
     use crate::record::{Record, Role};
     use crate::violation::Property::DurableVote;
-    use sim_core::ProcessId;
+    use sim_core::{Observer, ProcessId};
 
     #[test]
     fn the_same_vote_may_be_sent_again() {
@@ -225,6 +230,22 @@ mod tests {
         let what =
             "1 gave its vote in term 1 to 0 before it was durable (its disk held no vote in that term)";
         assert_eq!(violation.what, what);
+    }
+
+    #[test]
+    fn a_late_vote_needs_a_higher_durable_term_and_no_other_vote() {
+        let holds = |run: Run| {
+            let mut judge = Judge::new(3);
+            judge.allow_late_sends();
+            run.send(1, 0, grant(1)).history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+            judge.violations().iter().all(|violation| violation.property != DurableVote)
+        };
+        let start = || run(3).boot_all().term(1, 1).persist_hard(1).durable(1);
+        let writing = start().vote(1, 1, 0).term(1, 2).persist_hard(1);
+        assert!(!holds(writing.clone()) && holds(writing.durable(1)));
+        assert!(!holds(
+            start().vote(1, 1, 2).persist_hard(1).durable(1).term(1, 2).persist_hard(1).durable(1)
+        ));
     }
 
     #[test]

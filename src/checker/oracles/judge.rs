@@ -139,6 +139,7 @@ impl Judge {
     /// Accepts messages that were right when their sender queued them, although its term or role has changed since.
     pub fn allow_late_sends(&mut self) {
         self.oracles.message_sanity.allows_late_sends = true;
+        self.oracles.durable_vote.allows_late_sends = true;
     }
 
     /// Lets a leader commit and announce any index that some leader has committed already.
