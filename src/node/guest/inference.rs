@@ -5,9 +5,10 @@
 use super::contract::Contract;
 use super::writes::Writes;
 use crate::{
-    Action, Configuration, Entries, Envelope, HardState, Host, LogIndex, LogWrite, NodeId, Payload, Report,
-    Role, Snapshot, Start, Term, Write,
+    Action, Configuration, Entries, Entry, Envelope, HardState, Host, LogIndex, LogWrite, NodeId, Payload,
+    Report, Role, Snapshot, Start, Term, Write,
 };
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// What the host has been told about a guest.
@@ -16,6 +17,8 @@ pub(super) struct Inference {
     pub(super) hard: HardState,
     pub(super) commit: LogIndex,
     pub(super) writes: Writes,
+    /// The entries that the node has reported, and not written yet.
+    pub(super) unwritten: BTreeMap<LogIndex, Entry>,
     contract: Contract,
     role: (Role, Term),
     configuration: Option<(LogIndex, Arc<Configuration>)>,
@@ -34,6 +37,7 @@ impl Inference {
             commit: writes.snapshot_index(),
             contract: Contract::new(start.id, nodes, writes.snapshot_index()),
             writes,
+            unwritten: BTreeMap::new(),
             role: (Role::Follower, start.durable.hard.term),
             configuration: None,
             metadata: None,
@@ -115,7 +119,13 @@ impl Inference {
                 // A node may count from 0 again although its snapshot is committed.
                 index >= self.covered() && core::mem::replace(&mut self.commit, index) != index
             }
-            Report::Appended { .. } | Report::Truncated { .. } => {
+            Report::Appended { first, ref entries } => {
+                self.unwritten.extend((first.0..).map(LogIndex).zip(entries.as_slice().iter().cloned()));
+                self.reports_log = true;
+                true
+            }
+            Report::Truncated { from } => {
+                self.unwritten.retain(|index, _| *index < from);
                 self.reports_log = true;
                 true
             }
@@ -197,6 +207,9 @@ impl Inference {
             host.report(&Report::Compacted { base: write.compact });
         }
         self.writes.issue(&write, true, host);
+        let writes = &self.writes;
+        self.unwritten
+            .retain(|index, entry| *index > writes.state.base.0 && writes.entry(*index) != Some(entry));
     }
 
     /// Reports what a write changes in the log. Entries that it only writes again are no change.

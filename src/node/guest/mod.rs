@@ -52,10 +52,10 @@ enum Phase {
 }
 
 impl Guest {
-    /// Returns an entry of the log that the node has written.
+    /// Returns an entry of the log that the node has reported or written.
     #[must_use]
     pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
-        self.inference.writes.entry(index)
+        self.inference.unwritten.get(&index).or_else(|| self.inference.writes.entry(index))
     }
 
     fn launch(&mut self, host: &mut impl Host<Envelope>) {

@@ -219,3 +219,14 @@ fn an_action_that_cannot_be_carried_out_is_named() {
         assert!(message.contains(expected), "{message}");
     }
 }
+
+#[test]
+fn a_reported_entry_is_in_the_log_before_it_is_written() {
+    let appended = Action::Report(Report::Appended { first: LogIndex(1), entries: entries(&[1, 2]) });
+    let truncated = Action::Report(Report::Truncated { from: LogIndex(2) });
+    let mut rig = Rig::new(vec![vec![appended, Action::Persist(log(1, &[1]))], vec![truncated]], false);
+    assert_eq!(rig.guest.entry(LogIndex(2)), Some(&entry(2)));
+    rig.handle(Event::Campaign);
+    assert_eq!([1, 2].map(|index| rig.guest.entry(LogIndex(index))), [Some(&entry(1)), None]);
+    assert!(rig.guest.inference.unwritten.is_empty());
+}
