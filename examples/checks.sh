@@ -1,10 +1,12 @@
 # Functions for the `check` scripts of the examples. A script runs from the root of the repository, sources this file, and sets:
 #   program   the program with Seaworthy's command line
 #   node      an array with the arguments that choose the node; may be empty
+#   scenarios an array with the paths that `library` runs, if a slow node cannot run all of them
 set -euo pipefail
 out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
 node=()
+scenarios=(scenarios)
 
 fail() { echo "WRONG: $*" >&2; exit 1; }
 
@@ -27,7 +29,7 @@ passes() {
 
 # library SEEDS PASSES_MIN FILE: at least PASSES_MIN example scenarios pass, and only those fail whose names begin a line of FILE.
 library() {
-  try run scenarios --seeds "0..$1"
+  try run "${scenarios[@]}" --seeds "0..$1"
   local passed failed name
   passed=$(grep -c '^PASS' "$out/last" || true)
   failed=$(sed -n 's/^FAIL \([a-z0-9_]*\) on .* failed: .*/\1/p' "$out/last")

@@ -171,7 +171,7 @@ class Raft:
         previous, entries = request["prev_log_index"], request["entries"]
         if request["term"] == self.term:
             self.become("follower", leader=leader)
-            self.reset_election_timer()
+            self.act("rearm_timer", timer="election")
         if request["term"] < self.term or self.term_at(previous) != request["prev_log_term"]:
             retry = self.commit_index + 1
             self.send_when_durable(leader, "AppendEntriesResponse", success=False, prev_log_index=previous, conflict_index=retry)
