@@ -59,7 +59,6 @@ pub(crate) fn config(settings: Settings, options: &Options) -> Config {
         heartbeat_interval: millis(options.heartbeat_ns).min(election_timeout_min - 1),
         election_timeout_min,
         election_timeout_max,
-        install_snapshot_timeout: election_timeout_max,
         enable_tick: settings.ticks,
         enable_leader_restore: Some(settings.restores_leader),
         enable_pre_vote: Some(options.pre_vote),
