@@ -65,7 +65,10 @@ impl Node for OpenRaft {
             Event::Timer(Timer::Election) => {
                 self.server.lock().timers.best_log = None;
                 self.server.lock().restart_timer(false);
-                self.campaign();
+                // openraft's ticks check the deadline when they are read, so elections do not pile up behind a slow disk.
+                if !self.server.lock().is_blocked {
+                    self.campaign();
+                }
             }
             Event::Campaign => self.campaign(),
             Event::Propose(command) => self.propose(command),
