@@ -4,7 +4,7 @@ use crate::actions::Converting;
 use crate::{Actions, Declaration, Event, MessageFacts, Node, NodeId, Start, Term};
 use core::any::Any;
 use core::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// A [`Node`] type with its declaration and settings. Clones share them.
 #[derive(Clone)]
@@ -12,7 +12,8 @@ pub struct Implementation {
     declaration: Arc<Declaration>,
     start: Arc<StartFn>,
     with_term: fn(Envelope, Term) -> Envelope,
-    is_in_child_process: bool,
+    /// For nodes in a child process: why that process can no longer be started.
+    outage: Option<Arc<OnceLock<String>>>,
 }
 
 type StartFn = dyn Fn(&Start, &mut Actions<Envelope>) -> Box<dyn AnyNode> + Send + Sync;
@@ -28,22 +29,30 @@ impl Implementation {
             declaration: Arc::new(declaration),
             start: Arc::new(start),
             with_term: Envelope::with_term::<N>,
-            is_in_child_process: false,
+            outage: None,
         }
     }
 
-    /// Marks the nodes as running in a child process. Searches then make fewer runs.
+    /// Marks the nodes as running in a child process. Searches then make fewer runs. Once `outage` is set, every run ends with
+    /// it as an error: that a program does not start says nothing about its Raft.
     #[doc(hidden)]
     #[must_use]
-    pub fn in_child_process(self) -> Self {
-        Self { is_in_child_process: true, ..self }
+    pub fn in_child_process(self, outage: Arc<OnceLock<String>>) -> Self {
+        Self { outage: Some(outage), ..self }
     }
 
     /// Returns whether the nodes run in a child process.
     #[doc(hidden)]
     #[must_use]
     pub const fn is_in_child_process(&self) -> bool {
-        self.is_in_child_process
+        self.outage.is_some()
+    }
+
+    /// Returns why the child process can no longer be started, if that is so.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn outage(&self) -> Option<&String> {
+        self.outage.as_ref()?.get()
     }
 
     /// Returns the declaration.

@@ -106,13 +106,18 @@ impl<'a> Run<'a> {
     ///
     /// # Errors
     ///
-    /// If the scenario names a node or an injected bug that this build does not have.
+    /// If the scenario names a node or an injected bug that this build does not have, or if the node's program does not start.
     pub fn run(self) -> Result<Outcome, Unavailable> {
         let Self { scenario, seed, limits, observer, manner, steps, reseed, inspector } = self;
         let sim = build::cluster(scenario, seed, observer, inspector.is_some())?;
         let log = (steps.is_some() || manner != Manner::default()).then(|| Log::new(manner));
         let runner = Runner { log, reseed, inspector, ..Runner::new(scenario, seed, limits, sim) };
         let (outcome, done) = runner.run();
+        if let Some(node) = build::implementation(scenario)?
+            && let Some(outage) = node.outage()
+        {
+            return Err(Unavailable { name: node.declaration().label(), message: outage.clone() });
+        }
         if let Some(steps) = steps {
             steps.extend(done);
         }

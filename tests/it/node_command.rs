@@ -200,7 +200,7 @@ fn a_loss_that_does_not_repeat_is_a_warning_and_every_node_is_rebuilt() {
         r#"{ "campaign": 1 }, { "campaign": 0 }"#,
     );
     let (disturbed, errors) = mock.run("run scenario.json --node-timeout 60s", 0);
-    assert!(errors.contains("a new process did not repeat it: the program exited with code 1"), "{errors}");
+    assert!(errors.contains("did not recur in a new process: the program exited with code 1"), "{errors}");
     let events = mock.read("events");
     let events = events.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
     let events: Vec<_> =
@@ -255,6 +255,24 @@ fn ctrl_c_is_no_finding_and_no_signal_leaves_a_process() {
         assert!(!text(&output.stderr).contains("the program"), "{}", text(&output.stderr));
         mock.assert_no_process_is_left();
     }
+}
+
+#[test]
+fn a_program_that_cannot_be_started_again_is_an_error_and_no_finding() {
+    for command in ["run scenario.json", "fuzz scenario.json --runs 5"] {
+        let (output, errors) = Mock::new("gone", "rm node.sh; exit 1", CAMPAIGN).run(command, 3);
+        assert!(
+            errors.contains("could not be started again") && !output.contains("FAIL"),
+            "{output}{errors}"
+        );
+    }
+}
+
+#[test]
+fn fuzz_refuses_a_node_that_is_not_deterministic() {
+    let counts = r#"n=$((n + 1)); echo "{\"actions\":[{\"term\":{\"term\":$n}}]}"; continue"#;
+    let (_, errors) = Mock::new("counting", counts, CAMPAIGN).run("fuzz scenario.json --runs 5", 5);
+    assert!(errors.contains("mock@1 is not deterministic"), "{errors}");
 }
 
 #[test]

@@ -62,7 +62,7 @@ impl ProcessNode {
             result = self.attempt(event);
             if result.is_ok() {
                 self.show(
-                    &format!("warning: no finding, because a new process did not repeat it: {what}"),
+                    &format!("warning: ignored a failure that did not recur in a new process: {what}"),
                     event,
                     &details,
                 );
@@ -93,7 +93,7 @@ impl ProcessNode {
         let mut worker = lock(&self.worker);
         let mut child = match worker.child.take() {
             Some(child) => child,
-            None => self.program.spawn().map_err(|problem| Failed { problem, is_doubtful: true })?,
+            None => self.program.spawn().map_err(|problem| Failed { problem, is_doubtful: false })?,
         };
         let is_there = core::mem::replace(&mut self.generation, worker.generation) == worker.generation;
         let rebuilt = if is_there { Ok(()) } else { self.rebuild(&mut child) };

@@ -6,7 +6,7 @@ use crate::node::ProcessNode;
 use crate::wire;
 use seaworthy_node::{Declaration, Implementation};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::ThreadId;
 use std::time::Duration;
 
@@ -26,6 +26,8 @@ pub struct Program {
     /// The findings that cost a process, by the digest of the node's events. A report repeats a run several times, and need not
     /// wait for the same hang again.
     pub(crate) losses: Mutex<BTreeMap<u64, String>>,
+    /// Why no further process can be started.
+    outage: Arc<OnceLock<String>>,
 }
 
 /// A process, its replacements, and the slots of the nodes in them.
@@ -69,13 +71,15 @@ impl Program {
             workers: Mutex::new(vec![(this_thread(), Arc::new(Mutex::new(worker)))]),
             console: Mutex::new(console),
             losses: Mutex::default(),
+            outage: Arc::default(),
         }))
     }
 
     /// Returns the implementation whose nodes run in this program.
     #[must_use]
     pub fn implementation(self: &Arc<Self>) -> Implementation {
-        Implementation::new::<ProcessNode>(self.declaration.clone(), Arc::clone(self)).in_child_process()
+        Implementation::new::<ProcessNode>(self.declaration.clone(), Arc::clone(self))
+            .in_child_process(Arc::clone(&self.outage))
     }
 
     /// Ends all processes. Each gets a second to end by itself, for example to write a coverage report.
@@ -102,20 +106,23 @@ impl Program {
         Arc::clone(&workers[place].1)
     }
 
-    /// Starts one more process.
+    /// Starts one more process, in at most two attempts. After a failure it starts none any more.
     pub(crate) fn spawn(&self) -> Result<Child, Problem> {
-        let (mut child, declaration) = greet(&self.command, self.timeout).map_err(|(what, details)| {
-            ("the program could not be started again".into(), format!("\n  {what}{details}"))
-        })?;
-        if declaration != self.declaration {
-            return Err((
-                "the program changed its declaration when it was started again".into(),
-                String::new(),
-            ));
+        const FAILED: &str = "the program could not be started again";
+        if self.outage.get().is_none() {
+            let why = match greet(&self.command, self.timeout).or_else(|_| greet(&self.command, self.timeout))
+            {
+                Ok((mut child, declaration)) if declaration == self.declaration => {
+                    // The first process has shown the same.
+                    child.take_errors();
+                    return Ok(child);
+                }
+                Ok(_) => "its answer to `hello` has changed".into(),
+                Err((what, details)) => what + &details,
+            };
+            self.outage.get_or_init(|| format!("--node-command: {FAILED}: {why}"));
         }
-        // The first process has shown the same.
-        child.take_errors();
-        Ok(child)
+        Err((FAILED.into(), String::new()))
     }
 }
 
