@@ -187,6 +187,12 @@ impl Judge {
         core::mem::take(&mut self.data_losses)
     }
 
+    /// Returns whether [`Judge::take_data_losses`] would return a node.
+    #[must_use]
+    pub fn has_data_losses(&self) -> bool {
+        !self.data_losses.is_empty()
+    }
+
     #[doc(hidden)]
     pub fn doubt(&mut self, node: ProcessId, waived: &'static [Property]) {
         self.allow_data_loss(node, waived);

@@ -180,11 +180,11 @@ impl Oracle for MessageSanity {
             Record::Sent { id, facts, .. } => {
                 let Some(node) = seen.mirror.node(id.from) else { return };
                 violations.count_check(Self::PROPERTY);
-                if !self.is_sane(id.from, node, facts)
-                    && !self.is_only_late(id.from, node, facts)
-                    && !(violations.allows_inherited_commits
-                        && self.only_inherits(id.from, node, *facts, seen.canon.last_index()))
-                {
+                let is_sane = self.is_sane(id.from, node, facts)
+                    || self.is_only_late(id.from, node, facts)
+                    || (violations.allows_inherited_commits
+                        && self.only_inherits(id.from, node, *facts, seen.canon.last_index()));
+                if !is_sane {
                     let length = self.claimable_length(id.from, node, facts.term());
                     let led = self.led(id.from, node, facts.term());
                     violations

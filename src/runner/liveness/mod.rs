@@ -10,7 +10,7 @@ mod heal;
 
 use crate::adapter::{self, LOG, SNAPSHOT, TAIL, recover_configurations, recover_state};
 use crate::build::{differs, membership};
-use crate::{Halt, Runner, all_nodes};
+use crate::{Halt, Observers, Runner, all_nodes};
 use core::{Core, EVERY_NODE, NodeFacts, Survey};
 use seaworthy_checker::record::Members;
 use seaworthy_checker::violation::Property;
@@ -57,6 +57,7 @@ impl Runner<'_> {
                 self.heal(&core)?;
                 let refused: Vec<ProcessId> =
                     core.nodes.iter().copied().filter(|node| !self.sim.is_up(*node)).collect();
+                self.check_committed_is_durable()?;
                 if self.is_excused(&core, &refused) {
                     return Ok(());
                 }
@@ -182,6 +183,31 @@ impl Runner<'_> {
         facts
     }
 
+    /// Checks that the committed log is on the disks of a quorum. The oracle checks that only when a node crashes or starts.
+    fn check_committed_is_durable(&self) -> Result<(), Halt> {
+        let committed = self.sim.observer().judge.committed_log();
+        let end = committed.last_index();
+        let holds = |node: ProcessId| committed.agrees(&self.evaluator().node(node).durable.log, end);
+        if end == 0 || self.is_loss_explained() || committed.committed_under().is_quorum(holds) {
+            return Ok(());
+        }
+        Err(self.failed(
+            Property::Durability,
+            None,
+            format!("no quorum has the entries committed up to {end} on its disks"),
+        ))
+    }
+
+    /// Whether a fault outside the model, or a violation that is known, can have cost committed entries. The healing may just
+    /// have revealed it, so that nothing is waived yet.
+    fn is_loss_explained(&self) -> bool {
+        let Observers { judge, requests, .. } = self.sim.observer();
+        self.is_waived(Property::Durability)
+            || judge.has_data_losses()
+            || !requests.lost.is_empty()
+            || !judge.violations().is_empty()
+    }
+
     fn is_excused(&mut self, core: &Core, refused: &[ProcessId]) -> bool {
         let why = self.excuse(core, refused);
         if let Some(why) = &why {
@@ -221,7 +247,7 @@ impl Runner<'_> {
                 committed.agrees(&self.evaluator().node(node).durable.log, end)
             }
         };
-        if end > 0 && !committed.committed_under().is_quorum(anywhere) {
+        if end > 0 && self.is_loss_explained() && !committed.committed_under().is_quorum(anywhere) {
             return Some(format!("no quorum has the entries committed up to {end} on its disks any more"));
         }
         None
