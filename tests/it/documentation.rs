@@ -187,7 +187,10 @@ fn every_command_in_the_documentation_is_valid() {
     for (path, document) in texts(&[".md"]) {
         for command in commands(&document).iter().filter(|command| !command.starts_with('=')) {
             let end = [" #", " |", " >", "`"].iter().filter_map(|end| command.find(end)).min();
-            let words = command[..end.unwrap_or(command.len())].split(' ').filter(|word| *word != "…");
+            // Every second part is in quotes, and is one word.
+            let parts = command[..end.unwrap_or(command.len())].split('"').enumerate();
+            let words = parts.flat_map(|(place, part)| part.split(move |c| c == ' ' && place % 2 == 0));
+            let words = words.filter(|word| !["", "…"].contains(word));
             // Replace placeholders by values, and remove the brackets around optional arguments.
             let words = words.map(|word| match word.trim_matches(['[', ']', '.']) {
                 "SEED" | "STEPS" | "$SLURM_ARRAY_TASK_ID" | "$night" => "7",
