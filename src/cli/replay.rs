@@ -93,7 +93,7 @@ fn compare(chain: Option<&Chain>, outcome: &Outcome, output: &mut Output) -> Res
             let what = [
                 format!("not reproduced: the digest is {found} after {records} records, expected {expected}"),
                 divergence.to_string(),
-                "the scenario file, the build or the options differ from those that printed the digest"
+                "the scenario file, the node, the build or the options differ from those that printed the digest"
                     .to_string(),
             ];
             let what = what.join("\n  ");

@@ -63,7 +63,7 @@ pub trait Host<M> {
     /// [`Event::SnapshotTaken`] follows, unless nothing was applied since the latest snapshot.
     fn request_snapshot(&mut self);
 
-    /// Answers the current proposal or change: it is in the leader's log at this index.
+    /// Answers the current proposal or change: it is in the leader's log at this index. Views show the index; no check uses it.
     fn accept(&mut self, index: LogIndex, term: Term);
 
     /// Answers the current request: it has no effect, now or later.

@@ -269,6 +269,14 @@ fn a_program_that_cannot_be_started_again_is_an_error_and_no_finding() {
 }
 
 #[test]
+fn a_second_answer_to_one_event_is_named() {
+    // `cat` writes both lines at once.
+    let (output, _) =
+        Mock::new("twice", r"printf '{}\n{}\n' >two; cat two", CAMPAIGN).run("run scenario.json", 1);
+    assert!(output.contains("more than one line for an event"), "{output}");
+}
+
+#[test]
 fn fuzz_refuses_a_node_that_is_not_deterministic() {
     let counts = r#"n=$((n + 1)); echo "{\"actions\":[{\"term\":{\"term\":$n}}]}"; continue"#;
     let (_, errors) = Mock::new("counting", counts, CAMPAIGN).run("fuzz scenario.json --runs 5", 5);

@@ -3,16 +3,23 @@
 use super::writes::Writes;
 use crate::{
     Action, Configuration, EntryKind, Envelope, LogIndex, MessageFacts, NodeId, Refusal, Report, Snapshot,
-    Timer, Write,
+    Start, Timer, Write,
 };
+
+/// The most starts of a timer in a row with a delay far below the heartbeat interval. Such a run would seem to hang.
+const SHORT_DELAYS_MAX: u32 = 100;
 
 /// What the checks must remember.
 #[derive(Clone, Debug)]
 pub(super) struct Contract {
     id: NodeId,
     nodes: u16,
-    /// Whether each timer has been set since the start.
-    was_set: [bool; Timer::ALL.len()],
+    /// The longest delay that each timer was last set to; 0 if it has not been set since the start.
+    delays: [u64; Timer::ALL.len()],
+    /// A delay below this is suspected to be in the wrong unit.
+    delay_min: u64,
+    /// How often in a row each timer was started with such a delay.
+    short_delays: [u32; Timer::ALL.len()],
     /// The last index that the state machine was given.
     applied: LogIndex,
     /// The index of an installed snapshot that the node has yet to persist.
@@ -20,8 +27,16 @@ pub(super) struct Contract {
 }
 
 impl Contract {
-    pub(super) const fn new(id: NodeId, nodes: u16, applied: LogIndex) -> Self {
-        Self { id, nodes, was_set: [false; Timer::ALL.len()], applied, installed: None }
+    pub(super) fn new(start: &Start, nodes: u16, applied: LogIndex) -> Self {
+        Self {
+            id: start.id,
+            nodes,
+            delays: Default::default(),
+            delay_min: (start.options.heartbeat_ns / 100).min(100_000),
+            short_delays: Default::default(),
+            applied,
+            installed: None,
+        }
     }
 
     /// Checks the next action. An error continues the sentence "the node …".
@@ -49,12 +64,16 @@ impl Contract {
                     range.max_ns
                 ))
             }
-            Action::SetTimer(timer, _) => {
-                self.was_set[*timer as usize] = true;
-                Ok(())
+            Action::SetTimer(timer, range) => {
+                self.delays[*timer as usize] = range.max_ns;
+                self.check_delay(*timer)
             }
-            Action::RearmTimer(timer) if !self.was_set[*timer as usize] => {
+            Action::RearmTimer(timer) if self.delays[*timer as usize] == 0 => {
                 Err(format!("rearms its {} timer, which it has never set", timer.name()))
+            }
+            Action::RearmTimer(timer) => self.check_delay(*timer),
+            Action::Report(Report::Appended { first, .. }) if first.0 > u64::MAX / 2 => {
+                Err(format!("reports entries from index {first}, which no log reaches"))
             }
             Action::Apply(index, _) => {
                 self.applied = *index;
@@ -66,6 +85,18 @@ impl Contract {
             }
             _ => Ok(()),
         }
+    }
+
+    fn check_delay(&mut self, timer: Timer) -> Result<(), String> {
+        let (delay, count) = (self.delays[timer as usize], &mut self.short_delays[timer as usize]);
+        *count = if delay < self.delay_min && timer != Timer::Batch { *count + 1 } else { 0 };
+        if *count > SHORT_DELAYS_MAX {
+            return Err(format!(
+                "keeps setting its {} timer to {delay} ns: is that meant in another unit?",
+                timer.name()
+            ));
+        }
+        Ok(())
     }
 
     fn check_node(&self, node: NodeId) -> Result<(), String> {

@@ -35,7 +35,7 @@ impl Inference {
         Self {
             hard: start.durable.hard,
             commit: writes.snapshot_index(),
-            contract: Contract::new(start.id, nodes, writes.snapshot_index()),
+            contract: Contract::new(start, nodes, writes.snapshot_index()),
             writes,
             unwritten: BTreeMap::new(),
             role: (Role::Follower, start.durable.hard.term),

@@ -186,7 +186,13 @@ impl Node for Guest {
     fn leader(&self) -> Option<NodeId> {
         match &self.phase {
             Phase::Repairing(_) => None,
-            Phase::Running(instance) => instance.leader().filter(|leader| leader.0 < self.settings.nodes),
+            Phase::Running(instance) => instance.leader().inspect(|leader| {
+                let last = self.settings.nodes - 1;
+                assert!(
+                    leader.0 <= last,
+                    "invalid action: the node names the leader {leader}, but the last node is {last}"
+                );
+            }),
         }
     }
 

@@ -205,6 +205,7 @@ fn an_action_that_cannot_be_carried_out_is_named() {
         (vec![Action::Send(NodeId(0), ())], "sends a message to itself"),
         (vec![Action::Send(NodeId(3), ())], "names node 3, but the nodes are numbered 0 to 2"),
         (vec![range(0, 5)], "election timer to 0..5 ns"),
+        (vec![range(150, 300); 101], "keeps setting its election timer to 300 ns"),
         (vec![range(6, 5)], "election timer to 6..5 ns"),
         (vec![range(1, 1), Action::RearmTimer(Timer::Heartbeat)], "heartbeat timer, which it has never set"),
         (vec![Action::Persist(log(0, &[1]))], "from index 0: expected 1 to 1"),

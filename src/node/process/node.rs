@@ -131,7 +131,13 @@ impl ProcessNode {
     fn exchange(&self, child: &mut Child, event: &str) -> Result<Answer, Fault> {
         let fields = event.strip_prefix('{').expect("an event is an object");
         let line = child.exchange(&format!("{{\"slot\":{},{fields}\n", self.slot), self.program.timeout)?;
-        Answer::parse(&line).map_err(|what| Fault::Invalid(what, line))
+        let answer = Answer::parse(&line).map_err(|what| Fault::Invalid(what, line))?;
+        // A further line would be taken for the answer to the next event.
+        if child.unread().contains(&b'\n') {
+            let what = "wrote more than one line for an event: write debug output to standard error";
+            return Err(Fault::Invalid(what.into(), child.unread().to_vec()));
+        }
+        Ok(answer)
     }
 
     fn show(&self, what: &str, event: &str, details: &str) {
