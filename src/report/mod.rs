@@ -8,11 +8,13 @@ use crate::SIM_VERSION;
 use crate::chain::Chain;
 use crate::execute::{Outcome, Verdict};
 use crate::fuzz::Strategy;
+use crate::record::MESSAGE_KINDS;
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
 use crate::violation::Violation;
 use indexmap::IndexMap;
 use serde_json::{Value, json};
+use sim_core::Span;
 use std::path::PathBuf;
 
 /// The version of the JSON documents.
@@ -186,7 +188,32 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "events": outcome.stats.events,
         "messages_sent": traffic.messages,
         "messages_delivered": outcome.stats.delivered,
+        "service": service_json(outcome),
         "replay": replay,
+    })
+}
+
+/// Returns the service figures of a whole run. A figure is null if there was nothing to measure.
+fn service_json(outcome: &Outcome) -> Value {
+    let (stats, service) = (&outcome.happened, &outcome.happened.service);
+    let (mut messages, mut bytes) = (0, 0);
+    for (kind, _) in (0u8..).zip(MESSAGE_KINDS).filter(|(_, name)| !name.starts_with("Client")) {
+        let traffic = outcome.stats.traffic(None, Some(kind));
+        messages += traffic.messages;
+        bytes += traffic.bytes;
+    }
+    let if_called = |span: Span| (stats.calls > 0).then_some(span.nanos());
+    json!({
+        "calls": stats.calls,
+        "calls_served": stats.answers,
+        "without_service_longest_ns": if_called(service.longest_gap),
+        "without_service_total_ns": if_called(service.outages),
+        "call_p50_ns": service.latencies.percentile(50).map(Span::nanos),
+        "call_p99_ns": service.latencies.percentile(99).map(Span::nanos),
+        "elections": stats.elections,
+        "commits": stats.committed_at_end,
+        "messages_per_1000_commits": (messages * 1_000).checked_div(stats.committed_at_end),
+        "bytes_per_commit": bytes.checked_div(stats.committed_at_end),
     })
 }
 

@@ -56,7 +56,7 @@ pub use build::{Unavailable, resolved, unknown_name};
 pub use fit::{adapt, skip_reason};
 pub use outcome::{Limits, Outcome, Verdict};
 pub use run::{Reseed, Run};
-pub use run_stats::{DISK_FAULTS, RunStats};
+pub use run_stats::{DISK_FAULTS, Latencies, RunStats, ServiceFigures};
 pub use schedule::{Done, How, Manner, Nearest};
 
 // For the other crates of the workspace.
@@ -67,7 +67,7 @@ pub use {
     observers::{Cluster, Observers},
     predicates::Evaluator,
     request_tracker::RequestTracker,
-    run_stats::StatsCollector,
+    run_stats::{CallMeter, StatsCollector},
 };
 
 // Earlier names, for programs that use them.

@@ -6,6 +6,7 @@ use crate::adapter::{LOG, SNAPSHOT, TAIL};
 use crate::build::clients::Clients;
 use crate::damage::Damages;
 use crate::predicates::Memo;
+use crate::run_stats::LinkTraffic;
 use crate::schedule::Log;
 use crate::steps::clients::OpenCalls;
 use crate::{Cluster, Done, Evaluator, Inspector, Limits, Observers, Outcome, Reseed, Verdict, build};
@@ -43,6 +44,10 @@ pub(crate) struct Marked {
     pub(crate) at: VirtualTime,
     /// Traffic by sender and kind.
     pub(crate) traffic: Vec<Traffic>,
+    /// Traffic by link, if it is counted.
+    pub(crate) links: LinkTraffic,
+    /// The number of leaders elected so far.
+    pub(crate) elections: u64,
     /// The highest term of any node.
     pub(crate) term: u64,
     /// The highest index of any node, for each kind in the order of [`seaworthy_scenario::Which`].
@@ -311,7 +316,7 @@ impl Runner<'_> {
             Expect::Violation(property) if violations.is_empty() => Verdict::FailedToFail(property),
             Expect::Pass | Expect::Violation(_) => Verdict::Failed,
         };
-        let happened = collector.conclude(&judge, misdirected);
+        let happened = collector.conclude(&judge, misdirected, at);
         Outcome {
             seed,
             verdict,

@@ -39,6 +39,7 @@ mod network;
 mod node_key;
 mod path;
 mod predicate;
+mod preset;
 mod raft;
 mod read;
 mod reference;
@@ -67,8 +68,8 @@ pub use network::{LinkRule, NetworkOptions};
 pub use node_key::NodeKey;
 pub use predicate::{
     Among, Amount, Calls, ClientsDone, Committed, CommittedAt, CountOf, DiskBytes, Elapsed, InConfig, Index,
-    IndexIs, LastEntry, MembersAre, Membership, MessageBytes, Messages, NotCommitted, Of, Predicate, Reads,
-    RoleIs, SingleLeader, TermIs, ValueIs, VoteIs, Which,
+    IndexIs, LastEntry, LeadersElected, MembersAre, Membership, MessageBytes, Messages, NotCommitted, Of,
+    Predicate, Reads, RoleIs, SingleLeader, TermIs, ValueIs, VoteIs, Which, WithoutService,
 };
 pub use raft::{RaftChange, RaftOptions};
 pub use read::SIZE_MAX;

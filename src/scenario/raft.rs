@@ -6,7 +6,8 @@ use sim_core::{Latency, Ratio, Span};
 
 /// Options of all Raft nodes. Extensions of the basic algorithm are off by default.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[serde(remote = "Self", default, deny_unknown_fields)]
+#[schemars(rename = "RaftOptions", transform = crate::preset::describe)]
 pub struct RaftOptions {
     /// How often a leader sends AppendEntries to an idle follower. Default 50ms; must be below the shortest election timeout.
     pub heartbeat: Span,
@@ -107,6 +108,32 @@ impl Default for RaftOptions {
 }
 
 impl RaftOptions {
+    /// Returns the options for a cluster in production: `"preset": "production"` in a file.
+    ///
+    /// The timeouts keep their defaults, because they depend on the network.
+    #[must_use]
+    pub fn production() -> Self {
+        Self {
+            // A new leader commits inherited entries without waiting for a client.
+            noop_on_election: true,
+            // A node that returns from a partition does not depose the leader.
+            pre_vote: true,
+            // A leader that cannot commit makes way for one that can.
+            check_quorum: true,
+            // Bounds the log, and the time to replay it after a restart.
+            snapshot_after: Some(10_000),
+            // At 1,000 commands per second, a follower can be away for 5 s without needing a snapshot.
+            snapshot_keep: 5_000,
+            // One message takes 8 ms at 1 Gbit/s, well below a heartbeat interval.
+            bytes_per_append: Some(1 << 20),
+            // Fills a link of 1 Gbit/s with a round trip of 67 ms.
+            in_flight_bytes: Some(8 << 20),
+            // Eight such windows: absorbs a burst, and bounds the memory of a leader without a quorum.
+            uncommitted_bytes: Some(64 << 20),
+            ..Self::default()
+        }
+    }
+
     /// Returns these options with those of `change` replaced.
     #[must_use]
     #[inline]

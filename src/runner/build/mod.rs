@@ -15,6 +15,7 @@ pub use resolved::resolved;
 use crate::adapter::{
     Config, Configuration, ELECTION, NodeConfig, NodeOptions, ProcessConfig, ServiceOptions, node_id,
 };
+use crate::run_stats::LinkTraffic;
 use crate::{Cluster, DynObserver, Observers, RequestTracker, StatsCollector};
 use clients::Clients;
 use seaworthy_checker::oracles::Judge;
@@ -131,6 +132,8 @@ pub(crate) fn cluster<'w>(
     let requests = RequestTracker::new(scenario.nodes, clients::binds_an_answering_node(&scenario.steps));
     let disks = (0..scenario.nodes).map(|node| scenario.storage.of(node));
     let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
+    // An inspector can ask for any predicate.
+    stats.links = (may_be_cloned || LinkTraffic::is_needed_by(&scenario.steps)).then(LinkTraffic::default);
     let mut judge = Judge::new(scenario.nodes);
     if differs(scenario, Difference::ConfigurationOnApply) {
         judge.expect_configurations_on_apply();

@@ -1,11 +1,43 @@
 //! Predicates about counts: nodes, messages, time, calls and reads.
 
 use super::{Evaluation, Evaluator, no};
+use crate::Marked;
+use crate::run_stats::MessageGroup;
 use crate::steps::read_kind;
-use crate::{Marked, all_nodes};
 use seaworthy_checker::record::MESSAGE_KINDS;
-use seaworthy_scenario::{Calls, Count, Elapsed, MessageBytes, Messages, Name, Reads, Target};
-use sim_core::{ProcessId, Span, Traffic, VirtualTime};
+use seaworthy_scenario::{
+    CallOutcome, Calls, Count, Elapsed, LeadersElected, MessageBytes, MessageKind, Messages, Name, Reads,
+    Target, WithoutService,
+};
+use sim_core::{Span, Traffic, VirtualTime};
+
+/// The messages that a predicate counts.
+struct Selection<'a> {
+    kind: &'a Option<MessageKind>,
+    from: &'a Option<Target>,
+    to: &'a Option<Target>,
+    with_entries: &'a Option<bool>,
+    since: &'a Option<Name>,
+}
+
+/// Holds if `span` is within the bounds. `what` follows the span in the reason.
+fn lasts(span: Span, at_least: Option<Span>, at_most: Option<Span>, what: &str, explain: bool) -> Evaluation {
+    if at_least.unwrap_or(Span::ZERO) <= span && span <= at_most.unwrap_or(Span::MAX) {
+        return Ok(None);
+    }
+    let least = at_least.map(|span| format!("at least {span}"));
+    let most = at_most.map(|span| format!("at most {span}"));
+    let expected: Vec<String> = least.into_iter().chain(most).collect();
+    // In the format that reports use for times.
+    let passed = VirtualTime::ZERO.after(span);
+    no!(explain, "{passed} {what}, expected {}", expected.join(" and "))
+}
+
+/// Whether a call with the result `found` counts as `asked`.
+fn counts_as(found: CallOutcome, asked: CallOutcome) -> bool {
+    let is_served = matches!(found, CallOutcome::Ok | CallOutcome::Mismatch | CallOutcome::NotFound);
+    found == asked || asked == CallOutcome::Served && is_served
+}
 
 impl Evaluator<'_> {
     pub(super) fn counted(&self, target: &Target, bounds: &Count, explain: bool) -> Evaluation {
@@ -22,11 +54,25 @@ impl Evaluator<'_> {
     }
 
     /// Returns the traffic since a mark, or since the beginning.
-    fn sent(&self, from: &[ProcessId], kind: Option<u8>, since: Option<&Name>) -> Result<Traffic, String> {
-        let mark = self.mark(since)?;
+    fn sent(&self, asked: &Selection<'_>) -> Result<Traffic, String> {
+        let from = self.resolve(asked.from.as_ref().unwrap_or(&Target::All), None)?;
+        let (mark, kind) = (self.mark(asked.since.as_ref())?, asked.kind.map(|kind| kind.index()));
+        if asked.to.is_some() || asked.with_entries.is_some() {
+            let to = asked.to.as_ref().map(|target| self.resolve(target, None)).transpose()?;
+            let matches = |group: &MessageGroup| {
+                from.contains(&group.from)
+                    && to.as_ref().is_none_or(|to| to.contains(&group.to))
+                    && kind.is_none_or(|kind| kind == group.kind)
+                    && asked.with_entries.is_none_or(|with_entries| with_entries == group.has_entries)
+            };
+            let links = self.sim.observer().stats.links.as_ref();
+            let now = links.expect("links are counted if a step or an inspector can ask").sum(matches);
+            let then = mark.map(|mark| mark.links.sum(matches)).unwrap_or_default();
+            return Ok(Traffic { messages: now.messages - then.messages, bytes: now.bytes - then.bytes });
+        }
         let kinds = MESSAGE_KINDS.len();
         let mut total = Traffic::default();
-        for node in from {
+        for node in &from {
             for (index, _) in
                 (0u8..).zip(MESSAGE_KINDS).filter(|(index, _)| kind.is_none_or(|kind| kind == *index))
             {
@@ -42,9 +88,9 @@ impl Evaluator<'_> {
     }
 
     pub(super) fn messages(&self, asked: &Messages, explain: bool) -> Evaluation {
-        let from = self.resolve(asked.from.as_ref().unwrap_or(&Target::All), None)?;
+        let Messages { kind, from, to, with_entries, since, .. } = asked;
         let bounds = Count { at_least: asked.at_least, at_most: asked.at_most, equals: None };
-        let sent = self.sent(&from, asked.kind.map(|kind| kind.index()), asked.since.as_ref())?.messages;
+        let sent = self.sent(&Selection { kind, from, to, with_entries, since })?.messages;
         if bounds.holds(sent) {
             return Ok(None);
         }
@@ -52,9 +98,9 @@ impl Evaluator<'_> {
     }
 
     pub(super) fn bytes(&self, asked: &MessageBytes, explain: bool) -> Evaluation {
-        let all: Vec<ProcessId> = all_nodes(self.sim).collect();
+        let MessageBytes { kind, from, to, with_entries, since, .. } = asked;
         let bounds = Count { at_least: asked.at_least, at_most: asked.at_most, equals: None };
-        let sent = self.sent(&all, None, asked.since.as_ref())?.bytes;
+        let sent = self.sent(&Selection { kind, from, to, with_entries, since })?.bytes;
         if bounds.holds(sent) {
             return Ok(None);
         }
@@ -64,15 +110,23 @@ impl Evaluator<'_> {
     pub(super) fn elapsed(&self, asked: &Elapsed, explain: bool) -> Evaluation {
         let mark = self.mark(asked.since.as_ref())?;
         let elapsed = self.sim.now().since(mark.map(|mark| mark.at).unwrap_or_default());
-        if asked.at_least.unwrap_or(Span::ZERO) <= elapsed && elapsed <= asked.at_most.unwrap_or(Span::MAX) {
+        lasts(elapsed, asked.at_least, asked.at_most, "have passed", explain)
+    }
+
+    pub(super) fn without_service(&self, asked: &WithoutService, explain: bool) -> Evaluation {
+        self.mark(asked.since.as_ref())?;
+        let gap = self.sim.observer().stats.calls.longest_gap(asked.since.as_ref(), self.sim.now());
+        lasts(gap, asked.at_least, asked.at_most, "was the longest time without service", explain)
+    }
+
+    pub(super) fn leaders_elected(&self, asked: &LeadersElected, explain: bool) -> Evaluation {
+        let before = self.mark(asked.since.as_ref())?.map_or(0, |mark| mark.elections);
+        let count = self.sim.observer().stats.elections() - before;
+        let bounds = Count { at_least: asked.at_least, at_most: asked.at_most, equals: None };
+        if bounds.holds(count) {
             return Ok(None);
         }
-        let least = asked.at_least.map(|span| format!("at least {span}"));
-        let most = asked.at_most.map(|span| format!("at most {span}"));
-        let expected: Vec<String> = least.into_iter().chain(most).collect();
-        // In the format that reports use for times.
-        let passed = VirtualTime::ZERO.after(elapsed);
-        no!(explain, "{passed} have passed, expected {}", expected.join(" and "))
+        no!(explain, "the number of elected leaders is {count}, expected {bounds}")
     }
 
     /// Returns the number of marks when this one was set, or 0 without a mark.
@@ -88,7 +142,7 @@ impl Evaluator<'_> {
             sort.era >= era
                 && by.as_ref().is_none_or(|by| by.contains(&sort.client))
                 && asked.op.is_none_or(|op| op == sort.kind)
-                && asked.outcome.is_none_or(|outcome| Some(outcome) == sort.outcome)
+                && asked.outcome.is_none_or(|asked| sort.outcome.is_some_and(|found| counts_as(found, asked)))
         });
         if bounds.holds(count) {
             return Ok(None);

@@ -166,6 +166,10 @@ impl Evaluator<'_> {
         self.all_equal(&nodes, explain, "logs", log)?;
         let done = |node: ProcessId| (self.node(node).commit, self.node(node).applied);
         self.all_equal(&nodes, explain, "commit or applied index", done)?;
+        let first = self.node(nodes[0]);
+        if first.commit < first.log.last_index() {
+            no!(explain, "the entries after index {} are not committed", first.commit);
+        }
         match nodes.into_iter().find(|node| !self.is_durable(*node)) {
             Some(node) => no!(explain, "node {node} has state in memory that is not durable"),
             None => Ok(None),

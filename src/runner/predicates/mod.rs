@@ -46,12 +46,14 @@ pub(crate) fn reads_clock_or_traffic(predicate: &Predicate) -> bool {
         | Predicate::StorageOperations(_)
         | Predicate::ClientsDone(_)
         | Predicate::Calls(_)
+        | Predicate::WithoutService(_)
         | Predicate::Reads(_) => true,
         Predicate::All(parts) | Predicate::Any(parts) => parts.iter().any(reads_clock_or_traffic),
         Predicate::Not(inner) => reads_clock_or_traffic(inner),
         Predicate::SingleLeader(_)
         | Predicate::NoLeader(_)
         | Predicate::LeaderIs(_)
+        | Predicate::LeadersElected(_)
         | Predicate::Term(_)
         | Predicate::TermsAgree(_)
         | Predicate::Role(_)
@@ -134,6 +136,8 @@ impl Evaluator<'_> {
             Predicate::Messages(asked) => self.messages(asked, explain),
             Predicate::MessageBytes(asked) => self.bytes(asked, explain),
             Predicate::Elapsed(asked) => self.elapsed(asked, explain),
+            Predicate::LeadersElected(asked) => self.leaders_elected(asked, explain),
+            Predicate::WithoutService(asked) => self.without_service(asked, explain),
             Predicate::Calls(asked) => self.calls(asked, explain),
             Predicate::Reads(asked) => self.reads(asked, explain),
             Predicate::All(parts) => {

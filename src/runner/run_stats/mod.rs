@@ -2,14 +2,20 @@
 //!
 //! Owns the counts, and the check that a cluster is quiet. Must not depend on the simulation, nor check properties.
 
+mod calls;
 mod disks;
+mod latencies;
+mod links;
 
+pub use calls::{CallMeter, ServiceFigures};
 pub use disks::DISK_FAULTS;
+pub use latencies::Latencies;
+pub(crate) use links::{LinkTraffic, MessageGroup};
 
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{Members, MessageFacts, Note, Outcome, Record, Role};
-use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp};
+use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
 /// Statistics of a run.
@@ -36,6 +42,10 @@ pub struct RunStats {
     pub judged: [u64; Judge::SAFETY.len()],
     /// The number of client operations in the linearizability check.
     pub operations_judged: u64,
+    /// The highest committed index at the end of the run, after the liveness check.
+    pub committed_at_end: u64,
+    /// How well clients were served in the whole run.
+    pub service: ServiceFigures,
 }
 
 /// Collects the statistics during a run.
@@ -43,6 +53,9 @@ pub struct RunStats {
 pub struct StatsCollector {
     stats: RunStats,
     disks: Disks,
+    pub(crate) calls: CallMeter,
+    /// Traffic by link. It is counted only if a predicate can ask for it.
+    pub(crate) links: Option<LinkTraffic>,
     /// By node: the indexes of configurations in its log that are not known to be committed.
     pending: BTreeMap<ProcessId, Vec<u64>>,
     /// The latest configuration and its index, if nodes use one only once it is applied.
@@ -74,6 +87,11 @@ impl StatsCollector {
         self.steps_are_done = true;
     }
 
+    /// Returns the number of leaders elected so far.
+    pub(crate) const fn elections(&self) -> u64 {
+        self.stats.elections
+    }
+
     /// Starts to count the messages among `nodes`, except heartbeats and their responses.
     pub(crate) fn listen(&mut self, nodes: Vec<ProcessId>) {
         self.quiet = Some((nodes, 0));
@@ -85,8 +103,10 @@ impl StatsCollector {
     }
 
     /// Returns the statistics. `misdirected` is the number of misdirected writes that reached a disk.
-    pub(crate) fn conclude(self, judge: &Judge, misdirected: u64) -> RunStats {
+    pub(crate) fn conclude(mut self, judge: &Judge, misdirected: u64, now: VirtualTime) -> RunStats {
         let mut stats = self.stats;
+        stats.service = self.calls.take(now);
+        stats.committed_at_end = self.committed;
         stats.disk_faults = self.disks.counts(misdirected);
         for (place, (_, count)) in stats.judged.iter_mut().zip(judge.counts()) {
             *place = count;
@@ -95,7 +115,7 @@ impl StatsCollector {
         stats
     }
 
-    fn note(&mut self, process: ProcessId, note: &Note) {
+    fn note(&mut self, now: VirtualTime, process: ProcessId, note: &Note) {
         match note {
             Note::Role { role: Role::Leader, .. } => self.stats.elections += 1,
             Note::Installed(_) => self.stats.installed += 1,
@@ -122,10 +142,14 @@ impl StatsCollector {
                 }
                 self.committed = *index;
             }
-            Note::Call(_) => self.stats.calls += 1,
+            Note::Call(_) => {
+                self.stats.calls += 1;
+                self.calls.note(now, process, note);
+            }
             Note::Return(back) => {
                 let is_answer = !matches!(back.outcome, Outcome::Refused | Outcome::Unknown);
                 self.stats.answers += u64::from(is_answer);
+                self.calls.note(now, process, note);
             }
             Note::Role { .. }
             | Note::Commit { .. }
@@ -165,9 +189,10 @@ const fn is_heartbeat(facts: &MessageFacts) -> bool {
 
 impl Observer<MessageFacts, Note> for StatsCollector {
     fn interest(&self) -> Interest {
-        match self.quiet {
-            Some(_) => Self::INTEREST.union(Interest::of(&[RecordKind::Sent])),
-            None => Self::INTEREST,
+        if self.quiet.is_some() || self.links.is_some() {
+            Self::INTEREST.union(Interest::of(&[RecordKind::Sent]))
+        } else {
+            Self::INTEREST
         }
     }
 
@@ -177,11 +202,14 @@ impl Observer<MessageFacts, Note> for StatsCollector {
             self.disks.observe(stamp.at, record);
         }
         match record {
-            Record::Noted { process, note } => self.note(*process, note),
+            Record::Noted { process, note } => self.note(stamp.at, *process, note),
             Record::Crashed { operation, .. } => {
                 self.stats.operation_crashes += u64::from(operation.is_some());
             }
-            Record::Sent { id, facts, .. } => {
+            Record::Sent { id, facts, bytes } => {
+                if let Some(links) = &mut self.links {
+                    links.count(id, facts, *bytes);
+                }
                 if let Some((nodes, heard)) = &mut self.quiet
                     && nodes.contains(&id.from)
                     && nodes.contains(&id.to)
@@ -224,8 +252,11 @@ mod tests {
         let mut collector = StatsCollector::default();
         collector.expect_configurations_on_apply();
         for (index, voters) in [(0, 2), (0, 0), (0, 2), (3, 3), (3, 3), (5, 3), (0, 2), (3, 3), (6, 2)] {
-            collector
-                .note(ProcessId(0), &Note::Members { index, members: Box::new(Members::voters(voters)) });
+            collector.note(
+                VirtualTime::ZERO,
+                ProcessId(0),
+                &Note::Members { index, members: Box::new(Members::voters(voters)) },
+            );
         }
         assert_eq!(collector.stats.changes, 2);
     }

@@ -146,7 +146,11 @@ impl Runner<'_> {
         let term = nodes().map(|node| node.term).max().unwrap_or_default();
         let indexes =
             INDEXES.map(|which| nodes().map(|node| index_of(which, node)).max().unwrap_or_default());
-        let mark = Marked { at: self.sim.now(), traffic, term, indexes, era };
+        let at = self.sim.now();
+        let stats = &mut self.sim.observer_mut().stats;
+        stats.calls.mark(name, at);
+        let (links, elections) = (stats.links.clone().unwrap_or_default(), stats.elections());
+        let mark = Marked { at, traffic, links, elections, term, indexes, era };
         self.memory.marks.insert(name.clone(), mark);
         Ok(())
     }

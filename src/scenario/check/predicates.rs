@@ -4,11 +4,12 @@ use super::Checker;
 use crate::bounds::{Count, IndexRef, TermRef};
 use crate::name::Name;
 use crate::predicate::{
-    Amount, Calls, CountOf, DiskBytes, Index, IndexIs, LastEntry, Predicate, Reads, SingleLeader, TermIs,
-    ValueIs,
+    Amount, Calls, CountOf, DiskBytes, Elapsed, Index, IndexIs, LastEntry, MessageBytes, Messages, Predicate,
+    Reads, SingleLeader, TermIs, ValueIs, WithoutService,
 };
 use core::fmt::Display;
-use seaworthy_checker::record::Role;
+use seaworthy_checker::record::{MESSAGE_KINDS, Role};
+use sim_core::Span;
 
 impl Checker {
     pub(crate) fn predicate(&mut self, predicate: &Predicate) {
@@ -67,21 +68,38 @@ impl Checker {
                 let CountOf { at_least, at_most, equals, .. } = *count;
                 self.node_count(&Count { at_least, at_most, equals });
             }
-            Predicate::Messages(messages) => {
-                self.some_link_target("from", messages.from.as_ref());
-                self.since(messages.since.as_ref());
-                self.bounds(messages.at_least, messages.at_most, None);
+            Predicate::Messages(Messages { kind, from, to, with_entries, since, at_least, at_most })
+            | Predicate::MessageBytes(MessageBytes {
+                kind,
+                from,
+                to,
+                with_entries,
+                since,
+                at_least,
+                at_most,
+            }) => {
+                self.some_link_target("from", from.as_ref());
+                self.some_link_target("to", to.as_ref());
+                let is_other =
+                    kind.is_some_and(|kind| MESSAGE_KINDS[usize::from(kind.index())] != "AppendEntries");
+                self.under("with_entries", |c| {
+                    c.wrong_if(is_other && with_entries.is_some(), || {
+                        "only AppendEntries carries entries: expected that `kind`, or none".to_owned()
+                    });
+                });
+                self.since(since.as_ref());
+                self.bounds(*at_least, *at_most, None);
             }
-            Predicate::MessageBytes(bytes) => {
-                self.since(bytes.since.as_ref());
-                self.bounds(bytes.at_least, bytes.at_most, None);
+            Predicate::Elapsed(Elapsed { since, at_least, at_most }) => {
+                self.duration(since.as_ref(), *at_least, *at_most)
             }
-            Predicate::Elapsed(elapsed) => {
-                self.since(elapsed.since.as_ref());
-                self.bounds(elapsed.at_least, elapsed.at_most, None);
-                for (key, span) in [("at_least", elapsed.at_least), ("at_most", elapsed.at_most)] {
-                    self.under(key, |c| c.longest(span.unwrap_or_default()));
-                }
+            Predicate::WithoutService(WithoutService { since, at_least, at_most }) => {
+                self.any_clients();
+                self.duration(since.as_ref(), *at_least, *at_most);
+            }
+            Predicate::LeadersElected(elected) => {
+                self.since(elected.since.as_ref());
+                self.bounds(elected.at_least, elected.at_most, None);
             }
             Predicate::Index(index) => self.one_index(index),
             Predicate::LastEntry(entry) => self.last_entry(entry),
@@ -205,6 +223,14 @@ impl Checker {
         }
         self.since(calls.since.as_ref());
         self.bounds(calls.at_least, calls.at_most, None);
+    }
+
+    fn duration(&mut self, since: Option<&Name>, at_least: Option<Span>, at_most: Option<Span>) {
+        self.since(since);
+        self.bounds(at_least, at_most, None);
+        for (key, span) in [("at_least", at_least), ("at_most", at_most)] {
+            self.under(key, |c| c.longest(span.unwrap_or_default()));
+        }
     }
 
     fn since(&mut self, mark: Option<&Name>) {

@@ -35,6 +35,12 @@ pub struct Messages {
     /// Only messages from these nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<Target>,
+    /// Only messages to these nodes or clients, whether they arrive or not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub to: Option<Target>,
+    /// With true, only AppendEntries that carry entries; with false, only other messages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub with_entries: Option<bool>,
     /// Only messages since this mark. Default: since the beginning.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<Name>,
@@ -50,6 +56,18 @@ pub struct Messages {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MessageBytes {
+    /// Only messages of this kind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<MessageKind>,
+    /// Only messages from these nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<Target>,
+    /// Only messages to these nodes or clients, whether they arrive or not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub to: Option<Target>,
+    /// With true, only AppendEntries that carry entries; with false, only other messages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub with_entries: Option<bool>,
     /// Only messages since this mark. Default: since the beginning.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<Name>,
@@ -122,4 +140,35 @@ pub struct Reads {
     /// At most this many.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at_most: Option<u64>,
+}
+
+/// The number of times that a node became leader. At least one bound is required.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct LeadersElected {
+    /// Since this mark. Default: since the beginning.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<Name>,
+    /// At least this many.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_least: Option<u64>,
+    /// At most this many.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_most: Option<u64>,
+}
+
+/// The longest time between two answers to any clients, or since the last one. Only time in which a call waits counts. At least
+/// one bound is required.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct WithoutService {
+    /// Since this mark. Default: since the beginning.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<Name>,
+    /// At least this long.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_least: Option<Span>,
+    /// At most this long.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_most: Option<Span>,
 }

@@ -6,7 +6,7 @@ mod logs;
 mod machines;
 mod members;
 
-pub use counts::{Calls, CountOf, Elapsed, MessageBytes, Messages, Reads};
+pub use counts::{Calls, CountOf, Elapsed, LeadersElected, MessageBytes, Messages, Reads, WithoutService};
 pub use leaders::{Among, Of, RoleIs, SingleLeader, TermIs, VoteIs};
 pub use logs::{Amount, Committed, CommittedAt, DiskBytes, Index, IndexIs, LastEntry, NotCommitted, Which};
 pub use machines::{ClientsDone, ValueIs};
@@ -49,7 +49,7 @@ pub enum Predicate {
     LastIndex(IndexIs),
     /// The logs of all nodes to check are equal.
     LogsEqual(Among),
-    /// Logs, commit index and applied index of all nodes to check are equal, and durable.
+    /// Logs, commit index and applied index of all nodes to check are equal, and every entry is durable and committed.
     Synced(Among),
     /// Term, vote and log of each node are the same in memory and on disk.
     Durable(Of),
@@ -93,6 +93,10 @@ pub enum Predicate {
     Calls(Calls),
     /// The number of reads that bypass the log.
     Reads(Reads),
+    /// The number of times that a node became leader.
+    LeadersElected(LeadersElected),
+    /// The longest time in which client calls waited and none was answered.
+    WithoutService(WithoutService),
     /// All of these hold.
     All(Vec<Self>),
     /// At least one of these holds.
@@ -160,6 +164,8 @@ impl Predicate {
         "clients_done",
         "calls",
         "reads",
+        "leaders_elected",
+        "without_service",
         "all",
         "any",
         "not",
@@ -204,6 +210,8 @@ impl Predicate {
             Self::ClientsDone(_) => "clients_done",
             Self::Calls(_) => "calls",
             Self::Reads(_) => "reads",
+            Self::LeadersElected(_) => "leaders_elected",
+            Self::WithoutService(_) => "without_service",
             Self::All(_) => "all",
             Self::Any(_) => "any",
             Self::Not(_) => "not",

@@ -9,7 +9,16 @@ pub(super) type Group = (&'static str, &'static [&'static str]);
 pub(super) const PREDICATES: &[Group] = &[
     (
         "Leaders, terms and votes",
-        &["single_leader", "no_leader", "leader_is", "role", "term", "terms_agree", "vote"],
+        &[
+            "single_leader",
+            "no_leader",
+            "leader_is",
+            "leaders_elected",
+            "role",
+            "term",
+            "terms_agree",
+            "vote",
+        ],
     ),
     ("Committed commands", &["committed", "not_committed", "committed_at", "commit_index"]),
     (
@@ -19,7 +28,10 @@ pub(super) const PREDICATES: &[Group] = &[
     ("Keys and values", &["value", "machine_equal"]),
     ("Configurations", &["members", "joint", "in_config", "not_in_config"]),
     ("Processes and their disks", &["up", "halted", "count", "disk_bytes", "storage_operations"]),
-    ("Messages, calls and time", &["messages", "message_bytes", "calls", "clients_done", "reads", "elapsed"]),
+    (
+        "Messages, calls and time",
+        &["messages", "message_bytes", "calls", "clients_done", "without_service", "reads", "elapsed"],
+    ),
     ("Predicates of predicates", &["all", "any", "not"]),
 ];
 
@@ -45,6 +57,7 @@ const FIELDS: &[&str] = &[
     "between",
     "and",
     "kind",
+    "with_entries",
     "term",
     "nth",
     "within",
@@ -52,6 +65,7 @@ const FIELDS: &[&str] = &[
     "at_least",
     "at_most",
     // Raft: elections, reads, replication, snapshots, applying.
+    "preset",
     "heartbeat",
     "election_timeout",
     "pre_vote",

@@ -211,6 +211,8 @@ pub enum CallOutcome {
     Unknown,
     /// No result yet.
     Pending,
+    /// The call was answered: `ok`, `mismatch` or `not_found`.
+    Served,
 }
 
 /// Lets a client make one call.

@@ -123,7 +123,8 @@ impl JsonSchema for MemberChanges {
     fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
         let one = crate::form::text_form("^ *(\\+|-|learner *\\+).+$");
         schemars::json_schema!({
-            "description": "Changes that are made together: `\"+4\"` (a voter), `\"learner +5\"`, `\"-1\"`, or a list of them.",
+            "description": "Changes that are made together: `\"+4\"` (a voter), `\"learner +5\"`, `\"-1\"`, or a list of them. \
+                            Any target may follow the sign: `\"-leader\"`, `\"+spare\"`.",
             "anyOf": [one, { "type": "array", "items": one, "minItems": 1 }],
         })
     }

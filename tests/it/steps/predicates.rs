@@ -61,6 +61,30 @@ const ONE_COMMITTED: &[(&str, &str)] = &[
         r#"{ "count": { "of": "learners", "at_least": 1 } }"#,
     ),
     (r#"{ "committed_at": { "command": "x", "index": 1 } }"#, r#"{ "committed_at": { "index": 2 } }"#),
+    (
+        r#"{ "messages": { "to": "f", "with_entries": true, "at_least": 1, "at_most": 1 } }"#,
+        r#"{ "messages": { "to": "l", "with_entries": true, "at_least": 1 } }"#,
+    ),
+    (
+        r#"{ "messages": { "to": "f", "kind": "RequestVote", "at_least": 1 } }"#,
+        r#"{ "messages": { "to": "f", "kind": "RequestVote", "since": "m", "at_least": 1 } }"#,
+    ),
+    (
+        r#"{ "messages": { "to": "f", "with_entries": false, "at_least": 3 } }"#,
+        r#"{ "messages": { "with_entries": true, "at_least": 3 } }"#,
+    ),
+    (
+        r#"{ "message_bytes": { "from": "l", "with_entries": true, "at_least": 9 } }"#,
+        r#"{ "message_bytes": { "from": "f", "with_entries": true, "at_least": 1 } }"#,
+    ),
+    (
+        r#"{ "message_bytes": { "kind": "PreVote", "at_most": 0 } }"#,
+        r#"{ "message_bytes": { "to": "f", "at_most": 0 } }"#,
+    ),
+    (
+        r#"{ "leaders_elected": { "at_least": 1, "at_most": 1 } }"#,
+        r#"{ "leaders_elected": { "since": "m", "at_least": 1 } }"#,
+    ),
     (r#"{ "synced": {} }"#, r#"{ "reads": { "at_least": 1 } }"#),
 ];
 
@@ -139,4 +163,36 @@ fn predicates_about_crashed_nodes_say_that_they_are_down() {
     ] {
         fails(&check(predicate), "is down");
     }
+}
+
+#[test]
+fn equal_logs_are_not_synced_before_they_are_committed() {
+    let steps = r#""steps": [LED, { "sleep": "60ms" }, { "cut": { "from": "all but l", "to": "l" } }, { "propose": "x" },
+        { "sleep": "100ms" }, { "assert": "synced" }]"#;
+    fails(steps, "the entries after index 0 are not committed");
+}
+
+#[test]
+fn a_call_is_served_by_any_answer_and_time_without_one_is_measured() {
+    let check = |predicate: &str| {
+        format!(
+            r#""steps": [LED, {{ "call": {{ "op": {{ "get": "x" }}, "expect": "not_found" }} }}, {{ "crash": "all" }},
+            {{ "call": {{ "op": {{ "get": "x" }}, "within": "2s" }} }}, {{ "mark": "m" }}, {{ "sleep": "1s" }},
+            {{ "assert": {{ {predicate} }} }}]"#
+        )
+    };
+    passes(&check(r#""calls": { "outcome": "served", "at_least": 1 }"#));
+    fails(&check(r#""calls": { "outcome": "served", "at_least": 2 }"#), "1 calls match");
+    passes(&check(r#""without_service": { "at_least": "2s", "at_most": "2s" }"#));
+    passes(&check(r#""without_service": { "since": "m", "at_most": "0ms" }"#));
+    fails(&check(r#""without_service": { "at_most": "1999ms" }"#), "2.000s was the longest time");
+}
+
+#[test]
+fn a_change_takes_targets() {
+    passes(
+        r#""nodes": 4, "members": { "voters": [0, 1, 2] }, "raft": { "noop_on_election": true }, "steps": [LED,
+        { "bind": { "name": "spare", "to": "all but members" } }, { "change": ["+spare", "-leader"] },
+        { "until": { "that": { "members": { "of": "spare", "voters": "all but l", "outgoing": [] } } } }]"#,
+    );
 }

@@ -100,6 +100,8 @@ const PREDICATES: &[(&str, &str)] = &[
     ("count", "{ \"of\": \"followers\", \"at_least\": 2 }"),
     ("messages", "{ \"kind\": \"AppendEntries\", \"at_most\": 10 }"),
     ("message_bytes", "{ \"at_most\": 10000 }"),
+    ("leaders_elected", "{ \"at_most\": 1 }"),
+    ("without_service", "{ \"at_most\": \"1s\" }"),
     ("elapsed", "{ \"at_least\": \"1s\" }"),
     ("index", "{ \"of\": 0, \"which\": \"commit\", \"at_least\": 1 }"),
     ("last_entry", "{ \"of\": 0, \"index\": 3, \"term\": 1 }"),
