@@ -116,6 +116,7 @@ fn check_named(
     if !header.tells(EventKind::Vote) {
         judge.count_no_votes();
     }
+    judge.expect_split_writes();
     let mut reigns = Leaders::default();
     let mut converter = Converter::new(header, judge, (&mut reigns, watcher));
     let mut ahead = Ahead::new(events);

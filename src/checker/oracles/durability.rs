@@ -3,8 +3,8 @@
 //! - When a node starts, it finds the durable state (term, vote, log, snapshot), plus a prefix of the pending writes in the
 //!   order in which they were issued.
 //! - A node can start from every undamaged disk, whatever a crash left incomplete there.
-//! - At every crash and recovery, the whole committed log is on the disks of a quorum of the configuration under which its last
-//!   entry was committed. A snapshot on disk counts for the entries that it covers.
+//! - At every crash, recovery and durable truncation, the whole committed log is on the disks of a quorum of the configuration
+//!   under which its last entry was committed. A snapshot on disk counts for the entries that it covers.
 //!
 //! Why the last point is true even while the configuration changes: when the last entry was committed, in term t, a quorum of
 //! the leader's configuration held the log up to it on disk, and had persisted term t. None of these nodes removes one of these
@@ -17,7 +17,7 @@
 //! Not asserted: that a quorum of the *current* configuration holds the log at each crash, because a node that was just added
 //! may hold nothing yet. Disks that lie or are wiped are outside the model: disable this property for them.
 //!
-//! Cost: one comparison per voter at each crash and recovery.
+//! Cost: one comparison per voter at each crash, recovery and durable truncation.
 
 use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{Finding, NodeState};
@@ -31,6 +31,8 @@ use std::collections::BTreeSet;
 pub struct Durability {
     /// The nodes whose disks may hold something that they did not write.
     damaged: BTreeSet<ProcessId>,
+    /// Whether a truncation may be only the first part of a write that restores the entries.
+    pub(super) has_split_writes: bool,
 }
 
 impl Durability {
@@ -74,8 +76,10 @@ fn describe(process: ProcessId, node: &NodeState, note: &Note) -> String {
 
 impl Oracle for Durability {
     const PROPERTY: Property = Property::Durability;
-    const INTEREST: Interest = Interest::of(&[RecordKind::Noted, RecordKind::Crashed]);
-    const MOMENTS: &[Moment] = &[Moment::AfterCrash, Moment::StorageCorrupt, Moment::AfterRecovery];
+    const INTEREST: Interest =
+        Interest::of(&[RecordKind::Noted, RecordKind::Crashed, RecordKind::WriteDurable]);
+    const MOMENTS: &[Moment] =
+        &[Moment::AfterCrash, Moment::StorageCorrupt, Moment::AfterRecovery, Moment::AfterDurableTruncation];
     const RUNS_LAST: bool = true;
 
     fn observe(
@@ -86,9 +90,10 @@ impl Oracle for Durability {
         violations: &mut Violations,
     ) {
         let process = match record {
-            Record::Crashed { process, .. } | Record::Noted { process, note: Note::Recovered { .. } } => {
-                *process
-            }
+            Record::WriteDurable { .. } if self.has_split_writes => return,
+            Record::Crashed { process, .. }
+            | Record::WriteDurable { process, .. }
+            | Record::Noted { process, note: Note::Recovered { .. } } => *process,
             Record::Noted { process, note: Note::StorageCorrupt { what } } => {
                 violations.count_check(Self::PROPERTY);
                 if !self.damaged.contains(process) {
@@ -222,10 +227,31 @@ mod tests {
 
     #[test]
     fn losing_committed_entries_on_a_quorum_is_a_violation() {
-        let lose = |from: u64| one_committed().truncate(1, from).persist_log(1, from).durable(1).crash(2);
+        let lose = |from: u64| one_committed().truncate(1, from).persist_log(1, from).durable(1);
         lose(2).holds();
         let violation = lose(1).breaks(Durability);
         assert_eq!(violation.what, "what was committed up to 1 is on the disks of 0 only");
+    }
+
+    #[test]
+    fn replacing_committed_entries_is_a_violation_once_it_is_durable_and_no_quorum_is_left() {
+        let replace = |run: Run| run.truncate(1, 1).append(1, 2, "x").append(1, 2, "y").persist_log(1, 1);
+        replace(one_committed()).keeps(Durability);
+        replace(one_committed()).durable(1).breaks(Durability);
+        replace(one_committed().replicate(0, 2, 1)).durable(1).keeps(Durability);
+    }
+
+    #[test]
+    fn a_truncation_that_may_be_part_of_a_write_counts_only_at_a_crash() {
+        let holds = |run: Run| {
+            let mut judge = Judge::new(3);
+            judge.expect_split_writes();
+            run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+            judge.violations().is_empty()
+        };
+        let run = one_committed().truncate(1, 1).persist_log(1, 1).durable(1);
+        assert!(holds(run.clone()));
+        assert!(!holds(run.crash(2)));
     }
 
     #[test]

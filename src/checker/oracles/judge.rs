@@ -126,6 +126,11 @@ impl Judge {
         self.linearizability.conclude(stamp, &mut self.violations);
     }
 
+    /// Checks durability only at crashes and recoveries. For event files, which do not show what one atomic write holds.
+    pub(crate) fn expect_split_writes(&mut self) {
+        self.oracles.durability.has_split_writes = true;
+    }
+
     /// Does not require votes for a leader. For runs whose nodes do not record votes.
     pub fn count_no_votes(&mut self) {
         self.oracles.election_safety.count_no_votes();
@@ -331,16 +336,19 @@ impl Judge {
 
     #[inline]
     fn durable(&mut self, stamp: Stamp, record: &Record, process: ProcessId) {
-        let base = |cluster: &ClusterState| cluster.node(process).map(|node| node.durable.log.base());
-        let before = base(&self.cluster);
+        let Some(log) = self.cluster.node(process).map(|node| &node.durable.log) else { return };
+        let (base, last, prefix) = (log.base(), log.last_index(), log.last_prefix());
         self.cluster.apply(stamp, record);
         show!(self, stamp, record, AfterWrite);
-        let after = base(&self.cluster);
-        if after > Some(0) {
+        let log = &self.cluster.nodes[process.index()].durable.log;
+        if log.base() > 0 {
             show!(self, stamp, record, AfterCompaction);
-            if after != before {
-                self.forget();
-            }
+        }
+        if last >= log.base() && log.prefix_at(last) != Some(prefix) {
+            show!(self, stamp, record, AfterDurableTruncation);
+        }
+        if log.base() != base {
+            self.forget();
         }
     }
 

@@ -196,6 +196,8 @@ pub enum Moment {
     AfterWrite,
     /// The same, on a disk whose log is compacted.
     AfterCompaction,
+    /// A write that removed or replaced the end of a log has become durable.
+    AfterDurableTruncation,
     /// A node has started from its disk.
     AfterRecovery,
     /// A node cannot start from its disk.

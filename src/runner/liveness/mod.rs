@@ -57,7 +57,6 @@ impl Runner<'_> {
                 self.heal(&core)?;
                 let refused: Vec<ProcessId> =
                     core.nodes.iter().copied().filter(|node| !self.sim.is_up(*node)).collect();
-                self.check_committed_is_durable()?;
                 if self.is_excused(&core, &refused) {
                     return Ok(());
                 }
@@ -183,23 +182,9 @@ impl Runner<'_> {
         facts
     }
 
-    /// Checks that the committed log is on the disks of a quorum. The oracle checks that only when a node crashes or starts.
-    fn check_committed_is_durable(&self) -> Result<(), Halt> {
-        let committed = self.sim.observer().judge.committed_log();
-        let end = committed.last_index();
-        let holds = |node: ProcessId| committed.agrees(&self.evaluator().node(node).durable.log, end);
-        if end == 0 || self.is_loss_explained() || committed.committed_under().is_quorum(holds) {
-            return Ok(());
-        }
-        Err(self.failed(
-            Property::Durability,
-            None,
-            format!("no quorum has the entries committed up to {end} on its disks"),
-        ))
-    }
-
     /// Whether a fault outside the model, or a violation that is known, can have cost committed entries. The healing may just
-    /// have revealed it, so that nothing is waived yet.
+    /// have revealed it, so that nothing is waived yet. Otherwise the run must go on: a node may have removed the entries only
+    /// from its memory so far, and `durability` reports that once the write is durable.
     fn is_loss_explained(&self) -> bool {
         let Observers { judge, requests, .. } = self.sim.observer();
         self.is_waived(Property::Durability)

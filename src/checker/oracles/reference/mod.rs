@@ -179,6 +179,9 @@ impl Moment<'_> {
             Record::WriteDurable { .. } => match property {
                 Property::MonotonicDurableTerm => has_lost_term_or_vote(before, after),
                 Property::StateOrder => has_compacted_too_much(after),
+                Property::Durability => {
+                    after.disk.log.lacks_end_of(&before.disk.log) && self.has_lost_committed_entries()
+                }
                 _ => false,
             },
             Record::Crashed { .. } => property == Property::Durability && self.has_lost_committed_entries(),
