@@ -8,12 +8,14 @@
 //! allocate.
 
 mod cells;
+mod differences;
 mod disk;
 mod log;
 mod node;
 #[cfg(test)]
 mod tests;
 
+pub use differences::Differences;
 pub use disk::{DiskState, Finding};
 pub use log::{LogCell, LogState};
 pub use node::NodeState;
@@ -33,6 +35,7 @@ use std::sync::Arc;
 pub struct ClusterState {
     /// The nodes, in the order of their ids. Other processes, such as clients, are ignored.
     pub nodes: Vec<NodeState>,
+    pub(crate) differences: Differences,
     version: u64,
 }
 
@@ -53,7 +56,11 @@ impl ClusterState {
     #[must_use]
     pub fn new(count: u16) -> Self {
         let members = Arc::new(Members::voters(count));
-        Self { nodes: vec![NodeState::new(members); usize::from(count)], version: 0 }
+        Self {
+            nodes: vec![NodeState::new(members); usize::from(count)],
+            differences: Differences::default(),
+            version: 0,
+        }
     }
 
     /// Sets the disk that a node has when the run begins.

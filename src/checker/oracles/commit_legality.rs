@@ -49,7 +49,7 @@ impl Oracle for CommitLegality {
         if let Err(breach) = check(node, *index, seen) {
             let is_inherited =
                 matches!(breach, Breach::OtherTerm { .. }) && *index <= seen.canon.last_index();
-            if is_inherited && violations.allows_inherited_commits {
+            if is_inherited && seen.mirror.differences.inherited_commit_index {
                 return;
             }
             violations

@@ -36,7 +36,6 @@ use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 #[derive(Clone, Debug)]
 pub struct ConfigSafety {
     starting_points: Vec<StartingPoint>,
-    pub(super) is_on_apply: bool,
 }
 
 /// The configuration of a node whose log holds none.
@@ -66,7 +65,7 @@ impl StartingPoint {
 
 impl ConfigSafety {
     pub(super) fn new(nodes: u16) -> Self {
-        Self { starting_points: vec![StartingPoint::default(); usize::from(nodes)], is_on_apply: false }
+        Self { starting_points: vec![StartingPoint::default(); usize::from(nodes)] }
     }
 
     fn check_report(
@@ -75,11 +74,11 @@ impl ConfigSafety {
         node: &NodeState,
         index: u64,
         members: &Members,
-        committed: &CommittedLog,
+        Seen { mirror: cluster, canon: committed }: Seen<'_>,
     ) -> Result<(), String> {
         let Some(start) = self.starting_points.get_mut(process.index()) else { return Ok(()) };
         start.has_reported = true;
-        if self.is_on_apply {
+        if cluster.differences.configuration_on_apply {
             return on_apply::check_report(process, node, (index, members), start.covered, committed);
         }
         if index == 0 && start.snapshot.is_none() && start.initial.is_none() {
@@ -117,9 +116,9 @@ impl ConfigSafety {
         process: ProcessId,
         node: &NodeState,
         action: &str,
-        committed: &CommittedLog,
+        Seen { mirror: cluster, canon: committed }: Seen<'_>,
     ) -> Result<(), String> {
-        if self.is_on_apply {
+        if cluster.differences.configuration_on_apply {
             return on_apply::check_action(process, node, action, committed);
         }
         let Some(start) = self.starting_points.get(process.index()) else { return Ok(()) };
@@ -188,26 +187,20 @@ impl Oracle for ConfigSafety {
     const RUNS_LAST: bool = true;
 
     #[inline]
-    fn observe(
-        &mut self,
-        stamp: Stamp,
-        record: &Record,
-        Seen { mirror: cluster, canon: committed }: Seen<'_>,
-        violations: &mut Violations,
-    ) {
+    fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note } = record else { return };
         let (Some(node), Some(start)) =
-            (cluster.node(*process), self.starting_points.get_mut(process.index()))
+            (seen.mirror.node(*process), self.starting_points.get_mut(process.index()))
         else {
             return;
         };
         let verdict = match note {
-            Note::Members { index, members } => self.check_report(*process, node, *index, members, committed),
+            Note::Members { index, members } => self.check_report(*process, node, *index, members, seen),
             Note::Role { role: Role::Candidate | Role::Leader, .. } if start.has_reported => {
-                self.check_action(*process, node, "starts an election", committed)
+                self.check_action(*process, node, "starts an election", seen)
             }
             Note::Commit { .. } if start.has_reported && node.leads() => {
-                self.check_action(*process, node, "commits", committed)
+                self.check_action(*process, node, "commits", seen)
             }
             Note::Snapshot(facts) | Note::Installed(facts) => {
                 start.cover(facts.index, Some(&facts.members));

@@ -28,7 +28,6 @@ use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 pub struct DurableVote {
     /// By node.
     ballots: Vec<Ballots>,
-    pub(super) allows_late_sends: bool,
 }
 
 /// The votes of one node in the most recent terms, in the order of terms.
@@ -54,7 +53,7 @@ struct Ballot {
 
 impl DurableVote {
     pub(super) fn new(nodes: u16) -> Self {
-        Self { ballots: vec![Ballots::default(); usize::from(nodes)], allows_late_sends: false }
+        Self { ballots: vec![Ballots::default(); usize::from(nodes)] }
     }
 
     /// The maximum number of ballots kept for a node.
@@ -126,7 +125,7 @@ impl DurableVote {
         if node.durable.term < term || ballot.durable != Some(candidate) {
             let durable = ballot.durable;
             let holds = match durable {
-                None if self.allows_late_sends && node.durable.term > term => return Ok(()),
+                None if cluster.differences.late_sends && node.durable.term > term => return Ok(()),
                 Some(other) if node.durable.term >= term => format!("a vote for {other}"),
                 _ if node.durable.term >= term => "no vote in that term".to_string(),
                 _ => format!("term {}", node.durable.term),
@@ -199,6 +198,7 @@ impl Oracle for DurableVote {
 #[cfg(test)]
 mod tests {
     use super::DurableVote as Oracle;
+    use crate::cluster_state::Differences;
     use crate::oracles::Judge;
     use crate::oracles::testing::{Run, grant, request_vote, run};
     use crate::record::{Record, Role};
@@ -236,7 +236,7 @@ mod tests {
     fn a_late_vote_needs_a_higher_durable_term_and_no_other_vote() {
         let holds = |run: Run| {
             let mut judge = Judge::new(3);
-            judge.allow_late_sends();
+            judge.allow(Differences { late_sends: true, ..Differences::default() });
             run.send(1, 0, grant(1)).history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
             judge.violations().iter().all(|violation| violation.property != DurableVote)
         };

@@ -1,7 +1,7 @@
 //! All oracles at once.
 
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
-use crate::cluster_state::{ClusterState, DiskState, Finding};
+use crate::cluster_state::{ClusterState, Differences, DiskState, Finding};
 use crate::record::{Note, Record};
 use crate::violation::{Property, Violation};
 use oracles::Oracles;
@@ -136,20 +136,9 @@ impl Judge {
         self.oracles.election_safety.count_no_votes();
     }
 
-    /// Checks configurations by the rules for nodes that use one only once it is applied, as etcd does.
-    pub fn expect_configurations_on_apply(&mut self) {
-        self.oracles.config_safety.is_on_apply = true;
-    }
-
-    /// Accepts messages that were right when their sender queued them, although its term or role has changed since.
-    pub fn allow_late_sends(&mut self) {
-        self.oracles.message_sanity.allows_late_sends = true;
-        self.oracles.durable_vote.allows_late_sends = true;
-    }
-
-    /// Lets a leader commit and announce any index that some leader has committed already.
-    pub fn allow_inherited_commits(&mut self) {
-        self.violations.allows_inherited_commits = true;
+    /// Checks the nodes by the rules for these differences.
+    pub fn allow(&mut self, differences: Differences) {
+        self.cluster.differences = differences;
     }
 
     /// Stops checking `property`. For faults under which Raft does not guarantee it.
@@ -363,5 +352,7 @@ impl Judge {
 
 #[cfg(test)]
 mod inherited_commits;
+#[cfg(test)]
+mod late_sends;
 #[cfg(test)]
 mod tests;

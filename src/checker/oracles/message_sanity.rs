@@ -34,7 +34,6 @@ use sim_core::{Interest, MessageId, ProcessId, RecordKind, Stamp};
 pub struct MessageSanity {
     /// By node.
     candidacies: Vec<Candidacies>,
-    pub(super) allows_late_sends: bool,
 }
 
 /// The length of a node's log each time it became a candidate since it started, by term.
@@ -54,7 +53,7 @@ impl Candidacies {
 
 impl MessageSanity {
     pub(super) fn new(nodes: u16) -> Self {
-        Self { candidacies: vec![Candidacies::default(); usize::from(nodes)], allows_late_sends: false }
+        Self { candidacies: vec![Candidacies::default(); usize::from(nodes)] }
     }
 
     fn of_this_life(&mut self, process: ProcessId, node: &NodeState) -> &mut Candidacies {
@@ -104,8 +103,7 @@ impl MessageSanity {
     /// Whether a message may have been sane when its sender queued it, for nodes that may send late.
     #[cold]
     fn is_only_late(&self, process: ProcessId, node: &NodeState, facts: &MessageFacts) -> bool {
-        self.allows_late_sends
-            && facts.term() <= node.durable.term
+        facts.term() <= node.durable.term
             && match *facts {
                 MessageFacts::AppendEntries { term, commit: index, .. }
                 | MessageFacts::InstallSnapshot { term, index, .. } => {
@@ -126,11 +124,12 @@ impl MessageSanity {
         process: ProcessId,
         node: &NodeState,
         mut facts: MessageFacts,
-        committed: u64,
+        seen: Seen<'_>,
     ) -> bool {
         let MessageFacts::AppendEntries { commit, .. } = &mut facts else { return false };
-        core::mem::take(commit) <= committed
-            && (self.is_sane(process, node, &facts) || self.is_only_late(process, node, &facts))
+        core::mem::take(commit) <= seen.canon.last_index()
+            && (self.is_sane(process, node, &facts)
+                || (seen.mirror.differences.late_sends && self.is_only_late(process, node, &facts)))
     }
 
     /// Checks the messages that are not sent all the time.
@@ -181,9 +180,9 @@ impl Oracle for MessageSanity {
                 let Some(node) = seen.mirror.node(id.from) else { return };
                 violations.count_check(Self::PROPERTY);
                 let is_sane = self.is_sane(id.from, node, facts)
-                    || self.is_only_late(id.from, node, facts)
-                    || (violations.allows_inherited_commits
-                        && self.only_inherits(id.from, node, *facts, seen.canon.last_index()));
+                    || (seen.mirror.differences.late_sends && self.is_only_late(id.from, node, facts))
+                    || (seen.mirror.differences.inherited_commit_index
+                        && self.only_inherits(id.from, node, *facts, seen));
                 if !is_sane {
                     let length = self.claimable_length(id.from, node, facts.term());
                     let led = self.led(id.from, node, facts.term());

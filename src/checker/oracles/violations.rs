@@ -11,18 +11,11 @@ pub struct Violations {
     closed: u64,
     /// By property: how often it was checked.
     checks: [u64; Property::ALL.len()],
-    /// Whether a leader may use the commit index of an earlier leader.
-    pub(super) allows_inherited_commits: bool,
 }
 
 impl Default for Violations {
     fn default() -> Self {
-        Self {
-            violations: Vec::new(),
-            closed: 0,
-            checks: [0; Property::ALL.len()],
-            allows_inherited_commits: false,
-        }
+        Self { violations: Vec::new(), closed: 0, checks: [0; Property::ALL.len()] }
     }
 }
 

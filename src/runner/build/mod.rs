@@ -18,6 +18,7 @@ use crate::adapter::{
 use crate::run_stats::LinkTraffic;
 use crate::{Cluster, DynObserver, Observers, RequestTracker, StatsCollector};
 use clients::Clients;
+use seaworthy_checker::cluster_state::Differences;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_kv as kv;
 use seaworthy_node::{Builtin, Difference, GuestSettings};
@@ -135,15 +136,14 @@ pub(crate) fn cluster<'w>(
     // An inspector can ask for any predicate.
     stats.links = (may_be_cloned || LinkTraffic::is_needed_by(&scenario.steps)).then(LinkTraffic::default);
     let mut judge = Judge::new(scenario.nodes);
-    if differs(scenario, Difference::ConfigurationOnApply) {
-        judge.expect_configurations_on_apply();
+    let differences = Differences {
+        configuration_on_apply: differs(scenario, Difference::ConfigurationOnApply),
+        late_sends: differs(scenario, Difference::LateSends),
+        inherited_commit_index: differs(scenario, Difference::InheritedCommitIndex),
+    };
+    judge.allow(differences);
+    if differences.configuration_on_apply {
         stats.expect_configurations_on_apply();
-    }
-    if differs(scenario, Difference::InheritedCommitIndex) {
-        judge.allow_inherited_commits();
-    }
-    if differs(scenario, Difference::LateSends) {
-        judge.allow_late_sends();
     }
     let observer = Observers { judge, requests, stats, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);

@@ -56,6 +56,7 @@ pub(super) fn check_action(
 
 #[cfg(test)]
 mod tests {
+    use crate::cluster_state::Differences;
     use crate::oracles::Judge;
     use crate::oracles::testing::{Run, joint, run, voters};
     use crate::record::{Members, Note};
@@ -81,7 +82,7 @@ mod tests {
 
     fn violation(run: &Run) -> Option<String> {
         let mut judge = Judge::new(run.nodes());
-        judge.expect_configurations_on_apply();
+        judge.allow(Differences { configuration_on_apply: true, ..Differences::default() });
         run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
         let first = judge.violations().first()?;
         assert_eq!(first.property, Property::ConfigSafety, "{first:?}");

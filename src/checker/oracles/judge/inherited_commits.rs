@@ -1,6 +1,7 @@
-//! Tests what [`Judge::allow_inherited_commits`] accepts, and what it does not.
+//! Tests what [`Differences::inherited_commit_index`] accepts, and what it does not.
 
 use super::Judge;
+use crate::cluster_state::Differences;
 use crate::oracles::testing::{Run, heartbeat, run};
 use crate::violation::Property::{self, CommitLegality, MessageSanity};
 use sim_core::Observer;
@@ -13,7 +14,7 @@ fn successor() -> Run {
 
 fn violated(run: &Run) -> Option<Property> {
     let mut judge = Judge::new(run.nodes());
-    judge.allow_inherited_commits();
+    judge.allow(Differences { inherited_commit_index: true, ..Differences::default() });
     run.history.iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
     judge.violations().first().map(|violation| violation.property)
 }

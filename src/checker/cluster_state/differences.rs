@@ -1,0 +1,12 @@
+//! The legal differences from the Raft paper that change what the oracles check.
+
+/// How the nodes of a cluster differ from the Raft paper. By default they do not.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Differences {
+    /// A node uses a configuration only once it is applied, as etcd does.
+    pub configuration_on_apply: bool,
+    /// A node may send a message that was right when it was queued, although its term or role has changed since.
+    pub late_sends: bool,
+    /// A leader may commit and announce any index that some leader has committed already.
+    pub inherited_commit_index: bool,
+}
