@@ -4,7 +4,7 @@ use crate::campaign::{Flow, in_order};
 use crate::chain::Chain;
 use crate::cli::args::Fuzz;
 use crate::cli::campaign::{self, Context, Extent, scenario_of};
-use crate::cli::nodes::{self, Nodes};
+use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::progress::{Progress, Watch, rate};
 use crate::cli::results::{self, ResultsFile};
@@ -251,7 +251,7 @@ pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
             let implementation = scenario.implementation.clone();
             (Some(scenario), implementation)
         }
-        None => (None, nodes::label(nodes.declaration())),
+        None => (None, nodes.declaration().label_in_files()),
     };
     let (mut file, begun) =
         args.results.as_deref().map(|path| ResultsFile::open(path, output)).transpose()?.unzip();

@@ -174,7 +174,7 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
 #[cfg(feature = "mutations")]
 fn mutations(nodes: &nodes::Nodes, output: &mut Output) -> Result<Exit, Failure> {
     let mut scenario = crate::Scenario::new("any", 1);
-    scenario.implementation = nodes::label(nodes.declaration());
+    scenario.implementation = nodes.declaration().label_in_files();
     for mutation in crate::adapter::Mutation::every() {
         scenario.mutation = Some(mutation.name().to_string());
         if crate::execute::build::mutation(&scenario).is_err() {

@@ -138,7 +138,7 @@ impl Nodes {
         }
         // A reproduction on this node runs to the letter: shrinking may have added steps that the node ignores.
         if scenario.expect != Expect::Pass && matches!(&own, Ok(Some(own)) if own.declaration() == node) {
-            scenario.implementation = label(node);
+            scenario.implementation = node.label_in_files();
         } else if let Some(reason) = skip_reason(scenario, node) {
             return Ok(Some(reason));
         } else {
@@ -184,11 +184,6 @@ impl Nodes {
         let named = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
         [&named[..], connection()].concat()
     }
-}
-
-/// Returns how files name a node: not at all if it is the built-in one.
-pub(crate) fn label(node: &Declaration) -> Option<String> {
-    (node.name() != BUILTIN).then(|| node.label())
 }
 
 /// `seaworthy nodes`.

@@ -1,5 +1,6 @@
 //! What an implementation says about itself: its name, its features, and how it differs from the Raft paper.
 
+use crate::{BUILTIN, Transition};
 #[cfg(doc)]
 use crate::{Event, Options};
 use core::fmt;
@@ -210,6 +211,32 @@ impl Declaration {
     #[must_use]
     pub fn label(&self) -> String {
         format!("{}@{}", self.name, self.version)
+    }
+
+    /// Returns the `implementation` field of a file for this node: its label, or none for the built-in node.
+    #[must_use]
+    pub fn label_in_files(&self) -> Option<String> {
+        (self.name() != BUILTIN).then(|| self.label())
+    }
+
+    /// Returns the first feature that the node lacks to change `count` members at once. A change of no member leaves a joint
+    /// configuration.
+    #[must_use]
+    pub fn lacks_for_change(
+        &self,
+        count: usize,
+        transition: Transition,
+        adds_learner: bool,
+    ) -> Option<Feature> {
+        let needs = [
+            (Feature::ConfigurationChanges, true),
+            (Feature::JointConsensus, count != 1 || transition != Transition::Auto),
+            (Feature::ExplicitJoint, count == 0 || transition == Transition::Explicit),
+            (Feature::Learners, adds_learner),
+        ];
+        needs
+            .into_iter()
+            .find_map(|(feature, is_needed)| (is_needed && !self.has(feature)).then_some(feature))
     }
 
     /// Returns whether the node has a feature.

@@ -13,7 +13,7 @@ mod writes;
 use crate::tampering::Tamperer;
 use crate::{
     Actions, BadChange, Change, ChangeRequest, Difference, Entry, Envelope, Event, Feature, Host,
-    Implementation, LogIndex, MessageFacts, Node, NodeId, PersistId, Refusal, Start, Tampering, Transition,
+    Implementation, LogIndex, MessageFacts, Node, NodeId, PersistId, Refusal, Start, Tampering,
 };
 use inference::Inference;
 use instance::Instance;
@@ -114,22 +114,16 @@ impl Guest {
                 self.has(Feature::Reads) && (self.inference.leads() || self.has(Feature::FollowerReads))
             }
             Event::Transfer { .. } => self.has(Feature::Transfer),
-            Event::Change(request) => self.handles_change(request),
+            Event::Change(ChangeRequest { changes, transition }) => {
+                let adds_learner = changes.iter().any(|change| matches!(change, Change::AddLearner(_)));
+                let node = self.settings.implementation.declaration();
+                node.lacks_for_change(changes.len(), *transition, adds_learner).is_none()
+            }
             Event::SnapshotTaken { .. } | Event::Compact { .. } => self.has(Feature::Snapshots),
             Event::SendSnapshot { .. } => self.has(Feature::SendSnapshot),
             Event::ForgetLeader => self.has(Feature::ForgetLeader),
             Event::Unreachable(_) => self.has(Feature::ReportUnreachable),
         }
-    }
-
-    fn handles_change(&self, ChangeRequest { changes, transition }: &ChangeRequest) -> bool {
-        let is_explicit = changes.is_empty() || *transition == Transition::Explicit;
-        let is_joint = changes.len() != 1 || *transition != Transition::Auto;
-        let adds_learner = changes.iter().any(|change| matches!(change, Change::AddLearner(_)));
-        self.has(Feature::ConfigurationChanges)
-            && (!is_explicit || self.has(Feature::ExplicitJoint))
-            && (!is_joint || self.has(Feature::JointConsensus))
-            && (!adds_learner || self.has(Feature::Learners))
     }
 }
 

@@ -14,7 +14,7 @@ const TRIALS: u64 = 8;
 ///
 /// This suits drawn scenarios. For one with expectations, ask [`skip_reason`] first.
 pub fn adapt(scenario: &mut Scenario, node: &Declaration) {
-    scenario.implementation = (node.name() != BUILTIN).then(|| node.label());
+    scenario.implementation = node.label_in_files();
     for feature in lacking(node) {
         options::remove(scenario, feature, node);
     }

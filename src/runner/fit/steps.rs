@@ -1,6 +1,6 @@
 //! The features that each step needs.
 
-use seaworthy_node::{Declaration, Feature};
+use seaworthy_node::{Declaration, Feature, Transition as NodeTransition};
 use seaworthy_scenario::{Call, Change, MemberChange, Read, ReadKind, Step, Transition};
 
 /// Returns a feature that the step itself needs and the node lacks.
@@ -11,10 +11,8 @@ fn lacking(step: &Step, node: &Declaration) -> Option<Feature> {
         Step::ReportUnreachable(_) => &[Feature::ReportUnreachable],
         Step::Snapshot(_) | Step::Compact(_) => &[Feature::Snapshots],
         Step::SendSnapshot(_) => &[Feature::Snapshots, Feature::SendSnapshot],
-        Step::LeaveJoint(_) => {
-            &[Feature::ConfigurationChanges, Feature::JointConsensus, Feature::ExplicitJoint]
-        }
-        Step::Change(change) => &of_change(change),
+        Step::LeaveJoint(_) => return node.lacks_for_change(0, NodeTransition::Auto, false),
+        Step::Change(change) => return lacking_for_change(change, node),
         Step::Read(Read { kind, .. }) | Step::Call(Call { kind: Some(kind), .. }) => match kind {
             ReadKind::ReadIndex | ReadKind::Lease => &[Feature::Reads],
             ReadKind::Follower => &[Feature::Reads, Feature::FollowerReads],
@@ -25,16 +23,16 @@ fn lacking(step: &Step, node: &Declaration) -> Option<Feature> {
     needed.iter().copied().find(|feature| !node.has(*feature))
 }
 
-fn of_change(Change { changes, transition, .. }: &Change) -> Vec<Feature> {
+fn lacking_for_change(Change { changes, transition, .. }: &Change, node: &Declaration) -> Option<Feature> {
     let count: usize =
         changes.0.iter().map(|change| change.nodes().literal().map_or(1, |nodes| nodes.len())).sum();
-    let needs = [
-        (Feature::ConfigurationChanges, true),
-        (Feature::JointConsensus, count > 1 || *transition != Transition::Auto),
-        (Feature::ExplicitJoint, *transition == Transition::Explicit),
-        (Feature::Learners, changes.0.iter().any(|change| matches!(change, MemberChange::AddLearner(_)))),
-    ];
-    needs.into_iter().filter_map(|(feature, is_needed)| is_needed.then_some(feature)).collect()
+    let transition = match transition {
+        Transition::Auto => NodeTransition::Auto,
+        Transition::Implicit => NodeTransition::Implicit,
+        Transition::Explicit => NodeTransition::Explicit,
+    };
+    let adds_learner = changes.0.iter().any(|change| matches!(change, MemberChange::AddLearner(_)));
+    node.lacks_for_change(count, transition, adds_learner)
 }
 
 /// Returns the first feature that any of these steps, or one inside them, needs and the node lacks.
