@@ -26,7 +26,8 @@ pub(super) struct Inference {
     metadata: Option<Payload>,
     configuration_on_apply: bool,
     reports_log: bool,
-    reports_commits: bool,
+    /// The commit index that the node itself reported last.
+    reported_commit: Option<LogIndex>,
 }
 
 impl Inference {
@@ -43,7 +44,7 @@ impl Inference {
             metadata: None,
             configuration_on_apply,
             reports_log: false,
-            reports_commits: false,
+            reported_commit: None,
         }
     }
 
@@ -90,7 +91,7 @@ impl Inference {
                 Action::SetMetadata(bytes) => self.metadata = Some(bytes),
                 Action::Install(snapshot) => self.install(&snapshot, host),
                 Action::Apply(index, entry) => {
-                    if index > self.commit && !self.reports_commits {
+                    if index > self.commit && self.reported_commit.is_none() {
                         // A leader commits entries of earlier terms together with one of its own, not one by one.
                         self.commit = last_applied(actions.as_slice()).max(index);
                         host.report(&Report::Committed(self.commit));
@@ -115,9 +116,14 @@ impl Inference {
                 role != before.0 || (term != before.1 && role != Role::Follower)
             }
             Report::Committed(index) => {
-                self.reports_commits = true;
+                // Reports may lag behind an inferred index. Only one below an earlier report is a decrease.
+                let decreases = self.reported_commit.replace(index).is_some_and(|before| index < before);
                 // A node may count from 0 again although its snapshot is committed.
-                index >= self.covered() && core::mem::replace(&mut self.commit, index) != index
+                let is_news = index >= self.covered() && (decreases || index > self.commit);
+                if is_news {
+                    self.commit = index;
+                }
+                is_news
             }
             Report::Appended { first, ref entries } => {
                 self.unwritten.extend((first.0..).map(LogIndex).zip(entries.as_slice().iter().cloned()));

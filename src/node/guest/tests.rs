@@ -145,6 +145,18 @@ fn nothing_is_inferred_of_what_a_node_reports_itself() {
 }
 
 #[test]
+fn a_commit_index_decreases_only_below_one_that_the_node_reported() {
+    let committed = |index| Report::Committed(LogIndex(index));
+    let after_applying = |indexes: &[u64]| {
+        let actions = indexes.iter().map(|index| Action::Report(committed(*index))).collect();
+        reports(vec![apply(1), apply(2), apply(3)], actions)
+    };
+    assert_eq!(after_applying(&[1, 1, 2, 3, 4]), [committed(4)]);
+    assert_eq!(after_applying(&[2, 1]), [committed(1)]);
+    assert_eq!(after_applying(&[4, 3]), [committed(4), committed(3)]);
+}
+
+#[test]
 fn writes_are_durable_in_order_and_only_with_all_their_parts() {
     let both = Write { snapshot: Some(snapshot(5)), ..log(6, &[1]) };
     let actions = vec![Action::Install(snapshot(5)), Action::Persist(both), Action::Persist(log(7, &[1]))];
