@@ -15,8 +15,8 @@ use crate::ledger::{CHUNK, CHUNKS_MAX, Campaign, Chunk, Found, Ledger};
 use crate::scenario::{End, Seed};
 use core::time::Duration;
 use sim_core::Span;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, OnceLock};
 
 /// The duration of a campaign without `--time`, `--runs` or `--seeds`.
 const TIME_DEFAULT: Span = Span::from_secs(30);
@@ -170,12 +170,18 @@ struct Clock<'a> {
     signal: OnceLock<Duration>,
     /// Set once the results of further runs would be dropped.
     is_done: AtomicBool,
+    /// The number of places in [`Todo`] up to the last one that has begun.
+    begun: Mutex<u64>,
 }
 
 impl Clock<'_> {
-    /// Returns whether no further chunk may begin.
-    fn is_over(&self) -> bool {
-        interrupt::is_requested() || self.bound.is_some_and(|bound| self.watch.elapsed() >= bound)
+    /// Returns whether the chunk at `place` may begin. It must if a later one has: results after a gap are never read.
+    fn may_begin(&self, place: u64) -> bool {
+        let mut begun = self.begun.lock().expect("no thread panics with this lock");
+        if !interrupt::is_requested() && self.bound.is_none_or(|bound| self.watch.elapsed() < bound) {
+            *begun = (place + 1).max(*begun);
+        }
+        place < *begun
     }
 
     /// Returns whether the chunks in progress must end now.
@@ -288,7 +294,13 @@ pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     plan.check_determinism()?;
     let watch = Watch::start();
     let bound = time.map(|time| Duration::from_nanos(time.nanos()));
-    let clock = Clock { watch: &watch, bound, signal: OnceLock::new(), is_done: AtomicBool::new(false) };
+    let clock = Clock {
+        watch: &watch,
+        bound,
+        signal: OnceLock::new(),
+        is_done: AtomicBool::new(false),
+        begun: Mutex::new(0),
+    };
     let mut states = States::default();
     let done = run_chunks(&plan, &mut ledger, &mut file, &clock, &mut states, output)?;
     let written = done.written.and_then(|()| file.map_or(Ok(()), |file| file.finish(&ledger)));
@@ -347,10 +359,10 @@ fn run_chunks(
     let (wanted, todo) = plan.todo(ledger);
     let work = |place: u64| {
         let chunk = todo.chunk(place);
-        (!clock.is_over()).then(|| plan.chunk(chunk, wanted.length(chunk), clock))
+        clock.may_begin(place).then(|| plan.chunk(chunk, wanted.length(chunk), clock))
     };
     let mut progress = Progress::new(plan.bound.map(|bound| bound / args.shard_count), output);
-    let (mut runs, mut unknown) = (ledger.runs(), None);
+    let (mut runs, mut unknown, mut was_cut) = (ledger.runs(), None, false);
     in_order(todo.count, args.jobs.count(), work, |_, result| {
         let (chunk, reached) = match result {
             Ok(done) => done,
@@ -359,6 +371,10 @@ fn run_chunks(
                 return Flow::Stop;
             }
         };
+        // A chunk after one that was cut leaves a gap in the results. Only a failure is worth that.
+        if was_cut && chunk.failed.is_empty() {
+            return Flow::Continue;
+        }
         states.add(&reached);
         done.chunks += 1;
         // This may replace a chunk that an earlier command did not finish.
@@ -366,14 +382,15 @@ fn run_chunks(
         runs = runs - runs_before + chunk.runs.max(runs_before);
         failed = failed - failed_before + (chunk.failed.len() as u64).max(failed_before);
         progress.at(runs, failed, clock.watch);
-        // Later chunks would leave a gap, and a failure in them would end the resumed campaign too early.
-        let was_cut = chunk.runs < wanted.length(chunk.number);
+        was_cut |= chunk.runs < wanted.length(chunk.number);
         // Cannot fail: the ledger does not have this chunk, or another part of it.
         let _ = ledger.add(chunk.clone());
         if let Some(file) = file {
             done.written = file.add(&chunk, ledger);
         }
-        let is_done = failed >= args.max_fail || was_cut || done.written.is_err();
+        // An interrupted campaign is no pass, and a failure after the gap would end it too early when it is resumed.
+        let is_interrupted = was_cut && interrupt::is_requested();
+        let is_done = failed >= args.max_fail || is_interrupted || done.written.is_err();
         clock.is_done.store(is_done, Ordering::Relaxed);
         if is_done { Flow::Stop } else { Flow::Continue }
     });

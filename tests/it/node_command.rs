@@ -173,6 +173,24 @@ fn a_broken_answer_is_a_finding_for_its_seed_and_the_campaign_goes_on() {
 }
 
 #[test]
+fn the_time_limit_keeps_a_failure_that_follows_an_unfinished_chunk() {
+    let rarely_fails = r#"{ "choose": [{ "weight": 9, "steps": [{ "campaign": 1 }] },
+        { "steps": [{ "until": { "that": "single_leader", "within": "1ms" } }] }] }"#;
+    let mock = Mock::new("overdue", "sleep 0.5", rarely_fails);
+    let scenario = seaworthy::Scenario::parse("scenario.json", &mock.read("scenario.json")).unwrap();
+    let passes = |seed, run| {
+        let outcome = seaworthy::Run::new(&scenario).seed(seaworthy::fuzz::run_seed(seed, run)).run();
+        outcome.unwrap().verdict.as_expected()
+    };
+    // The first chunk has time for at most 17 runs. The second one fails at once.
+    let seed = (0..10_000).find(|seed| !passes(*seed, 256) && (0..17).all(|run| passes(*seed, run))).unwrap();
+    let options = "--time 3s --jobs 2 --no-capsule --no-shrink --format json --node-timeout 60s";
+    let (out, _) = mock.run(&format!("fuzz scenario.json --seed {seed} {options}"), 1);
+    let report: Value = serde_json::from_str(&out).unwrap();
+    assert!(report["failed"] == 1 && report["holes"][0][1] == 255, "{report}");
+}
+
+#[test]
 fn endless_output_ends_in_a_finding() {
     let (out, errors) =
         Mock::new("long", "cat /dev/zero", CAMPAIGN).run("run scenario.json --node-timeout 10min", 1);
