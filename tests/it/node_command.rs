@@ -316,3 +316,32 @@ fn the_protocol_page_names_every_feature_difference_and_field_of_a_start() {
     names.retain(|name| !page.contains(&format!("`{name}`")));
     assert!(names.is_empty(), "docs/node-protocol.md lacks {names:?}");
 }
+
+#[test]
+#[cfg(feature = "mutations")]
+fn regress_replays_each_capsule_on_its_own_node() {
+    let mock = Mock::new("regress", r#"[ -e fixed ] || { echo '{"panic":"bug"}'; continue; }"#, CAMPAIGN);
+    mock.run("fuzz scenario.json --seeds 0..1 --capsules kept --node-timeout 60s", 1);
+    let alone = |arguments: &str, code| {
+        streams(interruptible_program().current_dir(&mock.0).args(arguments.split(' ')).output(), code)
+    };
+    alone(
+        &format!(
+            "fuzz --seed 1 --runs 20000 --no-shrink --capsules kept --mutation {}",
+            seaworthy::fuzz::CANARY
+        ),
+        1,
+    );
+    let regress = "regress kept --node-timeout 60s";
+    assert!(mock.run(regress, 1).1.contains("2 capsules checked, 1 unexpected result"));
+    fs::write(mock.0.join("fixed"), "").unwrap();
+    assert!(mock.run(regress, 0).1.contains("2 capsules checked, 0 unexpected results"));
+    assert!(
+        mock.run(&format!("{regress} --node mock"), 3).0.contains("with the node builtin, not with mock")
+    );
+    assert!(
+        alone("regress kept", 3)
+            .1
+            .contains("1 capsule checked, 0 unexpected results; 1 could not be checked")
+    );
+}

@@ -2,6 +2,7 @@
 
 mod command_line;
 mod fitting;
+mod invalid_actions;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;
 mod search;
