@@ -2,20 +2,25 @@
 
 use crate::latency::between;
 use crate::simulation::Simulation;
-use crate::world::{Scheduled, Stage, World};
-use crate::{Observer, Process, Span};
+use crate::world::{SLAB, Scheduled, Stage, TAG, World};
+use crate::{MessageId, Observer, Process, Span, VirtualTime};
+use std::collections::{BTreeMap, BTreeSet};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
-    /// Gives all messages in flight a new latency, unless they are pinned.
+    /// Gives all messages in flight a new latency, unless they are pinned or share a `fifo` link with one that is.
     pub(crate) fn reschedule_messages(&mut self) {
-        let network = &self.world.network;
-        let unpinned = self.find_messages(&[Stage::InFlight], |id| network.pinned(id).is_none());
-        let in_flight = self.take_in_flight(unpinned);
+        let (network, arrivals) = (&self.world.network, self.world.fifo_arrivals());
+        let pinned = arrivals.keys().filter(|id| network.pinned(id).is_some());
+        let fixed: BTreeSet<_> = pinned.map(|id| (id.from, id.to)).collect();
+        let is_free = |id: &MessageId| network.pinned(id).is_none() && !fixed.contains(&(id.from, id.to));
+        let free = self.find_messages(&[Stage::InFlight], is_free);
+        let mut in_flight = self.take_in_flight(free);
+        // Age does not give the order on a `fifo` link: a duplicate is as old as its original, and arrives first.
+        in_flight.sort_by_key(|(_, id, ..)| arrivals.get(id));
         let mut links: Vec<_> = in_flight.iter().map(|(_, id, ..)| (id.from, id.to)).collect();
         links.sort_unstable();
         links.dedup();
         self.recompute_last_due(&links);
-        // Oldest first, so that a `fifo` link keeps its order.
         for (since, id, message, condition) in in_flight {
             let place = self.world.reschedule((id, message, condition));
             // The message keeps its age.
@@ -27,6 +32,19 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 }
 
 impl<P: Process> World<P> {
+    /// Returns when each message in flight on a `fifo` link arrives.
+    fn fifo_arrivals(&self) -> BTreeMap<MessageId, VirtualTime> {
+        let mut arrivals = BTreeMap::new();
+        for key in self.queue.keys().filter(|key| key.what() & TAG == SLAB) {
+            if let Scheduled::Message { id, stage: Stage::InFlight, .. } = &self.slab[key.what() as usize]
+                && self.network.link(id.from, id.to).quality.fifo
+            {
+                arrivals.insert(*id, key.due());
+            }
+        }
+        arrivals
+    }
+
     /// Replaces the delay of an armed timer by another one from the range that it was drawn from.
     pub(crate) fn redraw_timer(&mut self, index: usize) {
         let (process, timer) = Self::timer_at(index);

@@ -384,6 +384,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// What has been decided stays: which messages were sent, lost or damaged, and what is on the disks. What is open is
     /// the time of pending events: messages in flight get a new latency from now on, and armed timers a new delay from
     /// the same range, longer than the time that has already passed. Pinned delays and syncs in progress do not change.
+    /// A `fifo` link keeps its order, and also its times of arrival if a pinned message is in flight on it.
     ///
     /// The call is not recorded.
     pub fn reseed(&mut self, seed: u64) {

@@ -77,6 +77,32 @@ fn a_fifo_link_keeps_its_order_after_a_reseed() {
 }
 
 #[test]
+fn pinned_messages_and_duplicates_keep_their_places_on_a_fifo_link() {
+    let (kind, fate) = (crate::common::BEAT_KIND, Fate::Latency(ms(70)));
+    let pin = MessagePin { from: P(0), to: P(1), kind, epoch: None, ordinal: Some(4), fate };
+    for (pin, percent) in [(Some(pin), 0), (None, 100)] {
+        let (latency, duplicate) = (Latency::Uniform(ms(60), ms(90)), Ratio::from_percent(percent));
+        let link = LinkQuality { latency, duplicate, fifo: true, ..LinkQuality::default() };
+        let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 1, 4);
+        if let Some(pin) = pin {
+            sim.pin_message(pin);
+        }
+        sim.run_until(at(85));
+        let mut branch = sim.clone();
+        branch.reseed(2);
+        let [original, redrawn] = [sim, branch].map(|mut sim| {
+            sim.run_until(at(400));
+            let delivered = sim.observer().iter().filter_map(|(_, record)| match record {
+                Record::Delivered { id, .. } if id.to == P(1) => Some(*id),
+                _ => None,
+            });
+            delivered.take(20).collect::<Vec<_>>()
+        });
+        assert_eq!(original, redrawn);
+    }
+}
+
+#[test]
 fn fixed_delays_and_latencies_stay_fixed() {
     // The delays of the timers are fixed, and so is the latency of later messages.
     let mut sim = broadcaster(&steady(5), 1, 1);
