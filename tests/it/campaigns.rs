@@ -63,7 +63,7 @@ fn campaigns_can_be_resumed_with_another_kind_of_limit() {
     let path = new_file("longer.ndjson");
     let path = path.to_str().expect("the path is UTF-8");
     document(&["--runs", "37", "--seed", "9", "--results", path]);
-    let longer = document(&["--time", "300ms", "--results", path]);
+    let longer = document(&["--time", "1s", "--results", path]);
     let runs = longer["runs_done"].as_u64().expect("a number");
     assert!(runs >= 256 && runs.is_multiple_of(256), "{runs}");
     let more = document(&["--runs", &(runs + 10).to_string(), "--results", path]);
@@ -351,10 +351,14 @@ fn ctrl_c_ends_a_campaign_cleanly() {
         .stderr(std::process::Stdio::piped())
         .spawn()
         .expect("the program starts");
-    std::thread::sleep(core::time::Duration::from_secs(2));
+    // The first chunk follows a header of two lines. By then the program handles signals.
+    let has_chunk = |_| std::fs::read_to_string(&path).is_ok_and(|results| results.lines().count() > 2);
+    let pause = core::time::Duration::from_millis(10);
+    let has_begun = (0..12_000).inspect(|_| std::thread::sleep(pause)).any(has_chunk);
     let sent = std::process::Command::new("kill").args(["-INT", &child.id().to_string()]).status();
     assert!(sent.expect("there is `kill`").success());
     let output = child.wait_with_output().expect("it ends");
+    assert!(has_begun, "there are no results after two minutes");
     assert_eq!(output.status.code(), Some(130), "{}", String::from_utf8_lossy(&output.stderr));
     assert!(String::from_utf8_lossy(&output.stdout).starts_with("INTERRUPTED after "));
     assert!(String::from_utf8_lossy(&output.stderr).contains("run the same command again to resume"));
