@@ -1,4 +1,4 @@
-//! `.ci/storm`, which checks that a campaign tested everything.
+//! `.ci/storm`, which checks that a campaign tested everything, and the build that `.ci/run` tests.
 
 use crate::support::{program, root, text};
 use serde_json::{Value, json};
@@ -61,4 +61,18 @@ fn campaigns_that_miss_a_fault_or_a_property_fail() {
     document["tally"]["judged"].as_object_mut().expect("counts").remove("read_safety");
     assert_eq!(problems(&document), ["not every property is counted"]);
     assert_eq!(problems(&json!({})).len(), 1);
+}
+
+#[test]
+fn the_examples_build_seaworthy_with_its_own_release_profile() {
+    let settings = |manifest: &str| -> Vec<String> {
+        let text = std::fs::read_to_string(root().join(manifest)).expect("the manifest can be read");
+        let tables = text.split("\n[").filter(|table| table.starts_with("profile.release"));
+        tables.flat_map(str::lines).filter(|line| line.contains(" = ")).map(String::from).collect()
+    };
+    let only_there =
+        ["raft.", "raft-proto.", "seaworthy-raft-rs.", "seaworthy-openraft.", "seaworthy-runtime."];
+    let mut shared = settings("examples/Cargo.toml");
+    shared.retain(|line| !only_there.iter().any(|package| line.starts_with(package)));
+    assert_eq!(shared, settings("Cargo.toml"));
 }
