@@ -22,6 +22,17 @@ use sim_core::{Digest, RecordKind};
 /// One record of a Raft run.
 pub type Record = sim_core::Record<MessageFacts, Note>;
 
+/// Parses a line of a trace that holds a record.
+///
+/// # Errors
+///
+/// If the text is no such line.
+// Neither generic nor inlined, so that the parser is compiled in this crate: a release build does not optimise the command line.
+#[inline(never)]
+pub fn parse_line(text: &[u8]) -> serde_json::Result<sim_core::trace::Line<Record>> {
+    serde_json::from_slice(text)
+}
+
 /// The kinds of record that begin an event which was not caused from outside.
 pub const BEGINNINGS: [RecordKind; 3] =
     [RecordKind::Delivered, RecordKind::TimerFired, RecordKind::WriteDurable];

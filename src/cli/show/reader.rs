@@ -4,7 +4,7 @@ use crate::campaign::{Flow, in_order};
 use crate::cli::Failure;
 use crate::cli::args::processors;
 use crate::cli::text_file::{Lines, Text, open_lines};
-use crate::record::{MessageFacts, Note, Record};
+use crate::record::{MessageFacts, Note, Record, parse_line};
 use serde::Deserialize;
 use sim_core::trace::{End, Header, Line, Trace, TraceError};
 use sim_core::{ProcessId, Stamp, VirtualTime};
@@ -197,9 +197,11 @@ struct Wrong {
 }
 
 impl Part {
-    fn read(text: &[u8]) -> Self {
+    fn read(mut text: &[u8]) -> Self {
         let mut part = Self { lines: Vec::new(), end: None, wrong: None, length: 0 };
-        for line in text.split_inclusive(|byte| *byte == b'\n') {
+        while !text.is_empty() {
+            let (line, rest) = text.split_at(memchr::memchr(b'\n', text).map_or(text.len(), |end| end + 1));
+            text = rest;
             part.length += 1;
             let is_whole = line.ends_with(b"\n");
             let line = line.trim_ascii();
@@ -221,7 +223,7 @@ impl Part {
             let EndLine { end } = serde_json::from_slice(text)?;
             self.end = Some((self.length, end));
         } else {
-            let line = serde_json::from_slice(text)?;
+            let line = parse_line(text)?;
             if self.end.is_some() {
                 return Err(serde::de::Error::custom("something follows the end"));
             }
