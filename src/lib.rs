@@ -52,6 +52,8 @@ pub mod point_of_no_return;
 #[doc(hidden)]
 pub mod report;
 #[doc(hidden)]
+pub mod score;
+#[doc(hidden)]
 pub mod shrink;
 #[cfg(feature = "strategy")]
 pub mod strategy;

@@ -3,6 +3,7 @@
 use crate::chain::Chain;
 use crate::cli::exit::Exit;
 use crate::cli::nodes::NodeArgs;
+use crate::cli::score::ScoreArgs;
 use crate::cli::{check_history::CheckHistory, debug::Debug, import::Import, judge::Judge, show::Show};
 use crate::execute::{Unavailable, build};
 use crate::fuzz::Strategy;
@@ -35,7 +36,7 @@ Environment:
 
 /// The commands as `--help` groups them.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Run and search", &["run", "fuzz", "merge", "replay"]),
+    ("Run and search", &["run", "fuzz", "merge", "replay", "score"]),
     ("Work on a failure", &["explain", "shrink", "debug", "regress"]),
     ("Scenario files", &["check", "list", "schema", "mutations"]),
     ("Traces", &["show", "diff"]),
@@ -112,6 +113,8 @@ pub(crate) enum Command {
     Merge(Merge),
     /// Replay a seed or a capsule, and check that the run is the same
     Replay(Replay),
+    /// Measure availability, traffic and latency, and compare options or nodes
+    Score(ScoreArgs),
     /// Shrink a failing capsule or scenario to a minimal reproduction
     Shrink(Shrink),
     /// Replay capsules: fixed bugs must stay fixed, injected bugs must still fail

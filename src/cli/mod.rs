@@ -26,6 +26,7 @@ mod progress;
 mod replay;
 mod results;
 mod run;
+mod score;
 mod show;
 mod text_file;
 
@@ -142,6 +143,7 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
         Command::Fuzz(args) => fuzz::fuzz(args, output),
         Command::Merge(args) => merge::merge(args, output),
         Command::Replay(args) => replay::replay(args, output),
+        Command::Score(args) => score::score(args, output),
         Command::Shrink(args) => capsules::shrink(args, output),
         Command::Regress(args) => capsules::regress(args, output),
         Command::Explain(args) => capsules::explain(args, output),

@@ -32,7 +32,7 @@ pub(crate) struct NodeArgs {
 
 const TIMEOUT_DEFAULT: Span = Span::from_secs(1);
 
-fn command(text: &str) -> Result<String, &'static str> {
+pub(super) fn command(text: &str) -> Result<String, &'static str> {
     if text.trim().is_empty() {
         Err("expected a command, such as \"python3 raft.py\"")
     } else {
@@ -40,7 +40,7 @@ fn command(text: &str) -> Result<String, &'static str> {
     }
 }
 
-fn timeout(text: &str) -> Result<Span, String> {
+pub(super) fn timeout(text: &str) -> Result<Span, String> {
     let span = text.parse::<Span>().map_err(|error| error.to_string())?;
     if span < Span::from_millis(1) { Err("expected at least 1ms".into()) } else { Ok(span) }
 }
@@ -48,13 +48,16 @@ fn timeout(text: &str) -> Result<Span, String> {
 /// The program of `--node-command`, and the arguments that connect to it. Like the registry, it outlives every [`Nodes`].
 static CONNECTED: OnceLock<(Arc<Program>, Vec<String>)> = OnceLock::new();
 
+/// Starts the program of `--node-command`.
+pub(super) fn start(command: &str, timeout: Option<Span>) -> Result<Arc<Program>, Failure> {
+    let limit = Duration::from_nanos(timeout.unwrap_or(TIMEOUT_DEFAULT).nanos());
+    Program::connect(command, limit, |text| _ = writeln!(std::io::stderr().lock(), "{text}"))
+        .map_err(|why| Failure::new(Exit::BadInput, format!("--node-command {}: {why}", quoted(command))))
+}
+
 /// Starts the program of `--node-command`, and registers its node.
 fn connect(command: &str, timeout: Option<Span>) -> Result<Implementation, Failure> {
-    let limit = Duration::from_nanos(timeout.unwrap_or(TIMEOUT_DEFAULT).nanos());
-    let program = Program::connect(command, limit, |text| _ = writeln!(std::io::stderr().lock(), "{text}"))
-        .map_err(|why| {
-        Failure::new(Exit::BadInput, format!("--node-command {}: {why}", quoted(command)))
-    })?;
+    let program = start(command, timeout)?;
     let mut arguments = vec!["--node-command".to_string(), command.to_string()];
     arguments.extend(timeout.iter().flat_map(|timeout| ["--node-timeout".to_string(), timeout.to_string()]));
     let implementation = CONNECTED.get_or_init(|| (program, arguments)).0.implementation();

@@ -59,6 +59,10 @@ impl<'a> Paths<'a> {
                 let paths = paths.input(args.scenario.as_ref()).output("--trace", args.trace.as_ref());
                 paths.output("--html", args.html.as_ref()).output("--save", args.save.as_ref())
             }
+            Command::Score(args) => {
+                let inputs = [files::find(&args.files).unwrap_or_default(), args.load.clone()].concat();
+                Self { inputs, ..paths }.output("--svg", args.svg.as_ref())
+            }
             Command::Shrink(args) => paths.input(Some(&args.file)).output("--save", args.save.as_ref()),
             Command::Diff(args) => {
                 let paths = paths.input(Some(&args.one)).input(Some(&args.other));

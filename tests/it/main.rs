@@ -31,6 +31,7 @@ mod nodes;
 mod output_files;
 mod point_of_no_return;
 mod scenario_semantics;
+mod score;
 #[cfg(feature = "mutations")]
 mod scoreboard;
 mod show_invalid_traces;

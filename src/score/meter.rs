@@ -1,0 +1,138 @@
+//! Measures one run from its records. Captions of the scenario (`note`) say when.
+
+use crate::execute::{CallMeter, ServiceFigures};
+use crate::record::{MessageFacts, Note, Record, Role};
+use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
+use std::collections::{BTreeMap, BTreeSet};
+
+const START: &str = "score: start";
+const CATCH_UP: &str = "score: catch up";
+const END: &str = "score: end";
+
+/// The measurements of a run, or their sum over several runs.
+#[derive(Clone, Debug, Default)]
+pub struct Sample {
+    pub(super) runs: u64,
+    pub(super) duration: Span,
+    pub(super) service: ServiceFigures,
+    pub(super) elections: u64,
+    pub(super) commits: u64,
+    pub(super) messages: u64,
+    pub(super) bytes: u64,
+    /// The longest catch-up of each run, and the number of runs that had one.
+    pub(super) catch_up: Span,
+    pub(super) catch_ups: u64,
+    /// The number of runs that ended while a running node had not caught up.
+    pub(super) behind: u64,
+}
+
+impl Sample {
+    /// Adds the measurements of other runs.
+    pub fn add(&mut self, other: &Self) {
+        self.runs += other.runs;
+        self.duration = self.duration.plus(other.duration);
+        self.service.longest_gap = self.service.longest_gap.max(other.service.longest_gap);
+        self.service.outages = self.service.outages.plus(other.service.outages);
+        self.service.latencies.merge(&other.service.latencies);
+        self.elections += other.elections;
+        self.commits += other.commits;
+        self.messages += other.messages;
+        self.bytes += other.bytes;
+        self.catch_up = self.catch_up.plus(other.catch_up);
+        self.catch_ups += other.catch_ups;
+        self.behind += other.behind;
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Meter {
+    nodes: u16,
+    sample: Sample,
+    calls: CallMeter,
+    start: VirtualTime,
+    end: Option<VirtualTime>,
+    committed: u64,
+    up: BTreeSet<ProcessId>,
+    /// The nodes that must catch up: since when, and the commit index at that time.
+    behind: BTreeMap<ProcessId, (VirtualTime, u64)>,
+}
+
+impl Meter {
+    pub(super) fn new(nodes: u16) -> Self {
+        Self { nodes, ..Self::default() }
+    }
+
+    /// Returns the sample of a run that ended at `now`.
+    pub(super) fn finish(mut self, now: VirtualTime) -> Sample {
+        let end = self.end.unwrap_or(now);
+        let behind = u64::from(self.behind.keys().any(|node| self.up.contains(node)));
+        Sample {
+            runs: 1,
+            duration: end.since(self.start),
+            service: self.calls.take(end),
+            behind,
+            ..self.sample
+        }
+    }
+
+    fn caption(&mut self, now: VirtualTime, text: &str) {
+        match text {
+            START => {
+                self.calls.take(now);
+                (self.start, self.sample) = (now, Sample::default());
+            }
+            CATCH_UP => {
+                for node in &self.up {
+                    self.behind.entry(*node).or_insert((now, self.committed));
+                }
+            }
+            END => self.end = Some(now),
+            _ => {}
+        }
+    }
+
+    fn note(&mut self, now: VirtualTime, process: ProcessId, note: &Note) {
+        match note {
+            Note::Role { role: Role::Leader, .. } => self.sample.elections += 1,
+            Note::Commit { index } if *index > self.committed => {
+                self.sample.commits += index - self.committed;
+                self.committed = *index;
+            }
+            // A snapshot does not count: a node that gets one after another is still behind.
+            Note::Apply { index, .. } => {
+                if let Some(&(since, committed)) = self.behind.get(&process)
+                    && *index > committed
+                {
+                    self.behind.remove(&process);
+                    self.sample.catch_up = self.sample.catch_up.max(now.since(since));
+                    self.sample.catch_ups = 1;
+                }
+            }
+            _ => self.calls.note(now, process, note),
+        }
+    }
+}
+
+impl Observer<MessageFacts, Note> for Meter {
+    fn interest(&self) -> Interest {
+        use RecordKind::{Booted, Crashed, Marked, Noted, Sent};
+        const { Interest::of(&[Booted, Crashed, Marked, Noted, Sent]) }
+    }
+
+    fn observe(&mut self, stamp: Stamp, record: &Record) {
+        if self.end.is_some() {
+            return;
+        }
+        match record {
+            Record::Noted { process, note } => self.note(stamp.at, *process, note),
+            Record::Sent { id, bytes, .. } if id.from.0 < self.nodes && id.to.0 < self.nodes => {
+                self.sample.messages += 1;
+                self.sample.bytes += u64::from(*bytes);
+            }
+            Record::Marked { text } => self.caption(stamp.at, text),
+            Record::Booted { process, .. } if process.0 < self.nodes => _ = self.up.insert(*process),
+            Record::Crashed { process, .. } => _ = self.up.remove(process),
+            _ => {}
+        }
+    }
+}

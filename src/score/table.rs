@@ -1,0 +1,59 @@
+//! Writes a scorecard as text.
+
+use super::figures::HEADINGS;
+use super::{Contender, Scorecard};
+use crate::execute::ServiceFigures;
+use crate::text::{inert, width, wrap};
+
+const WIDTH: usize = 80;
+const CELL: usize = 7;
+const LABEL: usize = WIDTH - CELL * HEADINGS.len();
+
+/// Returns the scorecard as lines of at most 80 columns that are safe to print.
+#[must_use]
+pub fn table(card: &Scorecard, ascii: bool) -> Vec<String> {
+    let wrapped = |text: &str, width| wrap(&[inert(text, ascii)], width);
+    let heading = |line: usize| format!("{:LABEL$}{}", "", row(HEADINGS.map(|heading| heading[line].into())));
+    let mut lines = vec![heading(0), heading(1)];
+    let mut notes = Vec::new();
+    for situation in card.situations.iter().map(|situation| &situation.name) {
+        lines.extend(wrapped(situation, WIDTH));
+        for contender in &card.contenders {
+            if card.contenders.len() > 1 {
+                lines.extend(wrapped(&contender.label, WIDTH - 2).iter().map(|line| format!("  {line}")));
+            }
+            let parts = match contender.figures(situation) {
+                Ok(figures) => {
+                    if let runs @ 1.. = figures.runs_not_caught_up {
+                        notes.push(format!(
+                            "{}, {situation}: no catch-up in {runs} of the runs.",
+                            contender.label
+                        ));
+                    }
+                    vec![row(figures.cells().map(|cell| cell.text()))]
+                }
+                Err(why) => wrapped(&why, WIDTH - LABEL - 1).iter().map(|line| format!(" {line}")).collect(),
+            };
+            for part in parts {
+                // A long label keeps a line of its own.
+                let label = lines.pop_if(|line| width(line) <= LABEL).unwrap_or_default();
+                lines.push(format!("{label}{}{part}", " ".repeat(LABEL - width(&label))));
+            }
+        }
+    }
+    notes.extend(card.contenders.iter().filter_map(Contender::caveat));
+    let subject =
+        if let [only] = &card.contenders[..] { format!("{}: seeds", only.label) } else { "Seeds".into() };
+    notes.push(format!("{subject} {}, virtual time. Lower is better, except for calls.", card.seed_range()));
+    notes.push(format!(
+        "gap: longest time without service. outage: sum of gaps from {}, per run.",
+        ServiceFigures::OUTAGE_MIN
+    ));
+    lines.push(String::new());
+    lines.extend(notes.iter().flat_map(|note| wrapped(note, WIDTH)));
+    lines
+}
+
+fn row(cells: [String; HEADINGS.len()]) -> String {
+    cells.map(|cell| format!("{cell:>CELL$}")).concat()
+}
