@@ -15,7 +15,7 @@ pub struct Figures {
     pub elections_per_1000_runs: u64,
     /// Messages between nodes. `None` if nothing was committed.
     pub messages_per_1000_commits: Option<u64>,
-    /// The bytes of those messages.
+    /// The bytes of those messages. Also `None` if the node does not report sizes.
     pub bytes_per_commit: Option<u64>,
     /// The longest catch-up of a run, on average. `None` if there was none, or if one did not finish.
     pub catch_up_ns: Option<u64>,
@@ -86,7 +86,7 @@ impl Figures {
             without_service_longest_ns: sum.service.longest_gap.nanos(),
             elections_per_1000_runs: (sum.elections * 1_000).div_ceil(runs),
             messages_per_1000_commits: (sum.messages * 1_000).checked_div(sum.commits),
-            bytes_per_commit: sum.bytes.checked_div(sum.commits),
+            bytes_per_commit: sum.bytes.checked_div(sum.commits).filter(|_| sum.has_sizes),
             catch_up_ns: sum.catch_up.nanos().checked_div(sum.catch_ups).filter(|_| sum.behind == 0),
             runs_not_caught_up: sum.behind,
             call_p50_ns: latencies.percentile(50).map(Span::nanos),

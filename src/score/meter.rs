@@ -8,6 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const START: &str = "score: start";
 const CATCH_UP: &str = "score: catch up";
 const END: &str = "score: end";
+/// The size of every message of a node that does not report sizes (`Node::size`).
+const SIZE_UNKNOWN: u32 = 64;
 
 /// The measurements of a run, or their sum over several runs.
 #[derive(Clone, Debug, Default)]
@@ -19,6 +21,7 @@ pub struct Sample {
     pub(super) commits: u64,
     pub(super) messages: u64,
     pub(super) bytes: u64,
+    pub(super) has_sizes: bool,
     /// The longest catch-up of each run, and the number of runs that had one.
     pub(super) catch_up: Span,
     pub(super) catch_ups: u64,
@@ -38,6 +41,7 @@ impl Sample {
         self.commits += other.commits;
         self.messages += other.messages;
         self.bytes += other.bytes;
+        self.has_sizes |= other.has_sizes;
         self.catch_up = self.catch_up.plus(other.catch_up);
         self.catch_ups += other.catch_ups;
         self.behind += other.behind;
@@ -128,11 +132,37 @@ impl Observer<MessageFacts, Note> for Meter {
             Record::Sent { id, bytes, .. } if id.from.0 < self.nodes && id.to.0 < self.nodes => {
                 self.sample.messages += 1;
                 self.sample.bytes += u64::from(*bytes);
+                self.sample.has_sizes |= *bytes != SIZE_UNKNOWN;
             }
             Record::Marked { text } => self.caption(stamp.at, text),
             Record::Booted { process, .. } if process.0 < self.nodes => _ = self.up.insert(*process),
             Record::Crashed { process, .. } => _ = self.up.remove(process),
             _ => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::score::Figures;
+    use crate::{Run, Scenario};
+
+    #[test]
+    fn a_node_that_reports_no_sizes_has_no_bytes_per_commit() {
+        let mut records = Vec::new();
+        let outcome = Run::new(&Scenario::new("idle", 3)).observer(&mut records).run().unwrap();
+        let bytes_per_commit = |size: u32| {
+            let mut meter = Meter::new(3);
+            for (stamp, mut record) in records.clone() {
+                if let Record::Sent { bytes, .. } = &mut record {
+                    *bytes = size;
+                }
+                meter.observe(stamp, &record);
+            }
+            Figures::of(&meter.finish(outcome.at)).bytes_per_commit
+        };
+        assert!(bytes_per_commit(63) >= Some(4 * 63));
+        assert_eq!(bytes_per_commit(64), None);
     }
 }

@@ -13,11 +13,13 @@ pub struct Variant {
 
 impl Variant {
     pub(super) fn apply(&self, options: &mut Map<String, Value>) {
-        options.extend(self.options.clone());
-        options.retain(|_, value| value != "none");
-        // For a limit, `none` overrides the preset.
-        let limits = self.options.iter().filter(|(key, value)| *key != "preset" && *value == "none");
-        options.extend(limits.map(|(key, _)| (key.clone(), Value::Null)));
+        for (key, value) in &self.options {
+            match (key.as_str(), value.as_str()) {
+                ("preset", Some("none")) => options.remove(key),
+                (_, Some("none")) => options.insert(key.clone(), Value::Null),
+                _ => options.insert(key.clone(), value.clone()),
+            };
+        }
     }
 }
 

@@ -21,16 +21,17 @@ pub(crate) struct LinkTraffic(BTreeMap<MessageGroup, Traffic>);
 impl LinkTraffic {
     /// Whether a predicate of these steps needs the counts.
     pub(crate) fn is_needed_by(steps: &[Step]) -> bool {
+        // Not `Step::blocks`, which allocates: every run pays for this search.
         steps.iter().any(|step| match step {
             Step::Until(Until { that, .. })
             | Step::Assert(Assert { that, .. })
-            | Step::Always(Always { that, .. })
-            | Step::If(If { that, .. })
-                if asks_for_links(that) =>
-            {
-                true
+            | Step::Always(Always { that, .. }) => asks_for_links(that),
+            Step::If(If { that, then, otherwise }) => {
+                asks_for_links(that) || Self::is_needed_by(then) || Self::is_needed_by(otherwise)
             }
-            _ => step.blocks().into_iter().any(Self::is_needed_by),
+            Step::Repeat(repeat) => Self::is_needed_by(&repeat.steps),
+            Step::Choose(branches) => branches.iter().any(|branch| Self::is_needed_by(&branch.steps)),
+            _ => false,
         })
     }
 

@@ -11,7 +11,7 @@ proptest! {
         workload in workload(),
     ) {
         let mut scenario = scenario_of(5, &faults, &proposals, HORIZON);
-        scenario.raft.pre_vote = true;
+        scenario.raft = seaworthy::scenario::RaftOptions::production();
         scenario.raft.snapshot_after = Some(3);
         scenario.workload = Some(workload);
         check(&scenario)?;

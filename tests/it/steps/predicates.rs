@@ -196,3 +196,10 @@ fn a_change_takes_targets() {
         { "until": { "that": { "members": { "of": "spare", "voters": "all but l", "outgoing": [] } } } }]"#,
     );
 }
+
+#[test]
+fn links_are_counted_for_predicates_inside_other_steps() {
+    let steps = r#""steps": [LED, { "repeat": { "times": 1, "steps": [{ "if": { "that": "no_leader", "then": ["heal"],
+        "else": [{ "assert": { "all": [{ "messages": { "to": "f", "at_most": 0 } }] } }] } }] } }]"#;
+    fails(steps, "messages were sent");
+}
