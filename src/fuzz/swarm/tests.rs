@@ -58,7 +58,8 @@ fn varied<T: Serialize + JsonSchema>(drawn: &[T], usual: &T) -> (BTreeSet<String
     let value = |one: &T| serde_json::to_value(one).expect("options can be written");
     let usual = value(usual);
     let drawn: Vec<_> = drawn.iter().map(value).collect();
-    let fields: BTreeSet<String> = fields.collect();
+    // A preset only stands for other options.
+    let fields: BTreeSet<String> = fields.filter(|field| field != "preset").collect();
     let differs = |field: &&String| drawn.iter().any(|one| one[*field] != usual[*field]);
     (fields.iter().filter(differs).cloned().collect(), fields.clone())
 }
