@@ -1,7 +1,8 @@
 //! Measures one run from its records. Captions of the scenario (`note`) say when.
 
 use crate::execute::{CallMeter, ServiceFigures};
-use crate::record::{MessageFacts, Note, Record, Role};
+use crate::record::{Members, MessageFacts, Note, Record, Role};
+use crate::scenario::Step;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,6 +11,24 @@ const CATCH_UP: &str = "score: catch up";
 const END: &str = "score: end";
 /// The size of every message of a node that does not report sizes (`Node::size`).
 const SIZE_UNKNOWN: u32 = 64;
+
+/// Checks that the captions for the meter are known, and that none follows the end.
+pub(super) fn check_captions(steps: &[Step]) -> Result<(), String> {
+    let mut has_ended = false;
+    for step in steps {
+        step.blocks().into_iter().try_for_each(check_captions)?;
+        let Step::Note(text) = step else { continue };
+        let is_known = [START, CATCH_UP, END].contains(&text.as_str());
+        if !is_known && text.to_lowercase().starts_with("score:") {
+            return Err(format!("unknown note {text:?}: expected {START:?}, {CATCH_UP:?} or {END:?}"));
+        }
+        if is_known && has_ended {
+            return Err(format!("{text:?} comes after {END:?}: expected it before"));
+        }
+        has_ended |= text == END;
+    }
+    Ok(())
+}
 
 /// The measurements of a run, or their sum over several runs.
 #[derive(Clone, Debug, Default)]
@@ -57,6 +76,9 @@ pub(super) struct Meter {
     end: Option<VirtualTime>,
     committed: u64,
     up: BTreeSet<ProcessId>,
+    leader: Option<ProcessId>,
+    members: BTreeMap<ProcessId, Members>,
+    applied: BTreeMap<ProcessId, u64>,
     /// The nodes that must catch up: since when, and the commit index at that time.
     behind: BTreeMap<ProcessId, (VirtualTime, u64)>,
 }
@@ -69,7 +91,7 @@ impl Meter {
     /// Returns the sample of a run that ended at `now`.
     pub(super) fn finish(mut self, now: VirtualTime) -> Sample {
         let end = self.end.unwrap_or(now);
-        let behind = u64::from(self.behind.keys().any(|node| self.up.contains(node)));
+        let behind = u64::from(self.behind.keys().any(|node| self.lags(*node)));
         Sample {
             runs: 1,
             duration: end.since(self.start),
@@ -77,6 +99,14 @@ impl Meter {
             behind,
             ..self.sample
         }
+    }
+
+    /// Whether a running member has not applied all committed entries.
+    fn lags(&self, node: ProcessId) -> bool {
+        let members = self.leader.and_then(|leader| self.members.get(&leader));
+        self.up.contains(&node)
+            && members.is_none_or(|members| members.contains(node))
+            && self.applied.get(&node).copied().unwrap_or(0) < self.committed
     }
 
     fn caption(&mut self, now: VirtualTime, text: &str) {
@@ -97,13 +127,19 @@ impl Meter {
 
     fn note(&mut self, now: VirtualTime, process: ProcessId, note: &Note) {
         match note {
-            Note::Role { role: Role::Leader, .. } => self.sample.elections += 1,
+            Note::Role { role: Role::Leader, .. } => {
+                self.sample.elections += 1;
+                self.leader = Some(process);
+            }
+            Note::Members { members, .. } => _ = self.members.insert(process, Members::clone(members)),
+            Note::Installed(snapshot) => _ = self.applied.insert(process, snapshot.index),
             Note::Commit { index } if *index > self.committed => {
                 self.sample.commits += index - self.committed;
                 self.committed = *index;
             }
             // A snapshot does not count: a node that gets one after another is still behind.
             Note::Apply { index, .. } => {
+                self.applied.insert(process, *index);
                 if let Some(&(since, committed)) = self.behind.get(&process)
                     && *index > committed
                 {
@@ -147,6 +183,34 @@ mod tests {
     use super::*;
     use crate::score::Figures;
     use crate::{Run, Scenario};
+
+    fn scenario(fields: &str) -> Scenario {
+        Scenario::parse("x", &format!(r#"{{ "name": "x", "nodes": 4, {fields} }}"#)).unwrap()
+    }
+
+    #[test]
+    fn only_a_member_that_lacks_entries_is_behind() {
+        for (voters, proposes, behind) in
+            [("0, 1, 2, 3", true, 1), ("0, 1, 2", true, 0), ("0, 1, 2, 3", false, 0)]
+        {
+            let verb = if proposes { "propose" } else { "note" };
+            let scenario = scenario(&format!(
+                r#""members": {{ "voters": [{voters}] }}, "steps": [{{ "isolate": 3 }}, {{ "sleep": "2s" }},
+                {{ "note": "{CATCH_UP}" }}, {{ "{verb}": "x" }}, {{ "sleep": "1s" }}, {{ "note": "{END}" }}]"#
+            ));
+            let mut meter = Meter::new(4);
+            let outcome = Run::new(&scenario).observer(&mut meter).run().unwrap();
+            assert_eq!(meter.finish(outcome.at).behind, behind, "{voters} {verb}");
+        }
+    }
+
+    #[test]
+    fn misspelt_and_misplaced_captions_are_refused() {
+        let check = |texts: [&str; 2]| check_captions(&texts.map(|text| Step::Note(text.into())));
+        assert_eq!(check([START, END]), Ok(()));
+        assert!(check([END, START]).unwrap_err().contains("comes after"));
+        assert!(check([START, "score: catchup"]).unwrap_err().contains("unknown note"));
+    }
 
     #[test]
     fn a_node_that_reports_no_sizes_has_no_bytes_per_commit() {

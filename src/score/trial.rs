@@ -24,7 +24,7 @@ impl Trial {
     ///
     /// If the options of the variant are invalid in this situation.
     pub fn new(situation: &Situation, node: &Declaration, variant: &Variant) -> Result<Self, String> {
-        let asked = situation.scenario(variant)?;
+        let asked = situation.scenario(variant).map_err(|why| format!("{why} (in {})", situation.name()))?;
         let mut scenario = asked.clone();
         adapt(&mut scenario, node);
         let (wanted, kept) = (json!(asked.raft), json!(scenario.raft));
@@ -49,7 +49,9 @@ impl Trial {
         let sample = meter.finish(outcome.at);
         let reason = match outcome.violation() {
             Some(violation) => format!("{}: {}", violation.property, violation.what),
-            None if sample.service.latencies.count() == 0 => "no call was served".to_owned(),
+            None if sample.service.latencies.count() == 0 => {
+                "no call was served during the measurement".to_owned()
+            }
             None => return Ok(Ok(sample)),
         };
         Ok(Err(Score::Failed { seed: Seed(seed), reason }))
