@@ -352,7 +352,10 @@ mod scoreboard {
             let show = |hundredths| shown(percentile(&times, hundredths).map(seconds));
             println!("| {} | {} | {} |", bug.name(), show(50), show(90));
         }
-        let safety = || all.iter().filter(|(bug, _)| bug.breaks() != "convergence");
+        let is_about_safety = |name: &str| {
+            name != "convergence" && Property::SERVICE.iter().all(|property| property.name() != name)
+        };
+        let safety = || all.iter().filter(|(bug, _)| is_about_safety(bug.breaks()));
         let number = usize::try_from(settings.campaigns).expect("there are few campaigns");
         let mut sums: Vec<Duration> =
             (0..number).map(|one| safety().map(|(_, campaigns)| campaigns[one].took).sum()).collect();

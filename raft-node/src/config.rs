@@ -19,7 +19,8 @@ pub struct Options {
     /// Whether a new leader appends an empty entry (Raft §8).
     ///
     /// This commits the entries of earlier terms without waiting for a client. Without it, a leader leaves an
-    /// inherited joint configuration only after it has committed an entry of its own.
+    /// inherited joint configuration only after it has committed an entry of its own, and appends the empty
+    /// entry when the first read arrives.
     pub noop_on_election: bool,
     /// The maximum number of entries in one AppendEntries; at least 1.
     pub entries_per_append_max: u32,
@@ -41,6 +42,10 @@ pub struct Options {
     /// How many entries that the snapshot covers stay in the log, so that a follower that lags a little needs
     /// no snapshot.
     pub snapshot_keep: u64,
+    /// The maximum number of entries that a leader holds back from compaction for a follower. Applies to
+    /// followers that have needed a snapshot in this term and still answer. Without these entries, each
+    /// snapshot can be outdated when it arrives.
+    pub catch_up_keep: u64,
     /// The maximum size of a snapshot chunk in bytes; at least 1 (Raft §7).
     pub snapshot_chunk_bytes: u32,
     /// Whether the node runs a pre-vote before an election, so that a node that was cut off does not disrupt
@@ -54,29 +59,38 @@ pub struct Options {
     /// then neither votes nor campaigns within the shortest election timeout after its start.
     ///
     /// Leases are safe while the clocks of all nodes run within `clock_drift_max_ppm` of true time and do not
-    /// jump. If a leader's clock goes backwards, its lease ends.
+    /// jump. If a leader's clock goes backwards, its lease ends. After a failed transfer, do not turn the
+    /// option off at the successor before the term ends: a late TimeoutNow could elect it during a lease.
     pub lease_reads: bool,
     /// The maximum deviation of a clock's rate from true time, in parts per million; below 1,000,000.
     pub clock_drift_max_ppm: u32,
     /// Whether a follower forwards proposals to the leader instead of refusing them.
     pub forward_proposals: bool,
-    /// Whether a leader steps down when a configuration in which it has no vote is committed (thesis §4.2.2).
+    /// Whether a leader hands over to another node when a configuration in which it has no vote is committed
+    /// (thesis §4.2.2).
     pub step_down_on_removal: bool,
     /// The node's priority in elections. A voter refuses a candidate of lower priority unless that
-    /// candidate's log is more up to date (tikv/raft-rs `priority`).
+    /// candidate's log is more up to date (tikv/raft-rs `priority`). This holds in a transfer too, so
+    /// one to a node of low priority can cost an election timeout.
     pub priority: i64,
     /// How many committed entries the state machine may receive before the host reports
     /// [`crate::Input::Applied`]; 0 for no limit, and then the host need not report it (etcd-io/raft
     /// `MaxCommittedSizePerReady`).
     pub apply_window: u32,
+    /// The node takes no more entries while this many committed ones are not applied; 0 for no limit. A
+    /// follower then only answers heartbeats, and a leader refuses commands. The host must report
+    /// [`crate::Input::Applied`]. Limit the messages in flight too, or the leader keeps sending entries that
+    /// the follower drops.
+    pub unapplied_entries_max: u64,
     /// The injected bug, if any. Always none without the feature `mutations`.
     pub mutation: Option<Mutation>,
 }
 
 impl Default for Options {
     /// Returns heartbeats every 50 ms, election timeouts of 150 to 300 ms (Raft §9.3), 64 entries per
-    /// message, snapshot chunks of 64 KiB, a log without the entries that the snapshot covers, and a leader
-    /// that steps down when it is removed. There are no other limits, and all extensions are off.
+    /// message, snapshot chunks of 64 KiB, a log without the entries that the snapshot covers (except up to
+    /// 10,000 for a follower that catches up), and a leader that steps down when it is removed. There are no
+    /// other limits, and all extensions are off.
     fn default() -> Self {
         Self {
             heartbeat_ns: 50_000_000,
@@ -89,6 +103,7 @@ impl Default for Options {
             uncommitted_bytes_max: 0,
             batch_delay_ns: 0,
             snapshot_keep: 0,
+            catch_up_keep: 10_000,
             snapshot_chunk_bytes: 1 << 16,
             pre_vote: false,
             check_quorum: false,
@@ -98,6 +113,7 @@ impl Default for Options {
             step_down_on_removal: true,
             priority: 0,
             apply_window: 0,
+            unapplied_entries_max: 0,
             mutation: None,
         }
     }
@@ -106,6 +122,26 @@ impl Default for Options {
 const MILLION: u32 = 1_000_000;
 
 impl Options {
+    /// Returns the options for a cluster in production: an empty entry after each election, PreVote,
+    /// CheckQuorum, 5,000 entries kept after a snapshot, and a limit on every queue. The host must report
+    /// [`crate::Input::Applied`]. The timeouts keep their defaults, because they depend on the network.
+    #[must_use]
+    pub fn production() -> Self {
+        Self {
+            noop_on_election: true,
+            pre_vote: true,
+            check_quorum: true,
+            snapshot_keep: 5_000,
+            bytes_per_append_max: 1 << 20,
+            in_flight_messages_max: 256,
+            in_flight_bytes_max: 8 << 20,
+            uncommitted_bytes_max: 64 << 20,
+            unapplied_entries_max: 10_000,
+            clock_drift_max_ppm: 10_000,
+            ..Self::default()
+        }
+    }
+
     /// # Panics
     ///
     /// If the options are invalid; see [`crate::RaftNode::start`].

@@ -22,7 +22,9 @@ pub(crate) struct Durability {
     requested: PersistId,
     /// The last write that is durable along with all earlier ones.
     durable: PersistId,
-    /// The writes between the two, oldest first.
+    /// The write that has, or will have, the current hard state.
+    hard_state_write: PersistId,
+    /// The writes after `durable`, oldest first.
     in_progress: VecDeque<WriteInProgress>,
     /// Messages that wait for a write, in the order of those writes.
     waiting: VecDeque<WaitingMessage>,
@@ -63,6 +65,7 @@ impl Durability {
             repairing: None,
             requested: PersistId(0),
             durable: PersistId(0),
+            hard_state_write: PersistId(0),
             in_progress: VecDeque::new(),
             waiting: VecDeque::new(),
             durable_index,
@@ -89,6 +92,17 @@ impl Durability {
     pub(crate) fn hard_state_changed(&mut self) {
         self.changed = true;
         self.hard_state_changed = true;
+        self.hard_state_write = self.latest_write();
+    }
+
+    #[inline]
+    pub(crate) fn is_hard_state_durable(&self) -> bool {
+        self.is_durable(self.hard_state_write)
+    }
+
+    /// Returns the message that began to wait last.
+    pub(crate) fn last_waiting(&self) -> Option<&Message> {
+        self.waiting.back().map(|waiting| &waiting.message)
     }
 
     /// Notes that `entries` were appended at `first`.

@@ -21,7 +21,7 @@
 //! let voters: Vec<NodeId> = (0..3).map(NodeId).collect();
 //! let mut disks = vec![Durable::default(); 3];
 //! let mut nodes: Vec<RaftNode> = Vec::new();
-//! // With these options no rule depends on the clock.
+//! // Nothing in this example depends on the clock.
 //! let now = LocalTime(0);
 //! for (id, disk) in voters.iter().zip(&disks) {
 //!     let membership = Configuration::of_voters(&voters).unwrap();
@@ -79,15 +79,18 @@
 //! * **Writes.** A step requests at most one write, as its last output. The host applies writes in order,
 //!   each of them atomically, and reports [`Input::Persisted`] when one is durable. It may report them in any
 //!   order. A node sends a message that promises durable state only after that report, and drops it if its
-//!   term is over by then. [`wal`] implements the writes for disks that store bytes.
+//!   term is over by then. Responses to heartbeats and reads wait only for the term and the vote. [`wal`]
+//!   implements the writes for disks that store bytes.
 //! * **Timers.** The node gives a range, and the host draws a delay from it. The node asks for a new delay
 //!   when it starts and when its role or term changes. Hearing from the leader or granting a vote restarts
-//!   the timer with the same delay.
-//! * **Time** is an argument. It affects only leases, quorum checks, the protection of a live leader and the
-//!   timeout of a leadership transfer. Without these options, any clock will do.
+//!   the timer with the same delay; [`WITHOUT_QUORUM`] describes the exception.
+//! * **Time** is an argument. It affects only leases, quorum checks, the protection of a live leader, the
+//!   timeout of a leadership transfer, repeated reads, and how long a leader keeps entries for a silent
+//!   follower. Only leases need an accurate clock to be safe.
 //! * **The state machine** belongs to the host. The host applies each [`Output::Apply`] in order, and
 //!   replaces the state machine on [`Output::Install`]. It takes a snapshot when it likes and passes it in as
-//!   [`Input::Snapshot`]. When the snapshot is durable, the node drops the log entries that it covers.
+//!   [`Input::Snapshot`]. When the snapshot is durable, the node drops the log entries that it covers,
+//!   except those for [`Options::snapshot_keep`] and [`Options::catch_up_keep`].
 //! * **Configurations** are log entries, and in force as soon as they are appended. [`Event::Membership`]
 //!   reports each one that comes into force, also when a later one is removed from the log.
 //! * **Crashes.** The host drops the node, and starts a new one from the durable state with
@@ -107,7 +110,7 @@
 //!
 //! # Injected bugs
 //!
-//! With the feature `mutations`, [`Options::mutation`] makes a node misbehave like a published bug of some
+//! With the feature `mutations`, [`Options::mutation`] makes a node misbehave like a known bug of some
 //! Raft implementation. Use this to check that your tests find such bugs. Without the feature, none of this
 //! code is in the build.
 
@@ -135,7 +138,7 @@ pub use entry::{Entries, Entry, EntryKind};
 pub use membership::{
     BadChange, BadConfiguration, Change, ChangeRequest, Configuration, MEMBERS_MAX, Transition,
 };
-pub use message::{AppendResult, Conflict, Message, MessageKind, NO_ROUND};
+pub use message::{AppendResult, Conflict, Message, MessageKind, NO_ROUND, WITHOUT_QUORUM};
 pub use mutations::{Mutation, UnknownMutation};
 pub use node::{NodeView, PeerProgress, RaftNode};
 pub use payload::Payload;

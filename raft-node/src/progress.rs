@@ -10,8 +10,8 @@ use crate::types::{LocalTime, LogIndex};
 /// How a leader sends to a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ProgressState {
-    /// The leader searches for the point where the logs agree. It sends one message, and waits for a response
-    /// or the next heartbeat.
+    /// The leader searches for the point where the logs agree. It sends one message with entries, and only
+    /// heartbeats until that is accepted or rejected.
     Probe,
     /// The logs agree. The leader sends new entries at once, and assumes that they arrive (pipelining, thesis
     /// §10.2.2).
@@ -29,6 +29,13 @@ pub(crate) struct Progress {
     /// member stays one.
     pub(crate) matched: LogIndex,
     pub(crate) state: ProgressState,
+    /// The number of entries from `next` on that the unanswered probe carries.
+    probed: u32,
+    /// Whether the member has needed a snapshot from this leader.
+    needed_snapshot: bool,
+    /// The first round whose rejections count. Earlier ones answer messages from before the latest retry or
+    /// snapshot chunk.
+    pub(crate) retry_round: u64,
     /// The round in which the leader added the member. Responses to earlier rounds are ignored: the member
     /// may have left and joined again with an empty log since (drmingdrmer/raft-rejoin-bug).
     pub(crate) first_round: u64,
@@ -54,16 +61,17 @@ struct InFlight {
     window: Option<u32>,
 }
 
-/// A snapshot in transfer. The leader sends one chunk at a time, and repeats it with each heartbeat until it
-/// is answered.
+/// A snapshot in transfer. The leader sends one chunk at a time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct SnapshotTransfer {
-    /// Stays the same until it has arrived, even if the leader takes newer ones. Otherwise a slow link might
-    /// never deliver one.
+    /// Stays the same while the log has the entries after it, even if the leader takes newer ones. Otherwise
+    /// a slow link might never deliver one.
     pub(crate) snapshot: Arc<Snapshot>,
     pub(crate) meta: Arc<SnapshotMeta>,
     /// Where the current chunk starts. All bytes before it have arrived.
     pub(crate) offset: u64,
+    /// Whether the member has answered a heartbeat that left after the current chunk, and not the chunk.
+    pub(crate) is_overdue: bool,
 }
 
 /// The limits for messages in flight to one member; zero for no limit.
@@ -87,6 +95,9 @@ impl Progress {
             next: leader_last.next(),
             matched: LogIndex::ZERO,
             state: ProgressState::Probe,
+            probed: 0,
+            needed_snapshot: false,
+            retry_round: 0,
             first_round,
             round: 0,
             lease_round: 0,
@@ -113,9 +124,12 @@ impl Progress {
             in_flight.widen();
         }
         match self.state {
+            // The member's disk is behind its log, or the response is old: the probe's answer is still to come.
+            ProgressState::Probe if index < self.next.prev() => {}
             ProgressState::Probe => {
                 self.state = ProgressState::Replicate;
-                self.next = index.next();
+                self.next = index.max(self.last_sent()).next();
+                self.probed = 0;
             }
             ProgressState::Replicate => self.next = self.next.max(index.next()),
             // Whether the member still needs the snapshot depends on where the leader's log begins.
@@ -128,8 +142,13 @@ impl Progress {
     /// settled.
     pub(crate) fn expects_rejection(&self, prev: LogIndex) -> bool {
         match self.state {
-            ProgressState::Probe => prev > self.matched && prev.next() == self.next,
-            ProgressState::Replicate => prev > self.matched && prev < self.next,
+            ProgressState::Probe => {
+                prev > self.matched && (prev.next() == self.next || prev == self.last_sent())
+            }
+            // A message that overtook its predecessor is rejected at an index that may match by now.
+            ProgressState::Replicate => {
+                (self.matched..self.next).contains(&prev) && self.matched < self.last_sent()
+            }
             ProgressState::Snapshot => false,
         }
     }
@@ -137,19 +156,25 @@ impl Progress {
     /// Goes back to probing, at `hint` if possible. The rejection at `prev` was expected.
     pub(crate) fn rejected(&mut self, prev: LogIndex, hint: LogIndex) {
         // Not above `prev`, so that each rejection moves down, and not below what is known to match.
-        self.next = hint.min(prev).max(self.matched.next());
+        self.next = hint.min(prev).min(self.next).max(self.matched.next());
+        self.probed = 0;
+        let was_pipelined = self.state == ProgressState::Replicate;
         self.state = ProgressState::Probe;
         self.snapshot = None;
         // Many messages in flight will be rejected too. If messages overtake each other, filling the window
         // again after each acceptance between two rejections would send everything many times over.
         if let Some(in_flight) = &mut self.in_flight {
-            in_flight.narrow();
+            in_flight.clear();
+            if was_pipelined {
+                in_flight.window = Some(1);
+            }
         }
     }
 
     /// Searches again for the point where the logs agree, from `next` down.
     pub(crate) fn probe_at(&mut self, next: LogIndex) {
         self.next = next;
+        self.probed = 0;
         self.state = ProgressState::Probe;
         self.in_flight = None;
         self.snapshot = None;
@@ -159,8 +184,9 @@ impl Progress {
     pub(crate) fn send_snapshot(&mut self, snapshot: &Arc<Snapshot>) {
         self.probe_at(snapshot.index.next());
         self.state = ProgressState::Snapshot;
+        self.needed_snapshot = true;
         let (snapshot, meta) = (Arc::clone(snapshot), Arc::new(snapshot.meta()));
-        self.snapshot = Some(Box::new(SnapshotTransfer { snapshot, meta, offset: 0 }));
+        self.snapshot = Some(Box::new(SnapshotTransfer { snapshot, meta, offset: 0, is_overdue: false }));
     }
 
     /// Returns to sending entries: the leader's log has those after `matched`.
@@ -180,7 +206,30 @@ impl Progress {
     /// Returns whether another message with entries may be sent.
     #[inline]
     pub(crate) fn has_room(&self, max: InFlightMax) -> bool {
-        self.in_flight.as_ref().is_none_or(|in_flight| in_flight.has_room(max))
+        self.probed == 0 && self.in_flight.as_ref().is_none_or(|in_flight| in_flight.has_room(max))
+    }
+
+    /// Returns the last index that the member has if all messages arrive. A heartbeat asks for this entry, so
+    /// its rejection reveals a loss.
+    #[inline]
+    pub(crate) fn last_sent(&self) -> LogIndex {
+        LogIndex(self.next.prev().0 + u64::from(self.probed))
+    }
+
+    /// Notes that the next `count` entries were sent.
+    #[inline]
+    pub(crate) fn advance(&mut self, count: usize) {
+        if self.state == ProgressState::Probe {
+            self.probed = u32::try_from(count).expect("`entries_per_append_max` limits a message");
+        } else {
+            self.next = self.next.advanced_by(count);
+        }
+    }
+
+    /// Returns the index after which the member needs entries; none if it has never needed a snapshot.
+    pub(crate) fn needs_log_after(&self) -> Option<LogIndex> {
+        self.needed_snapshot
+            .then(|| self.snapshot.as_ref().map_or(self.matched, |transfer| transfer.meta.index))
     }
 
     /// Notes that a message with entries up to `last` was sent.
@@ -200,11 +249,10 @@ impl InFlight {
         }
     }
 
-    /// Forgets the messages in flight, and allows one at a time until one arrives.
-    fn narrow(&mut self) {
+    /// Forgets the messages in flight.
+    fn clear(&mut self) {
         self.messages.clear();
         self.bytes = 0;
-        self.window = Some(1);
     }
 
     /// Doubles the window, because new entries have arrived.
@@ -234,17 +282,18 @@ mod tests {
     }
 
     #[test]
-    fn a_progress_is_72_bytes() {
-        assert_eq!(size_of::<Progress>(), 72, "a leader reads all of them for every count");
+    fn a_progress_is_80_bytes() {
+        assert_eq!(size_of::<Progress>(), 80, "a leader reads all of them for every count");
     }
 
     #[test]
     fn an_acceptance_never_lowers_the_match_index() {
         let rows = [
             (progress(6, 0, ProgressState::Probe), 5, progress(6, 5, ProgressState::Replicate), true),
-            (progress(6, 0, ProgressState::Probe), 0, progress(1, 0, ProgressState::Replicate), false),
+            (progress(6, 0, ProgressState::Probe), 0, progress(6, 0, ProgressState::Probe), false),
             (progress(6, 3, ProgressState::Probe), 2, progress(6, 3, ProgressState::Probe), false),
-            (progress(6, 3, ProgressState::Probe), 3, progress(4, 3, ProgressState::Replicate), false),
+            (progress(6, 3, ProgressState::Probe), 4, progress(6, 4, ProgressState::Probe), true),
+            (progress(4, 3, ProgressState::Probe), 3, progress(4, 3, ProgressState::Replicate), false),
             (progress(9, 5, ProgressState::Replicate), 7, progress(9, 7, ProgressState::Replicate), true),
             (progress(9, 5, ProgressState::Replicate), 5, progress(9, 5, ProgressState::Replicate), false),
             (progress(9, 5, ProgressState::Replicate), 4, progress(9, 5, ProgressState::Replicate), false),
@@ -266,7 +315,7 @@ mod tests {
             assert_eq!(probe.expects_rejection(LogIndex(prev)), prev == 5, "probe {prev}");
             assert_eq!(
                 replicate.expects_rejection(LogIndex(prev)),
-                (6..9).contains(&prev),
+                (5..9).contains(&prev),
                 "replicate {prev}"
             );
             assert!(!snapshot.expects_rejection(LogIndex(prev)), "snapshot {prev}");

@@ -35,6 +35,9 @@ pub(crate) struct Candidate {
     /// The write that makes the candidacy durable. No vote counts before.
     pub(crate) own_vote: PersistId,
     pub(crate) poll: Poll,
+    /// The leader that asked for this election and may still use its lease. The candidate leads only after
+    /// that node has answered in the new term.
+    pub(crate) predecessor: Option<NodeId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,14 +55,29 @@ pub(crate) struct Leader {
     /// Reads that wait for their round to be confirmed, oldest first.
     pub(crate) reads: VecDeque<WaitingRead>,
     pub(crate) transfer: Option<Transfer>,
-    /// Whether this leader has told another node to campaign. From then on it has no lease in this term.
-    pub(crate) sent_timeout_now: bool,
+    pub(crate) lease_use: LeaseUse,
+    /// Whether no quorum had answered for an election timeout at the last heartbeat.
+    pub(crate) lacks_quorum: bool,
+    /// Whether the log holds entries only because a follower needed them.
+    pub(crate) defers_compaction: bool,
     /// The size of this term's uncommitted commands in bytes. Counted only if the options limit it.
     pub(crate) uncommitted_bytes: u64,
     /// The first entry that waits for the batch timer.
     pub(crate) batch: Option<LogIndex>,
     /// Removed members that have not been notified yet.
     pub(crate) removed: Vec<RemovedMember>,
+}
+
+/// Whether a leader may use its lease. Voters do not hold up the election that a TimeoutNow starts, and that
+/// message can arrive at any later time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum LeaseUse {
+    Allowed,
+    /// The successor supports leases, so it waits until this node has stepped down, provided that this node
+    /// is a voter (see [`Candidate::predecessor`]).
+    WhileVoter,
+    /// The successor could win without this node's knowledge.
+    NotInThisTerm,
 }
 
 /// A read that waits for the leader to be confirmed.
@@ -110,11 +128,24 @@ impl Poll {
             return VoteOutcome::Pending;
         }
         members.count(&mut self.tally, position, granted);
+        self.outcome(members)
+    }
+
+    pub(crate) fn outcome(&self, members: &MemberIndex) -> VoteOutcome {
         members.outcome(&self.tally)
     }
 }
 
 impl Leader {
+    /// Returns whether no TimeoutNow forbids the use of the lease.
+    pub(crate) const fn may_use_lease(&self) -> bool {
+        match self.lease_use {
+            LeaseUse::Allowed => true,
+            LeaseUse::WhileVoter => self.transfer.is_none(),
+            LeaseUse::NotInThisTerm => false,
+        }
+    }
+
     /// Returns the state of a new leader whose log ends at `last`.
     pub(crate) fn new(members: usize, last: LogIndex, now: LocalTime) -> Self {
         Self {
@@ -125,7 +156,9 @@ impl Leader {
             lease_start: None,
             reads: VecDeque::new(),
             transfer: None,
-            sent_timeout_now: false,
+            lease_use: LeaseUse::Allowed,
+            lacks_quorum: false,
+            defers_compaction: false,
             uncommitted_bytes: 0,
             batch: None,
             removed: Vec::new(),

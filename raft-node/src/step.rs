@@ -44,8 +44,8 @@ pub enum Input {
     /// Forgets the leader, so that this node may vote for another. Does not affect timers. Ignored by
     /// leaders, candidates, and nodes with leases (etcd-io/raft `ForgetLeader`).
     ForgetLeader,
-    /// A client reads. Answered, now or later, by [`Output::ReadReady`] or [`Output::ReadRefused`]. A read
-    /// that was forwarded to another node can be lost, and is then never answered.
+    /// A client reads. Answered, now or later, by [`Output::ReadReady`] or [`Output::ReadRefused`]. A
+    /// leader without [`crate::Options::check_quorum`] that is cut off answers only when it is back.
     Read {
         /// The id for the answer.
         id: ReadId,
@@ -64,7 +64,7 @@ pub enum Input {
         data: Arc<[u8]>,
     },
     /// The state machine has applied everything up to this index. Needed only with
-    /// [`crate::Options::apply_window`].
+    /// [`crate::Options::apply_window`] or [`crate::Options::unapplied_entries_max`].
     Applied(LogIndex),
     /// The host could not reach a node. A leader goes back to probing it.
     Unreachable(NodeId),
@@ -195,6 +195,8 @@ pub enum Refusal {
     NotAMember(NodeId),
     /// There is no snapshot yet.
     NoSnapshot,
+    /// The state machine lags too far behind; see [`crate::Options::unapplied_entries_max`].
+    TooMuchUnapplied,
 }
 
 /// Why a read will not be served.

@@ -3,7 +3,7 @@
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::scenario::{DeliverOne, MessageKind, Scenario, Step, Target, Tick, TimerKind, document};
 use crate::shrink::{ByHand, Size, by_hand};
-use crate::violation::{Property, Violation};
+use crate::violation::Violation;
 use core::fmt::{self, Write};
 use core::str::FromStr;
 use serde::de::Error;
@@ -71,7 +71,7 @@ impl Schedule {
         let events = self.0.iter().map(|entry| (entry.at, entry.step.clone())).collect();
         let over = match violation.property {
             // The liveness check begins after the last event.
-            Property::Convergence => self.0.last().map_or(Span::ZERO, |entry| entry.at),
+            property if property.needs_live_end() => self.0.last().map_or(Span::ZERO, |entry| entry.at),
             // Allow some more time: the violation may come later in this build.
             _ => Span::from_nanos(violation.at.nanos()).plus(Span::from_secs(1)),
         };

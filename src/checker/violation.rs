@@ -42,6 +42,33 @@ macro_rules! define {
 // The table is next to the oracles.
 crate::oracles::properties!(define);
 
+impl Property {
+    /// The properties about service: a cluster that breaks them is safe, but stalls or wastes.
+    pub const SERVICE: [Self; 7] = [
+        Self::Availability,
+        Self::LeaderStability,
+        Self::CatchUp,
+        Self::PlannedChange,
+        Self::BoundedState,
+        Self::ResendLimit,
+        Self::InFlightLimit,
+    ];
+
+    /// Returns whether the liveness check or a drill checks the property, after the last step of a scenario.
+    #[must_use]
+    pub const fn needs_live_end(self) -> bool {
+        matches!(
+            self,
+            Self::Convergence
+                | Self::Availability
+                | Self::LeaderStability
+                | Self::CatchUp
+                | Self::PlannedChange
+                | Self::BoundedState
+        )
+    }
+}
+
 impl fmt::Display for Property {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())

@@ -7,7 +7,7 @@ use crate::cli::fuzz::find_canary;
 use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, shown};
 use crate::cli::{Exit, Failure, files, junit, results};
-use crate::execute::{adapt, build};
+use crate::execute::{adapt_written, build};
 use crate::fuzz::Strategy;
 use crate::ledger::Ledger;
 use crate::scenario::Scenario;
@@ -18,7 +18,7 @@ fn is_source(mut file: Scenario, own: &Scenario) -> Result<bool, Failure> {
     if file != *own
         && let Some(node) = build::implementation(own)?
     {
-        adapt(&mut file, node.declaration());
+        adapt_written(&mut file, node.declaration());
     }
     Ok(file == *own)
 }

@@ -2,7 +2,7 @@
 
 use crate::cli::output::{Output, shown};
 use crate::cli::{Exit, Failure};
-use crate::execute::{adapt, build, skip_reason};
+use crate::execute::{adapt_written, build, skip_reason};
 use crate::node::{BUILTIN, Declaration, Difference, Feature, Implementation};
 use crate::report::quoted;
 use crate::scenario::{Expect, Scenario};
@@ -145,7 +145,7 @@ impl Nodes {
         } else if let Some(reason) = skip_reason(scenario, node) {
             return Ok(Some(reason));
         } else {
-            adapt(scenario, node);
+            adapt_written(scenario, node);
         }
         if mutation.is_some() {
             scenario.mutation = mutation.cloned();

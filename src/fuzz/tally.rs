@@ -9,6 +9,10 @@ use serde::{Deserialize, Serialize};
 use sim_core::Digest;
 use std::collections::BTreeMap;
 
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
 /// Sums over runs.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -39,6 +43,9 @@ pub struct Tally {
     pub client_answers: u64,
     /// Runs without a liveness check, because a fault destroyed what it needs.
     pub excused: u64,
+    /// Runs that skipped a drill.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub skipped_drill: u64,
     /// How often each property was checked, by name. For linearizability: the number of operations. For convergence: the number
     /// of runs.
     pub judged: BTreeMap<String, u64>,
@@ -97,12 +104,15 @@ impl Tally {
         self.client_calls += happened.calls;
         self.client_answers += happened.answers;
         self.excused += one(outcome.excused.is_some());
+        self.skipped_drill += one(!outcome.skipped_drills.is_empty());
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
         let is_voided = outcome.voided.iter().any(|(property, _)| *property == Property::Convergence);
         let lives = is_live && outcome.excused.is_none() && !is_voided;
         let ends =
             [(Property::Linearizability, happened.operations_judged), (Property::Convergence, one(lives))];
-        for (property, count) in counts.chain(ends) {
+        for (property, count) in
+            counts.chain(ends).chain(Property::SERVICE.into_iter().zip(outcome.service_checks))
+        {
             add_to(&mut self.judged, property.name(), count, is_first);
         }
         let mut digest = Digest::new();
@@ -126,6 +136,7 @@ impl Tally {
             client_calls,
             client_answers,
             excused,
+            skipped_drill,
             judged,
             digest,
         } = next;
@@ -142,6 +153,7 @@ impl Tally {
             (&mut self.client_calls, client_calls),
             (&mut self.client_answers, client_answers),
             (&mut self.excused, excused),
+            (&mut self.skipped_drill, skipped_drill),
         ] {
             *sum = sum.saturating_add(*next);
         }
@@ -168,6 +180,7 @@ impl Tally {
             self.crashed_at_operation,
             self.used_clients,
             self.excused,
+            self.skipped_drill,
         ];
         let mut sums = vec![self.runs, self.events, self.client_calls, self.client_answers];
         sums.extend(self.judged.values());
@@ -192,6 +205,7 @@ impl Tally {
             ("used clients", share(self.used_clients)),
             ("client operations", format!("{} called, {} answered", self.client_calls, self.client_answers)),
             ("skipped the liveness check", share(self.excused)),
+            ("skipped a drill", share(self.skipped_drill)),
         ];
         let mut lines: Vec<String> =
             rows.into_iter().map(|(name, value)| format!("  {name:<32}{value}")).collect();

@@ -110,6 +110,14 @@ table! {
         BatchDelay "batch_delay" "a delay for batching proposals";
         /// Follows [`Options::apply_window`].
         ApplyWindow "apply_window" "a limit on the entries that wait to be applied";
+        /// Follows [`Options::catch_up_keep`].
+        CatchUpKeep "catch_up_keep" "a limit on the entries kept for a follower that catches up";
+        /// Follows [`Options::unapplied_entries_max`].
+        UnappliedEntries "unapplied_entries" "back pressure from the state machine";
+        /// Repeats data only for a reason, and keeps the in-flight limits that it declares. Every run checks that.
+        FlowControl "flow_control" "checked flow control";
+        /// Passes the drills that check service, so `fuzz` may draw them. Drills in a scenario file run on every node.
+        Drills "drills" "drills in random scenarios";
         /// Implements [`Node::set_term`](crate::Node::set_term).
         SetTerm "set_term" "a way to change the term in a message";
     }

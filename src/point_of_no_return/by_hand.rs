@@ -104,7 +104,7 @@ fn search(scenario: &Scenario, limits: Limits) -> Result<Option<Inevitable>, Sto
 
 /// Returns whether a violation is one that branches can be tested for.
 fn counts(violation: &Violation) -> bool {
-    !matches!(violation.property, Property::Convergence | Property::Expectation)
+    !violation.property.needs_live_end() && violation.property != Property::Expectation
 }
 
 /// The branches of a scenario.

@@ -217,7 +217,7 @@ fn moments(outcome: &Outcome, beginnings: Vec<Stamp>) -> Option<(&Violation, Vec
     moments.extend(beginnings.into_iter().filter(|began| began.number <= violation.record));
     // Most violations occur in the last event, after which nothing random can prevent them. Liveness violations and failed
     // expectations are noticed after some time instead.
-    let breaks_in_event = !matches!(violation.property, Property::Expectation | Property::Convergence);
+    let breaks_in_event = !violation.property.needs_live_end() && violation.property != Property::Expectation;
     if breaks_in_event && moments.len() > 1 {
         moments.pop();
     }

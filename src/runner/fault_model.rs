@@ -27,10 +27,11 @@ use sim_core::{ClockChange, ProcessId};
 /// - `durability`: this is the broken promise itself.
 /// - `message_sanity`: it compares messages with the data that the disk reported as durable.
 /// - `convergence`: a leader does not resend entries that were acknowledged, and may wait for them forever.
+/// - The properties about service: they presume convergence, and one leader a term.
 ///
 /// `leader_append_only`, `commit_monotonic`, `candidate_is_voter` and `no_panic` are still checked: they hold between two
 /// restarts.
-pub(super) const NEEDS_DISKS: [Property; 17] = [
+pub(super) const NEEDS_DISKS: [Property; 24] = [
     Property::DurableVote,
     Property::ElectionSafety,
     Property::MonotonicDurableTerm,
@@ -48,6 +49,13 @@ pub(super) const NEEDS_DISKS: [Property; 17] = [
     Property::Durability,
     Property::MessageSanity,
     Property::Convergence,
+    Property::Availability,
+    Property::LeaderStability,
+    Property::CatchUp,
+    Property::PlannedChange,
+    Property::BoundedState,
+    Property::ResendLimit,
+    Property::InFlightLimit,
 ];
 
 /// The properties that depend on clocks within `clock_drift_max` if reads use leases (thesis §6.4.1): a leader that trusts an

@@ -36,6 +36,7 @@ mod advance;
 #[doc(hidden)]
 pub mod build;
 mod damage;
+mod drills;
 mod dyn_observer;
 mod fault_model;
 mod fit;
@@ -53,7 +54,7 @@ mod steps;
 mod targets;
 
 pub use build::{Unavailable, resolved, unknown_name};
-pub use fit::{adapt, skip_reason};
+pub use fit::{adapt, adapt_written, skip_reason};
 pub use outcome::{Limits, Outcome, Verdict};
 pub use run::{Reseed, Run};
 pub use run_stats::{DISK_FAULTS, Latencies, RunStats, ServiceFigures};
@@ -79,7 +80,7 @@ pub use {
     unknown_name as unknown_mutation,
 };
 
-use runner::{Bound, Halt, Marked, Memory, Runner, all_nodes};
+use runner::{Bound, Halt, Marked, Memory, Runner, all_nodes, state_of};
 
 /// Compiles the program in the README.
 #[cfg(doctest)]

@@ -78,6 +78,10 @@ pub struct Outcome {
     pub excused: Option<String>,
     /// What was healed at the end instead of the requested core, and why. `None` if it was healed as requested.
     pub healed_instead: Option<String>,
+    /// The drills that were not run, each in a sentence with the reason.
+    pub skipped_drills: Vec<String>,
+    /// How often each property of [`Property::SERVICE`] was checked.
+    pub service_checks: [u64; Property::SERVICE.len()],
     /// Statistics of what happened.
     pub happened: RunStats,
     /// When the steps were done and the liveness check began. `None` if the run did not get there.
@@ -116,6 +120,11 @@ impl Outcome {
             None
         };
         let unserved = unserved.map(str::to_string);
-        unserved.into_iter().chain(self.healed_instead.clone()).chain(scenario.unused()).collect()
+        unserved
+            .into_iter()
+            .chain(self.healed_instead.clone())
+            .chain(self.skipped_drills.clone())
+            .chain(scenario.unused())
+            .collect()
     }
 }

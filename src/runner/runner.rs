@@ -10,9 +10,10 @@ use crate::run_stats::LinkTraffic;
 use crate::schedule::Log;
 use crate::steps::clients::OpenCalls;
 use crate::{Cluster, Done, Evaluator, Inspector, Limits, Observers, Outcome, Reseed, Verdict, build};
+use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Hash64;
 use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_scenario::{End, Expect, If, Key, Name, Scenario, Step, document};
+use seaworthy_scenario::{Drill, End, Expect, If, Key, Name, Scenario, Step, document};
 use sim_core::{Digest, Fault, ProcessId, RandomStream, Stamp, Traffic, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,6 +29,11 @@ pub(crate) fn hash_of(step: &impl serde::Serialize) -> u64 {
 pub(crate) fn all_nodes(sim: &Cluster<'_>) -> impl Iterator<Item = ProcessId> + Clone + use<> {
     let count = sim.observer().judge.cluster().nodes.len();
     ProcessId::all(u16::try_from(count).expect("a scenario has at most 255 nodes"))
+}
+
+/// Returns what the records say about a node.
+pub(crate) fn state_of<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> &'a NodeState {
+    &sim.observer().judge.cluster().nodes[node.index()]
 }
 
 /// The nodes that a name stands for.
@@ -106,6 +112,10 @@ pub(crate) struct Runner<'s> {
     pub(crate) excused: Option<String>,
     /// What was healed at the end instead of the requested core, and why.
     pub(crate) healed_instead: Option<String>,
+    /// The number of drills that have passed or were skipped.
+    pub(crate) drills_over: usize,
+    /// The drills that were not run, each with its reason.
+    pub(crate) skipped_drills: Vec<String>,
     /// When the steps were done and the liveness check began.
     pub(crate) ending: Option<Stamp>,
     /// The executed steps, if the caller wants them.
@@ -138,6 +148,8 @@ impl<'s> Runner<'s> {
             place: Vec::new(),
             excused: None,
             healed_instead: None,
+            drills_over: 0,
+            skipped_drills: Vec::new(),
             ending: None,
             log: None,
             reseed: None,
@@ -185,6 +197,11 @@ impl Runner<'_> {
                 }
                 self.end_unless_waived()?;
             }
+        }
+        if let End::Live(live) = &scenario.end {
+            let rest: Vec<Drill> =
+                live.drills.iter().flat_map(Drill::expanded).skip(self.drills_over).copied().collect();
+            self.skip_drills(&rest, "it needs the liveness check, and disks that kept their data");
         }
         self.place = vec!["end".to_string()];
         self.finish_calls()
@@ -294,7 +311,8 @@ impl Runner<'_> {
     }
 
     fn outcome(self, halted: Option<Halt>) -> Outcome {
-        let Self { scenario, seed, mut sim, waived, excused, healed_instead, ending, .. } = self;
+        let Self { scenario, seed, mut sim, waived, excused, healed_instead, skipped_drills, ending, .. } =
+            self;
         let over = Stamp { number: sim.records(), at: sim.now() };
         sim.observer_mut().judge.conclude(over);
         let (records, at, digest) = (sim.records(), sim.now(), sim.digest());
@@ -324,6 +342,8 @@ impl Runner<'_> {
             voided: waived,
             excused,
             healed_instead,
+            skipped_drills,
+            service_checks: judge.service_counts(),
             happened,
             ending,
             at,

@@ -91,10 +91,6 @@ impl Runner<'_> {
             // For example `restart: crashed` when no node is down. There is nothing to log.
             return self.carry_out(step);
         }
-        if let Step::Shutdown(nodes) = &concrete {
-            // Logged in two parts, with what happens during the shutdown between them.
-            self.log_step(after, Step::Pause(nodes.clone()), How::Exactly);
-        }
         let result = self.carry_out(step);
         let delivered = self.log.as_mut().and_then(|log| log.delivered.take());
         let is_impossible = matches!(&result,
@@ -126,7 +122,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Logs an action that is not a step of the scenario, but part of the liveness check.
+    /// Logs an action that is not a step of the scenario, but part of a shutdown or of the liveness check.
     pub(super) fn log_action(&mut self, step: Step) {
         if self.log.is_some() {
             self.log_step(self.now(), step, How::Exactly);

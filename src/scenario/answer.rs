@@ -29,6 +29,8 @@ pub enum Answer {
     /// It refuses: the change is not possible, because it is already made, changes too much at once, changes a joint
     /// configuration, or leaves a configuration that is not joint.
     BadChange,
+    /// It refuses: too many committed entries are not applied.
+    TooMuchUnapplied,
 }
 
 impl Answer {
@@ -45,6 +47,7 @@ impl Answer {
             | Self::NotLeader
             | Self::Transferring
             | Self::TooMuchUncommitted
+            | Self::TooMuchUnapplied
             | Self::ChangePending
             | Self::NoCommitInTerm
             | Self::BadChange => true,

@@ -1,5 +1,6 @@
 //! How a scenario ends: what is healed, and the liveness check.
 
+use crate::drill::Drill;
 use crate::shorthand::{or_word, tagged};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -39,6 +40,9 @@ pub struct Live {
     /// How long it may take. Default: derived from election timeouts and latencies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub within: Option<Span>,
+    /// The drills that follow and check service, at most 100. Default: none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub drills: Vec<Drill>,
 }
 
 /// The nodes that are healed and must make progress.

@@ -67,7 +67,11 @@ impl<'de> Visitor<'de> for OptionsVisitor {
         let Some(Preset::Production) = entries.preset else { return Ok(options) };
         let (mut own, mut merged) = (fields_of(&options), fields_of(&RaftOptions::production()));
         for key in entries.given {
-            merged.insert(key.to_owned(), own.remove(key).unwrap_or(Value::Null));
+            // An option that is not written has its default.
+            match own.remove(key) {
+                Some(value) => merged.insert(key.to_owned(), value),
+                None => merged.remove(key),
+            };
         }
         RaftOptions::deserialize(Value::Object(merged)).map_err(A::Error::custom)
     }

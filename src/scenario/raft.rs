@@ -14,7 +14,8 @@ pub struct RaftOptions {
     /// The range of random election timeouts. Default 150ms to 300ms.
     pub election_timeout: (Span, Span),
     /// Whether a new leader appends an empty entry at once. Default false: the first command has index 1, and a leader leaves an
-    /// inherited joint configuration only after it has committed a command.
+    /// inherited joint configuration only after it has committed an entry. A read that comes before any command adds the
+    /// empty entry.
     pub noop_on_election: bool,
     /// The most entries in one AppendEntries, 1 to 10000. Default 64.
     #[schemars(range(min = 1, max = 10_000))]
@@ -31,7 +32,7 @@ pub struct RaftOptions {
     pub clock_drift_max: Ratio,
     /// Whether followers forward commands to the leader. Default false: they refuse them.
     pub forward_proposals: bool,
-    /// Whether a leader steps down once a configuration without it is committed (thesis §4.2.2). Default true.
+    /// Whether a leader hands over once a configuration without it is committed (thesis §4.2.2). Default true.
     pub step_down_on_removal: bool,
     /// The node's priority in elections, 0 to 1000000: a node gives no vote to one of lower priority. Default 0.
     #[schemars(range(max = 1_000_000))]
@@ -76,6 +77,24 @@ pub struct RaftOptions {
     /// or one for each client if the workload has more. It is the same on all nodes, because it affects the result of commands.
     #[schemars(range(min = 1, max = 65_536))]
     pub sessions_max: u32,
+    /// The most entries covered by a snapshot that a leader keeps for a follower that has needed a snapshot and still answers, 0
+    /// to 10^9. Default 10000.
+    #[schemars(range(max = 1_000_000_000))]
+    #[serde(skip_serializing_if = "is_default_catch_up_keep")]
+    pub catch_up_keep: u64,
+    /// The number of committed, unapplied entries at which a node takes no more entries (back pressure), 1 to 10^9. Absent: no
+    /// limit.
+    #[schemars(range(min = 1, max = 1_000_000_000))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unapplied_entries: Option<u64>,
+    /// Whether a leader hands over to another voter before a `shutdown`. Default false.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub transfer_on_shutdown: bool,
+}
+
+// Later options are left out at their defaults, so that a file of an earlier version is written back unchanged.
+fn is_default_catch_up_keep(count: &u64) -> bool {
+    *count == RaftOptions::default().catch_up_keep
 }
 
 impl Default for RaftOptions {
@@ -103,6 +122,9 @@ impl Default for RaftOptions {
             apply_delay: None,
             apply_window: None,
             sessions_max: 64,
+            catch_up_keep: 10_000,
+            unapplied_entries: None,
+            transfer_on_shutdown: false,
         }
     }
 }
@@ -130,6 +152,10 @@ impl RaftOptions {
             in_flight_bytes: Some(8 << 20),
             // Eight such windows: absorbs a burst, and bounds the memory of a leader without a quorum.
             uncommitted_bytes: Some(64 << 20),
+            // A state machine that hangs costs no more memory than the log between two snapshots.
+            unapplied_entries: Some(10_000),
+            // A restart of the leader costs no election timeout.
+            transfer_on_shutdown: true,
             ..Self::default()
         }
     }
@@ -161,6 +187,9 @@ impl RaftOptions {
             apply_delay: change.apply_delay.or(self.apply_delay),
             apply_window: change.apply_window.or(self.apply_window),
             sessions_max: self.sessions_max,
+            catch_up_keep: change.catch_up_keep.unwrap_or(self.catch_up_keep),
+            unapplied_entries: change.unapplied_entries.or(self.unapplied_entries),
+            transfer_on_shutdown: change.transfer_on_shutdown.unwrap_or(self.transfer_on_shutdown),
         }
     }
 }
@@ -197,7 +226,7 @@ pub struct RaftChange {
     /// Whether it forwards commands to the leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forward_proposals: Option<bool>,
-    /// Whether it steps down once a configuration without it is committed.
+    /// Whether it hands over once a configuration without it is committed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step_down_on_removal: Option<bool>,
     /// Its priority in elections, 0 to 1000000.
@@ -242,4 +271,15 @@ pub struct RaftChange {
     #[schemars(range(min = 1, max = 1_000_000))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply_window: Option<u32>,
+    /// The most entries covered by a snapshot that it keeps for a follower that catches up, 0 to 10^9.
+    #[schemars(range(max = 1_000_000_000))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub catch_up_keep: Option<u64>,
+    /// The number of committed, unapplied entries at which it takes no more entries, 1 to 10^9.
+    #[schemars(range(min = 1, max = 1_000_000_000))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unapplied_entries: Option<u64>,
+    /// Whether it hands over its leadership before a `shutdown`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub transfer_on_shutdown: Option<bool>,
 }

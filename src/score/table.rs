@@ -46,7 +46,7 @@ pub fn table(card: &Scorecard, ascii: bool) -> Vec<String> {
         if let [only] = &card.contenders[..] { format!("{}: seeds", only.label) } else { "Seeds".into() };
     notes.push(format!("{subject} {}, virtual time. Lower is better, except for calls.", card.seed_range()));
     notes.push(format!(
-        "gap: longest time without service. outage: sum of gaps from {}, per run.",
+        "gap: longest wait for service. outage: sum of gaps of {} or more, per run.",
         ServiceFigures::OUTAGE_MIN
     ));
     lines.push(String::new());

@@ -2,7 +2,7 @@
 
 use super::plan::Plan;
 use super::reducer::Reducer;
-use crate::scenario::{Core, End, NetworkOptions, RaftOptions, Scenario, StorageOptions, document};
+use crate::scenario::{Core, Drill, End, NetworkOptions, RaftOptions, Scenario, StorageOptions, document};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -69,6 +69,7 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     for simplify in FINE {
         changed |= attempt(reducer, plan, simplify);
     }
+    changed |= fewer_drills(reducer, plan);
     changed |= reset_options(reducer, plan, |file| &mut file.raft, &[]);
     for key in changed_fields(&plan.header.raft, &RaftOptions::default()) {
         for by in [8, 4, 2] {
@@ -79,6 +80,25 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     }
     changed |= reset_options(reducer, plan, |file| &mut file.storage, &["write"]);
     changed | reset_options(reducer, plan, |file| &mut file.network, &[])
+}
+
+/// Removes the drills that the failure does not need.
+fn fewer_drills(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+    let without = |drill: &'static Drill| {
+        move |file: &mut Scenario| {
+            if let End::Live(live) = &mut file.end {
+                live.drills = live
+                    .drills
+                    .iter()
+                    .flat_map(Drill::expanded)
+                    .filter(|other| *other != drill)
+                    .copied()
+                    .collect();
+            }
+        }
+    };
+    matches!(&plan.header.end, End::Live(live) if !live.drills.is_empty())
+        && several(reducer, plan, &Drill::EACH.iter().map(without).collect::<Vec<_>>())
 }
 
 /// Resets options to their defaults, except `others`.

@@ -325,7 +325,7 @@ impl Search {
         let Some(plan) = reproductions.first().filter(is_long).map(|one| one.plan.clone()) else {
             return;
         };
-        if self.reducer.property == Property::Convergence {
+        if self.reducer.property.needs_live_end() {
             return;
         }
         self.begin();

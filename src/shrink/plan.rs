@@ -230,7 +230,7 @@ pub(super) fn header_by_hand(scenario: &Scenario, property: Property) -> Scenari
     let (steps, pins, expect) = (Vec::new(), Vec::new(), Expect::Pass);
     let header = Scenario { steps, pins, expect, ..scenario.clone() };
     match header.end {
-        End::Live(_) if property == Property::Convergence => header,
+        End::Live(_) if property.needs_live_end() => header,
         _ => Scenario { network: NetworkOptions::default(), end: over(), ..header },
     }
 }

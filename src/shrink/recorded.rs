@@ -131,7 +131,7 @@ pub(crate) const fn is_set_up(step: &Step) -> bool {
 impl FailedRun<'_> {
     /// Returns whether the run is too long to be written out. Events of the liveness check do not matter.
     pub(super) fn is_cut(&self) -> bool {
-        let asked = self.ending.filter(|_| self.property == Property::Convergence);
+        let asked = self.ending.filter(|_| self.property.needs_live_end());
         self.recorder.is_cut(asked.unwrap_or(self.broke).number)
     }
 }

@@ -72,7 +72,7 @@ const KEPT: usize = 5;
 pub(super) fn runs(reducer: &mut Reducer, scenario: &Scenario, limits: Limits, before: Size) -> Shortest {
     let mut found = Shortest::new(KEPT);
     // A liveness violation needs few steps or none, because the check comes at the end.
-    let worth = if reducer.property == Property::Convergence { 1 } else { 2 };
+    let worth = if reducer.property.needs_live_end() { 1 } else { 2 };
     let longest = before.events().div_ceil(worth);
     let enough = reducer.events + EVENTS_MAX;
     let mut idle = 0;
@@ -142,7 +142,7 @@ fn drawn(scenario: &Scenario, property: Property, draws: &mut RandomStream) -> S
     if draws.below(4) > 0 {
         plan.header.seed = other;
     }
-    if property != Property::Convergence {
+    if !property.needs_live_end() {
         plan.header.end = plan::over();
     }
     let count = draws.between(1, u64::from(scenario.nodes));

@@ -172,6 +172,7 @@ impl Cluster {
                 | Note::StorageFailed { .. }
                 | Note::StorageCorrupt { .. }
                 | Note::Mending { .. }
+                | Note::AwaitsSession { .. }
                 | Note::Submitted { .. }
                 | Note::Call(_)
                 | Note::Return(_) => {}

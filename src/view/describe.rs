@@ -89,6 +89,7 @@ impl Words {
                 | Note::StorageFailed { .. }
                 | Note::StorageCorrupt { .. }
                 | Note::Mending { .. }
+                | Note::AwaitsSession { .. }
                 | Note::Submitted { .. }
                 | Note::Call(_)
                 | Note::Return(_) => {}

@@ -119,6 +119,7 @@ const fn is_worth(note: &Note) -> bool {
         | Note::PersistSnapshot { .. }
         | Note::PersistCompacted { .. }
         | Note::Accepted { .. }
+        | Note::AwaitsSession { .. }
         | Note::Submitted { .. } => false,
         _ => true,
     }

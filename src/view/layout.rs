@@ -75,6 +75,7 @@ impl Layout {
                     | Note::StorageFailed { .. }
                     | Note::StorageCorrupt { .. }
                     | Note::Mending { .. }
+                    | Note::AwaitsSession { .. }
                     | Note::Submitted { .. }
                     | Note::Call(_)
                     | Note::Return(_) => {}

@@ -76,6 +76,8 @@ impl Words {
                     write.0
                 )
             }
+            Note::AwaitsSession { waits: true } => "waits for a session".to_string(),
+            Note::AwaitsSession { waits: false } => "stops waiting for a session".to_string(),
             Note::Submitted { number, command, .. } => format!("{number} is {}", self.command(*command)),
             Note::Call(call) => format!("calls {}: {}", call.number, self.called(call)),
             Note::Return(back) => format!("{} of {}", self.returned(&back.outcome), back.number),
@@ -128,6 +130,7 @@ const fn refusal(why: Refusal) -> &'static str {
         Refusal::NotLeader => "it is not the leader",
         Refusal::Transferring => "it is transferring leadership",
         Refusal::TooMuchUncommitted => "too much is uncommitted",
+        Refusal::TooMuchUnapplied => "too much is unapplied",
         Refusal::ChangePending => "another change is pending",
         Refusal::NoCommitInTerm => "it has committed nothing in its term",
         Refusal::BadChange => "the change is not possible",

@@ -265,6 +265,7 @@ impl<'a> Teller<'a> {
                 | Note::Accepted { .. }
                 | Note::PersistSnapshot { .. }
                 | Note::PersistCompacted { .. }
+                | Note::AwaitsSession { .. }
                 | Note::Submitted { .. } => false,
                 _ => true,
             },

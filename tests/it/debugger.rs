@@ -62,7 +62,8 @@ fn saved_branches_end_as_in_the_debugger() {
 #[cfg(feature = "mutations")]
 #[test]
 fn capsules_open_at_the_minimal_reproduction_or_the_whole_run() {
-    let name = "tests/capsules/commit_legality-7361a9772ec721a2.json";
+    // A capsule of this version, so that the numbers of its records still hold.
+    let name = "tests/capsules/durable_vote-ffa04e7a7898d217.json";
     let capsule = std::fs::read_to_string(root().join(name)).expect("the file exists");
     let capsule: serde_json::Value = serde_json::from_str(&capsule).expect("it is JSON");
     for (args, violation) in
@@ -71,7 +72,7 @@ fn capsules_open_at_the_minimal_reproduction_or_the_whole_run() {
         let output = debug(args, b"goto end\n");
         let printed = text(&output.stdout);
         assert_eq!(output.status.code(), Some(0), "{printed}{}", text(&output.stderr));
-        let breaks = format!("  commit_legality violated at #{} (", violation["record"]);
+        let breaks = format!("  durable_vote violated at #{} (", violation["record"]);
         assert!(printed.lines().next().is_some_and(|line| line.contains(&breaks)), "{breaks}: {printed}");
     }
 }

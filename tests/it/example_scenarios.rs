@@ -1,6 +1,6 @@
 //! The example scenarios: each gives the expected result, and the table in their README is current.
 
-use crate::support::{can_run, example_scenarios, root};
+use crate::support::{assert_current, can_run, example_scenarios, root};
 use seaworthy::execute::{Limits, run};
 use seaworthy::fingerprint::Fingerprint;
 use seaworthy::scenario::Expect;
@@ -76,6 +76,5 @@ fn the_table_of_scenarios_is_current() {
     }
     let readme = std::fs::read_to_string(root().join("scenarios/README.md")).expect("the file is readable");
     let begin = readme.find("| file |").expect("there is a table");
-    let table = &readme[begin..];
-    assert!(table == expected, "the table in scenarios/README.md should read:\n\n{expected}");
+    assert_current("scenarios/README.md", &format!("{}{expected}", &readme[..begin]));
 }

@@ -21,7 +21,7 @@ fn every_injected_bug_is_found_from_two_seeds() {
     use seaworthy::parallel::{Flow, in_order};
     let campaigns: Vec<(&str, u64)> =
         Mutation::ALL.iter().flat_map(|bug| (0..2).map(|campaign| (bug.name(), campaign))).collect();
-    // In 30 campaigns for each bug, the longest search took 3,861 runs.
+    // docs/contributing/scoreboard.md has the longest searches.
     let search = |index: u64| {
         let (name, campaign) = campaigns[usize::try_from(index).expect("they are few")];
         Some((name, campaign, first_failure(name, campaign, 20_000)))

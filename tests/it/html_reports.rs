@@ -1,7 +1,7 @@
 //! HTML reports, and the other views of traces, as files. `tests/browser` opens the reports in a browser.
 
 #[cfg(feature = "mutations")]
-use crate::support::root;
+use crate::support::assert_current;
 use crate::support::{program, text};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -194,21 +194,14 @@ fn diff_finds_the_first_difference_between_two_traces() {
 #[cfg(feature = "mutations")]
 #[test]
 fn the_diagram_in_the_readme_is_current() {
-    let is_current = |name: &str, text: &str| {
-        let file = root().join("docs").join(name);
-        if std::env::var_os("SEAWORTHY_BLESS").is_some() {
-            std::fs::write(&file, text).expect("the file can be written");
-        }
-        assert!(read(&file) == text, "docs/{name} is out of date. Regenerate it: SEAWORTHY_BLESS=1");
-    };
     let example = "scenarios/mutations/prior_term_commit_by_counting.json";
     let shrunk = seaworthy(&["shrink", example]);
     assert_eq!(shrunk.status.code(), Some(0));
-    is_current("figure_8_story.json", &text(&shrunk.stdout));
+    assert_current("docs/figure_8_story.json", &text(&shrunk.stdout));
     let trace = empty_directory("picture").join("t.ndjson");
     let run = ["run", "docs/figure_8_story.json", "--trace", as_text(&trace), "--view", "none"];
     assert_eq!(seaworthy(&run).status.code(), Some(0));
     let drawn = text(&seaworthy(&["show", as_text(&trace), "--format", "svg"]).stdout);
     assert!(drawn.contains("Point of no return") && drawn.contains("BUG FOUND"), "{drawn}");
-    is_current("figure_8.svg", &drawn);
+    assert_current("docs/figure_8.svg", &drawn);
 }

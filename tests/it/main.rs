@@ -8,6 +8,7 @@ mod ci;
 mod cli;
 mod debugger;
 mod documentation;
+mod drills;
 mod example_scenarios;
 mod exported;
 mod fuzzing;

@@ -118,3 +118,13 @@ pub(crate) fn rest_after<'a>(mut rest: &'a str, line: &str) -> Option<&'a str> {
 pub(crate) fn skipped(reason: &str) {
     eprintln!("SKIPPED: {reason}");
 }
+
+/// Asserts that a generated file of the repository has this text. With SEAWORTHY_BLESS=1, writes it.
+pub(crate) fn assert_current(path: &str, text: &str) {
+    let file = root().join(path);
+    if std::env::var_os("SEAWORTHY_BLESS").is_some() {
+        std::fs::write(&file, text).expect("the file can be written");
+    }
+    let found = std::fs::read_to_string(file).expect("the file is readable");
+    assert!(found == text, "{path} is out of date. Regenerate it: SEAWORTHY_BLESS=1");
+}

@@ -19,6 +19,13 @@ use crate::types::{LogIndex, ReadId, Term};
 /// could take it for one of its own, and base a read or a lease on it.
 pub const NO_ROUND: u64 = 0;
 
+/// The bit that a leader sets in the round of its messages while it has not heard from a quorum. Responses
+/// repeat the round without it.
+///
+/// A leader with [`crate::Options::check_quorum`] steps down instead. Voters with that option vote and
+/// campaign as if a leader that sets the bit were silent, because it never steps down by itself.
+pub const WITHOUT_QUORUM: u64 = 1 << 63;
+
 /// A message from one node to another. An invalid message never makes a node panic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
@@ -55,8 +62,9 @@ pub enum Message {
         entries: Entries,
         /// The leader's commit index. It may be beyond the entries of this message.
         leader_commit: LogIndex,
-        /// The leader's current round. A round starts with each heartbeat, each read and each configuration.
-        /// A response to a round from before a member joined is from an earlier member with the same id.
+        /// The leader's current round. A round starts with each heartbeat, read, configuration and retry. A
+        /// response to a round from before a member joined is from an earlier member with the same id. The
+        /// highest bit is [`WITHOUT_QUORUM`].
         round: u64,
     },
     /// The response to [`Message::AppendEntries`].
@@ -158,7 +166,8 @@ pub enum Message {
 pub enum AppendResult {
     /// The follower's log matches the leader's up to `match_index`.
     Accepted {
-        /// The last index that the request covered, which can be lower than the follower's last index.
+        /// The last index that the request covered, which can be lower than the follower's last index. The
+        /// answer to a heartbeat names less if the follower's disk has less.
         match_index: LogIndex,
     },
     /// The follower's log differs at `prev_log_index`, or the request was of an earlier term.
@@ -263,6 +272,7 @@ impl Message {
     }
 }
 
+#[inline]
 fn sum(lengths: &[usize]) -> u32 {
     let sum = lengths.iter().fold(0_usize, |sum, len| sum.saturating_add(*len));
     u32::try_from(sum).unwrap_or(u32::MAX)

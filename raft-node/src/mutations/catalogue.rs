@@ -266,4 +266,32 @@ catalogue! {
     LearnerCampaigns "learner_campaigns" breaks "candidate_is_voter":
         "a node without a vote starts elections",
         "Ongaro's thesis, 4.2.1";
+    /// On an idle cluster the read is neither served nor refused.
+    ReadWaitsForWrite "read_waits_for_write" breaks "availability":
+        "a read at a new leader waits until a client happens to write",
+        "Ongaro's thesis, 6.4";
+    /// With CheckQuorum, slow disks of followers depose a healthy leader.
+    HeartbeatWaitsForDisk "heartbeat_waits_for_disk" breaks "leader_stability":
+        "a follower answers heartbeats only when all its writes are durable",
+        "Seaworthy's own node at 499fc97";
+    /// While clients write, each snapshot is outdated when it arrives.
+    CompactsDuringSnapshot "compacts_during_snapshot" breaks "catch_up":
+        "a leader compacts the entries that follow a snapshot which it is still sending",
+        "Seaworthy's own node at 499fc97";
+    /// The cluster has no leader for an election timeout.
+    LeavesWithoutSuccessor "leaves_without_successor" breaks "planned_change":
+        "a removed leader steps down without handing over",
+        "Ongaro's thesis, 4.2.2";
+    /// Its log grows without a bound.
+    NoBackPressure "no_back_pressure" breaks "bounded_state":
+        "a node keeps taking entries although its state machine applies none",
+        "Seaworthy's own node at 499fc97";
+    /// A dead follower costs as much bandwidth as the entries are large.
+    ProbeWithEveryHeartbeat "probe_with_every_heartbeat" breaks "resend_limit":
+        "a leader sends the entries of an unanswered probe again with every heartbeat",
+        "Seaworthy's own node at 499fc97";
+    /// A slow follower's queue grows with the load.
+    InFlightNotCounted "in_flight_not_counted" breaks "in_flight_limit":
+        "a leader ignores its limits for unacknowledged entries",
+        "etcd-io/raft `Inflights` enforces them";
 }

@@ -14,6 +14,8 @@ mod reads;
 #[cfg(feature = "mutations")]
 mod replication;
 #[cfg(feature = "mutations")]
+mod service;
+#[cfg(feature = "mutations")]
 mod snapshots;
 
 pub use catalogue::Mutation;
@@ -76,7 +78,7 @@ impl FromStr for Mutation {
 mod tests {
     use super::Mutation;
 
-    const PROPERTIES: [&str; 18] = [
+    const PROPERTIES: [&str; 25] = [
         "candidate_is_voter",
         "election_safety",
         "durable_vote",
@@ -95,6 +97,13 @@ mod tests {
         "state_order",
         "no_panic",
         "convergence",
+        "availability",
+        "leader_stability",
+        "catch_up",
+        "planned_change",
+        "bounded_state",
+        "resend_limit",
+        "in_flight_limit",
     ];
 
     #[test]

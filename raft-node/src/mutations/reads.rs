@@ -51,7 +51,7 @@ impl Mutation {
     pub(crate) fn has_lease(self, node: &RaftNode, leader: &Leader) -> Option<bool> {
         match self {
             Self::LeaseNeverEnds => {
-                Some(node.options.lease_reads && !leader.sent_timeout_now && leader.lease_start.is_some())
+                Some(node.options.lease_reads && leader.may_use_lease() && leader.lease_start.is_some())
             }
             Self::LeaseOutlivesTransfer => Some(node.is_within_lease(leader)),
             _ => None,
@@ -59,7 +59,12 @@ impl Mutation {
     }
 
     #[cold]
-    pub(crate) fn check_quorum(self, _: &RaftNode) -> Option<bool> {
-        (self == Self::LeaseNeverEnds).then_some(true)
+    pub(crate) fn check_quorum(self, node: &RaftNode) -> Option<bool> {
+        (self == Self::LeaseNeverEnds).then_some(matches!(node.role, Role::Leader(_)))
+    }
+
+    #[cold]
+    pub(crate) fn wait_for_predecessor(self, _: &RaftNode) -> Option<()> {
+        (self == Self::LeaseOutlivesTransfer).then_some(())
     }
 }

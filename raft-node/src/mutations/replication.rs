@@ -39,7 +39,6 @@ impl Mutation {
     pub(crate) fn follow(self, node: &mut RaftNode, leader: NodeId, out: &mut Outputs) -> Option<bool> {
         (self == Self::LeaderNotHeard).then(|| {
             node.become_follower(Some(leader), out);
-            node.leader_heard_at = Some(node.now);
             true
         })
     }

@@ -27,6 +27,16 @@ impl Mutation {
     }
 
     #[cold]
+    pub(crate) fn on_snapshot_done(self, node: &mut RaftNode, to: NodeId, out: &mut Outputs) -> Option<()> {
+        if self == Self::SnapshotNeverDone
+            && node.view().peers().any(|peer| peer.id == to && peer.gets_snapshot)
+        {
+            node.on_send_snapshot(to, out);
+        }
+        None
+    }
+
+    #[cold]
     pub(crate) fn has_contents_of(self, node: &RaftNode, snapshot: &SnapshotMeta) -> Option<bool> {
         (self == Self::OldSnapshotInstalled).then(|| node.log.term_at(snapshot.index) == Some(snapshot.term))
     }

@@ -2,7 +2,7 @@
 
 use super::RaftNode;
 use crate::entry::Entries;
-use crate::message::{AppendResult, Conflict, Message, NO_ROUND};
+use crate::message::{AppendResult, Conflict, Message, NO_ROUND, WITHOUT_QUORUM};
 use crate::role::Role;
 use crate::step::Outputs;
 use crate::types::{LogIndex, NodeId, Term};
@@ -20,13 +20,26 @@ pub(crate) struct AppendRequest {
 
 impl RaftNode {
     #[inline]
-    pub(super) fn on_append_entries(&mut self, term: Term, request: AppendRequest, out: &mut Outputs) {
+    pub(super) fn on_append_entries(&mut self, term: Term, mut request: AppendRequest, out: &mut Outputs) {
         bug_hook!(self.on_append_entries(term, &request, out));
         if term < self.hard_state.term {
             self.reject_earlier_term(request.from, request.prev.0, NO_ROUND, out);
-        } else if self.follow(request.from, out) {
-            self.append_if_consistent(request, out);
+        } else if self.follow(request.from, &mut request.round, out) {
+            if self.is_backlogged() {
+                self.stall(request.from, request.round, out);
+            } else {
+                self.append_if_consistent(request, out);
+            }
         }
+    }
+
+    /// Answers the leader without taking what it sent. Unlike a rejection, this does not make the leader send
+    /// it again: that happens when the node has room, and rejects a heartbeat.
+    #[cold]
+    pub(super) fn stall(&mut self, leader: NodeId, round: u64, out: &mut Outputs) {
+        // Every leader has the committed entries.
+        let match_index = self.commit_index.min(self.durability.durable_index());
+        self.respond(leader, round, AppendResult::Accepted { match_index }, out);
     }
 
     /// Tells the leader of an earlier term that its term is over.
@@ -37,16 +50,24 @@ impl RaftNode {
     }
 
     /// Follows the sender as the leader of the current term (Raft §5.2). Returns false if this node is that
-    /// leader itself: then the message is invalid.
+    /// leader itself: then the message is invalid. Removes [`WITHOUT_QUORUM`] from the round.
     #[inline]
-    pub(super) fn follow(&mut self, leader: NodeId, out: &mut Outputs) -> bool {
+    pub(super) fn follow(&mut self, leader: NodeId, round: &mut u64, out: &mut Outputs) -> bool {
         if matches!(self.role, Role::Leader(_)) {
             return false;
         }
+        let has_quorum = *round & WITHOUT_QUORUM == 0;
+        if has_quorum {
+            self.leader_heard_at = Some(self.now);
+        }
+        *round &= !WITHOUT_QUORUM;
         bug_hook!(self.follow(leader, out));
         self.become_follower(Some(leader), out);
-        self.timers.rearm_election = true;
-        self.leader_heard_at = Some(self.now);
+        // This node may have the only log that can win against a leader without a quorum.
+        self.timers.rearm_election |= has_quorum || !self.options.check_quorum || !self.is_voter();
+        if !self.forwarded_reads.is_empty() {
+            self.repeat_forwarded_reads(leader, out);
+        }
         true
     }
 
@@ -73,7 +94,7 @@ impl RaftNode {
         let compacted = usize::try_from(base.0.0 - prev.0).unwrap_or(usize::MAX);
         if compacted > request.entries.len() {
             let match_index = prev.advanced_by(request.entries.len());
-            return self.respond(request.from, request.round, AppendResult::Accepted { match_index }, out);
+            return self.acknowledge_now(request.from, request.round, match_index, out);
         }
         let entries = request.entries.skip(compacted);
         self.append_if_consistent(AppendRequest { prev: base, entries, ..request }, out);
@@ -86,11 +107,38 @@ impl RaftNode {
         let AppendRequest { from, round, prev: (prev, _), entries, leader_commit } = request;
         // Beyond this index our log may differ from the leader's.
         let match_index = prev.advanced_by(entries.len());
-        if !entries.is_empty() {
+        let is_heartbeat = entries.is_empty();
+        if !is_heartbeat {
             self.merge(prev, entries, out);
         }
         self.commit_to(leader_commit.min(match_index), out);
-        self.respond(from, round, AppendResult::Accepted { match_index }, out);
+        if is_heartbeat && match_index > self.durability.durable_index() {
+            self.acknowledge_now(from, round, match_index, out);
+        } else {
+            self.respond(from, round, AppendResult::Accepted { match_index }, out);
+        }
+    }
+
+    /// Acknowledges what is durable now, and the rest up to `match_index` later. So a slow disk neither
+    /// delays reads nor makes the leader think that it is cut off.
+    #[cold]
+    fn acknowledge_now(&mut self, to: NodeId, round: u64, match_index: LogIndex, out: &mut Outputs) {
+        let durable = self.durability.durable_index();
+        if durable < match_index && self.is_term_durable() {
+            self.respond(to, round, AppendResult::Accepted { match_index: durable }, out);
+            // One waiting acknowledgement is enough, however long the disk takes.
+            if let Some(Message::AppendEntriesResponse {
+                term,
+                result: AppendResult::Accepted { match_index: waiting },
+                ..
+            }) = self.durability.last_waiting()
+                && *term == self.hard_state.term
+                && *waiting >= match_index
+            {
+                return;
+            }
+        }
+        self.respond(to, round, AppendResult::Accepted { match_index }, out);
     }
 
     /// Makes the log hold `entries` after `prev`. Removes entries only if one of them conflicts, because a
@@ -107,6 +155,12 @@ impl RaftNode {
     #[inline]
     pub(crate) fn respond(&mut self, to: NodeId, round: u64, result: AppendResult, out: &mut Outputs) {
         let (term, holds) = (self.hard_state.term, self.options.lease_reads && round != NO_ROUND);
-        self.send_when_durable(to, Message::AppendEntriesResponse { term, round, holds, result }, out);
+        let response = Message::AppendEntriesResponse { term, round, holds, result };
+        if matches!(result, AppendResult::Accepted { match_index } if match_index > self.durability.durable_index())
+        {
+            self.send_when_durable(to, response, out);
+        } else {
+            self.send_in_term(to, response, out);
+        }
     }
 }

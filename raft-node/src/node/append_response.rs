@@ -26,7 +26,7 @@ impl RaftNode {
         match result {
             AppendResult::Accepted { match_index } => self.on_accepted(from, position, match_index, out),
             AppendResult::Rejected { prev_log_index, conflict } => {
-                self.on_rejected(position, prev_log_index, conflict, out);
+                self.on_rejected(position, round, prev_log_index, conflict, out);
             }
         }
         self.on_round_progress(out);
@@ -73,17 +73,31 @@ impl RaftNode {
         let batch = if let Role::Leader(leader) = &self.role { leader.batch } else { None };
         let Some((sender, followers)) = self.replication() else { return };
         let progress = &mut followers[position];
-        sender.end_snapshot(progress);
+        sender.end_snapshot(position, progress, out);
         if batch.is_none_or(|first| progress.next < first) {
             sender.catch_up(position, progress, out);
         }
         self.hand_over_if_caught_up(from, out);
     }
 
-    fn on_rejected(&mut self, position: usize, prev: LogIndex, conflict: Conflict, out: &mut Outputs) {
+    fn on_rejected(
+        &mut self,
+        position: usize,
+        round: u64,
+        prev: LogIndex,
+        conflict: Conflict,
+        out: &mut Outputs,
+    ) {
         bug_hook!(self.on_rejected());
         let Some((sender, followers)) = self.replication() else { return };
         let progress = &mut followers[position];
+        if round < progress.retry_round {
+            return;
+        }
+        if let Some(transfer) = &mut progress.snapshot {
+            // The next heartbeat repeats the chunk, unless its answer was only overtaken.
+            transfer.is_overdue = true;
+        }
         if !progress.expects_rejection(prev) {
             return;
         }
@@ -91,7 +105,10 @@ impl RaftNode {
         // they disagree on all of that term (Raft §5.3, end).
         let after_term = conflict.term.and_then(|term| last_index_of(sender.log, term)).map(LogIndex::next);
         progress.rejected(prev, after_term.unwrap_or(conflict.index));
-        sender.send(position, progress, Content::Entries, out);
+        let round = self.begin_round();
+        let Some((sender, followers)) = self.replication() else { return };
+        followers[position].retry_round = round;
+        sender.send(position, &mut followers[position], Content::Entries, out);
     }
 
     /// Counts the leader's own log, which is stored up to `stored`.

@@ -10,11 +10,17 @@ use crate::types::{LocalTime, LogIndex, NodeId, Term};
 
 impl RaftNode {
     pub(super) fn on_election_timeout(&mut self, out: &mut Outputs) {
+        // The leader is silent, and with pre-votes its term may never end here.
+        self.refuse_forwarded_reads(out);
         // A new leader may still support the lease of its predecessor, but it has no election timer to rearm.
         if !matches!(self.role, Role::Leader(_)) && self.supports_lease() {
             self.timers.rearm_election = true;
         } else {
             self.campaign(out);
+            // A node that may not campaign gets no further timeout, so new reads would wait forever.
+            if let Role::Follower(follower) = &mut self.role {
+                follower.leader = None;
+            }
         }
     }
 
@@ -61,7 +67,8 @@ impl RaftNode {
         let term = self.hard_state.term.next();
         self.enter_term(term, out);
         self.vote_for(self.id, out);
-        let candidate = Candidate { own_vote: self.durability.latest_write(), poll: Poll::default() };
+        let candidate =
+            Candidate { own_vote: self.durability.latest_write(), poll: Poll::default(), predecessor: None };
         self.set_role(Role::Candidate(candidate), out);
         let request = Message::RequestVote {
             term,
@@ -114,10 +121,17 @@ impl RaftNode {
 
     pub(crate) fn on_vote_response(&mut self, from: NodeId, term: Term, granted: bool, out: &mut Outputs) {
         bug_hook!(self.on_vote_response(from, term, granted, out));
-        if term == self.hard_state.term
-            && let Some(position) = self.members.position(from)
-        {
+        if term != self.hard_state.term {
+            return;
+        }
+        if let Some(position) = self.members.position(from) {
             self.count_vote(position, granted, out);
+        }
+        if let Role::Candidate(Candidate { poll, predecessor, .. }) = &mut self.role
+            && predecessor.take_if(|predecessor| *predecessor == from).is_some()
+            && poll.outcome(&self.members) == VoteOutcome::Won
+        {
+            self.become_leader(out);
         }
     }
 
@@ -130,15 +144,15 @@ impl RaftNode {
 
     fn count_vote(&mut self, position: usize, granted: bool, out: &mut Outputs) {
         bug_hook!(self.count_vote());
-        let Role::Candidate(Candidate { own_vote, poll }) = &mut self.role else { return };
+        let Role::Candidate(Candidate { own_vote, poll, predecessor }) = &mut self.role else { return };
         // The vote requests leave only when the candidacy is durable, so no answer can have come before. It
         // follows that a leader's term is durable, and that its messages need not wait.
         if !self.durability.is_durable(*own_vote) {
             return;
         }
         match poll.count(&self.members, position, granted) {
-            VoteOutcome::Pending => {}
-            VoteOutcome::Won => self.become_leader(out),
+            VoteOutcome::Won if predecessor.is_none() => self.become_leader(out),
+            VoteOutcome::Won | VoteOutcome::Pending => {}
             VoteOutcome::Lost => self.become_follower(None, out),
         }
     }
@@ -171,6 +185,7 @@ impl RaftNode {
     pub(super) fn clock_went_back(&mut self, now: LocalTime) {
         let longest = self.options.election_timeout_ns.1;
         self.leader_heard_at = self.leader_heard_at.map(|heard_at| heard_at.min(now));
+        self.forwarded_reads.iter_mut().for_each(|(_, sent_at)| *sent_at = now.min(*sent_at));
         if let Role::Leader(leader) = &mut self.role {
             leader.rounds.clear();
             leader.lease_start = None;

@@ -7,7 +7,7 @@ use super::replicate::Content;
 use crate::entry::{Entries, Entry, EntryKind};
 use crate::membership::{ChangeRequest, Configuration, MemberIndex};
 use crate::progress::{Progress, ProgressState};
-use crate::role::{RemovedMember, Role};
+use crate::role::{LeaseUse, RemovedMember, Role};
 use crate::step::{Event, Output, Outputs, Refusal};
 use crate::types::{LogIndex, NodeId};
 
@@ -125,10 +125,13 @@ impl RaftNode {
         }
         let is_voter = |to: NodeId| self.members.position(to).is_some_and(|to| self.members.is_voter(to));
         leader.transfer = leader.transfer.filter(|transfer| is_voter(transfer.to));
+        if leader.lease_use == LeaseUse::WhileVoter && !is_voter(self.id) {
+            leader.lease_use = LeaseUse::NotInThisTerm;
+        }
     }
 
     /// Takes the last steps of a change when the configuration in force is committed: notifies removed
-    /// members, leaves a joint configuration, and steps down if this leader lost its vote.
+    /// members, leaves a joint configuration, and hands over if this leader lost its vote.
     #[inline]
     pub(super) fn finish_configuration_change(&mut self, out: &mut Outputs) {
         let Role::Leader(leader) = &self.role else { return };
@@ -140,10 +143,8 @@ impl RaftNode {
         if self.configurations.current().auto_leave() {
             let next = self.configurations.current().left();
             self.append_configuration(next, out);
-        } else if !self.is_voter() && self.options.step_down_on_removal {
-            // The others learn that the change is committed, and can elect a new leader.
-            self.broadcast(out, |_| Some(Content::Nothing));
-            self.become_follower(None, out);
+        } else if self.is_leaving() {
+            self.leave(out);
         }
     }
 

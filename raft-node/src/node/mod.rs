@@ -5,6 +5,7 @@
 
 pub(crate) mod append;
 mod append_response;
+mod compaction;
 mod election;
 mod membership;
 mod pre_vote;
@@ -51,7 +52,7 @@ pub struct RaftNode {
     pub(crate) commit_index: LogIndex,
     /// The last index that was handed to the state machine.
     pub(crate) applied_index: LogIndex,
-    /// The last index that the host reported as applied; used only with an apply window.
+    /// The last index that the host reported as applied; used only if the options limit what is unapplied.
     host_applied_index: LogIndex,
     snapshot: Option<Arc<Snapshot>>,
     /// Compactions that wait for a write, oldest first: the write, and the new base of the log.
@@ -64,8 +65,8 @@ pub struct RaftNode {
     /// When the node last heard from a leader, of any term. With leases also the time of the start, because
     /// the node may have heard from a leader before it.
     pub(crate) leader_heard_at: Option<LocalTime>,
-    /// Reads of this node's host that were forwarded to the leader, oldest first.
-    forwarded_reads: Vec<ReadId>,
+    /// Reads of this node's host that were forwarded to the leader, oldest first, and when each was last sent.
+    forwarded_reads: Vec<(ReadId, LocalTime)>,
 }
 
 /// What the current step has changed that affects timers. Reported at the end of the step, so that it sets
@@ -87,9 +88,8 @@ struct TimerChanges {
 impl RaftNode {
     /// Processes one input and appends to `out` what the host must do. Invalid input never panics.
     ///
-    /// `now` is the host's monotonic clock. It matters only for leases, quorum checks, the protection of a
-    /// live leader, and the timeout of a leadership transfer: see [`Options::check_quorum`],
-    /// [`Options::lease_reads`] and [`Input::Transfer`].
+    /// `now` is the host's monotonic clock. The [crate documentation](crate#the-contract-of-a-step) lists what
+    /// depends on it.
     pub fn step(&mut self, now: LocalTime, input: Input, out: &mut Outputs) {
         self.begin_step(now);
         // The frequent inputs first, as `if`s: they predict better than a jump table.
@@ -392,6 +392,35 @@ impl RaftNode {
     fn send_when_durable(&mut self, to: NodeId, message: Message, out: &mut Outputs) {
         bug_hook!(self.send_when_durable(to, &message, out));
         self.durability.send_when_durable(to, message, out);
+    }
+
+    /// Sends a message that rests only on the term, without waiting for writes of the log.
+    #[inline]
+    fn send_in_term(&mut self, to: NodeId, message: Message, out: &mut Outputs) {
+        if self.is_term_durable() {
+            out.push(Output::Send { to, message });
+        } else {
+            self.send_when_durable(to, message, out);
+        }
+    }
+
+    #[inline]
+    fn is_term_durable(&self) -> bool {
+        bug_hook!(self.is_term_durable());
+        self.durability.is_hard_state_durable()
+    }
+
+    /// Returns whether the state machine lags so far behind that the node takes no more entries.
+    ///
+    /// Only committed entries count: the others may need later entries to become committed.
+    #[inline]
+    fn is_backlogged(&self) -> bool {
+        let max = self.options.unapplied_entries_max;
+        if max == 0 {
+            return false;
+        }
+        bug_hook!(self.is_backlogged());
+        self.commit_index.0.saturating_sub(self.host_applied_index.0) >= max
     }
 
     /// Returns whether this node's vote counts in a majority.

@@ -16,7 +16,7 @@ impl RaftNode {
             && self.options.forward_proposals
         {
             let term = self.hard_state.term;
-            self.send_when_durable(to, Message::Forward { term, payload }, out);
+            self.send_in_term(to, Message::Forward { term, payload }, out);
             return out.push(Output::Forwarded { to });
         }
         if let Err(reason) = self.admit(payload.len()) {
@@ -43,6 +43,9 @@ impl RaftNode {
         let leader = self.leading()?;
         if leader.transfer.is_some() {
             return Err(Refusal::Transferring);
+        }
+        if self.is_backlogged() {
+            return Err(Refusal::TooMuchUnapplied);
         }
         let max = self.options.uncommitted_bytes_max;
         if max > 0
@@ -98,7 +101,7 @@ impl RaftNode {
     /// Sends new entries to all followers except those that are being probed: they have a message to answer
     /// first.
     #[inline]
-    fn replicate(&mut self, out: &mut Outputs) {
+    pub(super) fn replicate(&mut self, out: &mut Outputs) {
         self.broadcast(out, |progress| {
             (progress.state == ProgressState::Replicate).then_some(Content::Entries)
         });

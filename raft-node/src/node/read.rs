@@ -9,6 +9,7 @@ use std::collections::VecDeque;
 
 use super::RaftNode;
 use super::replicate::Content;
+use crate::entry::{Entries, Entry, EntryKind};
 use crate::message::Message;
 use crate::role::{Follower, Leader, Role, WaitingRead};
 use crate::step::{Output, Outputs, ReadMode, ReadRefusal};
@@ -36,19 +37,32 @@ impl RaftNode {
         }
     }
 
-    /// Asks the leader for a read index. If the request is lost, the read waits until the term ends or too
-    /// many later reads wait.
+    /// Asks the leader for a read index.
     fn forward_read(&mut self, leader: NodeId, id: ReadId, out: &mut Outputs) {
         if self.forwarded_reads.len() == WAITING_MAX {
-            let oldest = self.forwarded_reads.remove(0);
+            let (oldest, _) = self.forwarded_reads.remove(0);
             out.push(Output::ReadRefused { id: oldest, reason: ReadRefusal::TooMany });
         }
-        self.forwarded_reads.push(id);
-        self.send_when_durable(leader, Message::ReadIndex { term: self.hard_state.term, id }, out);
+        self.forwarded_reads.push((id, self.now));
+        self.send_in_term(leader, Message::ReadIndex { term: self.hard_state.term, id }, out);
+    }
+
+    /// Asks again for the reads that have waited for an election timeout: a message was lost.
+    #[cold]
+    pub(super) fn repeat_forwarded_reads(&mut self, leader: NodeId, out: &mut Outputs) {
+        for position in 0..self.forwarded_reads.len() {
+            let (id, sent_at) = self.forwarded_reads[position];
+            if self.now.since(sent_at) >= self.options.election_timeout_ns.0 {
+                self.forwarded_reads[position].1 = self.now;
+                self.send_in_term(leader, Message::ReadIndex { term: self.hard_state.term, id }, out);
+            }
+        }
     }
 
     pub(super) fn on_read_index(&mut self, from: NodeId, term: Term, id: ReadId, out: &mut Outputs) {
-        if term != self.hard_state.term || !self.wait_for_quorum(id, Some(from), out) {
+        let is_this = |read: &WaitingRead| (read.id, read.asker) == (id, Some(from));
+        let waits = matches!(&self.role, Role::Leader(leader) if leader.reads.iter().any(is_this));
+        if term != self.hard_state.term || !(waits || self.wait_for_quorum(id, Some(from), out)) {
             self.answer_read(Some(from), id, None, out);
         }
     }
@@ -63,8 +77,13 @@ impl RaftNode {
         if term != self.hard_state.term {
             return;
         }
-        let Some(position) = self.forwarded_reads.iter().position(|read| *read == id) else { return };
+        let Some(position) = self.forwarded_reads.iter().position(|(read, _)| *read == id) else { return };
         self.forwarded_reads.remove(position);
+        // The index is committed, and an entry of this term is the leader's. Without this, the read would
+        // wait for the next heartbeat.
+        if let Some(index) = index.filter(|index| self.log.term_at(*index) == Some(term)) {
+            self.commit_to(index, out);
+        }
         self.answer_read(None, id, index, out);
     }
 
@@ -83,8 +102,21 @@ impl RaftNode {
     pub(crate) fn join_round(&mut self, id: ReadId, asker: Option<NodeId>, out: &mut Outputs) {
         let Role::Leader(leader) = &mut self.role else { return };
         leader.reads.push_back(WaitingRead { id, asker, round: leader.round });
-        self.broadcast(out, |_| Some(Content::Nothing));
+        self.broadcast(out, |_| Some(Content::Confirmation));
         self.on_round_progress(out);
+        self.append_noop_for_reads(out);
+    }
+
+    /// Appends an empty entry if reads wait for an entry of this term, and there is none. Not during a
+    /// transfer: the successor would lose its election.
+    pub(super) fn append_noop_for_reads(&mut self, out: &mut Outputs) {
+        bug_hook!(self.append_noop_for_reads());
+        let Role::Leader(leader) = &self.role else { return };
+        if self.log.last_index() < leader.first_index && !leader.reads.is_empty() && leader.transfer.is_none()
+        {
+            self.append(Entries::One(Entry { term: self.hard_state.term, kind: EntryKind::Noop }), out);
+            self.replicate(out);
+        }
     }
 
     /// Returns whether the leader has committed an entry of its own term, and so knows everything that was
@@ -125,7 +157,7 @@ impl RaftNode {
     fn answer_read(&mut self, to: Option<NodeId>, id: ReadId, index: Option<LogIndex>, out: &mut Outputs) {
         let term = self.hard_state.term;
         match (to, index) {
-            (Some(to), _) => self.send_when_durable(to, Message::ReadIndexResponse { term, id, index }, out),
+            (Some(to), _) => self.send_in_term(to, Message::ReadIndexResponse { term, id, index }, out),
             (None, Some(index)) => out.push(Output::ReadReady { id, index }),
             (None, None) => out.push(Output::ReadRefused { id, reason: ReadRefusal::LeaderLost }),
         }
@@ -138,9 +170,9 @@ impl RaftNode {
         }
     }
 
-    /// Refuses the reads that were forwarded to the leader of a term that is over.
+    /// Refuses the reads that were forwarded to a leader that is gone.
     pub(super) fn refuse_forwarded_reads(&mut self, out: &mut Outputs) {
-        for id in self.forwarded_reads.drain(..) {
+        for (id, _) in self.forwarded_reads.drain(..) {
             out.push(Output::ReadRefused { id, reason: ReadRefusal::LeaderLost });
         }
     }

@@ -7,7 +7,7 @@ use crate::config::Options;
 use crate::entry::{Entries, Entry, EntryKind};
 use crate::log::Log;
 use crate::membership::MemberIndex;
-use crate::message::Message;
+use crate::message::{Message, WITHOUT_QUORUM};
 use crate::payload::Payload;
 use crate::progress::{InFlightMax, Progress, ProgressState};
 use crate::role::{Leader, Role};
@@ -34,15 +34,15 @@ impl RaftNode {
     }
 
     pub(super) fn on_heartbeat_timeout(&mut self, out: &mut Outputs) {
-        if !self.check_quorum(out) {
+        if !self.check_quorum(out) || !self.continue_transfer(out) {
             return;
         }
         out.push(Output::RearmTimer(Timer::Heartbeat));
-        self.continue_transfer(out);
+        self.resume_compaction(out);
         self.begin_round();
+        bug_hook!(self.on_heartbeat_timeout(out));
         self.broadcast(out, |progress| match progress.state {
-            ProgressState::Probe => Some(Content::Entries),
-            ProgressState::Replicate => Some(Content::Nothing),
+            ProgressState::Probe | ProgressState::Replicate => Some(Content::Nothing),
             ProgressState::Snapshot => Some(Content::SnapshotChunk),
         });
         self.on_round_progress(out);
@@ -59,7 +59,7 @@ impl RaftNode {
 
     /// Sends each other member the content that `content` chooses for it, if any.
     #[inline]
-    pub(super) fn broadcast(&mut self, out: &mut Outputs, content: impl Fn(&Progress) -> Option<Content>) {
+    pub(crate) fn broadcast(&mut self, out: &mut Outputs, content: impl Fn(&Progress) -> Option<Content>) {
         let Some((sender, followers)) = self.replication() else { return };
         for (position, progress) in followers.iter_mut().enumerate() {
             if sender.members.ids()[position] != sender.id
@@ -82,6 +82,7 @@ impl RaftNode {
             term: hard_state.term,
             commit_index: *commit_index,
             round: leader.round,
+            round_mark: if leader.lacks_quorum { WITHOUT_QUORUM } else { 0 },
             log,
             snapshot: snapshot.as_ref(),
             options,
@@ -92,12 +93,15 @@ impl RaftNode {
 
 /// What a message of the leader carries.
 #[derive(Clone, Copy)]
-pub(super) enum Content {
+pub(crate) enum Content {
+    /// A heartbeat, which also asks whether all earlier messages have arrived.
     Nothing,
+    /// A heartbeat that asks nothing, so that it can overtake entries without causing them to be sent again.
+    Confirmation,
     /// The entries that the follower lacks, as far as the limits allow. Not for a follower that receives a
     /// snapshot.
     Entries,
-    /// No entries, and the snapshot chunk that has not been answered.
+    /// No entries, and the current snapshot chunk if it is overdue.
     SnapshotChunk,
 }
 
@@ -108,6 +112,7 @@ pub(crate) struct Sender<'a> {
     term: Term,
     commit_index: LogIndex,
     round: u64,
+    round_mark: u64,
     pub(super) log: &'a Log,
     snapshot: Option<&'a Arc<Snapshot>>,
     options: &'a Options,
@@ -116,28 +121,32 @@ pub(crate) struct Sender<'a> {
 impl Sender<'_> {
     #[inline]
     pub(super) fn send(&self, position: usize, progress: &mut Progress, content: Content, out: &mut Outputs) {
-        let prev = progress.next.prev();
+        let prev = match content {
+            Content::Entries if !progress.has_room(self.in_flight_max()) => return,
+            Content::Confirmation
+                if progress.state == ProgressState::Replicate && progress.matched >= self.log.base().0 =>
+            {
+                progress.matched
+            }
+            Content::SnapshotChunk => {
+                self.repeat_chunk(position, progress, out);
+                progress.last_sent()
+            }
+            Content::Nothing | Content::Confirmation | Content::Entries => progress.last_sent(),
+        };
         let Some(prev_term) = self.term_at(prev, progress) else {
             return self.begin_snapshot(position, progress, out);
         };
-        let entries = match content {
-            Content::Nothing => Entries::None,
-            Content::Entries
-                if progress.state == ProgressState::Replicate && !progress.has_room(self.in_flight_max()) =>
-            {
-                return;
-            }
-            Content::Entries => self.entries_from(progress.next),
-            Content::SnapshotChunk => {
-                self.send_chunk(position, progress, out);
-                Entries::None
-            }
+        let entries = if matches!(content, Content::Entries) {
+            self.entries_from(progress.next)
+        } else {
+            Entries::None
         };
-        if progress.state == ProgressState::Replicate {
-            progress.next = progress.next.advanced_by(entries.len());
-            if self.in_flight_max().is_limited() && !entries.is_empty() {
+        if !entries.is_empty() {
+            progress.advance(entries.len());
+            if self.in_flight_max().is_limited() {
                 let bytes = entries.as_slice().iter().map(|entry| u64::from(entry.bytes())).sum();
-                progress.sent(progress.next.prev(), bytes);
+                progress.sent(progress.last_sent(), bytes);
             }
         }
         self.append(self.members.ids()[position], (prev, prev_term), entries, out);
@@ -166,7 +175,7 @@ impl Sender<'_> {
         entries: Entries,
         out: &mut Outputs,
     ) {
-        let (term, leader_commit, round) = (self.term, self.commit_index, self.round);
+        let (term, leader_commit, round) = (self.term, self.commit_index, self.round | self.round_mark);
         let message =
             Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, round };
         out.push(Output::Send { to, message });
@@ -193,6 +202,7 @@ impl Sender<'_> {
 
     #[inline]
     fn in_flight_max(&self) -> InFlightMax {
+        bug_hook!(self.in_flight_max());
         let Options { in_flight_messages_max, in_flight_bytes_max, .. } = self.options;
         InFlightMax { messages: *in_flight_messages_max, bytes: *in_flight_bytes_max }
     }
@@ -205,18 +215,38 @@ impl Sender<'_> {
         self.send_chunk(position, progress, out);
     }
 
-    /// Returns to sending entries if the follower no longer needs the snapshot.
+    /// Returns to sending entries if the follower no longer needs the snapshot. Sends the latest one if the
+    /// snapshot has arrived, but the log was compacted beyond it.
     #[inline]
-    pub(super) fn end_snapshot(&self, progress: &mut Progress) {
+    pub(super) fn end_snapshot(&self, position: usize, progress: &mut Progress, out: &mut Outputs) {
+        let Some(transfer) = &progress.snapshot else { return };
         bug_hook!(self.end_snapshot());
-        if progress.state == ProgressState::Snapshot && self.log.term_at(progress.matched).is_some() {
+        if self.log.term_at(progress.matched).is_some() {
             progress.snapshot_done();
+        } else if transfer.meta.index <= progress.matched {
+            self.begin_snapshot(position, progress, out);
+        }
+    }
+
+    /// Sends the current chunk again if it is overdue. Starts over if the log no longer continues the
+    /// snapshot, as after a long outage of the follower.
+    #[cold]
+    fn repeat_chunk(&self, position: usize, progress: &mut Progress, out: &mut Outputs) {
+        let Some(transfer) = progress.snapshot.as_ref().filter(|transfer| transfer.is_overdue) else {
+            return;
+        };
+        if transfer.meta.index < self.log.base().0 {
+            self.begin_snapshot(position, progress, out);
+        } else {
+            self.send_chunk(position, progress, out);
         }
     }
 
     /// Sends the current chunk of the snapshot, for the first time or again.
-    pub(super) fn send_chunk(&self, position: usize, progress: &Progress, out: &mut Outputs) {
-        let Some(transfer) = &progress.snapshot else { return };
+    pub(super) fn send_chunk(&self, position: usize, progress: &mut Progress, out: &mut Outputs) {
+        let Some(transfer) = &mut progress.snapshot else { return };
+        transfer.is_overdue = false;
+        progress.retry_round = self.round + 1;
         bug_hook!(self.send_chunk());
         let data = &transfer.snapshot.data;
         let start = usize::try_from(transfer.offset).unwrap_or(usize::MAX).min(data.len());
@@ -224,7 +254,7 @@ impl Sender<'_> {
         let chunk = &data[start..data.len().min(start.saturating_add(len))];
         let message = Message::InstallSnapshot {
             term: self.term,
-            round: self.round,
+            round: self.round | self.round_mark,
             meta: Arc::clone(&transfer.meta),
             offset: transfer.offset,
             total: data.len() as u64,

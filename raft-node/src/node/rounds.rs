@@ -5,6 +5,7 @@
 //! a quorum has answered a round, that round and all earlier ones are confirmed.
 
 use super::RaftNode;
+use crate::message::NO_ROUND;
 use crate::role::{Leader, Role};
 use crate::step::Outputs;
 
@@ -16,9 +17,10 @@ use crate::step::Outputs;
 const ROUNDS_MAX: usize = 64;
 
 impl RaftNode {
-    /// Starts a round. A response to anything sent from now on shows that this node led at this moment.
-    pub(super) fn begin_round(&mut self) {
-        let Role::Leader(leader) = &mut self.role else { return };
+    /// Starts a round, and returns its number. A response to anything sent from now on shows that this node
+    /// led at this moment.
+    pub(super) fn begin_round(&mut self) -> u64 {
+        let Role::Leader(leader) = &mut self.role else { return NO_ROUND };
         leader.round += 1;
         if let Some(own) = self.position {
             leader.progress[own].round = leader.round;
@@ -27,6 +29,7 @@ impl RaftNode {
         if self.options.lease_reads && leader.rounds.len() < ROUNDS_MAX {
             leader.rounds.push_back((leader.round, self.now));
         }
+        leader.round
     }
 
     /// Renews the lease and releases reads, after a response or after a round that needs no other node.
@@ -61,13 +64,10 @@ impl RaftNode {
     }
 
     /// Returns whether no other node can lead now, by the clocks (thesis §6.4.1).
-    ///
-    /// After a TimeoutNow there is no lease in this term, because the other voters do not hold up that
-    /// election.
     pub(super) fn has_lease(&self) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         bug_hook!(self.has_lease(leader));
-        !leader.sent_timeout_now && self.is_within_lease(leader)
+        leader.may_use_lease() && self.is_within_lease(leader)
     }
 
     pub(crate) fn is_within_lease(&self, leader: &Leader) -> bool {
@@ -76,22 +76,21 @@ impl RaftNode {
     }
 
     /// Steps down if no quorum was heard within the longest election timeout, because another leader may have
-    /// been elected (thesis §6.2). Returns whether the node still leads.
+    /// been elected (thesis §6.2). Without the option, only tells the followers. Returns whether the node
+    /// still leads.
     pub(super) fn check_quorum(&mut self, out: &mut Outputs) -> bool {
-        let Role::Leader(Leader { progress, .. }) = &self.role else { return false };
         bug_hook!(self.check_quorum());
-        if !self.options.check_quorum {
-            return true;
-        }
+        let Role::Leader(leader) = &mut self.role else { return false };
         let longest = self.options.election_timeout_ns.1;
-        let is_active = |(position, heard_at)| {
-            u8::from(Some(position) == self.position || self.now.since(heard_at) <= longest)
-        };
-        let active = progress.iter().map(|progress| progress.heard_at).enumerate().map(is_active);
-        let has_quorum = self.members.quorum_value(active, 0).is_some();
-        if !has_quorum {
+        let active = leader.progress.iter().enumerate().map(|(position, progress)| {
+            Some(position) == self.position || self.now.since(progress.heard_at) <= longest
+        });
+        leader.lacks_quorum =
+            !active.clone().all(|is_active| is_active) && self.members.quorum_value(active, false).is_none();
+        let steps_down = leader.lacks_quorum && self.options.check_quorum;
+        if steps_down {
             self.become_follower(None, out);
         }
-        has_quorum
+        !steps_down
     }
 }

@@ -1,4 +1,4 @@
-//! Snapshots: taking them, compacting the log, sending them, and installing those of a leader (Raft §7).
+//! Sending snapshots, and installing those of a leader (Raft §7).
 
 use std::sync::Arc;
 
@@ -6,7 +6,6 @@ use super::RaftNode;
 use crate::membership::{Configuration, ConfigurationHistory};
 use crate::message::{Message, NO_ROUND};
 use crate::payload::Payload;
-use crate::progress::ProgressState;
 use crate::step::{Event, Output, Outputs, Refusal};
 use crate::storage::{Snapshot, SnapshotMeta};
 use crate::types::{LogIndex, NodeId, Term};
@@ -39,65 +38,7 @@ impl IncomingSnapshot {
 }
 
 impl RaftNode {
-    /// Takes the host's snapshot of its state machine as of `index`.
-    pub(super) fn on_snapshot(&mut self, index: LogIndex, data: Arc<[u8]>, out: &mut Outputs) {
-        let latest = self.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.index);
-        let (Some(term), true) = (self.log.term_at(index), index > latest && index <= self.applied_index)
-        else {
-            return;
-        };
-        let membership = Arc::clone(self.configuration_at(index));
-        // A node that has just joined may not know the configuration at that index yet.
-        if membership.is_empty() {
-            return;
-        }
-        let snapshot = Arc::new(Snapshot { index, term, membership, data });
-        self.snapshot = Some(Arc::clone(&snapshot));
-        self.durability.snapshot_taken(snapshot);
-        out.push(Output::Event(Event::SnapshotTaken { index, term }));
-        self.on_compact(self.options.snapshot_keep, out);
-    }
-
-    fn configuration_at(&self, index: LogIndex) -> &Arc<Configuration> {
-        bug_hook!(self.configuration_at());
-        self.configurations.at(index)
-    }
-
-    /// Drops the entries that the snapshot covers, except the last `keep` of them.
-    pub(super) fn on_compact(&mut self, keep: u64, out: &mut Outputs) {
-        let Some(latest) = self.snapshot.as_ref().map(|snapshot| snapshot.index) else { return };
-        bug_hook!(self.on_compact(out));
-        self.compact_when_durable(LogIndex(latest.0.saturating_sub(keep)), out);
-    }
-
-    /// Drops the entries up to `base` once the snapshot that replaces them is durable.
-    pub(crate) fn compact_when_durable(&mut self, base: LogIndex, out: &mut Outputs) {
-        let promised = self.pending_compactions.back().map_or_else(|| self.log.base().0, |(_, base)| *base);
-        if base <= promised {
-            return;
-        }
-        let write = self.durability.latest_write();
-        if self.durability.is_durable(write) {
-            self.compact(base, out);
-        } else {
-            // Keep the earlier compactions: if snapshots were taken faster than they become durable, nothing
-            // would ever be dropped.
-            self.pending_compactions.push_back((write, base));
-        }
-    }
-
-    /// Drops the entries up to `base`. The snapshot that holds them is durable.
-    #[cold]
-    pub(super) fn compact(&mut self, base: LogIndex, out: &mut Outputs) {
-        if base > self.log.base().0 && self.log.term_at(base).is_some() {
-            self.log.compact(base);
-            self.configurations.compact(base);
-            self.durability.log_compacted(base);
-            out.push(Output::Event(Event::Compacted { base }));
-        }
-    }
-
-    pub(super) fn on_send_snapshot(&mut self, to: NodeId, out: &mut Outputs) {
+    pub(crate) fn on_send_snapshot(&mut self, to: NodeId, out: &mut Outputs) {
         let reason = match (self.leading(), self.members.position(to)) {
             (Err(reason), _) => reason,
             (Ok(_), Some(position)) if to != self.id => {
@@ -117,7 +58,7 @@ impl RaftNode {
         &mut self,
         from: NodeId,
         term: Term,
-        round: u64,
+        mut round: u64,
         chunk: Chunk,
         out: &mut Outputs,
     ) {
@@ -125,8 +66,10 @@ impl RaftNode {
         let is_stale = term < self.hard_state.term;
         let (received, done) = if is_stale {
             (0, false)
-        } else if !self.follow(from, out) {
+        } else if !self.follow(from, &mut round, out) {
             return;
+        } else if self.is_backlogged() {
+            return self.stall(from, round, out);
         } else if self.has_contents_of(&chunk.meta) {
             // Keep the chunks of a newer snapshot (etcd `snapshot_succeed_via_app_resp.txt`).
             self.incoming_snapshot.take_if(|incoming| incoming.meta.index <= index);
@@ -137,7 +80,11 @@ impl RaftNode {
         };
         let (term, round) = (self.hard_state.term, if is_stale { NO_ROUND } else { round });
         let response = Message::InstallSnapshotResponse { term, round, index, received, done };
-        self.send_when_durable(from, response, out);
+        if done {
+            self.send_when_durable(from, response, out);
+        } else {
+            self.send_in_term(from, response, out);
+        }
     }
 
     /// Returns whether the node already has everything that a snapshot holds: it has the last entry, or has
@@ -184,6 +131,8 @@ impl RaftNode {
         self.log.reset(index, term);
         self.durability.log_replaced(Arc::clone(&snapshot), committed);
         self.pending_compactions.clear();
+        // Frees the old log on the disk. A node that keeps getting snapshots takes none of its own.
+        self.pending_compactions.push_back((self.durability.latest_write(), index));
         (self.commit_index, self.applied_index, self.host_applied_index) = (index, index, index);
         out.push(Output::Event(Event::SnapshotInstalled { index, term }));
         self.snapshot = Some(Arc::clone(&snapshot));
@@ -218,7 +167,7 @@ impl RaftNode {
         let Some(position) = self.note_response(from, term, round) else { return };
         if done {
             self.on_accepted(from, position, index, out);
-            self.send_newer_snapshot(from, out);
+            bug_hook!(self.on_snapshot_done(from, out));
         } else if let Some((sender, followers)) = self.replication() {
             let progress = &mut followers[position];
             if let Some(transfer) = &mut progress.snapshot
@@ -226,26 +175,16 @@ impl RaftNode {
                 && received <= transfer.snapshot.data.len() as u64
             {
                 let advanced = received > transfer.offset;
-                // A follower that has lost its chunks gets them again with the next heartbeat, because this
-                // response may just be late.
-                transfer.offset = received;
+                // A lower count is late if it is from a round before the current chunk. If not, the follower
+                // may have lost its chunks, and gets them again with the next heartbeat.
+                if advanced || (received < transfer.offset && round + 1 >= progress.retry_round) {
+                    (transfer.offset, transfer.is_overdue) = (received, true);
+                }
                 if advanced {
                     sender.send_chunk(position, progress, out);
                 }
             }
         }
         self.on_round_progress(out);
-    }
-
-    /// Sends another snapshot if the log was compacted beyond the one that has arrived.
-    fn send_newer_snapshot(&mut self, to: NodeId, out: &mut Outputs) {
-        let Some(position) = self.members.position(to) else { return };
-        let Some((sender, followers)) = self.replication() else { return };
-        let progress = &mut followers[position];
-        if progress.state == ProgressState::Snapshot
-            && progress.snapshot.as_ref().is_some_and(|transfer| transfer.meta.index <= progress.matched)
-        {
-            sender.begin_snapshot(position, progress, out);
-        }
     }
 }

@@ -1,10 +1,10 @@
-//! Leadership transfer (thesis §3.10).
+//! Leadership transfer (thesis §3.10), on request or because the leader was removed.
 
 use super::RaftNode;
 use super::replicate::Content;
 use crate::message::Message;
 use crate::progress::ProgressState;
-use crate::role::{Follower, Role, Transfer};
+use crate::role::{Follower, LeaseUse, Role, Transfer};
 use crate::step::{Output, Outputs, Refusal};
 use crate::types::{NodeId, Term};
 
@@ -38,26 +38,78 @@ impl RaftNode {
     /// Tells the successor to campaign, if `from` is the successor and has the whole log.
     #[inline]
     pub(super) fn hand_over_if_caught_up(&mut self, from: NodeId, out: &mut Outputs) {
-        let Role::Leader(leader) = &mut self.role else { return };
-        if leader.transfer.is_none_or(|transfer| transfer.to != from) {
+        let Role::Leader(leader) = &self.role else { return };
+        if leader.transfer.is_none_or(|transfer| transfer.to != from) || self.is_leaving() {
             return;
         }
-        let Some(position) = self.members.position(from) else { return };
-        if leader.progress[position].matched == self.log.last_index() {
-            leader.sent_timeout_now = true;
+        let (Some(position), Role::Leader(leader)) = (self.members.position(from), &mut self.role) else {
+            return;
+        };
+        let successor = &leader.progress[position];
+        // With an empty log, a successor that has not answered yet would count as one without leases.
+        let is_known = successor.round > 0 || !self.options.lease_reads;
+        if is_known && successor.matched == self.log.last_index() {
+            // Only the latest response counts: the successor may have restarted with other options.
+            let supports_leases = successor.lease_round == successor.round;
+            let is_voter = self.position.is_some_and(|own| self.members.is_voter(own));
+            let lease_use =
+                if supports_leases && is_voter { LeaseUse::WhileVoter } else { LeaseUse::NotInThisTerm };
+            leader.lease_use = leader.lease_use.max(lease_use);
             out.push(Output::Send { to: from, message: Message::TimeoutNow { term: self.hard_state.term } });
         }
     }
 
     /// With each heartbeat, gives up an expired transfer, or repeats the TimeoutNow in case it was lost.
-    pub(super) fn continue_transfer(&mut self, out: &mut Outputs) {
-        let Role::Leader(leader) = &mut self.role else { return };
-        let Some(Transfer { to, deadline }) = leader.transfer else { return };
-        if self.now >= deadline {
-            leader.transfer = None;
-        } else {
-            self.hand_over_if_caught_up(to, out);
+    /// Returns whether the node still leads.
+    #[inline]
+    pub(super) fn continue_transfer(&mut self, out: &mut Outputs) -> bool {
+        let Role::Leader(leader) = &mut self.role else { return false };
+        match leader.transfer {
+            Some(Transfer { to, deadline }) if self.now < deadline => self.hand_over_if_caught_up(to, out),
+            Some(_) => {
+                leader.transfer = None;
+                if self.is_leaving() {
+                    self.step_down_for(None, out);
+                    return false;
+                }
+                self.append_noop_for_reads(out);
+            }
+            None => {}
         }
+        true
+    }
+
+    /// Returns whether this leader must go, because a committed configuration gives it no vote.
+    pub(super) fn is_leaving(&self) -> bool {
+        !self.is_voter() && self.options.step_down_on_removal && !self.is_change_pending()
+    }
+
+    /// Hands over to the voter with the longest log as soon as everything is committed, and takes no commands
+    /// until then. A removed follower would never learn whether its last entries were committed.
+    pub(super) fn leave(&mut self, out: &mut Outputs) {
+        bug_hook!(self.leave(out));
+        let Role::Leader(leader) = &mut self.role else { return };
+        let asked = leader.transfer.map(|transfer| transfer.to);
+        let members = self.members.ids().iter().zip(&leader.progress).enumerate();
+        let voters = members.filter(|(position, _)| self.members.is_voter(*position)).map(|(_, voter)| voter);
+        let successor =
+            voters.max_by_key(|(id, progress)| (progress.matched, Some(**id) == asked, progress.heard_at));
+        match successor.map(|(id, _)| *id) {
+            Some(to) if self.commit_index < self.log.last_index() => {
+                let deadline = self.now.after(self.options.election_timeout_ns.1);
+                leader.transfer.get_or_insert(Transfer { to, deadline });
+            }
+            successor => self.step_down_for(successor, out),
+        }
+    }
+
+    /// Tells the members what is committed and the successor to campaign, and steps down.
+    pub(crate) fn step_down_for(&mut self, successor: Option<NodeId>, out: &mut Outputs) {
+        self.broadcast(out, |_| Some(Content::Nothing));
+        if let Some(to) = successor {
+            out.push(Output::Send { to, message: Message::TimeoutNow { term: self.hard_state.term } });
+        }
+        self.become_follower(None, out);
     }
 
     /// Campaigns because the leader of this term asked for it.
@@ -69,6 +121,17 @@ impl RaftNode {
         };
         if term == self.hard_state.term && follows && self.is_voter() && term.next() != term {
             self.become_candidate(true, out);
+            if self.options.lease_reads {
+                self.wait_for_predecessor(from);
+            }
         }
+    }
+
+    /// Makes the candidacy depend on an answer of the old leader, which ends that node's lease. A removed
+    /// leader gives up its lease by itself, so it may be stopped at once.
+    fn wait_for_predecessor(&mut self, leader: NodeId) {
+        bug_hook!(self.wait_for_predecessor());
+        let Role::Candidate(candidate) = &mut self.role else { return };
+        candidate.predecessor = self.members.other_voters(self.id).find(|voter| *voter == leader);
     }
 }

@@ -255,6 +255,17 @@ pub(crate) fn rejected(term: u64, prev: u64, conflict_term: Option<u64>, conflic
     Message::AppendEntriesResponse { term: Term(term), round: 1, holds: false, result }
 }
 
+/// Moves a message to another round.
+pub(crate) fn in_round(number: u64, mut message: Message) -> Message {
+    match &mut message {
+        Message::AppendEntries { round, .. }
+        | Message::AppendEntriesResponse { round, .. }
+        | Message::InstallSnapshotResponse { round, .. } => *round = number,
+        other => panic!("cannot set the round of {other}"),
+    }
+    message
+}
+
 /// Returns the sent messages, each as `receiver: message`.
 pub(crate) fn sends(out: &[Output]) -> Vec<String> {
     let line = |output: &Output| {

@@ -211,6 +211,8 @@ pub(crate) fn options(rng: &mut Rng) -> Options {
         step_down_on_removal: !rng.one_in(4),
         priority: i64::from(rng.one_in(4)),
         apply_window: small(rng, &[0, 0, 2]),
+        catch_up_keep: limit(rng, &[0, 2, 10_000]),
+        unapplied_entries_max: limit(rng, &[0, 0, 0, 1, 8]),
         ..Options::default()
     }
 }

@@ -1,6 +1,6 @@
 //! The leader's side of replication (Raft §5.3, §5.4.2).
 
-use crate::host::{Host, accepted, append, events, rejected, sends, vote};
+use crate::host::{Host, accepted, append, events, in_round, rejected, sends, vote};
 use raft_node::{Input, LogIndex, Message, NodeId, Options, Output, Outputs, PeerProgress, Term};
 
 /// Returns a leader of three in term 2 whose log is 1/1. Its followers have the same log.
@@ -69,7 +69,8 @@ fn a_probed_follower_gets_one_message_until_it_answers() {
     assert_eq!(sends(&host.propose("x=1")), strings(&[]));
     assert_eq!(sends(&host.propose("x=2")), strings(&[]));
     let probe = |to: u16| format!("{to}: AppendEntries t2 prev 1/1 +2 commit 0");
-    assert_eq!(sends(&host.heartbeat()), [1, 2].map(probe));
+    let heartbeat = |to: u16| format!("{to}: AppendEntries t2 prev 1/1 +0 commit 0");
+    assert_eq!(sends(&host.heartbeat()), [1, 2].map(heartbeat));
     assert_eq!(sends(&host.receive(1, accepted(2, 1))), [probe(1)], "it answered the first probe");
     assert_eq!(host.peer(1), (4, 1));
     assert_eq!(sends(&host.propose("x=3")), ["1: AppendEntries t2 prev 3/2 +1 commit 0"]);
@@ -120,7 +121,7 @@ fn stale_rejections_are_ignored() {
         host.propose("x=1");
     }
     host.receive(1, accepted(2, 3));
-    let stale = [rejected(2, 3, Some(1), 1), rejected(2, 1, None, 1), rejected(2, 6, None, 1)];
+    let stale = [rejected(2, 2, Some(1), 1), rejected(2, 1, None, 1), rejected(2, 6, None, 1)];
     for message in stale {
         assert_eq!(host.receive(1, message.clone()), [], "{message}");
         assert_eq!(host.peer(1), (6, 3), "{message}");
@@ -131,9 +132,13 @@ fn stale_rejections_are_ignored() {
     );
     assert_eq!(host.peer(1), (5, 3));
     assert_eq!(host.receive(1, rejected(2, 5, None, 5)), [], "duplicated");
-    assert_eq!(host.receive(1, rejected(2, 3, None, 1)), [], "the logs are known to match there");
     assert_eq!(
-        sends(&host.receive(1, rejected(2, 4, Some(1), 1))),
+        host.receive(1, in_round(2, rejected(2, 3, None, 1))),
+        [],
+        "the logs are known to match there"
+    );
+    assert_eq!(
+        sends(&host.receive(1, in_round(2, rejected(2, 4, Some(1), 1)))),
         ["1: AppendEntries t2 prev 3/2 +2 commit 3"]
     );
     assert_eq!(host.peer(1), (4, 3), "never below the match index");

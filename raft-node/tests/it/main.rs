@@ -15,6 +15,7 @@ mod membership;
 mod mutations;
 mod options;
 mod reads;
+mod service;
 mod snapshot;
 mod snapshot_chunks;
 mod spec;

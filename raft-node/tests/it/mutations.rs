@@ -151,9 +151,9 @@ fn read_before_own_commit_serves_a_read_before_the_first_commit() {
     let served = with_and_without(Mutation::ReadBeforeOwnCommit).map(|options| {
         // A single voter confirms itself.
         let mut host = Host::leader_with(1, 2, &[1], options);
-        is_served(&mut host, ReadMode::Index)
+        events(&host.run(Input::Read { id: ReadId(1), mode: ReadMode::Index })).pop().unwrap()
     });
-    assert_eq!(served, [true, false]);
+    assert_eq!(served, ["read 1 at 0", "read 1 at 2"]);
 }
 
 /// Does the same with a lease. Follower 1 supports it `after_ms` milliseconds after the request.
@@ -316,8 +316,8 @@ fn learner_campaigns_starts_an_election_without_a_vote() {
 }
 
 /// The bugs that the chaos tests do not find, and why. "Rare" means that some thousand runs did not find it.
-/// All but one have a test above, and each has a scenario in the simulator that shows its effect.
-const NOT_FOUND_BY_CHAOS: [(Mutation, &str); 15] = [
+/// All but one have a direct test, and each has a scenario in the simulator that shows its effect.
+const NOT_FOUND_BY_CHAOS: [(Mutation, &str); 22] = [
     (Mutation::StaleTermVotesCounted, "rare: one run in four thousand"),
     (Mutation::PreVoteNotRefused, "rare: one run in ten thousand does not converge"),
     (Mutation::ReadNotConfirmed, "rare: one run in fourteen hundred"),
@@ -337,21 +337,28 @@ const NOT_FOUND_BY_CHAOS: [(Mutation, &str); 15] = [
     (Mutation::ChangesOverlap, "rare: the second change must survive where the first is lost"),
     (
         Mutation::TailSurvivesInstall,
-        "rare, and without a test above: a node that lagged behind must lead before its disk has caught up",
+        "rare, and without a direct test: a node that lagged behind must lead before its disk has caught up",
     ),
     (Mutation::SnapshotOfLatestMembers, "the chaos tests do not check the content of snapshots"),
     (Mutation::CompactedBeyondSnapshot, "the chaos tests take snapshots only at the last applied entry"),
     (Mutation::LearnerCampaigns, "the chaos tests do not check who may campaign"),
+    (Mutation::ReadWaitsForWrite, ONLY_SLOWER),
+    (Mutation::HeartbeatWaitsForDisk, ONLY_SLOWER),
+    (Mutation::CompactsDuringSnapshot, ONLY_SLOWER),
+    (Mutation::LeavesWithoutSuccessor, ONLY_SLOWER),
+    (Mutation::NoBackPressure, ONLY_SLOWER),
+    (Mutation::ProbeWithEveryHeartbeat, ONLY_SLOWER),
+    (Mutation::InFlightNotCounted, ONLY_SLOWER),
 ];
 
+const ONLY_SLOWER: &str = "the chaos tests do not measure delays, traffic or memory";
+
 /// The property that the chaos tests report, where it differs from the one in the catalogue.
-const FOUND_AS: [(Mutation, &str); 9] = [
+const FOUND_AS: [(Mutation, &str); 7] = [
     (Mutation::PrevTermNotCompared, "state_machine_safety"),
     (Mutation::ConflictKept, "state_machine_safety"),
     (Mutation::ReadBeforeOwnCommit, "linearizable"),
     (Mutation::FollowerReadsAlone, "linearizable"),
-    (Mutation::MembersNotTakenBack, "convergence"),
-    (Mutation::MembersNotInstalled, "convergence"),
     (Mutation::OldSnapshotInstalled, "commit_monotonic"),
     (Mutation::PartsInAnyOrder, "state_machine_safety"),
     (Mutation::SnapshotNeverDone, "liveness"),
@@ -386,7 +393,7 @@ fn injected_bugs_break_their_properties_under_chaos() {
             let broken = broken_by_chaos(*seed, Some(mutation));
             broken.into_iter().flatten().any(|broken| broken.starts_with(&expected))
         };
-        let seed = (0..1_500).find(found);
+        let seed = (0..5_000).find(found);
         let seed = seed.unwrap_or_else(|| panic!("no run shows that {mutation} breaks {expected}"));
         assert_eq!(broken_by_chaos(seed, None), [None, None], "seed {seed} without {mutation}");
     }

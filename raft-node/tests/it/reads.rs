@@ -94,21 +94,14 @@ fn a_leader_answers_a_followers_read_when_it_is_confirmed() {
     assert_eq!(sends(&Host::follower(1, &[]).receive(2, asked(1))), refused, "the node does not lead");
 }
 
-/// The read was confirmed in time, but its node has since reported it as refused.
 #[test]
-fn a_waiting_read_index_response_is_dropped_when_the_term_ends() {
-    for ends in [false, true] {
-        let mut host = settled(Options::default());
-        host.receive(2, Message::ReadIndex { term: Term(1), id: ReadId(8) });
-        host.step(Input::Propose("x=2".into()));
-        let confirmed = Input::Message { from: NodeId(1), message: accepted_in(2, 1, 1, false) };
-        assert_eq!(sends(&host.step(confirmed)), [""; 0], "it waits for the write");
-        if ends {
-            host.receive_only(1, append(2, 0, 0, &[], 0));
-        }
-        let sent = sends(&host.sync()).iter().any(|line| line.contains("ReadIndexResponse"));
-        assert_eq!(sent, !ends);
-    }
+fn a_read_index_response_does_not_wait_for_the_log_of_the_leader() {
+    let mut host = settled(Options::default());
+    host.receive(2, Message::ReadIndex { term: Term(1), id: ReadId(8) });
+    host.step(Input::Propose("x=2".into()));
+    let out = host.receive_only(1, accepted_in(2, 1, 1, false));
+    assert_eq!(sends(&out), ["2: ReadIndexResponse t1 read 8 at 1"]);
+    assert_eq!(sends(&host.sync()), [""; 0]);
 }
 
 #[test]
@@ -168,7 +161,7 @@ fn a_round_that_is_not_remembered_does_not_extend_the_lease() {
 }
 
 #[test]
-fn there_is_no_lease_without_supporters_or_after_a_timeout_now() {
+fn there_is_no_lease_without_supporters_or_during_a_transfer() {
     let mut unsupported = settled(options(true));
     unsupported.heartbeat();
     unsupported.receive(1, accepted_in(2, 1, 1, false));
@@ -179,13 +172,13 @@ fn there_is_no_lease_without_supporters_or_after_a_timeout_now() {
     assert_eq!(events(&read(&mut host, 1, ReadMode::Lease)), ["read 1 at 1"]);
     assert_eq!(sends(&host.run(Input::Transfer { to: NodeId(1) })), ["1: TimeoutNow t1"]);
     assert_eq!(events(&read(&mut host, 2, ReadMode::Lease)), [""; 0]);
-    // It still leads, but its TimeoutNow may arrive later.
+    // It gives the transfer up.
     host.wait(301);
     host.receive(1, accepted_in(3, 1, 1, true));
     host.heartbeat();
     assert_eq!((host.letter(), host.view().transferring_to), ('L', None));
     host.receive(1, accepted_in(4, 1, 1, true));
-    assert_eq!(events(&read(&mut host, 3, ReadMode::Lease)), [""; 0], "not in this term");
+    assert_eq!(events(&read(&mut host, 3, ReadMode::Lease)), ["read 3 at 1"]);
 }
 
 #[test]

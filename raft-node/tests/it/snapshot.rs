@@ -1,6 +1,6 @@
 //! Snapshots: taking, compacting, sending and installing them (Raft §7).
 
-use crate::host::{Host, accepted, append, events, rejected, sends, voters};
+use crate::host::{Host, accepted, append, events, in_round, rejected, sends, voters};
 use raft_node::{
     Durable, HardState, Input, LogIndex, Message, NodeId, Options, Output, Outputs, PersistId, Refusal,
     Snapshot, SnapshotMeta, Term,
@@ -111,16 +111,16 @@ fn a_follower_that_needs_compacted_entries_gets_the_snapshot_in_chunks() {
     let mut host = compacted();
     let line = |offset: u64, len: u64| format!("2: InstallSnapshot t2 snapshot 4/1 bytes {offset}+{len}/8");
     assert_eq!(sends(&host.receive(2, rejected(2, 5, None, 1))), [line(0, 3)]);
-    assert_eq!(
-        host.receive(2, received(2, 4, 0, false)),
-        [],
-        "this may be a late response, so the heartbeat repeats the chunk"
-    );
+    assert_eq!(host.receive(2, received(2, 4, 0, false)), [], "this may be a late response");
     assert_eq!(sends(&host.receive(2, received(2, 4, 3, false))), [line(3, 3)]);
     assert_eq!(host.receive(2, received(2, 4, 3, false)), [], "duplicated");
+    assert_eq!(sends(&host.heartbeat())[1..], ["2: AppendEntries t2 prev 4/1 +0 commit 6"]);
+    host.receive(2, in_round(3, rejected(2, 4, None, 1)));
     let again = sends(&host.heartbeat());
     assert_eq!(again[1..], [line(3, 3), "2: AppendEntries t2 prev 4/1 +0 commit 6".to_owned()]);
     host.receive(2, received(2, 4, 0, false));
+    assert_eq!(sends(&host.heartbeat()).len(), 2, "a late response repeats no chunk");
+    host.receive(2, in_round(4, received(2, 4, 0, false)));
     assert_eq!(sends(&host.heartbeat())[1], line(0, 3), "the follower has lost its chunks");
     assert_eq!(sends(&host.receive(2, received(2, 4, 6, false))), [line(6, 2)]);
     let out = host.receive(2, received(2, 4, 8, true));
@@ -144,6 +144,7 @@ fn a_snapshot_in_transfer_is_completed_before_a_newer_one_is_sent() {
     let mut host = compacted();
     host.receive(2, rejected(2, 5, None, 1));
     take(&mut host, 6, b"newer");
+    host.run(Input::Compact { keep: 0 });
     let out = host.receive(2, received(2, 4, 3, false));
     assert_eq!(sends(&out), ["2: InstallSnapshot t2 snapshot 4/1 bytes 3+3/8"]);
     let out = host.receive(2, received(2, 4, 8, true));
@@ -151,6 +152,8 @@ fn a_snapshot_in_transfer_is_completed_before_a_newer_one_is_sent() {
     let out = host.receive(2, received(2, 6, 3, false));
     assert_eq!(sends(&out), ["2: InstallSnapshot t2 snapshot 6/2 bytes 3+2/5"]);
     assert_eq!(host.receive(2, received(2, 4, 8, true)), [], "duplicated");
+    host.heartbeat();
+    host.receive(2, in_round(3, rejected(2, 6, None, 5)));
     assert_eq!(sends(&host.heartbeat())[1], "2: InstallSnapshot t2 snapshot 6/2 bytes 3+2/5");
 }
 

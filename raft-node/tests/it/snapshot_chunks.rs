@@ -100,7 +100,7 @@ fn without_losses_each_chunk_is_sent_once_and_in_order() {
     pair.assert_caught_up();
 }
 
-/// Each run loses a different message. The next heartbeat detects it.
+/// Each run loses a different message. The next heartbeat detects it, and the one after it repairs it.
 #[test]
 fn after_a_lost_message_the_transfer_continues_where_it_was() {
     let mut lost_chunks = 0;
@@ -118,8 +118,10 @@ fn after_a_lost_message_the_transfer_continues_where_it_was() {
             }
             count += 1;
         }
-        pair.heartbeat();
-        pair.settle();
+        for _ in 0..2 {
+            pair.heartbeat();
+            pair.settle();
+        }
         pair.assert_caught_up();
         let Some(was_chunk) = was_chunk else { break };
         lost_chunks += usize::from(was_chunk);
@@ -202,7 +204,7 @@ fn a_follower_acknowledges_a_snapshot_only_when_it_is_durable() {
     pair.heartbeat();
     pair.settle();
     pair.assert_caught_up();
-    assert_eq!(pair.offsets, [0, 3, 6, 9, 12, 12]);
+    assert_eq!(pair.offsets, [0, 3, 6, 9, 12]);
 }
 
 /// It leads a later term, so the old chunks are not mixed with the new ones.

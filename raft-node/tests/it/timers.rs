@@ -124,6 +124,6 @@ fn a_leader_after_a_transfer_has_no_election_timer() {
         "it supports a lease"
     );
     host.receive(1, Message::TimeoutNow { term: Term(1) });
-    assert_eq!(timers(&host.receive(2, vote(2, true))), ["cancel election", "set heartbeat"]);
+    assert_eq!(timers(&host.receive(1, vote(2, true))), ["cancel election", "set heartbeat"]);
     assert_eq!(host.run(Input::TimerFired(Timer::Election)), [], "it expired before it was cancelled");
 }

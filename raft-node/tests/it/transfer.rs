@@ -198,7 +198,8 @@ fn an_unreachable_follower_is_probed_from_its_match_index() {
     (0..3).for_each(|_| drop(host.propose("x=1")));
     host.run(Input::Unreachable(NodeId(1)));
     assert_eq!(host.peer(1), (1, 0));
-    assert_eq!(sends(&host.heartbeat())[0], "1: AppendEntries t1 prev 0/0 +3 commit 0");
+    assert_eq!(sends(&host.heartbeat())[0], "1: AppendEntries t1 prev 0/0 +0 commit 0");
+    assert_eq!(sends(&host.receive(1, accepted(1, 0))), ["1: AppendEntries t1 prev 0/0 +3 commit 0"]);
 }
 
 #[test]

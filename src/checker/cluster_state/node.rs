@@ -199,6 +199,7 @@ impl NodeState {
             | Note::ReadRefused { .. }
             | Note::StorageFailed { .. }
             | Note::StorageCorrupt { .. }
+            | Note::AwaitsSession { .. }
             | Note::Submitted { .. }
             | Note::Call(_)
             | Note::Return(_) => false,

@@ -56,7 +56,16 @@ const fn needs(property: Property) -> &'static [EventKind] {
         Property::Durability => &[Boot, Term, Vote, Append],
         Property::NoPanic => &[Panic],
         // `check-history` checks what clients saw. The other properties apply only to runs of the simulator.
-        Property::Linearizability | Property::Convergence | Property::Expectation => &[],
+        Property::Linearizability
+        | Property::Convergence
+        | Property::Expectation
+        | Property::Availability
+        | Property::LeaderStability
+        | Property::CatchUp
+        | Property::PlannedChange
+        | Property::BoundedState
+        | Property::ResendLimit
+        | Property::InFlightLimit => &[],
     }
 }
 

@@ -1,5 +1,6 @@
 //! All oracles at once.
 
+use super::flow_control::FlowControl;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
 use crate::cluster_state::{ClusterState, Differences, DiskState, Finding};
 use crate::record::{Note, Record};
@@ -16,6 +17,7 @@ pub struct Judge {
     cluster: ClusterState,
     committed: CommittedLog,
     violations: Violations,
+    flow_control: FlowControl,
     oracles: Oracles,
     linearizability: Linearizability,
     /// The nodes whose disks are damaged in a way that they may not detect.
@@ -43,6 +45,7 @@ macro_rules! show {
 
 mod observe;
 mod oracles;
+mod service;
 
 impl Judge {
     /// The kinds of record that the judge needs.
@@ -58,6 +61,7 @@ impl Judge {
             cluster: ClusterState::new(nodes),
             committed: CommittedLog::new(nodes),
             violations: Violations::default(),
+            flow_control: FlowControl::default(),
             oracles: Oracles::new(nodes),
             linearizability: Linearizability::default(),
             damaged_disks: BTreeMap::new(),
@@ -273,6 +277,7 @@ impl Judge {
             Note::Append { .. } | Note::Apply { .. } | Note::Persist { .. } | Note::Commit { .. } => {
                 unreachable!("`note` handles frequent notes")
             }
+            Note::AwaitsSession { .. } => {}
             Note::Submitted { .. } | Note::Call(_) | Note::Return(_) => {
                 self.linearizability.observe(stamp, record);
             }

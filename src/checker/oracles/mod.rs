@@ -36,6 +36,7 @@ mod durability;
 mod durable_vote;
 mod election_safety;
 mod exactly_once;
+mod flow_control;
 mod judge;
 mod leader_append_only;
 mod leader_completeness;
@@ -60,6 +61,7 @@ pub mod testing;
 mod violations;
 
 pub use committed_log::{Applied, Committed, CommittedLog};
+pub use flow_control::SendLimits;
 pub use judge::Judge;
 pub use linearizability::Linearizability;
 pub use violations::Violations;
@@ -129,6 +131,20 @@ macro_rules! properties {
                 "The scenario's assertions hold.";
             CandidateIsVoter, "candidate_is_voter", [candidate_is_voter],
                 "A node that knows it has no vote does not start an election (thesis §4.2.2).";
+            Availability, "availability", [],
+                "A connected quorum serves writes and every kind of read within a few round trips.";
+            LeaderStability, "leader_stability", [],
+                "A leader that a quorum can reach is not deposed (thesis §9.6).";
+            CatchUp, "catch_up", [],
+                "A connected follower catches up, even while clients write.";
+            PlannedChange, "planned_change", [],
+                "A transfer, or the removal or shutdown of the leader, costs less than an election timeout (thesis §3.10).";
+            BoundedState, "bounded_state", [],
+                "Logs, queues and sessions stay within the limits that the options set.";
+            ResendLimit, "resend_limit", [],
+                "A leader sends entries or snapshot chunks again only after a rejection or a timeout.";
+            InFlightLimit, "in_flight_limit", [],
+                "A leader keeps its limits for unacknowledged messages and bytes.";
         }
     };
 }

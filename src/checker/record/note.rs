@@ -193,6 +193,11 @@ pub enum Note {
     },
     /// A client's call returned, or the client gave it up.
     Return(Box<Return>),
+    /// A client has to open a session before its next call, or stops waiting for that without a call.
+    AwaitsSession {
+        /// Whether the wait begins.
+        waits: bool,
+    },
 }
 
 /// The description of a snapshot.
@@ -242,6 +247,8 @@ pub enum Refusal {
     BadChange,
     /// The target does not exist, or there is nothing to change.
     Impossible,
+    /// Too much is waiting to be applied.
+    TooMuchUnapplied,
 }
 
 impl Encode for SnapshotFacts {
@@ -300,6 +307,7 @@ impl Encode for Note {
             | Self::StorageFailed { .. }
             | Self::StorageCorrupt { .. }
             | Self::Call(_)
+            | Self::AwaitsSession { .. }
             | Self::Submitted { .. }
             | Self::Mending { .. }
             | Self::Return(_) => self.encode_rare(digest),
@@ -384,6 +392,7 @@ impl Note {
                 digest.word(24);
                 back.encode(digest);
             }
+            Self::AwaitsSession { waits } => digest.pair(28, u64::from(*waits)),
             Self::Submitted { client, number, command } => {
                 digest.pair(25 | client << 8, *number);
                 digest.word(command.0);

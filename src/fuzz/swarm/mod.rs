@@ -14,6 +14,7 @@ pub(in crate::fuzz) mod interventions;
 pub(in crate::fuzz) mod leader_changes;
 mod members;
 mod options;
+mod service;
 pub(in crate::fuzz) mod work;
 
 use crate::fuzz::stream_for;
@@ -129,6 +130,7 @@ pub(in crate::fuzz) fn cluster(seed: u64, features: Features) -> Scenario {
         scenario.members = members::initial(&mut stream_for(seed, "initial"), nodes);
     }
     scenario.end = end(&mut stream_for(seed, "end"));
+    service::draw(&mut stream_for(seed, "service"), &mut scenario);
     scenario
 }
 
@@ -244,7 +246,7 @@ fn end(stream: &mut RandomStream) -> End {
         Connectivity::OneWayExtras,
     ]);
     let core = if stream.coin() { Core::All } else { Core::Quorum(Quorum { connectivity }) };
-    End::Live(Live { core, within: None })
+    End::Live(Live { core, ..Live::default() })
 }
 
 #[cfg(test)]

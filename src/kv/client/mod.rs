@@ -151,6 +151,12 @@ impl Client {
         self.phase.has_called()
     }
 
+    /// Returns whether the client waits for a session before it calls its next operation.
+    #[must_use]
+    pub const fn awaits_session(&self) -> bool {
+        matches!(self.phase, Phase::Opening { stage: Stage::Planned, .. })
+    }
+
     /// Returns whether the client has work left: for a client of a workload, until it is done; for a client of scripts, while a
     /// script is running, or waiting in a client that is not stopped.
     #[must_use]

@@ -84,7 +84,12 @@ impl ClientProcess {
 
     fn step(&mut self, input: Input, fx: &mut Effects<'_, AnyProcess>) {
         let mut outputs = core::mem::take(&mut self.outputs);
+        let waited = self.client.awaits_session();
         self.client.step(input, &mut Keyed(fx), &mut outputs);
+        let waits = self.client.awaits_session();
+        if waits != waited && !outputs.iter().any(|output| matches!(output, Output::Call { .. })) {
+            notes::rare(fx, Note::AwaitsSession { waits });
+        }
         for output in outputs.drain(..) {
             self.perform(output, fx);
         }

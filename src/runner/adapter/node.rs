@@ -97,7 +97,8 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         start.metadata = server.store.metadata().to_vec();
         start.seed = fx.draw(SEED, life.into(), u64::MAX);
         let reported_applied =
-            (is_guest || raft.options.apply_window > 0).then(|| server.machine().applied());
+            (is_guest || raft.options.apply_window > 0 || raft.options.unapplied_entries_max > 0)
+                .then(|| server.machine().applied());
         let node = N::start(&settings(repairs), &start, &mut ServerHost { server: &mut server, fx });
         let mut booted = Self { node, server, reported_applied };
         booted.follow_up(fx);

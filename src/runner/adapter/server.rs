@@ -113,6 +113,11 @@ impl Server {
         self.service.behind()
     }
 
+    /// Returns the number of reads that the node has neither served nor refused.
+    pub(crate) const fn waiting_reads(&self) -> usize {
+        self.reads.len()
+    }
+
     /// Whether the state machine is held.
     pub(crate) const fn holds_applies(&self) -> bool {
         self.service.is_held()

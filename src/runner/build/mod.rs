@@ -19,9 +19,9 @@ use crate::run_stats::LinkTraffic;
 use crate::{Cluster, DynObserver, Observers, RequestTracker, StatsCollector};
 use clients::Clients;
 use seaworthy_checker::cluster_state::Differences;
-use seaworthy_checker::oracles::Judge;
+use seaworthy_checker::oracles::{Judge, SendLimits};
 use seaworthy_kv as kv;
-use seaworthy_node::{Builtin, Difference, GuestSettings};
+use seaworthy_node::{Builtin, Difference, Feature, GuestSettings};
 use seaworthy_scenario::{Fate, Pin, RaftOptions, Scenario, Target};
 use sim_core::{Fault, ProcessId, Settings, Simulation};
 
@@ -60,6 +60,8 @@ fn node_options(raft: &RaftOptions, mutation: OptionalBug) -> NodeOptions {
         uncommitted_bytes_max: raft.uncommitted_bytes.unwrap_or(0),
         batch_delay_ns: raft.batch_delay.nanos(),
         snapshot_keep: raft.snapshot_keep,
+        catch_up_keep: raft.catch_up_keep,
+        unapplied_entries_max: raft.unapplied_entries.unwrap_or(0),
         snapshot_chunk_bytes: raft.snapshot_chunk,
         pre_vote: raft.pre_vote,
         check_quorum: raft.check_quorum,
@@ -95,6 +97,23 @@ fn machine_options(raft: &RaftOptions) -> kv::Config {
 /// Whether the node of a scenario differs from the built-in one in this way.
 pub(crate) fn differs(scenario: &Scenario, difference: Difference) -> bool {
     matches!(implementation(scenario), Ok(Some(node)) if node.declaration().differs(difference))
+}
+
+/// Whether the node of a scenario has a feature. The built-in one has all.
+pub(crate) fn has(scenario: &Scenario, feature: Feature) -> bool {
+    !matches!(implementation(scenario), Ok(Some(node)) if !node.declaration().has(feature))
+}
+
+/// Returns what each node may send as the leader.
+fn send_limits(scenario: &Scenario) -> Vec<SendLimits> {
+    let [counts_messages, counts_bytes] =
+        [Feature::InFlightMessages, Feature::InFlightBytes].map(|limit| has(scenario, limit));
+    let limits = |raft: RaftOptions| SendLimits {
+        messages: if counts_messages { raft.in_flight_messages.into() } else { u64::MAX },
+        bytes: raft.in_flight_bytes.filter(|_| counts_bytes).unwrap_or(u64::MAX),
+        overdue: raft.election_timeout.1,
+    };
+    (0..scenario.nodes).map(|node| limits(scenario.options_of(node))).collect()
 }
 
 pub(crate) fn cluster<'w>(
@@ -144,6 +163,9 @@ pub(crate) fn cluster<'w>(
     judge.allow(differences);
     if differences.configuration_on_apply {
         stats.expect_configurations_on_apply();
+    }
+    if has(scenario, Feature::FlowControl) {
+        judge.check_flow_control(send_limits(scenario));
     }
     let observer = Observers { judge, requests, stats, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);
@@ -218,5 +240,15 @@ pub(crate) fn set_pin(sim: &mut Cluster<'_>, pin: &Pin, links: &[Link]) {
                 });
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{NodeOptions, RaftOptions, node_options};
+
+    #[test]
+    fn the_production_preset_of_scenarios_is_that_of_the_node() {
+        assert_eq!(node_options(&RaftOptions::production(), None), NodeOptions::production());
     }
 }

@@ -5,15 +5,25 @@ mod steps;
 
 use crate::{Run, build};
 use seaworthy_node::{BUILTIN, Declaration, Difference, Feature};
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{End, Scenario};
 
 /// The number of seeds, besides its own, with which a scenario is tried to see whether it depends on an option.
 const TRIALS: u64 = 8;
 
 /// Makes a scenario run on another node, and removes what that node cannot do: options, steps, learners and kinds of read.
 ///
-/// This suits drawn scenarios. For one with expectations, ask [`skip_reason`] first.
+/// This suits drawn scenarios. It also removes their drills, unless the node declares [`Feature::Drills`].
 pub fn adapt(scenario: &mut Scenario, node: &Declaration) {
+    adapt_written(scenario, node);
+    if let End::Live(live) = &mut scenario.end
+        && !node.has(Feature::Drills)
+    {
+        live.drills.clear();
+    }
+}
+
+/// Does the same as [`adapt`] for a scenario that a user wrote, and keeps its drills. Ask [`skip_reason`] first.
+pub fn adapt_written(scenario: &mut Scenario, node: &Declaration) {
     scenario.implementation = node.label_in_files();
     for feature in lacking(node) {
         options::remove(scenario, feature, node);

@@ -17,6 +17,9 @@ pub(super) const fn is_tuning(feature: Feature) -> bool {
             | Feature::UncommittedBytes
             | Feature::BatchDelay
             | Feature::ApplyWindow
+            | Feature::CatchUpKeep
+            | Feature::UnappliedEntries
+            | Feature::Transfer
     )
 }
 
@@ -49,6 +52,9 @@ pub(super) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declarati
         Feature::UncommittedBytes => reset!(uncommitted_bytes),
         Feature::BatchDelay => reset!(batch_delay),
         Feature::ApplyWindow => reset!(apply_window),
+        Feature::CatchUpKeep => reset!(catch_up_keep),
+        Feature::UnappliedEntries => reset!(unapplied_entries),
+        Feature::Transfer => reset!(transfer_on_shutdown),
         Feature::Snapshots => {
             reset!(snapshot_after);
             scenario.initial.retain(|_, disk| disk.snapshot.is_none());

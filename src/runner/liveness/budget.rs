@@ -56,7 +56,7 @@ impl Runner<'_> {
     }
 
     /// Returns the maximum number of parts of a snapshot: twice the size of the largest one, because it may have grown.
-    fn snapshot_parts(&self) -> u64 {
+    pub(crate) fn snapshot_parts(&self) -> u64 {
         let largest = all_nodes(&self.sim).map(|node| self.sim.file(node, SNAPSHOT).len()).max();
         let machine = |node| {
             self.sim

@@ -2,9 +2,8 @@
 
 use super::core::Core;
 use crate::adapter::Request;
-use crate::{Cluster, Halt, Runner};
+use crate::{Cluster, Halt, Runner, state_of};
 use core::fmt;
-use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Hash64, Role};
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{Propose, Step, Target};
@@ -67,10 +66,6 @@ impl fmt::Display for Pending {
             Self::Deposed => f.write_str("the leader lost its leadership"),
         }
     }
-}
-
-fn state_of<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> &'a NodeState {
-    &sim.observer().judge.cluster().nodes[node.index()]
 }
 
 /// Returns the leader of the highest term in the core.

@@ -111,7 +111,7 @@ impl Runner<'_> {
 
     /// Returns the quality of a healed link: the usual one without losses, and fast enough. Raft promises liveness only if a
     /// message takes much less time than an election timeout (Raft §5.6), so it takes at most a tenth of the shortest.
-    pub(super) fn healed_link(&self) -> LinkQuality {
+    pub(crate) fn healed_link(&self) -> LinkQuality {
         let usual = self.scenario.network.quality();
         let latency = fast_enough(usual.latency, self.delay_max());
         let never = Ratio::ZERO;
@@ -119,7 +119,7 @@ impl Runner<'_> {
     }
 
     /// Returns the quality of a healed disk: the usual one, and fast enough for the same reason.
-    pub(super) fn healed_disk(&self, node: ProcessId) -> DiskQuality {
+    pub(crate) fn healed_disk(&self, node: ProcessId) -> DiskQuality {
         let usual = disks::quality(&self.scenario.storage.of(node.0));
         let delay_max = self.delay_max();
         DiskQuality {
@@ -156,6 +156,6 @@ impl Runner<'_> {
 }
 
 /// Returns `usual` if it never exceeds `bound`, else a latency that does not.
-fn fast_enough(usual: Latency, bound: Span) -> Latency {
+pub(crate) fn fast_enough(usual: Latency, bound: Span) -> Latency {
     if usual.longest() <= bound { usual } else { Latency::Uniform(bound.min(Span::from_millis(1)), bound) }
 }

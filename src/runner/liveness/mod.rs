@@ -8,6 +8,8 @@ mod converge;
 mod core;
 mod heal;
 
+pub(crate) use heal::fast_enough;
+
 use crate::adapter::{self, LOG, SNAPSHOT, TAIL, recover_configurations, recover_state};
 use crate::build::{differs, membership};
 use crate::{Halt, Observers, Runner, all_nodes};
@@ -67,7 +69,17 @@ impl Runner<'_> {
                     Err(Halt::Failed(violation)) if violation.property == Property::Convergence => {
                         if self.is_excused(&core, &refused) { Ok(()) } else { Err(Halt::Failed(violation)) }
                     }
-                    checked => checked,
+                    Err(halt) => Err(halt),
+                    Ok(())
+                        if matches!(
+                            core.connectivity,
+                            Connectivity::Bridge | Connectivity::Chain | Connectivity::Ring
+                        ) =>
+                    {
+                        self.skip_drills(&live.drills, "it needs links between all healed nodes");
+                        Ok(())
+                    }
+                    Ok(()) => self.drills(&live.drills, &core.nodes),
                 }
             }
         }

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 
 /// How well clients were served.
 ///
-/// A *gap* lasts from one answer to the next answer to any client. Only time in which at least one call waits counts. A client
-/// that is refused or gives up has no answer, so it does not end the gap.
+/// A *gap* lasts from one answer to the next answer to any client. Only time in which a client waits for an answer or a
+/// session counts. A client that is refused or gives up has no answer, so it does not end the gap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServiceFigures {
     /// The longest gap.
@@ -40,7 +40,7 @@ pub struct CallMeter {
     /// By process: when its open call began.
     called: Vec<Option<VirtualTime>>,
     open: u32,
-    /// A clock that runs only while a call waits, as it was at `updated`.
+    /// A clock that runs only while a client waits, as it was at `updated`.
     clock: VirtualTime,
     updated: VirtualTime,
     /// That clock at the latest answer.
@@ -58,7 +58,8 @@ impl CallMeter {
     #[inline]
     pub fn note(&mut self, now: VirtualTime, process: ProcessId, note: &Note) {
         match note {
-            Note::Call(_) => self.call(now, process),
+            Note::Call(_) | Note::AwaitsSession { waits: true } => self.call(now, process),
+            Note::AwaitsSession { waits: false } => self.end(now, process, false),
             Note::Return(back) => {
                 self.end(now, process, !matches!(back.outcome, Outcome::Refused | Outcome::Unknown));
             }

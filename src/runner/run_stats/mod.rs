@@ -142,6 +142,7 @@ impl StatsCollector {
                 }
                 self.committed = *index;
             }
+            Note::AwaitsSession { .. } => self.calls.note(now, process, note),
             Note::Call(_) => {
                 self.stats.calls += 1;
                 self.calls.note(now, process, note);

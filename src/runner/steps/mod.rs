@@ -93,6 +93,9 @@ impl Runner<'_> {
     /// Sends a request to a node and returns its immediate response.
     fn ask(&mut self, node: ProcessId, request: Request) -> Response {
         self.sim.observer_mut().requests.forget_reply(node);
+        if let Request::Unreachable { node: follower } | Request::SendSnapshot { to: follower } = request {
+            self.sim.observer_mut().judge.allow_repeat(follower);
+        }
         if !self.sim.request(node, request) {
             return Response::Down;
         }
@@ -172,6 +175,7 @@ const fn refusal(answer: Answer) -> Option<Refusal> {
         Answer::NotLeader => Some(Refusal::NotLeader),
         Answer::Transferring => Some(Refusal::Transferring),
         Answer::TooMuchUncommitted => Some(Refusal::TooMuchUncommitted),
+        Answer::TooMuchUnapplied => Some(Refusal::TooMuchUnapplied),
         Answer::ChangePending => Some(Refusal::ChangePending),
         Answer::NoCommitInTerm => Some(Refusal::NoCommitInTerm),
         Answer::BadChange => Some(Refusal::BadChange),
@@ -185,6 +189,7 @@ const fn reason(why: Refusal) -> &'static str {
         Refusal::NotLeader => "it does not lead",
         Refusal::Transferring => "it is transferring its leadership",
         Refusal::TooMuchUncommitted => "too much is uncommitted",
+        Refusal::TooMuchUnapplied => "too much is unapplied",
         Refusal::ChangePending => "another change is in progress",
         Refusal::NoCommitInTerm => "it has not committed an entry in its term",
         Refusal::BadChange => "the change is not possible",

@@ -2,9 +2,10 @@
 
 use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::build::{clocks, disks};
-use crate::{Halt, Runner};
+use crate::{Halt, Runner, state_of};
 use seaworthy_scenario::{
-    Crash, CrashAt, CrashPoint, Keep, Nodes, OperationRef, SetClock, Step, Tick, TimerKind,
+    Answer, Crash, CrashAt, CrashPoint, Keep, Nodes, OperationRef, SetClock, Step, Target, Tick, TimerKind,
+    Transfer,
 };
 use sim_core::{ClockChange, CrashMode, Fault, ProcessId, Span, TimerId, Unsynced};
 
@@ -117,7 +118,10 @@ impl Runner<'_> {
     /// Pauses nodes, waits until their disks are done, and stops them.
     fn shutdown(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
+        nodes.iter().try_for_each(|node| self.hand_over(*node, &nodes))?;
         for process in &nodes {
+            // The log has a shutdown in parts, with what happens between them.
+            self.log_action(Step::Pause(Nodes { nodes: Target::Node(process.0) }));
             self.inject(&Fault::Pause { process: *process })?;
         }
         let deadline = self.sim.now().after(SHUTDOWN_MAX);
@@ -132,6 +136,32 @@ impl Runner<'_> {
             return Err(self.unmet(format!("{what}: `release_writes` it first, or `crash` the node")));
         }
         nodes.into_iter().try_for_each(|process| self.inject(&Fault::Crash { process }))
+    }
+
+    /// Transfers the leadership of a node with `transfer_on_shutdown` to the reachable voter with the highest priority and
+    /// the longest log. Waits until that one leads and the node has answered its clients, at most for an election timeout.
+    fn hand_over(&mut self, node: ProcessId, stopping: &[ProcessId]) -> Result<(), Halt> {
+        let (options, state) = (self.scenario.options_of(node.0), state_of(&self.sim, node));
+        let runs = |node: ProcessId| self.sim.is_up(node) && !self.sim.is_paused(node);
+        if !options.transfer_on_shutdown || !runs(node) || !state.leads() {
+            return Ok(());
+        }
+        let voters =
+            state.members.voters.iter().copied().filter(|voter| runs(*voter) && !stopping.contains(voter));
+        let voters = voters.filter(|voter| self.sim.is_open(node, *voter) && self.sim.is_open(*voter, node));
+        let successor = voters.max_by_key(|voter| {
+            let log = &state_of(&self.sim, *voter).durable.log;
+            (self.scenario.options_of(voter.0).priority, log.last_term(), log.last_index())
+        });
+        let (Some(to), last) = (successor, state.log.last_index()) else { return Ok(()) };
+        self.step(&Step::Transfer(Transfer {
+            from: Target::Node(node.0),
+            to: Target::Node(to.0),
+            expect: Answer::Any,
+        }))?;
+        let deadline = self.sim.now().after(options.election_timeout.1);
+        self.run_to(deadline, |sim| state_of(sim, to).leads() && state_of(sim, node).applied >= last)
+            .map(drop)
     }
 
     fn set_clock(&mut self, step: &Step, set: &SetClock) -> Result<(), Halt> {

@@ -8,7 +8,13 @@ use seaworthy_checker::violation::Property;
 impl Checker {
     pub(crate) fn ending(&mut self, scenario: &Scenario) {
         self.under("end", |c| match &scenario.end {
-            End::Live(live) => c.under("live", |c| c.under("within", |c| c.some_time(live.within))),
+            End::Live(live) => c.under("live", |c| {
+                c.under("within", |c| c.some_time(live.within));
+                let count = live.drills.len();
+                c.under("drills", |c| {
+                    c.wrong_if(count > 100, || format!("{count} drills: expected at most 100"))
+                });
+            }),
             End::Stop(reason) => c.under("stop", |c| {
                 c.wrong_if(reason.trim().is_empty(), || {
                     "no reason: expected why there is no liveness check".to_owned()
@@ -22,6 +28,12 @@ impl Checker {
             c.wrong_if(unasked, || {
                 "`convergence` is only checked at a live end: expected `\"end\": \"live\"` with it".to_owned()
             });
+            if let Expect::Violation(property) = scenario.expect {
+                let has_drills = matches!(&scenario.end, End::Live(live) if !live.drills.is_empty());
+                c.wrong_if(property.needs_live_end() && property != Property::Convergence && !has_drills, || {
+                    format!("only drills check `{property}`: expected `\"end\": {{\"live\": {{\"drills\": [\"all\"]}}}}`")
+                });
+            }
         });
     }
 }

@@ -54,6 +54,8 @@ impl Checker {
             ("snapshot_keep", Some(options.snapshot_keep), 0, 1_000_000_000),
             ("snapshot_chunk", Some(u64::from(options.snapshot_chunk)), 1, 1 << 20),
             ("apply_window", options.apply_window.map(u64::from), 1, 1_000_000),
+            ("catch_up_keep", Some(options.catch_up_keep), 0, 1_000_000_000),
+            ("unapplied_entries", options.unapplied_entries, 1, 1_000_000_000),
             ("sessions_max", Some(u64::from(options.sessions_max)), 1, 65_536),
         ];
         for (key, number, least, most) in numbers {

@@ -157,7 +157,7 @@ pub struct LeadersElected {
     pub at_most: Option<u64>,
 }
 
-/// The longest time between two answers to any clients, or since the last one. Only time in which a call waits counts. At least
+/// The longest time between two answers to any clients, or since the last one. Only time in which a client waits counts. At least
 /// one bound is required.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]

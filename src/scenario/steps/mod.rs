@@ -238,7 +238,7 @@ steps! {
         "crash" Crash(Crash);
         /// Starts crashed nodes from their durable state.
         "restart" Restart(Nodes);
-        /// Shuts nodes down cleanly: pending writes become durable first.
+        /// Shuts nodes down cleanly: pending writes become durable first. See also `transfer_on_shutdown`.
         "shutdown" Shutdown(Nodes);
         /// Crashes nodes and restarts them at once. Nodes that are down only start.
         "reboot" Reboot(Nodes);

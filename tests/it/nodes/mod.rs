@@ -6,6 +6,7 @@ mod invalid_actions;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;
 mod search;
+mod service;
 mod slow_start;
 
 use seaworthy::Scenario;

@@ -203,3 +203,12 @@ fn links_are_counted_for_predicates_inside_other_steps() {
         "else": [{ "assert": { "all": [{ "messages": { "to": "f", "at_most": 0 } }] } }] } }] } }]"#;
     fails(steps, "messages were sent");
 }
+
+#[test]
+fn a_client_that_waits_for_a_session_is_without_service_until_it_stops() {
+    passes(
+        r#""nodes": 3, "workload": { "clients": 1, "operations": 1000, "mix": { "put": 1 } }, "steps": [
+            { "sleep": "1s" }, { "crash": "all" }, { "sleep": "10s" }, "stop_clients", { "sleep": "10s" },
+            { "assert": { "without_service": { "at_least": "9900ms", "at_most": "10100ms" } } }]"#,
+    );
+}

@@ -81,7 +81,8 @@ impl Chaos {
                 for id in core::mem::take(&mut self.unreported[node]) {
                     self.deliver(node, Input::Persisted(id));
                 }
-                if self.hosts[node].config.options.apply_window > 0 {
+                let options = &self.hosts[node].config.options;
+                if options.apply_window > 0 || options.unapplied_entries_max > 0 {
                     let applied = self.machines[node].index;
                     self.deliver(node, Input::Applied(applied));
                 }

@@ -155,6 +155,22 @@ impl Chaos {
         }
     }
 
+    /// Checks that the latest configuration in the log, compacted or not, is in force (thesis §4.1).
+    pub(super) fn check_configuration(&mut self, node: usize) {
+        let view = self.hosts[node].view();
+        let base = usize::try_from(view.base.0.0).expect("an index fits");
+        let latest =
+            self.applied.iter().take(base).chain(view.log).rev().find_map(|entry| match &entry.kind {
+                EntryKind::Change(configuration) => Some(configuration),
+                _ => None,
+            });
+        if let Some(latest) = latest
+            && latest != view.membership
+        {
+            self.violate(format!("config_safety: {node} uses {}, not {latest}", view.membership));
+        }
+    }
+
     fn check_leader_completeness(&mut self, node: usize) {
         let view = self.hosts[node].view();
         let (id, term) = (view.id, view.term);

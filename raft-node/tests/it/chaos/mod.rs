@@ -309,6 +309,7 @@ impl Chaos {
         self.check_step(node, &before, by_clock, &out);
         self.machines[node].follow(&out);
         self.check_machine(node);
+        self.check_configuration(node);
         self.note_timers(node, &out);
         self.note_writes(node, &out);
         let from = self.hosts[node].config.id;

@@ -288,6 +288,9 @@ impl Cluster {
         if let Some(to) = server.must_send.pop_first() {
             return Err(format!("no AppendEntries to {to}"));
         }
+        if let Some((to, message)) = &server.owed_now {
+            return Err(format!("{message} to {to} was not sent although it needs no write"));
+        }
         if server.images.len() == 1
             && let Some((to, message)) = server.owed.first()
         {

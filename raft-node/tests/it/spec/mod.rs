@@ -93,8 +93,9 @@ mod injected_bugs {
     use proptest::test_runner::Config;
     use raft_node::{Mutation, Options};
 
-    /// The bugs that need more than figure 2: pre-votes, leases, reads, configuration changes or snapshots.
-    const BEYOND_FIGURE_2: [Mutation; 25] = [
+    /// The bugs that need more than figure 2: pre-votes, leases, reads, configuration changes, snapshots or
+    /// flow control.
+    const BEYOND_FIGURE_2: [Mutation; 31] = [
         Mutation::NoVoteForItself,
         Mutation::VotesOfPreVoteKept,
         Mutation::PreVoteNotRefused,
@@ -120,6 +121,12 @@ mod injected_bugs {
         Mutation::SnapshotNeverDone,
         Mutation::SnapshotNotSent,
         Mutation::LearnerCampaigns,
+        Mutation::ReadWaitsForWrite,
+        Mutation::CompactsDuringSnapshot,
+        Mutation::LeavesWithoutSuccessor,
+        Mutation::NoBackPressure,
+        Mutation::ProbeWithEveryHeartbeat,
+        Mutation::InFlightNotCounted,
     ];
 
     #[test]

@@ -33,6 +33,8 @@ pub(super) struct Server {
     pub(super) images: VecDeque<Stored>,
     /// Messages that it must still send.
     pub(super) owed: Vec<(NodeId, Message)>,
+    /// The response that it must send in the current step, because it rests on no write in progress.
+    pub(super) owed_now: Option<(NodeId, Message)>,
     /// Whether the current step restarts the election timer.
     pub(super) restarts_timer: bool,
     /// The servers to which it must send AppendEntries in the current step.
@@ -60,6 +62,14 @@ fn shared(one: &[Entry], other: &[Entry]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
+/// Returns the index that a message acknowledges, or zero.
+fn acknowledged(message: &Message) -> LogIndex {
+    match message {
+        Message::AppendEntriesResponse { result: AppendResult::Accepted { match_index }, .. } => *match_index,
+        _ => LogIndex::ZERO,
+    }
+}
+
 impl Server {
     /// Starts a server from its persistent state, as a follower without a leader or a commit index.
     pub(super) fn start(id: NodeId, voters: Vec<NodeId>, noop: bool, stored: Stored) -> Self {
@@ -72,6 +82,7 @@ impl Server {
             commit: 0,
             role: Role::Follower { leader: None },
             owed: Vec::new(),
+            owed_now: None,
             restarts_timer: true,
             must_send: BTreeSet::new(),
         }
@@ -186,15 +197,33 @@ impl Server {
                 let round = if *term < self.term() { NO_ROUND } else { *round };
                 let result = self.on_append(from, *term, prev, entries.as_slice(), place(*leader_commit));
                 if let Some(result) = result {
-                    let term = self.term();
-                    self.owed
-                        .push((from, Message::AppendEntriesResponse { term, round, holds: false, result }));
+                    self.respond(from, round, result, entries.is_empty());
                 }
             }
             Message::AppendEntriesResponse { term, result, .. } => {
                 self.on_append_answer(from, *term, *result)
             }
             other => panic!("figure 2 has no {other}"),
+        }
+    }
+
+    /// Not in the figure, where writes take no time: a heartbeat is answered at once with the durable part of
+    /// the log. The full answer follows, unless the last waiting message already covers it.
+    fn respond(&mut self, to: NodeId, round: u64, result: AppendResult, is_heartbeat: bool) {
+        let (term, safe) = (self.term(), index(self.safe()));
+        let response = |result| (to, Message::AppendEntriesResponse { term, round, holds: false, result });
+        let full = response(result);
+        if self.images[0].hard != self.now.hard {
+            self.owed.push(full);
+        } else if acknowledged(&full.1) <= safe {
+            self.owed_now = Some(full);
+        } else if is_heartbeat {
+            self.owed_now = Some(response(AppendResult::Accepted { match_index: safe }));
+            if self.owed.last().is_none_or(|(_, last)| acknowledged(last) < acknowledged(&full.1)) {
+                self.owed.push(full);
+            }
+        } else {
+            self.owed.push(full);
         }
     }
 
@@ -341,9 +370,11 @@ impl Server {
                 Ok(())
             };
         }
-        let owed = self.owed.iter().position(|owed| (owed.0, &owed.1) == (to, message));
-        let Some(owed) = owed else { return wrong("the specification has no such message") };
-        self.owed.remove(owed);
+        if self.owed_now.take_if(|owed| (owed.0, &owed.1) == (to, message)).is_none() {
+            let owed = self.owed.iter().position(|owed| (owed.0, &owed.1) == (to, message));
+            let Some(owed) = owed else { return wrong("the specification has no such message") };
+            self.owed.remove(owed);
+        }
         if !self.is_durable(to, message) {
             return wrong("a crash could undo what it promises");
         }

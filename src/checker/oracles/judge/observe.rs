@@ -13,11 +13,12 @@ impl Observer<MessageFacts, Note> for Judge {
     fn observe(&mut self, stamp: Stamp, record: &Record) {
         if let Record::Noted { process, note } = record {
             self.note(stamp, record, (*process, note));
-        } else if let Record::Sent { facts, .. } = record {
+        } else if let Record::Sent { id, facts, bytes } = record {
             show!(self, stamp, record, Sent);
             if matches!(facts, MessageFacts::RequestVote { .. } | MessageFacts::RequestVoteResponse { .. }) {
                 show!(self, stamp, record, VoteSent);
             }
+            self.flow_control.observe(stamp, (id, facts, *bytes), &self.cluster, &mut self.violations);
         } else if let Record::WriteDurable { process, .. } = record {
             self.durable(stamp, record, *process);
         } else {

@@ -221,6 +221,7 @@ impl Node {
             | Note::ReadRefused { .. }
             | Note::StorageFailed { .. }
             | Note::StorageCorrupt { .. }
+            | Note::AwaitsSession { .. }
             | Note::Submitted { .. }
             | Note::Call(_)
             | Note::Return(_) => {}

@@ -154,5 +154,6 @@ fn options(options: &Options) -> Value {
         apply_window batch_delay_ns bytes_per_append_max check_quorum clock_drift_max_ppm election_timeout_ns
         entries_per_append_max forward_proposals heartbeat_ns in_flight_bytes_max in_flight_messages_max lease_reads
         noop_on_election pre_vote priority snapshot_chunk_bytes snapshot_keep step_down_on_removal uncommitted_bytes_max
+        catch_up_keep unapplied_entries_max
     }
 }

@@ -195,7 +195,7 @@ pub(in crate::read) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e 
 }
 
 /// The longest list of words in an error. A longer one hides the line that helps.
-const LISTED_MAX: usize = 10;
+const LISTED_MAX: usize = 11;
 
 /// Returns what was expected instead of an unknown word: all words if they are few, else `best` or two of them as examples.
 /// After the first line comes where to find the others.

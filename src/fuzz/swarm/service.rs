@@ -1,0 +1,29 @@
+//! Draws the options about service, and a drill for the calm period at the end.
+
+use crate::scenario::{Core, Drill, End, Scenario};
+use sim_core::RandomStream;
+
+/// One in this many runs that heal all nodes has a drill. With one in every run, fewer runs would search for safety bugs.
+const DRILL_RARITY: u64 = 8;
+
+pub(super) fn draw(stream: &mut RandomStream, scenario: &mut Scenario) {
+    let Scenario { raft, end, .. } = scenario;
+    let mut drill = None;
+    if let End::Live(live) = end
+        && live.core == Core::All
+        && stream.below(DRILL_RARITY) == 0
+    {
+        drill = Some(*stream.pick(Drill::EACH));
+        live.drills.extend(drill);
+    }
+    raft.transfer_on_shutdown = stream.below(8) == 0 || drill == Some(Drill::RollingRestart);
+    if stream.below(8) == 0 || drill == Some(Drill::SlowStateMachine) {
+        raft.unapplied_entries = Some(stream.between(1, 6));
+    }
+    if drill == Some(Drill::CatchUp) && stream.coin() {
+        // The hard case: a snapshot takes longer to send than to become outdated.
+        (raft.snapshot_after, raft.snapshot_keep, raft.snapshot_chunk) = (Some(1), 0, 4);
+    } else if raft.snapshot_after.is_some() && stream.below(4) == 0 {
+        raft.catch_up_keep = stream.below(4);
+    }
+}

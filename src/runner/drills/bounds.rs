@@ -1,0 +1,70 @@
+//! **Bounded state**: logs, queues and sessions do not grow beyond what the options allow.
+
+use super::calm::SPARE;
+use super::{Abort, Calm, require};
+use crate::{Cluster, state_of};
+use seaworthy_checker::violation::Property;
+use seaworthy_node::Feature;
+use seaworthy_scenario::{RaftOptions, Step};
+use sim_core::ProcessId;
+
+/// The entries that a follower under a steady load may hold without knowing that they are committed.
+const UNCOMMITTED: u64 = 4;
+
+/// The highest `unapplied_entries` that the drill fills, entry by entry. More would only make the run long.
+const UNAPPLIED_MAX: u64 = 100;
+
+impl Calm<'_, '_> {
+    pub(super) fn slow_state_machine(&mut self) -> Result<(), Abort> {
+        let node = self.follower(Self::can_spare, SPARE)?;
+        let max = self.options(node).unapplied_entries.unwrap_or(u64::MAX);
+        require(max <= UNAPPLIED_MAX, &format!("`unapplied_entries` of at most {UNAPPLIED_MAX}"))?;
+        self.on(node, Step::HoldApplies)?;
+        self.load(max + UNCOMMITTED + 1)?;
+        let unapplied = self.state(node).log.last_index().saturating_sub(self.state(node).applied);
+        self.demand(Property::BoundedState, unapplied <= max + UNCOMMITTED, node, || {
+            format!(
+                "node {node} holds {unapplied} entries that are not applied, but `unapplied_entries` is {max}"
+            )
+        })?;
+        self.on(node, Step::ReleaseApplies)
+    }
+
+    pub(super) fn idle(&mut self) -> Result<(), Abort> {
+        // A snapshot needs something new.
+        self.write()?;
+        self.settle()?;
+        let compacts = self.has(Feature::Snapshots);
+        for node in self.members.clone() {
+            if compacts {
+                self.on(node, Step::Snapshot)?;
+            }
+            let options = self.options(node);
+            self.wait(self.times.election.1.times(2), |sim| excess(sim, node, &options, compacts).is_none())?;
+            let excess = excess(&self.run.sim, node, &options, compacts);
+            self.demand(Property::BoundedState, excess.is_none(), node, || {
+                let (what, count, max) = excess.unwrap_or_default();
+                format!("node {node} is idle and keeps {what}: {count}, expected at most {max}")
+            })?;
+        }
+        Ok(())
+    }
+}
+
+/// Returns what an idle node has too many of, their number and their limit.
+fn excess(
+    sim: &Cluster<'_>,
+    node: ProcessId,
+    options: &RaftOptions,
+    compacts: bool,
+) -> Option<(&'static str, u64, u64)> {
+    let (state, server) = (state_of(sim, node), sim.process(node)?.server()?);
+    let keep = if compacts { options.snapshot_keep } else { u64::MAX };
+    let sizes = [
+        ("entries in memory after a snapshot", state.log.last_index() - state.log.base(), keep),
+        ("entries on disk after a snapshot", state.durable.log.last_index() - state.durable.log.base(), keep),
+        ("unanswered reads", server.waiting_reads() as u64, 0),
+        ("sessions", server.machine().sessions() as u64, options.sessions_max.into()),
+    ];
+    sizes.into_iter().find(|(_, count, max)| count > max)
+}

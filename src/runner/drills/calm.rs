@@ -1,0 +1,236 @@
+//! A cluster without faults, the time limits that follow from its options, and what all drills do with it.
+
+use super::{Abort, require};
+use crate::liveness::fast_enough;
+use crate::{Cluster, Runner, all_nodes, build, state_of};
+use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::violation::Property;
+use seaworthy_node::Feature;
+use seaworthy_scenario::{Nodes, RaftOptions, Step, Target};
+use sim_core::{DiskQuality, Fault, LinkQuality, ProcessId, Span};
+
+/// What a drill needs that takes a node away.
+pub(super) const SPARE: &str = "a quorum that survives the loss of one node";
+
+/// The times of a calm cluster. Of options that differ between nodes, each is the least favourable.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Times {
+    /// The shortest and the longest election timeout.
+    pub(super) election: (Span, Span),
+    pub(super) heartbeat: Span,
+    /// Two messages and four syncs.
+    pub(super) round_trip: Span,
+    batch: Span,
+    /// What an entry may wait for besides round trips: a batch, the state machine, and the heartbeat that ends back pressure.
+    pub(super) waiting: Span,
+}
+
+impl Times {
+    fn of(options: &[RaftOptions]) -> Self {
+        let longest = |span: fn(&RaftOptions) -> Span| options.iter().map(span).max().unwrap_or_default();
+        let shortest = options.iter().map(|raft| raft.election_timeout.0).min().unwrap_or_default();
+        let (heartbeat, batch) = (longest(|raft| raft.heartbeat), longest(|raft| raft.batch_delay));
+        let apply = longest(|raft| raft.apply_delay.map_or(Span::ZERO, |delay| delay.longest()));
+        let stalls = apply > Span::ZERO && options.iter().any(|raft| raft.unapplied_entries.is_some());
+        Self {
+            election: (shortest, longest(|raft| raft.election_timeout.1)),
+            heartbeat,
+            round_trip: Span::from_nanos(shortest.nanos().div_ceil(8)),
+            batch,
+            waiting: batch.plus(apply).plus(heartbeat.times(stalls.into())),
+        }
+    }
+
+    /// Returns this part of the shortest election timeout.
+    const fn part(self, divisor: u64) -> Span {
+        Span::from_nanos(self.election.0.nanos() / divisor)
+    }
+
+    /// Returns the time for a request at the leader: one round trip, and three for a probe and for messages that are overtaken.
+    pub(super) fn request(self) -> Span {
+        self.round_trip.times(4).plus(self.waiting.times(3))
+    }
+
+    /// Returns the time between the writes of a load. Even with one entry per round trip, a follower takes them twice as fast.
+    pub(super) fn pace(self) -> Span {
+        self.round_trip.plus(self.waiting).times(2)
+    }
+}
+
+/// A cluster in which only the current drill causes trouble.
+pub(super) struct Calm<'r, 's> {
+    pub(super) run: &'r mut Runner<'s>,
+    /// The members that run, with the leader.
+    pub(super) members: Vec<ProcessId>,
+    pub(super) leader: ProcessId,
+    pub(super) term: u64,
+    pub(super) times: Times,
+    /// The number of commands that drills have proposed.
+    pub(super) commands: u64,
+}
+
+impl<'r, 's> Calm<'r, 's> {
+    /// Stops all nodes except the members among `nodes`, speeds up links and disks, and drops old messages.
+    pub(super) fn begin(run: &'r mut Runner<'s>, nodes: &[ProcessId]) -> Result<Self, Abort> {
+        let running = nodes.iter().copied().filter(|node| run.sim.is_up(*node));
+        let leaders = running.clone().filter(|node| state_of(&run.sim, *node).leads());
+        let leader = leaders
+            .max_by_key(|node| state_of(&run.sim, *node).term)
+            .expect("the liveness check ends with a leader");
+        let NodeState { members: configuration, term, .. } = state_of(&run.sim, leader);
+        require(configuration.is_voter(leader), "a leader that is a voter")?;
+        let members: Vec<ProcessId> = running.filter(|node| configuration.contains(*node)).collect();
+        let options: Vec<RaftOptions> = members.iter().map(|node| run.scenario.options_of(node.0)).collect();
+        let (times, term) = (Times::of(&options), *term);
+        require(
+            times.heartbeat <= times.part(2),
+            "two heartbeats in the shortest election timeout of any node",
+        )?;
+        require(
+            times.batch <= times.part(4),
+            "a `batch_delay` of at most a quarter of the shortest election timeout",
+        )?;
+        let mut calm = Self { run, members, leader, term, times, commands: 0 };
+        calm.remove_faults()?;
+        Ok(calm)
+    }
+
+    fn remove_faults(&mut self) -> Result<(), Abort> {
+        let Self { run, members, times, .. } = self;
+        let link = run.healed_link();
+        let quality = LinkQuality { latency: fast_enough(link.latency, times.part(30)), ..link };
+        for process in all_nodes(&run.sim) {
+            if !members.contains(&process) {
+                run.inject(&Fault::Crash { process })?;
+                continue;
+            }
+            for to in members.iter().copied().filter(|to| *to != process && quality != link) {
+                run.inject(&Fault::SetQuality { from: process, to, quality })?;
+            }
+            let disk = run.healed_disk(process);
+            let [write, notice] = [disk.write, disk.notice].map(|usual| fast_enough(usual, times.part(150)));
+            let quality = Box::new(DiskQuality { write, notice, ..disk });
+            if *quality != disk {
+                run.inject(&Fault::SetDisk { process, quality })?;
+            }
+        }
+        run.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
+        // In place of heartbeats that were just dropped.
+        run.sim.timer(self.leader, crate::adapter::HEARTBEAT).fire();
+        self.pass(self.times.round_trip.times(2))
+    }
+
+    pub(super) fn state(&self, node: ProcessId) -> &NodeState {
+        state_of(&self.run.sim, node)
+    }
+
+    pub(super) fn options(&self, node: ProcessId) -> RaftOptions {
+        self.run.scenario.options_of(node.0)
+    }
+
+    pub(super) fn all_have(&self, option: impl Fn(&RaftOptions) -> bool) -> bool {
+        self.members.iter().all(|node| option(&self.options(*node)))
+    }
+
+    pub(super) fn has(&self, feature: Feature) -> bool {
+        build::has(self.run.scenario, feature)
+    }
+
+    pub(super) fn followers(&self) -> Vec<ProcessId> {
+        self.members.iter().copied().filter(|node| *node != self.leader).collect()
+    }
+
+    /// Whether the other members are a quorum.
+    pub(super) fn can_spare(&self, spared: ProcessId) -> bool {
+        self.state(self.leader).members.is_quorum(|node| node != spared && self.members.contains(&node))
+    }
+
+    /// Draws a follower that suits the drill, or skips the drill.
+    pub(super) fn follower(
+        &mut self,
+        suits: impl Fn(&Self, ProcessId) -> bool,
+        need: &str,
+    ) -> Result<ProcessId, Abort> {
+        let mut followers = self.followers();
+        followers.retain(|node| suits(self, *node));
+        require(!followers.is_empty(), need)?;
+        Ok(*self.run.draws(&"drill").pick(&followers))
+    }
+
+    /// Executes a step on one node.
+    pub(super) fn on(&mut self, node: ProcessId, step: fn(Nodes) -> Step) -> Result<(), Abort> {
+        Ok(self.run.step(&step(Nodes { nodes: Target::Node(node.0) }))?)
+    }
+
+    pub(super) fn crash(&mut self, process: ProcessId) -> Result<(), Abort> {
+        self.members.retain(|node| *node != process);
+        Ok(self.run.inject(&Fault::Crash { process })?)
+    }
+
+    /// Restarts a member. Damage from before the drills may show only now.
+    pub(super) fn restart(&mut self, process: ProcessId) -> Result<(), Abort> {
+        self.run.check()?;
+        self.run.inject(&Fault::Restart { process })?;
+        self.run.check()?;
+        require(self.run.sim.is_up(process), "a node that can start from its disk")?;
+        self.members.push(process);
+        Ok(())
+    }
+
+    /// Counts a check of a property, and fails the run unless it holds.
+    pub(super) fn demand(
+        &mut self,
+        property: Property,
+        holds: bool,
+        node: ProcessId,
+        what: impl FnOnce() -> String,
+    ) -> Result<(), Abort> {
+        self.run.sim.observer_mut().judge.count_check(property);
+        if holds { Ok(()) } else { Err(self.run.failed(property, Some(node), what()).into()) }
+    }
+
+    /// Waits for a goal, and returns whether it was reached in time. The leader must stay meanwhile.
+    pub(super) fn wait(&mut self, within: Span, goal: impl Fn(&Cluster<'_>) -> bool) -> Result<bool, Abort> {
+        let Self { leader, term, .. } = *self;
+        let leads = |sim: &Cluster<'_>| state_of(sim, leader).leads() && state_of(sim, leader).term == term;
+        if !goal(&self.run.sim) {
+            self.run.run_to(self.run.sim.now().after(within), |sim| goal(sim) || !leads(sim))?;
+        }
+        self.demand(Property::LeaderStability, leads(&self.run.sim), leader, || {
+            format!("node {leader} lost the leadership of term {term}, although a quorum could reach it")
+        })?;
+        Ok(goal(&self.run.sim))
+    }
+
+    /// Lets time pass, in which the leader must stay.
+    pub(super) fn pass(&mut self, span: Span) -> Result<(), Abort> {
+        self.wait(span, |_| false).map(drop)
+    }
+
+    /// Returns the number of messages that a member may need to catch up, one after the other: an entry or a snapshot chunk each.
+    pub(super) fn lag(&self) -> u64 {
+        let applied = self.members.iter().map(|node| self.state(*node).applied).min().unwrap_or(0);
+        self.state(self.leader).log.last_index().saturating_sub(applied) + self.run.snapshot_parts()
+    }
+
+    /// Returns the time in which a member must catch up, even under load.
+    pub(super) fn catch_up_time(&self) -> Span {
+        self.times.pace().times(self.lag() + 4).plus(self.times.heartbeat.times(4))
+    }
+
+    /// Waits until all members have stored and applied the leader's log, and the leader knows it.
+    pub(super) fn settle(&mut self) -> Result<(), Abort> {
+        let (last, term, within) =
+            (self.state(self.leader).log.last_index(), self.term, self.catch_up_time());
+        for node in self.members.clone() {
+            let has_all = self.wait(within, |sim| {
+                let NodeState { applied, durable, .. } = state_of(sim, node);
+                *applied >= last && durable.log.last_index() >= last && durable.term == term
+            })?;
+            self.demand(Property::CatchUp, has_all, node, || {
+                format!("node {node} did not store and apply the leader's log within {within}")
+            })?;
+        }
+        self.pass(self.times.round_trip)
+    }
+}

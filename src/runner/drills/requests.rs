@@ -1,0 +1,98 @@
+//! **Availability**: writes and reads of every kind are served in time.
+
+use super::{Abort, Calm};
+use crate::request_tracker::ReadResult;
+use crate::{Cluster, state_of};
+use seaworthy_checker::violation::Property;
+use seaworthy_node::Feature;
+use seaworthy_scenario::{Propose, Read, ReadAnswer, ReadKind, Step, Target};
+use sim_core::{ProcessId, Span, VirtualTime};
+
+impl Calm<'_, '_> {
+    /// Makes one request of each kind. A read comes first, because a new leader must serve it without the help of a write.
+    pub(super) fn all_requests(&mut self) -> Result<(), Abort> {
+        let times = self.times;
+        self.read(self.leader, ReadKind::ReadIndex, times.request())?;
+        self.write()?;
+        self.settle()?;
+        if self.has(Feature::FollowerReads) {
+            for follower in self.followers() {
+                self.read(follower, ReadKind::Follower, times.request())?;
+            }
+        }
+        // A lease must last from one heartbeat until the answers to the next. Drift shortens it at both ends.
+        let renewal = times.heartbeat.plus(times.round_trip);
+        let drift = u64::from(self.options(self.leader).clock_drift_max.ppm());
+        let lease = Span::from_nanos(times.election.0.nanos() / 1_000_000 * (1_000_000 - 2 * drift));
+        if renewal < lease && self.all_have(|raft| raft.lease_reads) {
+            self.pass(renewal)?;
+            self.read(self.leader, ReadKind::Lease, Span::from_micros(1))
+        } else {
+            self.read(self.leader, ReadKind::Lease, times.request())
+        }
+    }
+
+    pub(super) fn read(&mut self, node: ProcessId, kind: ReadKind, within: Span) -> Result<(), Abort> {
+        if !self.has(Feature::Reads) {
+            return Ok(());
+        }
+        let (at, expect) = (Target::Node(node.0), ReadAnswer::Any);
+        self.run.step(&Step::Read(Read {
+            at,
+            kind,
+            key: None,
+            expect,
+            at_least_index: None,
+            within,
+            bind: None,
+        }))?;
+        let reads = self.run.sim.observer().requests.tracked_reads();
+        let is_served = reads.iter().any(|read| matches!(read.end, Some(ReadResult::Served(_))));
+        let kind = crate::steps::read_kind(kind).name();
+        self.demand(Property::Availability, is_served, node, || {
+            format!("node {node} did not serve a {kind} read within {within}")
+        })
+    }
+
+    /// Proposes a command to the leader. Returns its index, if the leader appended it.
+    pub(super) fn propose(&mut self) -> Result<Option<u64>, Abort> {
+        self.commands += 1;
+        let before = self.state(self.leader).log.last_index();
+        let command = Propose::to_leader(format!("seaworthy drill {}", self.commands));
+        self.run.step(&Step::Propose(Propose { to: Target::Node(self.leader.0), ..command }))?;
+        Ok(Some(self.state(self.leader).log.last_index()).filter(|last| *last > before))
+    }
+
+    /// Writes, and waits until the leader has applied the command.
+    pub(super) fn write(&mut self) -> Result<(), Abort> {
+        let (leader, within) = (self.leader, self.times.request());
+        let deadline = self.run.sim.now().after(within);
+        let mut index = self.propose()?;
+        // A leader may refuse for a moment: it is new, or applies back pressure.
+        while index.is_none() && self.run.sim.now() < deadline {
+            self.pass(Span::from_nanos(within.nanos().div_ceil(16)))?;
+            index = self.propose()?;
+        }
+        let is_applied =
+            |sim: &Cluster<'_>| index.is_some_and(|index| state_of(sim, leader).applied >= index);
+        let is_served = self.wait(self.time_until(deadline), is_applied)?;
+        self.demand(Property::Availability, is_served, leader, || {
+            format!("node {leader} did not serve a write within {within}")
+        })
+    }
+
+    fn time_until(&self, then: VirtualTime) -> Span {
+        let now = self.run.sim.now();
+        then.max(now).since(now)
+    }
+
+    /// Writes `count` times at a pace that every follower can keep.
+    pub(super) fn load(&mut self, count: u64) -> Result<(), Abort> {
+        for _ in 0..count {
+            let next = self.run.sim.now().after(self.times.pace());
+            self.write()?;
+            self.pass(self.time_until(next))?;
+        }
+        Ok(())
+    }
+}

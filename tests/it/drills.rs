@@ -1,0 +1,97 @@
+//! The drills: each property about service passes, fails, and almost fails.
+
+use crate::support::{passes, play, scenario};
+use seaworthy::violation::Property;
+
+/// Returns the fields of a scenario with the production preset, more `options`, more `fields` and one drill.
+fn drill(name: &str, options: &str, fields: &str) -> String {
+    format!(
+        r#""nodes": 3, "raft": {{ {options} "preset": "production" }}, {fields} "end": {{ "live": {{ "drills": ["{name}"] }} }}"#
+    )
+}
+
+#[test]
+fn all_drills_pass_check_every_property_and_run_the_same_twice() {
+    let fields = drill("all", r#""unapplied_entries": 5,"#, "");
+    let outcome = passes(&fields);
+    assert_eq!(outcome.skipped_drills, [""; 0]);
+    for (property, count) in Property::SERVICE.into_iter().zip(outcome.service_checks) {
+        assert!(count > 0, "{property}");
+    }
+    assert_eq!(outcome, passes(&fields));
+}
+
+#[test]
+fn the_slowest_cluster_that_drills_accept_passes_them() {
+    let options = r#""heartbeat": "75ms", "batch_delay": "37ms", "apply_delay": { "constant": "20ms" }, "apply_window": 1,
+        "unapplied_entries": 1, "entries_per_append": 1, "in_flight_messages": 1, "snapshot_after": 1, "snapshot_keep": 0,
+        "snapshot_chunk": 1, "lease_reads": true, "noop_on_election": false,"#;
+    let world = r#""network": { "latency": { "constant": "5ms" } },
+        "storage": { "write": { "constant": "1ms" }, "notice": { "constant": "1ms" } },"#;
+    assert_eq!(passes(&drill("all", options, world)).skipped_drills, [""; 0]);
+}
+
+#[test]
+fn a_state_machine_that_is_slower_than_an_election_is_no_violation() {
+    passes(&drill(
+        "all",
+        r#""unapplied_entries": 1, "batch_delay": "37ms", "apply_delay": { "constant": "200ms" },"#,
+        "",
+    ));
+}
+
+#[test]
+fn a_drill_that_cannot_hold_is_skipped_and_the_pass_says_so() {
+    for (name, options, fields, need) in [
+        ("rejoin", r#""pre_vote": false,"#, "", "`pre_vote` and `check_quorum`"),
+        ("requests", r#""heartbeat": "76ms","#, "", "two heartbeats"),
+        ("rolling_restart", r#""transfer_on_shutdown": false,"#, "", "`transfer_on_shutdown`"),
+        ("transfer", "", r#""node_options": { "1": { "priority": 1 } },"#, "equal priorities"),
+        ("catch_up", "", r#""members": { "voters": [0, 1] },"#, "a quorum that survives"),
+        ("idle", "", r#""steps": [{ "stop": "early" }],"#, "the liveness check"),
+    ] {
+        let scenario = scenario(&drill(name, options, fields));
+        let outcome = play(&scenario);
+        let (caveats, expected) =
+            (outcome.caveats(&scenario), format!("the drill `{name}` was skipped: it needs {need}"));
+        assert!(
+            outcome.verdict.as_expected() && caveats.iter().any(|caveat| caveat.starts_with(&expected)),
+            "{caveats:?}"
+        );
+    }
+}
+
+#[cfg(feature = "mutations")]
+#[test]
+fn each_bug_passes_without_its_drill_and_where_it_does_no_harm() {
+    let snapshots = r#""snapshot_after": 1, "snapshot_keep": 0,"#;
+    let slow_snapshots = &format!(r#"{snapshots} "snapshot_chunk": 2,"#);
+    let limit = r#""unapplied_entries": 5,"#;
+    // The bug, its property, the drill and options that show it, and those that just do not.
+    for (bug, property, shows, hides) in [
+        (
+            "read_waits_for_write",
+            Property::Availability,
+            ("transfer", r#""noop_on_election": false,"#),
+            ("transfer", ""),
+        ),
+        ("heartbeat_waits_for_disk", Property::LeaderStability, ("slow_disks", ""), ("rejoin", "")),
+        (
+            "compacts_during_snapshot",
+            Property::CatchUp,
+            ("catch_up", slow_snapshots),
+            ("catch_up", snapshots),
+        ),
+        ("leaves_without_successor", Property::PlannedChange, ("remove_leader", ""), ("rolling_restart", "")),
+        ("no_back_pressure", Property::BoundedState, ("slow_state_machine", limit), ("idle", limit)),
+    ] {
+        let with_bug = |(name, options)| drill(name, options, &format!(r#""mutation": "{bug}","#));
+        let mut failing = scenario(&with_bug(shows));
+        let found: Vec<Property> =
+            play(&failing).violations.iter().map(|violation| violation.property).collect();
+        assert_eq!(found, [property], "{bug}");
+        failing.end = seaworthy::scenario::End::default();
+        assert_eq!(play(&failing).violations, [], "{bug} without a drill");
+        assert_eq!(passes(&with_bug(hides)).skipped_drills, [""; 0], "{bug}");
+    }
+}
