@@ -59,11 +59,19 @@ pub fn catch<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
     })
 }
 
-/// Returns a location without the directory into which Cargo unpacked its crate, which differs between machines.
+/// Returns a location without the directory into which Cargo unpacked its crate, or that of this checkout.
+/// Both differ between machines.
 fn portable(place: &str) -> String {
     let place = place.replace('\\', "/");
     let below = |marker| Some(place.rsplit_once(marker)?.1.split_once('/')?.1);
-    below("/registry/src/").or_else(|| below("/git/checkouts/")).unwrap_or(&place).to_string()
+    // Paths are absolute if another workspace builds this one as a path dependency.
+    let own = file!().replace('\\', "/");
+    let in_checkout = || place.strip_prefix(own.strip_suffix("sim-core/src/panics.rs")?);
+    below("/registry/src/")
+        .or_else(|| below("/git/checkouts/"))
+        .or_else(in_checkout)
+        .unwrap_or(&place)
+        .to_string()
 }
 
 fn message_of(payload: &(dyn Any + Send)) -> String {
