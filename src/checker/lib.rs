@@ -48,6 +48,7 @@ pub mod cluster_state;
 #[doc(hidden)]
 pub mod diagnostics;
 pub mod external;
+mod finding;
 pub mod linear;
 pub mod oracles;
 pub mod record;
