@@ -23,6 +23,7 @@ mod output_paths;
 mod pages;
 mod play;
 mod progress;
+mod regress;
 mod replay;
 mod results;
 mod run;
@@ -145,7 +146,7 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
         Command::Replay(args) => replay::replay(args, output),
         Command::Score(args) => score::score(args, output),
         Command::Shrink(args) => capsules::shrink(args, output),
-        Command::Regress(args) => capsules::regress(args, output),
+        Command::Regress(args) => regress::regress(args, output),
         Command::Explain(args) => capsules::explain(args, output),
         Command::Debug(args) => debug::debug(args, output),
         Command::Check(args) => files::check(args, output),

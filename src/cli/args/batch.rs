@@ -1,0 +1,146 @@
+//! The options of the commands that make many runs: `run`, `fuzz`, `merge` and `regress`.
+
+use super::{Format, Jobs, SeedRange, View, injected_bug};
+use crate::cli::nodes::NodeArgs;
+use crate::fuzz::Strategy;
+use crate::scenario::Seed;
+use clap::Args;
+use std::path::PathBuf;
+
+#[derive(Args, Debug)]
+pub(crate) struct Run {
+    /// Scenario files, or directories of them
+    #[arg(required = true, value_name = "FILE")]
+    pub(crate) files: Vec<PathBuf>,
+    /// Seed: decimal, 0x… or a 40-digit git hash [default: the scenario's]
+    #[arg(long, conflicts_with = "seeds")]
+    pub(crate) seed: Option<Seed>,
+    /// Run with each seed from A to B, excluding B
+    #[arg(long, value_name = "A..B")]
+    pub(crate) seeds: Option<SeedRange>,
+    /// Inject a bug into every node; `seaworthy mutations` lists them
+    #[arg(long, value_name = "NAME", value_parser = injected_bug)]
+    pub(crate) mutation: Option<String>,
+    #[command(flatten)]
+    pub(crate) jobs: Jobs,
+    /// What to draw: table (folds heartbeats), full (every record) or none [default: table for a single run]
+    #[arg(long, value_enum, hide_possible_values = true)]
+    pub(crate) view: Option<View>,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
+    pub(crate) format: Format,
+    /// Write a trace for `show` and `diff`, one JSON record per line
+    #[arg(long, value_name = "FILE", help_heading = "Files of a single run (one scenario, one seed)")]
+    pub(crate) trace: Option<PathBuf>,
+    /// Write an HTML report: messages, and the state of every node at every moment
+    #[arg(long, value_name = "FILE", help_heading = "Files of a single run (one scenario, one seed)")]
+    pub(crate) html: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Fuzz {
+    /// Scenario to run with random seeds [default: random scenarios]
+    #[arg(value_name = "SCENARIO", conflicts_with = "strategy")]
+    pub(crate) scenario: Option<PathBuf>,
+    /// Stop after this time, such as 30s or 10min [default: 30s]
+    #[arg(long, value_name = "DURATION", conflicts_with_all = ["runs", "seeds"])]
+    pub(crate) time: Option<sim_core::Span>,
+    /// Stop after N runs
+    #[arg(long, value_name = "N", conflicts_with = "seeds", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) runs: Option<u64>,
+    /// Run each seed from A to B, excluding B
+    #[arg(long, value_name = "A..B", conflicts_with = "seed")]
+    pub(crate) seeds: Option<SeedRange>,
+    /// Stop after N failed runs
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) max_fail: u64,
+    /// Campaign seed, which determines the seed of each run [default: random]
+    #[arg(long)]
+    pub(crate) seed: Option<Seed>,
+    /// How to draw scenarios: portfolio (all strategies), swarm, priority, race, aimed or splice
+    #[arg(long, value_name = "NAME", default_value_t = Strategy::Portfolio)]
+    pub(crate) strategy: Strategy,
+    /// Inject a bug into every node; `seaworthy mutations` lists them
+    #[arg(long, value_name = "NAME", value_parser = injected_bug)]
+    pub(crate) mutation: Option<String>,
+    /// Count the protocol states that are reached; costs time and memory
+    #[arg(long, conflicts_with = "results")]
+    pub(crate) coverage: bool,
+    #[command(flatten)]
+    pub(crate) jobs: Jobs,
+    /// Append the results to this file, or resume the campaign that it holds
+    #[arg(long, value_name = "FILE", help_heading = "Resume and shard")]
+    pub(crate) results: Option<PathBuf>,
+    /// Shard to run, counted from 0
+    #[arg(
+        long,
+        value_name = "I",
+        default_value_t = 0,
+        requires = "shard_count",
+        help_heading = "Resume and shard"
+    )]
+    pub(crate) shard_index: u64,
+    /// Number of shards
+    #[arg(long, value_name = "N", default_value_t = 1, help_heading = "Resume and shard")]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    pub(crate) shard_count: u64,
+    #[command(flatten)]
+    pub(crate) report: ReportOptions,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
+}
+
+/// How to report the results of a campaign.
+#[derive(Args, Debug)]
+#[command(next_help_heading = "Output")]
+pub(crate) struct ReportOptions {
+    /// Directory for capsules, one per kind of failure
+    #[arg(long, value_name = "DIR", default_value = ".seaworthy")]
+    pub(crate) capsules: PathBuf,
+    /// Write no capsules
+    #[arg(long, conflicts_with = "capsules")]
+    pub(crate) no_capsule: bool,
+    /// Do not shrink failures
+    #[arg(long)]
+    pub(crate) no_shrink: bool,
+    /// Write a JUnit report
+    #[arg(long, value_name = "FILE")]
+    pub(crate) junit: Option<PathBuf>,
+    /// Print failures as GitHub annotations to standard error
+    #[arg(long)]
+    pub(crate) github: bool,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
+    pub(crate) format: Format,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Merge {
+    /// Results files of `fuzz --results`
+    #[arg(required = true, value_name = "FILE")]
+    pub(crate) files: Vec<PathBuf>,
+    /// Write the merged results to this file
+    #[arg(long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
+    /// Scenario file that the campaign ran, for the replay lines
+    #[arg(long, value_name = "SCENARIO")]
+    pub(crate) scenario: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) report: ReportOptions,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Regress {
+    /// Capsules, or directories of them
+    #[arg(required = true, value_name = "FILE")]
+    pub(crate) files: Vec<PathBuf>,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
+    pub(crate) format: Format,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
+}
