@@ -141,11 +141,22 @@ impl Replayed {
     }
 }
 
-impl Kind<'_> {
+impl<'a> Kind<'a> {
+    /// Returns a kind of failure as the results describe it, without a replay.
+    fn recorded(group: &'a Group<'a>, replay: &Replay) -> Self {
+        let line = replay.line(group.shortest.seed.0, &group.shortest.digest);
+        Self { group, replayed: None, line, saved: None }
+    }
+
+    /// Returns the violations of the run, if it was replayed.
+    pub(crate) fn violations(&self) -> &[Violation] {
+        self.replayed.as_ref().map_or(&[], |run| &run.outcome.violations)
+    }
+
     /// Returns what is wrong in the run, in one line.
     pub(crate) fn what(&self) -> String {
-        match self.replayed.as_ref().and_then(|run| run.outcome.violation()) {
-            Some(violation) => format!("{}: {}", violation.property, violation.what),
+        match self.violations().first() {
+            Some(violation) => format!("{}: {}", violation.property, violation.details()),
             None => self.signature().unwrap_or("a violation was expected, but none was found").to_string(),
         }
     }
@@ -256,10 +267,11 @@ pub(crate) fn print_report(
     } else {
         print_totals(ledger, context, &groups, output)?;
     }
-    if let Some(path) = &args.junit
-        && let Err(failure) = junit::write(path, ledger, &failures, context.extent)
-    {
-        output.not_written(failure);
+    if let Some(path) = &args.junit {
+        let replay = replay_command(ledger.campaign(), context);
+        let rest: Vec<_> =
+            groups.iter().skip(GROUPS_SHOWN).map(|group| Kind::recorded(group, &replay)).collect();
+        junit::write_campaign(path, ledger, failures.iter().chain(&rest), context, output);
     }
     if args.github {
         failures.iter().for_each(|one| output.warn(&junit::annotation(one)));
@@ -275,6 +287,16 @@ pub(crate) fn print_report(
     Ok(context.extent.exit())
 }
 
+fn replay_command(campaign: &Campaign, context: &Context<'_>) -> Replay {
+    Replay {
+        program: program(),
+        scenario: context.scenario.map(Path::to_path_buf),
+        strategy: context.strategy,
+        mutation: campaign.mutation.clone(),
+        node: context.nodes.arguments(campaign.implementation.as_deref()),
+    }
+}
+
 fn replay<'a>(
     campaign: &Campaign,
     context: &Context<'_>,
@@ -282,20 +304,9 @@ fn replay<'a>(
     output: &mut Output,
 ) -> Result<Kind<'a>, Failure> {
     let found = group.shortest;
-    let mut replay = Replay {
-        program: program(),
-        scenario: context.scenario.map(Path::to_path_buf),
-        strategy: context.strategy,
-        mutation: campaign.mutation.clone(),
-        node: context.nodes.arguments(campaign.implementation.as_deref()),
-    };
+    let mut replay = replay_command(campaign, context);
     if campaign.sim_version != SIM_VERSION {
-        return Ok(Kind {
-            group,
-            replayed: None,
-            line: replay.line(found.seed.0, &found.digest),
-            saved: None,
-        });
+        return Ok(Kind::recorded(group, &replay));
     }
     let (scenario, limits) = scenario_of(campaign, context.strategy, found.seed.0);
     let (outcome, ()) = execute::run(&scenario, found.seed.0, limits, ())?;

@@ -78,7 +78,9 @@ impl Plan<'_> {
         if left > 0 && interrupt::is_requested() {
             return Extent::Interrupted;
         }
-        if chunks > 0 {
+        // A campaign with failures has its verdict, even if an earlier command found them.
+        let failed = ledger.failed().count() as u64;
+        if chunks > 0 || failed >= self.args.max_fail || (failed > 0 && left == 0) {
             return Extent::Complete;
         }
         if left > 0 {
@@ -229,6 +231,11 @@ impl Todo {
 }
 
 pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
+    run_campaign(args, output)
+        .inspect_err(|failure| junit::abort(args.report.junit.as_deref(), failure, output))
+}
+
+fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     if args.shard_index >= args.shard_count {
         let (index, count) = (args.shard_index, args.shard_count);
         let what = format!("--shard-index {index}: expected less than --shard-count, which is {count}");
@@ -242,9 +249,6 @@ pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     if bound.is_some_and(|bound| bound > CHUNKS_MAX * CHUNK) {
         let what = format!("a campaign has at most {} runs", CHUNKS_MAX * CHUNK);
         return Err(Failure::new(Exit::Usage, what));
-    }
-    if let Some(path) = &args.report.junit {
-        junit::begin(path)?;
     }
     let nodes = Nodes::new(&args.node, output)?;
     let (scenario, implementation) = match &args.scenario {

@@ -24,9 +24,11 @@ fn is_source(mut file: Scenario, own: &Scenario) -> Result<bool, Failure> {
 }
 
 pub(crate) fn merge(args: &Merge, output: &mut Output) -> Result<Exit, Failure> {
-    if let Some(path) = &args.report.junit {
-        junit::begin(path)?;
-    }
+    merge_files(args, output)
+        .inspect_err(|failure| junit::abort(args.report.junit.as_deref(), failure, output))
+}
+
+fn merge_files(args: &Merge, output: &mut Output) -> Result<Exit, Failure> {
     let mut merged: Option<Ledger> = None;
     for path in &args.files {
         let ledger = results::read(path, output)?;

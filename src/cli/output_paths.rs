@@ -3,6 +3,7 @@
 
 use crate::capsule;
 use crate::cli::args::{Command, ReportOptions};
+use crate::cli::junit::{self, Package};
 use crate::cli::output::{Output, shown};
 use crate::cli::{Exit, Failure, files};
 use core::fmt::Display;
@@ -19,6 +20,8 @@ struct Paths<'a> {
     outputs: Vec<(&'static str, &'a Path)>,
     /// The directory for capsules.
     capsules: Option<&'a Path>,
+    /// The JUnit report, which is one of the outputs too.
+    junit: Option<(&'a Path, Package)>,
 }
 
 impl<'a> Paths<'a> {
@@ -34,7 +37,12 @@ impl<'a> Paths<'a> {
 
     fn report(mut self, report: &'a ReportOptions) -> Self {
         self.capsules = (!report.no_capsule).then_some(&report.capsules);
-        self.output("--junit", report.junit.as_ref())
+        self.junit(report.junit.as_ref(), Package::Fuzz)
+    }
+
+    fn junit(mut self, path: Option<&'a PathBuf>, package: Package) -> Self {
+        self.junit = path.map(|path| (path.as_path(), package));
+        self.output("--junit", path)
     }
 
     fn of(command: &'a Command) -> Self {
@@ -42,9 +50,9 @@ impl<'a> Paths<'a> {
         match command {
             Command::Run(args) => {
                 // Without an output, there is no need to search directories. The command reports missing files.
-                let writes = args.trace.is_some() || args.html.is_some();
+                let writes = args.trace.is_some() || args.html.is_some() || args.junit.is_some();
                 let inputs = if writes { files::find(&args.files).unwrap_or_default() } else { Vec::new() };
-                let paths = Self { inputs, ..paths };
+                let paths = Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Run);
                 paths.output("--trace", args.trace.as_ref()).output("--html", args.html.as_ref())
             }
             Command::Fuzz(args) => {
@@ -70,8 +78,11 @@ impl<'a> Paths<'a> {
             }
             Command::Judge(args) => paths.input(Some(&args.file)).output("--trace", args.trace.as_ref()),
             Command::Import(args) => paths.input(Some(&args.log)).output("--out", args.out.as_ref()),
-            Command::Regress(_)
-            | Command::Explain(_)
+            Command::Regress(args) => {
+                let inputs = files::find_capsules(&args.files).unwrap_or_default();
+                Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Regress)
+            }
+            Command::Explain(_)
             | Command::Debug(_)
             | Command::Check(_)
             | Command::List(_)
@@ -86,9 +97,17 @@ impl<'a> Paths<'a> {
     }
 }
 
-/// Checks the output files of a command.
+/// Checks the output files of a command, and replaces the JUnit report of an earlier one.
 pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failure> {
-    let Paths { inputs, outputs, capsules } = Paths::of(command);
+    let Paths { inputs, outputs, capsules, junit } = Paths::of(command);
+    // First, so that a refusal of another path leaves no stale report.
+    if let Some((path, package)) = junit {
+        let others = outputs.iter().filter(|(option, _)| *option != "--junit").map(|(_, other)| *other);
+        let is_taken = others.chain(inputs.iter().map(PathBuf::as_path)).any(|other| is_same(other, path));
+        if !is_taken && writable(path).is_ok() {
+            junit::begin(path, package)?;
+        }
+    }
     for (place, (option, path)) in outputs.iter().enumerate() {
         if let Some(input) = inputs.iter().find(|input| is_same(input, path)) {
             let what = format!("{option} must not name an input of the command: {}", shown(input));

@@ -3,9 +3,11 @@
 use crate::campaign::{Flow, in_order};
 use crate::chain::Chain;
 use crate::cli::args::{Format, Run, View};
+use crate::cli::junit::{self, Package, Properties};
 use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted};
 use crate::cli::play::{Play, print_result};
+use crate::cli::progress::Watch;
 use crate::cli::{Exit, Failure, files};
 use crate::execute::{self, Limits, Outcome, Verdict, resolved};
 use crate::report::{self, Replay};
@@ -13,6 +15,7 @@ use crate::scenario::{Expect, Scenario, Seed};
 use crate::text::escaped;
 use crate::view::printable;
 use core::ops::Range;
+use core::time::Duration;
 use indexmap::IndexMap;
 use serde_json::{Value, json};
 use sim_core::Digest;
@@ -23,6 +26,27 @@ pub(crate) fn program() -> String {
 }
 
 pub(crate) fn run(args: &Run, output: &mut Output) -> Result<Exit, Failure> {
+    junit::reporting(args.junit.as_deref(), Package::Run, output, |junit, output| {
+        run_files(args, junit, output)
+    })
+}
+
+/// Collects the runs of one scenario for the reports.
+struct Results<'a> {
+    documents: &'a mut Vec<Value>,
+    /// None without `--junit`.
+    properties: Option<Properties<'a>>,
+}
+
+impl Results<'_> {
+    fn count(&mut self, outcome: &Outcome, replay: &Replay) {
+        if let Some(properties) = &mut self.properties {
+            properties.add_run(outcome, replay);
+        }
+    }
+}
+
+fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Result<Exit, Failure> {
     let paths = files::find(&args.files)?;
     let several = paths.len() > 1 || args.seeds.is_some();
     if several && (args.trace.is_some() || args.html.is_some()) {
@@ -53,21 +77,28 @@ pub(crate) fn run(args: &Run, output: &mut Output) -> Result<Exit, Failure> {
     let (mut failed, mut skipped) = (0, Vec::new());
     let count = scenarios.len();
     for (scenario, replay, reason) in scenarios {
+        let (file, watch) = (replay.scenario.clone(), Watch::start());
         if let Some(reason) = reason {
+            junit.add(&scenario.name, file.as_deref(), Properties::all_skipped(&reason), Duration::ZERO);
             if args.format == Format::Text && !output.quiet {
                 output.line(&format!("SKIP {}  {reason}", escaped(&scenario.name)))?;
             }
             skipped.push(json!({ "name": scenario.name, "reason": reason }));
             continue;
         }
+        let properties = args.junit.is_some().then(|| Properties::new(Some(&scenario)));
+        let mut results = Results { documents: &mut documents, properties };
         let as_expected = match &args.seeds {
-            Some(seeds) => sweep(args, &scenario, &replay, seeds.0.clone(), output, &mut documents)?,
+            Some(seeds) => sweep(args, &scenario, &replay, seeds.0.clone(), output, &mut results)?,
             None => {
                 let seed = args.seed.map_or(scenario.seed.0, |seed| seed.0);
                 let view = args.view.unwrap_or(if several { View::None } else { View::Table });
-                single(args, &scenario, replay, seed, view, output, &mut documents)?
+                single(args, &scenario, replay, seed, view, output, &mut results)?
             }
         };
+        if let Some(properties) = results.properties {
+            junit.add(&scenario.name, file.as_deref(), properties.tests(), watch.elapsed());
+        }
         failed += usize::from(!as_expected);
     }
     if args.format == Format::Json {
@@ -99,7 +130,7 @@ fn single(
     seed: u64,
     view: View,
     output: &mut Output,
-    documents: &mut Vec<Value>,
+    results: &mut Results<'_>,
 ) -> Result<bool, Failure> {
     announce(scenario, &Seed(seed).to_string(), output);
     let play = Play {
@@ -115,8 +146,9 @@ fn single(
     };
     let outcome = play.play(output)?;
     play.print_verdict(&outcome, output)?;
+    results.count(&outcome, &play.replay);
     let line = play.line(&outcome);
-    documents.push(report::run_json(scenario, &outcome, &line));
+    results.documents.push(report::run_json(scenario, &outcome, &line));
     Ok(outcome.verdict.as_expected())
 }
 
@@ -140,7 +172,7 @@ fn sweep(
     replay: &Replay,
     seeds: Range<u64>,
     output: &mut Output,
-    documents: &mut Vec<Value>,
+    results: &mut Results<'_>,
 ) -> Result<bool, Failure> {
     announce(scenario, &format!("{}..{}", seeds.start, seeds.end), output);
     let count = seeds.end - seeds.start;
@@ -157,6 +189,7 @@ fn sweep(
         let printed = match result {
             Ok(outcome) => {
                 digest.word(outcome.digest);
+                results.count(&outcome, replay);
                 if outcome.verdict == Verdict::Passed {
                     outcome
                         .caveats(scenario)
@@ -174,7 +207,7 @@ fn sweep(
                 }
                 let line = replay.line(outcome.seed, &Chain::of(&outcome));
                 if args.format == Format::Json {
-                    documents.push(report::run_json(scenario, &outcome, &line));
+                    results.documents.push(report::run_json(scenario, &outcome, &line));
                     Ok(())
                 } else {
                     print_result(&report::text(scenario, &outcome, &line), true, output)
@@ -196,7 +229,7 @@ fn sweep(
     }
     let (name, digest) = (&scenario.name, digest.value());
     if args.format == Format::Json {
-        documents.push(json!({
+        results.documents.push(json!({
             "name": name,
             "implementation": scenario.implementation,
             "seeds": [Seed(seeds.start).to_string(), Seed(seeds.end).to_string()],

@@ -285,7 +285,9 @@ fn failures_are_grouped_and_the_shortest_come_first() {
     let records: Vec<u64> = runs.iter().filter_map(|run| run["violations"][0]["record"].as_u64()).collect();
     assert!(records.is_sorted() && !records.is_empty(), "{records:?}");
     let report = std::fs::read_to_string(junit).expect("it was written");
-    assert!(report.contains(&format!("failures=\"{}\"", runs.len())), "{report}");
+    for run in runs {
+        assert!(report.contains(run["replay"].as_str().expect("a command")), "{report}");
+    }
     assert!(report.contains("type=\"commit_legality\""), "{report}");
     let annotations = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(annotations.matches("::error title=seaworthy: ").count(), runs.len(), "{annotations}");

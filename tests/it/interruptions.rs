@@ -238,7 +238,7 @@ fn junit_reports_an_error_for_unfinished_campaigns() {
     fs::write(directory.join("scenario.json"), r#"{ "name": "passes", "nodes": 3 }"#)
         .expect("it can be written");
     for (signal, message) in
-        [("KILL", "the campaign did not end"), ("TERM", "the campaign was interrupted before its last run")]
+        [("KILL", "the command did not end"), ("TERM", "the campaign was interrupted before its last run")]
     {
         let _ = fs::remove_file(directory.join("results.ndjson"));
         let mut command = program();

@@ -22,6 +22,7 @@ mod interruptions;
 mod judge;
 mod judge_invalid_files;
 mod judge_own_runs;
+mod junit;
 mod linear;
 mod liveness_check;
 mod liveness_failures;

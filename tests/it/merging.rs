@@ -19,7 +19,7 @@ fn directory(name: &str) -> PathBuf {
         let output = command.output().expect("the program starts");
         assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
         let report = fs::read_to_string(directory.join("shard.xml")).expect("it was written");
-        assert!(report.contains("\"every run of this part of the campaign\""), "{report}");
+        assert!(report.contains("\"missing_runs\""), "{report}");
     }
     directory
 }
@@ -77,7 +77,7 @@ fn concatenated_results_are_merged_with_a_warning() {
         .expect("it can be written");
     let (code, _, error, report) = merge(&directory, &["both.ndjson"]);
     assert_eq!(code, Some(3), "{error}");
-    assert!(report.contains("could not begin"), "the report of the last merge is gone: {report}");
+    assert!(report.contains("a second campaign begins"), "the report of the last merge is gone: {report}");
     assert!(error.contains("line 5: a second campaign begins") && error.contains("its own file"), "{error}");
 }
 

@@ -23,7 +23,8 @@ fn directory(name: &str) -> PathBuf {
 }
 
 /// Every option that names an output, after a command that would run.
-const OUTPUTS: [&str; 11] = [
+const OUTPUTS: [&str; 12] = [
+    "run scenario.json --junit",
     "run scenario.json --trace",
     "run scenario.json --html",
     "fuzz scenario.json --runs 3 --results",

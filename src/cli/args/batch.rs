@@ -29,6 +29,9 @@ pub(crate) struct Run {
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
+    /// Write a JUnit report
+    #[arg(long, value_name = "FILE")]
+    pub(crate) junit: Option<PathBuf>,
     /// Write a trace for `show` and `diff`, one JSON record per line
     #[arg(long, value_name = "FILE", help_heading = "Files of a single run (one scenario, one seed)")]
     pub(crate) trace: Option<PathBuf>,
@@ -138,6 +141,9 @@ pub(crate) struct Regress {
     /// Capsules, or directories of them
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
+    /// Write a JUnit report
+    #[arg(long, value_name = "FILE")]
+    pub(crate) junit: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,

@@ -1,0 +1,106 @@
+//! The report of a campaign for build servers: JUnit, and GitHub annotations.
+//!
+//! It must not depend on the wall clock: a resumed or merged campaign has the same report as an undisturbed one.
+
+use super::{Finding, Package, Properties, Report, plain};
+use crate::cli::campaign::{Context, Kind, ranges, scenario_of};
+use crate::cli::output::{Output, shown};
+use crate::execute;
+use crate::fuzz::{Strategy, run_seed};
+use crate::ledger::{CHUNK, Campaign, Ledger};
+use crate::scenario::Seed;
+use crate::violation::Property;
+use core::time::Duration;
+use std::path::Path;
+
+/// At most this many runs are repeated to see which properties they waive.
+const REPEATED_MAX: usize = 16;
+
+/// Writes the JUnit report of a campaign, with every kind of failure.
+pub(crate) fn write_campaign<'a>(
+    path: &Path,
+    ledger: &Ledger,
+    failures: impl Iterator<Item = &'a Kind<'a>>,
+    context: &Context<'_>,
+    output: &mut Output,
+) {
+    let (campaign, tally) = (ledger.campaign(), ledger.tally());
+    let scenario = campaign.scenario.as_deref();
+    let mut properties = Properties::new(scenario);
+    properties.add_passes(&tally, &always_waived(ledger, context.strategy));
+    for kind in failures {
+        if kind.violations().is_empty() {
+            let property = kind.group.shortest.property.or_else(|| properties.expected());
+            let finding = with_reproduction(Finding::new(kind.what()), kind);
+            properties.add_failure(property.unwrap_or(Property::Expectation), finding);
+        }
+        for violation in kind.violations() {
+            properties.add_failure(violation.property, with_reproduction(Finding::of(violation), kind));
+        }
+    }
+    let name = scenario.map_or(&campaign.strategy, |scenario| &scenario.name);
+    let work = ledger.failed().fold(tally.events, |sum, run| sum.saturating_add(run.record));
+    let mut report = Report::new(Package::Fuzz);
+    let suite = report.add(name, None, properties.tests(), Duration::from_micros(work));
+    let holes = ledger.holes();
+    for (name, value) in [
+        ("runs", Some(ledger.runs().to_string())),
+        // A shard does not speak for the others.
+        ("missing_runs", (!holes.is_empty()).then(|| ranges(&holes))),
+        ("seed", Some(campaign.seeds.clone())),
+        ("strategy", Some(campaign.strategy.clone())),
+        ("implementation", campaign.implementation.clone()),
+        ("mutation", campaign.mutation.clone()),
+    ] {
+        if let Some(value) = value {
+            suite.add_property((name, plain(&value).as_str()));
+        }
+    }
+    report.write(Some(path), context.extent.reason(), output);
+}
+
+/// Returns the properties that each of the first passing runs waives. Results count checks, but do not record waivers.
+fn always_waived(ledger: &Ledger, strategy: Strategy) -> Vec<(Property, String)> {
+    let passing = ledger.chunks().flat_map(|chunk| {
+        let runs = (0..chunk.runs).map(|place| chunk.number * CHUNK + place);
+        runs.filter(|run| chunk.failed.iter().all(|failed| failed.run != *run))
+    });
+    let mut waivers = passing.take(REPEATED_MAX).filter_map(|run| {
+        let seed = seed_of(ledger.campaign(), run)?;
+        let (scenario, limits) = scenario_of(ledger.campaign(), strategy, seed);
+        Some(execute::run(&scenario, seed, limits, ()).ok()?.0.voided)
+    });
+    let mut waived = waivers.next().unwrap_or_default();
+    while !waived.is_empty()
+        && let Some(next) = waivers.next()
+    {
+        waived.retain(|(property, _)| next.iter().any(|(other, _)| other == property));
+    }
+    waived
+}
+
+fn seed_of(campaign: &Campaign, run: u64) -> Option<u64> {
+    match campaign.seeds.split_once("..") {
+        Some((first, _)) => first.parse::<Seed>().ok()?.0.checked_add(run),
+        None => Some(run_seed(campaign.seeds.parse::<Seed>().ok()?.0, run)),
+    }
+}
+
+fn with_reproduction(finding: Finding, kind: &Kind<'_>) -> Finding {
+    let finding = finding.with("failing runs of this kind", kind.group.all.len()).with("replay", &kind.line);
+    match kind.saved.as_ref().map(|saved| (&saved.path, &saved.capsule.story)) {
+        Some((Some(path), _)) => finding.with("capsule", shown(path)),
+        Some((None, Some(minimal))) => finding.with("minimal reproduction", minimal.scenario.to_text()),
+        Some((None, None)) | None => finding,
+    }
+}
+
+/// Returns the line that makes GitHub annotate the commit.
+pub(crate) fn annotation(one: &Kind<'_>) -> String {
+    let escaped = |text: &str| plain(text).replace('%', "%25").replace('\n', "%0A");
+    let property = one.group.shortest.property.map_or("no violation", Property::name);
+    format!(
+        "::error title=seaworthy: {property}::{}",
+        escaped(&format!("{}\nreplay: {}", one.what(), one.line))
+    )
+}

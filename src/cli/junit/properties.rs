@@ -1,0 +1,132 @@
+//! One test for each property of a scenario. It passes only if a run that passed has checked the property and not waived it.
+
+use super::{Finding, failed, passed, skipped};
+use crate::chain::Chain;
+use crate::cli::output::counted;
+use crate::execute::{Outcome, Verdict};
+use crate::fuzz::Tally;
+use crate::report::Replay;
+use crate::scenario::{End, Expect, Scenario, Step};
+use crate::violation::Property;
+use quick_junit::TestCase;
+use std::collections::BTreeMap;
+
+/// A test describes at most this many failures.
+const FINDINGS_MAX: usize = 20;
+
+/// What the runs have shown about one property.
+#[derive(Default)]
+struct Evidence {
+    checks: u64,
+    /// Why a run did not check it.
+    waived: Option<String>,
+    findings: Vec<Finding>,
+    /// The number of failures beyond [`FINDINGS_MAX`].
+    omitted: u64,
+}
+
+/// What the runs of a scenario have shown about each property.
+pub(crate) struct Properties<'a> {
+    /// None for random scenarios.
+    scenario: Option<&'a Scenario>,
+    /// The number of runs that were as expected.
+    passes: u64,
+    evidence: BTreeMap<Property, Evidence>,
+}
+
+impl<'a> Properties<'a> {
+    pub(crate) const fn new(scenario: Option<&'a Scenario>) -> Self {
+        Self { scenario, passes: 0, evidence: BTreeMap::new() }
+    }
+
+    /// Returns the tests of a scenario that was not run.
+    pub(crate) fn all_skipped(why: &str) -> Vec<TestCase> {
+        Property::ALL.iter().map(|property| skipped(property.name(), why)).collect()
+    }
+
+    /// Adds one run.
+    pub(crate) fn add_run(&mut self, outcome: &Outcome, replay: &Replay) {
+        let line = || replay.line(outcome.seed, &Chain::of(outcome));
+        match outcome.verdict {
+            Verdict::Passed | Verdict::FailedAsExpected(_) => {
+                let mut tally = Tally::default();
+                tally
+                    .add(outcome, self.scenario.is_some_and(|scenario| matches!(scenario.end, End::Live(_))));
+                let excused = outcome.excused.clone().map(|why| (Property::Convergence, why));
+                self.add_passes(&tally, &[&outcome.voided, excused.as_slice()].concat());
+            }
+            Verdict::FailedToFail(property) => {
+                let finding = Finding::new(format!("Expected a violation of {property}, but found none"));
+                self.add_failure(property, finding.with("replay", line()));
+            }
+            Verdict::Failed => {
+                for violation in &outcome.violations {
+                    self.add_failure(violation.property, Finding::of(violation).with("replay", line()));
+                }
+            }
+        }
+    }
+
+    /// Adds runs that were as expected, with the properties that they waived.
+    pub(super) fn add_passes(&mut self, tally: &Tally, waived: &[(Property, String)]) {
+        self.passes += tally.runs;
+        // A step fails if it cannot be executed, so it is an expectation even if it asserts nothing.
+        let can_fail = |step: &Step| !matches!(step, Step::Sleep(_));
+        let has_expectations = self.scenario.is_some_and(|scenario| scenario.steps.iter().any(can_fail));
+        for property in Property::ALL {
+            let evidence = self.evidence.entry(*property).or_default();
+            if let Some((_, why)) = waived.iter().find(|(waived, _)| waived == property) {
+                evidence.waived.get_or_insert_with(|| why.clone());
+            } else if *property == Property::Expectation && has_expectations {
+                evidence.checks += tally.runs;
+            } else {
+                evidence.checks += tally.judged.get(property.name()).unwrap_or(&0);
+            }
+        }
+    }
+
+    pub(super) fn add_failure(&mut self, property: Property, finding: Finding) {
+        let evidence = self.evidence.entry(property).or_default();
+        if evidence.findings.len() < FINDINGS_MAX {
+            evidence.findings.push(finding);
+        } else {
+            evidence.omitted += 1;
+        }
+    }
+
+    /// Returns the property that the scenario expects to be violated.
+    pub(super) fn expected(&self) -> Option<Property> {
+        match self.scenario?.expect {
+            Expect::Pass => None,
+            Expect::Violation(property) => Some(property),
+        }
+    }
+
+    /// Returns a test for every property.
+    pub(crate) fn tests(mut self) -> Vec<TestCase> {
+        Property::ALL.iter().map(|property| self.test(*property)).collect()
+    }
+
+    fn test(&mut self, property: Property) -> TestCase {
+        let Evidence { checks, waived, mut findings, omitted } =
+            self.evidence.remove(&property).unwrap_or_default();
+        let (name, runs) = (property.name(), counted(self.passes, "run"));
+        if omitted > 0 {
+            findings.push(Finding::new(format!("{} not shown", counted(omitted, "more failure"))));
+        }
+        match (self.expected(), waived) {
+            _ if !findings.is_empty() => failed(name, &findings),
+            _ if self.passes == 0 => skipped(name, "not checked to the end: no run passed"),
+            (Some(expected), _) if expected == property => {
+                passed(name, &format!("violated in {runs}, as expected"))
+            }
+            (Some(expected), _) => skipped(
+                name,
+                &format!("not checked to the end: the scenario expects a violation of {expected}"),
+            ),
+            (None, _) if checks > 0 => passed(name, &format!("{} in {runs}", counted(checks, "check"))),
+            (None, Some(why)) => skipped(name, &format!("waived: {why}")),
+            (None, None) => skipped(name, &format!("nothing to check in {runs}")),
+        }
+    }
+}
