@@ -30,6 +30,7 @@ pub(crate) enum ShowFormat {
     Html,
     State,
     Svg,
+    Logs,
     Timeline,
 }
 
@@ -39,6 +40,7 @@ Formats:
   timeline  the calls of clients on a time axis
   html      report for a browser: messages, and the state of every node at every moment
   svg       image of the last 120 events up to the violation
+  logs      image (SVG) of the logs of all nodes after each note, or at each change of leader
   mermaid   sequence diagram for issues: the last 120 events up to the violation
   shiviz    log with vector clocks, for ShiViz
   chrome    trace events, for Chrome and Perfetto
@@ -91,6 +93,7 @@ pub(crate) fn show(args: &Show, output: &mut Output) -> Result<Exit, Failure> {
         | ShowFormat::Shiviz
         | ShowFormat::Html
         | ShowFormat::Svg
+        | ShowFormat::Logs
         | ShowFormat::Timeline => draw(args, &mut trace, window, output)?,
     }
     if trace.is_torn {
@@ -144,6 +147,7 @@ fn draw(
         ShowFormat::Shiviz => records.shiviz(window.as_ref()),
         ShowFormat::Timeline => records.timeline(window.as_ref(), output.width, output.ascii),
         ShowFormat::Svg => records.svg(&about()),
+        ShowFormat::Logs => records.logs(&about()),
         ShowFormat::Html => return Ok(output.stream(|out| records.page(&about(), out))?),
         _ => {
             let About { name, verdict, failed, seed, digest, violations, .. } = about();

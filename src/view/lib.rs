@@ -28,6 +28,7 @@ mod json;
 mod keeper;
 mod layout;
 mod likelihood;
+mod logs;
 mod mermaid;
 mod messages;
 mod notes;

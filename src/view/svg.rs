@@ -8,7 +8,6 @@ use crate::About;
 use crate::cluster::{Cluster, Mark, Reach, Standing};
 use crate::describe::Words;
 use crate::events::last_of;
-use crate::page::escaped;
 use crate::phrase;
 use crate::records::Records;
 use rows::{Row, rows};
@@ -68,9 +67,14 @@ impl Records<'_> {
 }
 
 /// Returns a time in seconds, to the millisecond.
-fn seconds(at: VirtualTime) -> String {
+pub(crate) fn seconds(at: VirtualTime) -> String {
     let milliseconds = at.nanos() / 1_000_000;
     format!("{}.{:03}s", milliseconds / 1_000, milliseconds % 1_000)
+}
+
+/// Escapes text for XML, which forbids two characters that HTML tolerates.
+pub(crate) fn escaped(text: &str) -> String {
+    crate::page::escaped(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
 }
 
 struct Picture<'a> {

@@ -6,8 +6,8 @@ use serde_json::Value;
 use std::path::Path;
 
 /// All formats of `show`.
-const FORMATS: [&str; 9] =
-    ["table", "mermaid", "shiviz", "chrome", "json", "state", "timeline", "svg", "html"];
+const FORMATS: [&str; 10] =
+    ["table", "mermaid", "shiviz", "chrome", "json", "state", "timeline", "svg", "logs", "html"];
 
 /// The maximum size of a committed view in bytes. Longer views are cut.
 const BYTES_MAX: usize = 30_000;
