@@ -169,15 +169,15 @@ impl<'a> Picture<'a> {
         let columns = (usize::try_from(self.right() / LETTER).unwrap_or_default() + COLUMNS).min(120);
         let is_wrong = about.failed || !about.violations.is_empty();
         let head = match about.violations.first() {
-            Some(violation) => format!("BUG FOUND: violates {}", violation.property),
+            Some(violation) => violation.headline(),
             None => format!("{}: {}", about.name, about.verdict),
         };
         self.y +=
             6 + self.text(if is_wrong { "head wrong" } else { "head" }, 8, self.y, columns * 2 / 3, &head);
         let told = match about.violations.first() {
             Some(violation) => vec![
-                ("", violation.what.trim_end().to_string()),
-                ("soft", format!("Rule: {}", violation.property.rule())),
+                ("", violation.details().trim_end().to_string()),
+                ("soft", format!("Rule: {}", violation.rule())),
             ],
             None => vec![("soft", about.shows.clone())],
         };
