@@ -8,7 +8,7 @@ use crate::cli::run::program;
 use crate::execute::Unavailable;
 use crate::execute::build::disks::beginnings;
 use crate::mirror::DurableMirror;
-use crate::report::{self, quoted};
+use crate::report::{self, Likelihood, quoted};
 use crate::scenario::Scenario;
 use crate::view::{About, Records};
 use crate::violation::Violation;
@@ -41,6 +41,7 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
         replay: word(of_end("replay")),
         violations,
         inevitable: serde_json::from_value(of_end("inevitable").clone()).unwrap_or_default(),
+        likelihood: serde_json::from_value(of_end("likelihood").clone()).unwrap_or_default(),
         captions: scenario.as_ref().map(Scenario::captions).unwrap_or_default(),
         disks: scenario.map(|scenario| disks_of(&scenario, header)).unwrap_or_default(),
         ..About::default()
@@ -92,10 +93,11 @@ pub(crate) fn next_to(path: &Path, capsule: &Capsule) -> Result<Option<PathBuf>,
         (if capsule.story.is_some() { shown.seed.0 } else { capsule.seed.0 }, capsule.limits());
     let unknown = |error: Unavailable| bad(&error);
     let (outcome, kept) = record(shown, seed, limits).map_err(unknown)?;
-    let inevitable = report::inevitable(shown, limits, &kept.lines).map_err(unknown)?;
+    // A campaign writes many reports, so it does not wait for the branches of a whole run.
+    let likelihood = Likelihood::of_steps(shown, &outcome, limits).map_err(unknown)?;
     let mut replay = format!("{} replay {}", quoted(&program()), quoted(&path.to_string_lossy()));
     replay.extend(connection().iter().map(|argument| format!(" {}", quoted(argument))));
-    let about = report::about(shown, &outcome, replay, inevitable);
+    let about = likelihood.about(shown, &outcome, replay);
     let mut text = Vec::new();
     kept.records().page(&about, &mut text).map_err(|error| bad(&error))?;
     let text = String::from_utf8(text).map_err(|error| bad(&error))?;

@@ -6,9 +6,8 @@ use crate::cli::output::Output;
 use crate::cli::{Failure, pages};
 use crate::execute::build::disks::beginnings;
 use crate::execute::{self, Limits, Outcome, Unavailable};
-use crate::inevitable::is_by_hand;
 use crate::record::{MessageFacts, Note, Record};
-use crate::report::{self, Replay};
+use crate::report::{self, Likelihood, Replay};
 use crate::scenario::{Scenario, Seed};
 use crate::view::{Heading, Keeper, Kept, Records};
 use core::ops::RangeInclusive;
@@ -113,15 +112,13 @@ impl Play<'_> {
             None => None,
         };
         let draws = self.view != View::None && self.format == Format::Text;
-        // Only a run that a person wrote step by step is short enough to search for its point of no return.
-        let finds_since = (self.html.is_some() || trace.is_some()) && is_by_hand(self.scenario);
-        let keeps = draws || finds_since || self.html.is_some();
+        let keeps = draws || self.html.is_some();
         let recorder = Recorder { keeper: keeps.then(|| keeper(self.scenario)), trace };
         let (outcome, mut recorder) = execute::run(self.scenario, self.seed, self.limits, recorder)?;
         let kept = recorder.keeper.unwrap_or_else(|| keeper(self.scenario)).finish();
-        let inevitable = match finds_since && self.seed == self.scenario.seed.0 {
-            true => report::inevitable(self.scenario, self.limits, &kept.lines)?,
-            false => None,
+        let likelihood = match self.html.or(self.trace) {
+            Some(_) => Likelihood::of(self.scenario, &outcome, self.limits)?,
+            None => Likelihood::default(),
         };
         if let Some(trace) = recorder.trace.take() {
             let mut about = json!({
@@ -129,8 +126,11 @@ impl Play<'_> {
                 "violations": outcome.violations,
                 "replay": self.line(&outcome),
             });
-            if let Some(inevitable) = &inevitable {
+            if let Some(inevitable) = &likelihood.point_of_no_return {
                 about["inevitable"] = json!(inevitable);
+            }
+            if !likelihood.curve.is_empty() {
+                about["likelihood"] = json!(likelihood.curve);
             }
             let digest = format!("{:016x}", outcome.digest);
             if let Err(failure) = trace.finish(End { records: outcome.records, digest, about }).map_err(file)
@@ -142,7 +142,7 @@ impl Play<'_> {
             output.info(&format!("{left_out}; --trace FILE writes all of them"));
         }
         if let Some(path) = self.html {
-            let about = report::about(self.scenario, &outcome, self.line(&outcome), inevitable);
+            let about = likelihood.about(self.scenario, &outcome, self.line(&outcome));
             if let Err(error) = pages::write(path, kept.records(), &about) {
                 output.not_written(Failure::file(path, error));
             }

@@ -34,6 +34,9 @@ pub const BRANCHES_PROOF: u32 = 100;
 /// The most events of all branches together. Longer runs are skipped.
 const EVENTS_MAX: u64 = 16_000_000;
 
+/// The same for a search that a report waits for.
+const QUICK_EVENTS_MAX: u64 = 2_000_000;
+
 /// The approximate total number of branches, in multiples of [`BRANCHES`].
 const MOMENTS_IN_ALL: u64 = 42;
 
@@ -101,6 +104,8 @@ struct Branches<'a> {
     property: Property,
     seeds: Vec<u64>,
     budget: Budget,
+    /// The cost at which the search stops at once.
+    cost_max: u64,
 }
 
 impl Branches<'_> {
@@ -114,6 +119,9 @@ impl Branches<'_> {
             run_redrawn(self.scenario, self.seed, self.limits, Turn { after: after.number, next })?
         };
         self.budget.pay(&outcome)?;
+        if self.budget.spent >= self.cost_max {
+            return Err(Stop::OverBudget);
+        }
         let is_own = |property: Property| property == Property::Expectation;
         let counts = |found: &Violation| is_own(found.property) == is_own(self.property);
         Ok(outcome.violations.iter().any(counts))
@@ -150,10 +158,26 @@ pub fn point_of_no_return(
     seed: u64,
     limits: Limits,
 ) -> Result<Option<Inevitable>, Unavailable> {
-    search(scenario, seed, limits).or_else(Stop::result)
+    search(scenario, seed, limits, u64::MAX).or_else(Stop::result)
 }
 
-fn search(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Option<Inevitable>, Stop> {
+/// Finds the point of no return of a finished run, if that takes about a second at most. Skips nodes in child processes.
+pub(crate) fn quick_point_of_no_return(
+    scenario: &Scenario,
+    outcome: &Outcome,
+    limits: Limits,
+) -> Result<Option<Inevitable>, Unavailable> {
+    let events = outcome.stats.events;
+    let is_short = events <= QUICK_EVENTS_MAX / (u64::from(BRANCHES) * MOMENTS_IN_ALL);
+    if !is_short || Meter::of(scenario).cost(outcome) > events {
+        return Ok(None);
+    }
+    // A branch that passes can be far longer than the run. One that reaches this limit ends the search.
+    let limits = Limits { events_max: limits.within(scenario).events_max.min(QUICK_EVENTS_MAX) };
+    search(scenario, outcome.seed, limits, QUICK_EVENTS_MAX).or_else(Stop::result)
+}
+
+fn search(scenario: &Scenario, seed: u64, limits: Limits, cost_max: u64) -> Result<Option<Inevitable>, Stop> {
     let (outcome, beginnings) = run(scenario, seed, limits, Beginnings::default())?;
     let Some((violation, moments)) = moments(&outcome, beginnings.0) else { return Ok(None) };
     let in_all = u64::from(BRANCHES) * MOMENTS_IN_ALL;
@@ -168,6 +192,7 @@ fn search(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Option<Inevi
         property: violation.property,
         seeds: (0..BRANCHES_PROOF).map(|_| stream.bits()).collect(),
         budget: Budget::new(scenario, EVENTS_MAX),
+        cost_max,
     };
     let last = moments.len() - 1;
     let mut course = Vec::new();

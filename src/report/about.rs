@@ -1,11 +1,11 @@
 //! The heading of an HTML report.
 
 use crate::execute::build::disks::beginnings;
-use crate::execute::{Limits, Outcome, Unavailable};
-use crate::inevitable::inevitable_in_story;
+use crate::execute::{Limits, Outcome, Unavailable, run};
+use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
 use crate::record::Record;
 use crate::scenario::{Scenario, Seed};
-use crate::view::{About, since};
+use crate::view::{About, Inevitable, since};
 use crate::violation::Property;
 use sim_core::Stamp;
 
@@ -62,6 +62,60 @@ pub fn inevitable(
     limits: Limits,
     lines: &[(Stamp, Record)],
 ) -> Result<Option<(u64, String)>, Unavailable> {
-    let found = inevitable_in_story(story, limits)?;
+    let found = point_of_no_return_by_hand(story, limits)?;
     Ok(found.and_then(|found| since(story.nodes, lines, &found)))
+}
+
+/// How likely the failure of a run was over time. It is empty if the run has no violation, or if measuring would take long.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Likelihood {
+    /// See [`About::inevitable`].
+    pub point_of_no_return: Option<(u64, String)>,
+    /// See [`About::likelihood`].
+    pub curve: Vec<(u64, u32, u32)>,
+}
+
+impl Likelihood {
+    /// Measures a run that is short, or written step by step like a minimal reproduction.
+    ///
+    /// # Errors
+    ///
+    /// If the scenario names a node or an injected bug that this build does not have.
+    pub fn of(scenario: &Scenario, outcome: &Outcome, limits: Limits) -> Result<Self, Unavailable> {
+        let found = match outcome.violation() {
+            None => None,
+            Some(_) if is_by_hand(scenario) => point_of_no_return_by_hand(
+                &Scenario { seed: Seed(outcome.seed), ..scenario.clone() },
+                limits,
+            )?,
+            Some(_) => quick_point_of_no_return(scenario, outcome, limits)?,
+        };
+        let Some(found) = found else { return Ok(Self::default()) };
+        let (_, lines) = run(scenario, outcome.seed, limits, Vec::new())?;
+        Ok(Self { point_of_no_return: since(scenario.nodes, &lines, &found), curve: curve(&found) })
+    }
+
+    /// Like [`Self::of`], but measures only a run that is written step by step.
+    ///
+    /// # Errors
+    ///
+    /// If the scenario names a node or an injected bug that this build does not have.
+    pub fn of_steps(scenario: &Scenario, outcome: &Outcome, limits: Limits) -> Result<Self, Unavailable> {
+        if is_by_hand(scenario) { Self::of(scenario, outcome, limits) } else { Ok(Self::default()) }
+    }
+
+    /// Returns the heading for the run that was measured.
+    #[must_use]
+    pub fn about(self, scenario: &Scenario, outcome: &Outcome, replay: String) -> About {
+        About { likelihood: self.curve, ..about(scenario, outcome, replay, self.point_of_no_return) }
+    }
+}
+
+/// Returns all measured moments in order. Of two samples of one moment, the larger counts.
+fn curve(found: &Inevitable) -> Vec<(u64, u32, u32)> {
+    let moments = found.since.iter().chain(&found.before).chain(&found.course);
+    let mut curve: Vec<_> = moments.map(|moment| (moment.after.number, moment.failed, moment.of)).collect();
+    curve.sort_by_key(|(record, ..)| *record);
+    curve.dedup_by_key(|(record, ..)| *record);
+    curve
 }

@@ -2,7 +2,7 @@
 
 mod about;
 
-pub use about::{about, about_scenario, inevitable, verdict};
+pub use about::{Likelihood, about, about_scenario, inevitable, verdict};
 
 use crate::SIM_VERSION;
 use crate::chain::Chain;

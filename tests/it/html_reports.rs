@@ -64,6 +64,28 @@ fn reports_are_reproducible_and_can_be_made_from_a_trace() {
 }
 
 #[test]
+fn short_failing_runs_have_the_likelihood_of_their_own_seed_also_in_traces() {
+    let directory = empty_directory("likelihood");
+    let [file, trace, page] = ["s.json", "t.ndjson", "r.html"].map(|name| directory.join(name));
+    let curve = |sleep: &str, seed: &str| -> Vec<(u64, u32, u32)> {
+        let steps = serde_json::json!([{ "sleep": sleep }, { "assert": "no_leader" }]);
+        let scenario = serde_json::json!({ "name": "early", "nodes": 3, "steps": steps });
+        std::fs::write(&file, scenario.to_string()).expect("the file can be written");
+        for (option, path) in [("--trace", &trace), ("--html", &page)] {
+            let output = seaworthy(&["run", as_text(&file), "--seed", seed, option, as_text(path)]);
+            assert_eq!(output.status.code(), Some(1), "{}", text(&output.stderr));
+        }
+        assert_eq!(text(&seaworthy(&["show", as_text(&trace), "--format", "html"]).stdout), read(&page));
+        serde_json::from_value(data(&read(&page))["likelihood"].take()).expect("a list of moments")
+    };
+    let first = curve("210ms", "0");
+    assert!(first.is_sorted_by(|one, next| one.0 < next.0), "{first:?}");
+    assert!(matches!(first[..], [(0, 1..24, 24), .., (_, failed, of)] if failed == of), "{first:?}");
+    assert_ne!(curve("210ms", "1"), first);
+    assert_eq!(curve("60s", "0"), [], "a long run is not measured");
+}
+
+#[test]
 fn the_state_can_be_shown_after_any_record() {
     let trace = empty_directory("state").join("t.ndjson");
     assert_eq!(seaworthy(&["run", SCENARIO, "--trace", as_text(&trace)]).status.code(), Some(0));
@@ -145,6 +167,8 @@ fn capsules_have_a_report_with_the_point_of_no_return() {
             .as_str()
             .is_some_and(|line| line.contains("replay") && line.contains(as_text(&capsule)))
     );
+    let curve = data["likelihood"].as_array().expect("a list");
+    assert!(curve.contains(&serde_json::json!([record, 100, 100])), "{curve:?}");
     // `shrink` writes the same report.
     std::fs::remove_file(&page).expect("the file exists");
     assert_eq!(seaworthy(&["shrink", as_text(&capsule)]).status.code(), Some(0));

@@ -5,8 +5,8 @@ use seaworthy_checker::record::Record;
 use seaworthy_checker::text::escaped;
 
 /// The caption of the liveness check in a run with captions.
-const EPILOGUE: &str = "The story is told. Now what must live is healed, as at the end of most runs: it has to elect a leader, \
-                        commit once more and come to rest.";
+const EPILOGUE: &str = "The steps are over. The liveness check heals the cluster: it must elect a leader, commit one more \
+                        entry and become idle.";
 
 /// How the marks of the liveness check start.
 const END: &str = "end: ";

@@ -56,7 +56,8 @@ struct Broken<'a> {
     node: Option<u16>,
     property: &'static str,
     rule: &'static str,
-    what: &'a str,
+    headline: String,
+    what: String,
     cause: Option<&'a str>,
 }
 
@@ -75,6 +76,7 @@ pub(super) struct Data<'a> {
     clients: Vec<u16>,
     violations: Vec<Broken<'a>>,
     inevitable: Option<(u64, &'a str)>,
+    likelihood: &'a [(u64, u32, u32)],
     window: Option<(u64, u64)>,
     message_kinds: &'static [&'static str],
     /// The number of the first record.
@@ -134,8 +136,9 @@ impl<'a> Data<'a> {
             at: violation.at.nanos(),
             node: violation.node.map(|node| node.0),
             property: violation.property.name(),
-            rule: violation.property.rule(),
-            what: violation.what.trim_end(),
+            rule: violation.rule(),
+            headline: violation.headline(),
+            what: violation.details().trim_end().to_string(),
             cause: violation.cause.as_deref(),
         });
         Self {
@@ -150,6 +153,7 @@ impl<'a> Data<'a> {
             clients: clients.into_iter().collect(),
             violations: broken.collect(),
             inevitable: about.inevitable.as_ref().map(|(record, text)| (*record, text.as_str())),
+            likelihood: &about.likelihood,
             window: about.window.as_ref().map(|window| (*window.start(), *window.end())),
             message_kinds: MESSAGE_KINDS,
             first: lines.first().map_or(1, |(stamp, _)| stamp.number),

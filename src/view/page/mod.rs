@@ -56,6 +56,8 @@ pub struct About {
     pub captions: Vec<String>,
     /// The record of the point of no return, and a sentence about it.
     pub inevitable: Option<(u64, String)>,
+    /// The likelihood of the failure, in order: a record (0 for the start), how many branches from it fail, and of how many.
+    pub likelihood: Vec<(u64, u32, u32)>,
     /// The initial content of disks.
     pub disks: Vec<(ProcessId, DurableMirror)>,
     /// The records to open with. By default all of a short run, and those around the first violation of a long one.

@@ -3,9 +3,8 @@
 use crate::locked;
 use seaworthy::execute::{Limits, Outcome, Unavailable, run, unknown_name};
 use seaworthy::fingerprint::Fingerprint;
-use seaworthy::point_of_no_return::is_by_hand;
 use seaworthy::record::{MessageFacts, Note, Record};
-use seaworthy::report::{Replay, about, about_scenario, inevitable};
+use seaworthy::report::{Likelihood, Replay, about_scenario};
 use seaworthy::scenario::{Expect, Scenario, ScenarioError, Seed};
 use seaworthy::view::{About, page};
 use seaworthy::violation::{Property, Violation};
@@ -79,16 +78,13 @@ fn run_and_answer(input: &Question, scenario: &Scenario, seed: u64) -> Result<St
     let limits = Limits::of(scenario);
     let (outcome, KeepRecords) = run(scenario, seed, limits, KeepRecords)?;
     let kept = locked(&RECORDS);
-    let since = match is_by_hand(scenario) && seed == scenario.seed.0 {
-        true => inevitable(scenario, limits, &kept)?,
-        false => None,
-    };
+    let likelihood = Likelihood::of_steps(scenario, &outcome, limits)?;
     let replay = Replay {
         program: "seaworthy".to_string(),
         scenario: Some(input.file.clone().into()),
         ..Replay::default()
     };
-    let about = about(scenario, &outcome, replay.line(seed, &Fingerprint::of(&outcome)), since);
+    let about = likelihood.about(scenario, &outcome, replay.line(seed, &Fingerprint::of(&outcome)));
     Ok(answer(scenario, &about, outcome.records, &kept))
 }
 
