@@ -16,6 +16,7 @@ mod interrupt;
 mod judge;
 mod junit;
 pub mod limits;
+mod manual;
 mod merge;
 mod nodes;
 mod output;
@@ -167,7 +168,7 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
         }
         Command::Man => {
             let mut text = Vec::new();
-            clap_mangen::Man::new(args::command()).render(&mut text)?;
+            manual::render(&mut text)?;
             output.raw(&text)?;
             Ok(Exit::Clean)
         }
