@@ -39,6 +39,7 @@ pub(crate) fn write_campaign<'a>(
         }
     }
     let name = scenario.map_or(&campaign.strategy, |scenario| &scenario.name);
+    // Results have no count of events for a failed run, so its records stand in.
     let work = ledger.failed().fold(tally.events, |sum, run| sum.saturating_add(run.record));
     let mut report = Report::new(Package::Fuzz);
     let suite = report.add(name, None, properties.tests(), Duration::from_micros(work));
