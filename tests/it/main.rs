@@ -5,6 +5,8 @@ mod capsules;
 mod caveats;
 #[cfg(unix)]
 mod ci;
+#[cfg(all(unix, feature = "mutations"))]
+mod ci_guide;
 mod cli;
 mod debugger;
 mod documentation;

@@ -1,0 +1,125 @@
+//! Sets up CI and a nightly campaign with the commands of `docs/ci.md`, and runs the shards of `docs/clusters.md`. Only the
+//! lengths of campaigns are changed. `.ci/install` and `.ci/slurm` run the commands that need Cargo or Slurm.
+
+use crate::support::{program, rest_after, root, text};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Returns the first code block in a language after a heading of a page.
+fn block(page: &str, heading: &str, language: &str) -> String {
+    let page = fs::read_to_string(root().join("docs").join(page)).expect("the page exists");
+    let (_, section) = page.split_once(&format!("\n## {heading}\n")).expect("the heading exists");
+    let (_, block) = section.split_once(&format!("```{language}\n")).expect("the section has code");
+    block.split("```").next().expect("the block has text").to_string()
+}
+
+/// Returns the scripts of the workflow's steps.
+fn steps() -> [String; 4] {
+    let workflow = block("ci.md", "GitHub Actions", "yaml");
+    let scripts = workflow.split("\n      - ").filter_map(|step| step.split_once(" run: "));
+    let scripts: Vec<String> =
+        scripts.map(|(_, script)| script.trim_start_matches('|').to_string()).collect();
+    scripts.try_into().expect("every step is tested")
+}
+
+fn changed(script: &str, from: &str, to: &str) -> String {
+    assert!(script.contains(from), "`{from}` is not in {script}");
+    script.replace(from, to)
+}
+
+/// The repository of a user, with the scenario of the tutorial.
+struct Project(PathBuf);
+
+impl Project {
+    fn new(name: &str) -> Self {
+        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("ci_guide").join(name);
+        let _ = fs::remove_dir_all(&directory);
+        fs::create_dir_all(directory.join("scenarios")).expect("a directory can be made");
+        let scenario = block("tutorial.md", "Write a scenario", "json");
+        fs::write(directory.join("scenarios/mine.json"), scenario).expect("it can be written");
+        Self(directory)
+    }
+
+    /// Runs a script as GitHub does, and returns both outputs.
+    #[track_caller]
+    fn run(&self, script: &str, code: i32) -> String {
+        let program = program();
+        let directory = Path::new(program.get_program()).parent().expect("a file has a parent");
+        let mut shell = Command::new("bash");
+        for (variable, _) in program.get_envs() {
+            shell.env_remove(variable);
+        }
+        shell.env("PATH", format!("{}:{}", directory.display(), std::env::var("PATH").unwrap_or_default()));
+        let output = shell.args(["-e", "-c", script]).current_dir(&self.0).output().expect("bash starts");
+        let printed = text(&output.stdout) + &text(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{script}\n{printed}");
+        printed
+    }
+
+    fn is_green(&self, report: &str) -> bool {
+        let report = fs::read_to_string(self.0.join("seaworthy-out").join(report)).expect("it was written");
+        !report.contains("<failure") && !report.contains("<error")
+    }
+}
+
+#[test]
+fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
+    let (project, [_, scenarios, regressions, campaign]) = (Project::new("green"), steps());
+    let night = |build: u64| {
+        project.run(&scenarios, 0);
+        project.run(&regressions, 0);
+        project.run(&format!("GITHUB_RUN_ID={build}{}", changed(&campaign, "--time 60min", "--runs 20")), 0);
+        assert!(project.is_green("scenarios.xml") && project.is_green("campaign.xml"));
+        project.run("grep tally seaworthy-out/campaign.ndjson", 0)
+    };
+    let first = night(20_000_000_001);
+    project.run("seaworthy regress regressions", 3);
+    project.run("mkdir regressions; touch regressions/.gitkeep; seaworthy regress regressions", 4);
+    assert_ne!(night(20_000_000_002), first);
+    assert_eq!(night(20_000_000_001), first, "a re-run repeats the search");
+}
+
+#[test]
+fn a_red_night_leaves_an_annotation_a_capsule_and_a_replay_line_that_works() {
+    let (project, [_, scenarios, _, campaign]) = (Project::new("red"), steps());
+    project.run(&scenarios, 0);
+    let campaign = changed(&campaign, "60min", "1min --mutation vote_not_persisted");
+    assert!(project.run(&format!("GITHUB_RUN_ID=1{campaign}"), 1).contains("::error title="));
+    assert!(!project.is_green("campaign.xml"));
+    project.run("ls seaworthy-out/found/*.json seaworthy-out/found/*.html", 0);
+    let replay = project.run("sed -n 's/^replay: //p' seaworthy-out/campaign.xml", 0);
+    assert!(project.run(&replay, 1).contains("durable_vote"));
+}
+
+#[test]
+fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
+    let (project, [_, scenarios, regressions, _]) = (Project::new("rehearsal"), steps());
+    for example in block("ci.md", "A new campaign every night", "console").split("$ ").skip(1) {
+        let (command, lines) = example.split_once('\n').expect("a line ends");
+        let code = command.split_once("# exit ").map_or(0, |(_, code)| code.parse().expect("an exit code"));
+        let printed = project.run(command, code);
+        assert!(lines.lines().try_fold(printed.as_str(), rest_after).is_some(), "{example}\n{printed}");
+    }
+    project.run(&scenarios, 0);
+    project.run(&regressions, 0);
+    assert!(project.is_green("regressions.xml"));
+    project.run("echo '{}' > regressions/damaged.json", 0);
+    project.run(&regressions, 3);
+    assert!(!project.is_green("regressions.xml"));
+}
+
+#[test]
+fn the_shards_for_kubernetes_and_ssh_give_the_same_results() {
+    let project = Project::new("shards");
+    let recipe = |heading| changed(&block("clusters.md", heading, "sh"), "10000000", "260");
+    let pod = changed(&recipe("Kubernetes"), "\"/results/", "\"pod");
+    for (index, code) in [(0, 0), (1, 0), (1, 4)] {
+        project.run(&format!("JOB_COMPLETION_INDEX={index}\n{pod}"), code);
+    }
+    // A directory stands for each host.
+    let hosts = r#"ssh() { mkdir "$1"; cd "$1"; shift; "$@"; }; scp() { cp "${1/://}" "$2"; }"#;
+    project.run(&format!("{hosts}\n{}", recipe("Plain ssh")), 0);
+    let merged = |files: &str| project.run(&format!("seaworthy merge {files}*.ndjson --format json"), 0);
+    assert_eq!(merged("pod"), merged("shard"));
+}
