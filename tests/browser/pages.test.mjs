@@ -37,6 +37,8 @@ function arrows(records) {
   return names.size;
 }
 
+const amount = (text) => Number(text.replace(/\D/g, ""));
+
 const REFERENCE = "scenarios/leader_disconnect_reconnect_5.json";
 const FIGURE_8 = "scenarios/mutations/prior_term_commit_by_counting.json";
 
@@ -48,7 +50,6 @@ test("the diagram has the lanes and arrows of the trace", { skip }, async () => 
   ]) {
     const { page: path, header, records } = run(name, file);
     const { page, seen } = await open(path);
-    for (const box of await page.$$("#kinds input:not(:checked)")) await box.check();
     await press(page, "0");
     const clients = new Set();
     for (const { record } of records) {
@@ -58,12 +59,11 @@ test("the diagram has the lanes and arrows of the trace", { skip }, async () => 
     }
     const lanes = await page.$$eval("#picture .lane-name", (names) => names.map((lane) => lane.textContent));
     assert.equal(lanes.length, header.processes + clients.size, name);
-    const drawnArrows = await page.$$eval("#picture path.arrow", (all) => all.length);
-    const undrawn = await page.textContent("#undrawn");
-    if (arrows(records) <= 1500) assert.equal(drawnArrows, arrows(records), name);
-    else assert.match(undrawn, new RegExp(`of ${arrows(records)} messages are drawn`), name);
-    const lost = await page.$$eval("#picture path.arrow.dropped", (all) => all.length);
-    if (!undrawn) assert.equal(lost, ofKind(records, "dropped").length, name);
+    const drawn = amount((await page.getAttribute("#picture", "aria-label")).split(", ").at(-1));
+    assert.equal(drawn + amount(await page.textContent("#undrawn")), arrows(records), name);
+    const lines = (selector) => page.locator(`#picture .arrow${selector}`).count();
+    assert.equal(await lines(":not(.dropped)"), drawn - ofKind(records, "dropped").length, name);
+    if (name !== "clients") assert.equal(await lines(".dropped"), ofKind(records, "dropped").length, name);
     assertQuiet(seen);
     await page.close();
   }
@@ -201,7 +201,7 @@ test("a message has the same description at both ends, and search finds it", { s
   const sentence = async (place) => {
     await page.evaluate((number) => (location.hash = `#e=${number}`), place + 1);
     assert.equal(await selectedEvent(page), place + 1);
-    return (await page.textContent("#sentence")).replace(/^node \d+: /, "");
+    return page.textContent("#sentence");
   };
   const sent = records.map(({ record }) => JSON.stringify(record.sent?.id));
   const delivered = records.map(({ record }) => JSON.stringify(record.delivered?.id));
@@ -211,12 +211,12 @@ test("a message has the same description at both ends, and search finds it", { s
     if (!sent[place] || end < 0) continue;
     const { from, to } = records[place].record.sent.id;
     const shown = await sentence(place);
-    assert.match(shown, new RegExp(`^→ ${to} \\w`));
-    assert.equal(await sentence(end), shown.replace(`→ ${to}`, `← ${from}`));
+    assert.match(shown, new RegExp(`^node ${from} → node ${to}: \\w`));
+    assert.equal(await sentence(end), shown.replace(`${from} → node ${to}`, `${to} ← node ${from}`));
     compared++;
   }
   assert.equal(compared, 20);
-  await page.fill("#search", "→ 3 requestvote");
+  await page.fill("#search", "→ node 3 requestvote");
   const requests = records.filter(({ record: { sent } }) => sent?.id.to === 3 && sent.facts.request_vote);
   assert.ok(requests.length > 0);
   assert.equal(await page.textContent("#found"), `${requests.length} found`);
@@ -241,16 +241,19 @@ test("an accessibility checker finds no problems in light and dark mode", { skip
 test("the report can be used with the keyboard and a screen reader", { skip }, async () => {
   const { page: path } = run("keyboard", REFERENCE);
   const { page, seen } = await open(path);
+  await page.$eval("#more", (filters) => (filters.open = true));
   const reached = new Set();
   for (let tab = 0; tab < 40; tab++) {
     await page.keyboard.press("Tab");
     reached.add(await page.evaluate(() => document.activeElement.id || document.activeElement.type));
   }
-  for (const id of ["checkbox", "radio", "search", "in", "out", "fit", "scrub", "diagram"])
+  for (const id of ["checkbox", "radio", "time", "link", "search", "in", "out", "fit", "scrub", "diagram"])
     assert.ok(reached.has(id), id);
   await page.focus("#scrub");
-  await page.keyboard.press("ArrowRight");
+  const last = await selectedEvent(page);
+  await page.keyboard.press("ArrowLeft");
   const number = await selectedEvent(page);
+  assert.ok(number < last);
   assert.equal(
     await page.getAttribute("#scrub", "aria-valuetext").then((text) => text.split(",")[0]),
     `event ${number}`,
@@ -281,6 +284,7 @@ test("text from a run is never treated as markup", { skip }, async () => {
   const { page, seen } = await open(path);
   await press(page, "0", "Home", "n", "f");
   assert.equal(await page.textContent("#name"), hostile);
+  assert.match(await page.textContent("#headline"), /^<\/script><script>/);
   assert.ok((await page.textContent("#wrong")).includes(hostile));
   assert.equal(await page.$$eval("img, script", (all) => all.length), 2, "the data and the script");
   assertQuiet(seen);
@@ -296,10 +300,10 @@ test("filters hide the events that they name", { skip }, async () => {
   await press(page, "0");
   const all = await count();
   assert.deepEqual(await classes(), ["append", "beat", "vote"]);
+  await page.click("#more summary");
   await page.getByLabel("heartbeats").uncheck();
   await redrawn(page);
   assert.deepEqual(await classes(), ["append", "vote"]);
-  await page.click("#more summary");
   await page.getByLabel("node 4").uncheck();
   await redrawn(page);
   assert.equal(await page.$$eval("#picture .lane-name", (lanes) => lanes.length), 4);

@@ -1,6 +1,7 @@
 // Tests the playground in a real browser: its runs match the command line, and lessons, links and the editor work.
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import {
@@ -10,6 +11,7 @@ import {
   browserPath,
   close,
   openPage,
+  playground,
   redrawn,
   root,
   run,
@@ -17,7 +19,6 @@ import {
   selectedEvent,
 } from "./support.mjs";
 
-const playground = process.env.SEAWORTHY_PLAYGROUND ?? join(root, "playground.html");
 const build = "cargo run --manifest-path docs/playground/Cargo.toml -- playground.html";
 const skip = !browserPath
   ? "no browser found: install chromium, or set SEAWORTHY_BROWSER to one"
@@ -75,6 +76,18 @@ test("the playground opens with the first lesson and makes no network requests",
   assert.match(await inner.textContent("#chapter"), /^1 of \d+$/);
   assert.ok((await inner.textContent("#caption")).length > 20);
   assert.equal(await page.$$eval("#lessons button", (all) => all.length), TOUR.length);
+  assertQuiet(seen);
+  await page.close();
+});
+
+test("the file works alone on a web server, under any path", { skip }, async (t) => {
+  const server = createServer((_, response) => response.setHeader("Content-Type", "text/html").end(readFileSync(playground)));
+  await new Promise((done) => server.listen(0, "127.0.0.1", done));
+  t.after(() => server.close().closeAllConnections());
+  const { page, seen } = await openPage();
+  await page.goto(`http://127.0.0.1:${server.address().port}/any/path/#${BUG}`);
+  await runEnded(page);
+  assert.match(await status(page), /^BUG FOUND/);
   assertQuiet(seen);
   await page.close();
 });
@@ -154,7 +167,7 @@ test("a link opens the same run at the same moment", { skip }, async () => {
   await startRun(page, () => page.click("#run"));
   let inner = await frame(page);
   await inner.focus("#scrub");
-  for (let press = 0; press < 7; press++) await inner.press("#scrub", "ArrowRight");
+  for (let press = 0; press < 7; press++) await inner.press("#scrub", "ArrowLeft");
   const moment = await selectedEvent(inner);
   assert.ok(moment > 1);
   const [link, wanted] = [await address(page), await digest(page)];
@@ -389,7 +402,7 @@ test("a panic is reported as a panic and ends only its run", { skip }, async () 
   const { page, seen } = await open("scenario=mutations/far_commit_panics");
   assert.match(await status(page), /^BUG FOUND: violates no_panic, as expected .* in a browser a panic ends the run/);
   const inner = await frame(page);
-  assert.match(await inner.textContent("#wrong"), /panicked at .*\.rs:\d+/);
+  assert.match(await inner.textContent("#wrong"), /Panicked at .*\.rs:\d+/);
   await startRun(page, () => page.click("#lessons button"));
   assert.match(await status(page), /^PASS/);
   assertQuiet(seen);

@@ -58,7 +58,6 @@ test("a report of 300,000 records is written, opened and navigated fast enough",
   }
   const { page, seen } = opened;
   const memory = await page.evaluate(() => performance.memory.usedJSHeapSize);
-  for (const box of await page.$$("#kinds input:not(:checked)")) await box.check();
   await press(page, "0", "n");
   const frames = await page.evaluate(async () => {
     const times = [];

@@ -1,49 +1,47 @@
-// Compares the node panel of an HTML report with the state that the program prints.
+// Compares the tables of logs and nodes of an HTML report with the state that the program prints.
 import assert from "node:assert/strict";
 import { selectedEvent, seaworthy } from "./support.mjs";
 
-/** Returns the contents of each node's card. */
-const cards = (page) =>
-  page.evaluate(() =>
-    [...document.querySelectorAll(".card")].map((card) => ({
-      heading: card.querySelector("h3").textContent,
-      fields: Object.fromEntries(
-        [...card.querySelectorAll("[data-field]")].map((field) => [field.dataset.field, field.textContent]),
-      ),
-      cells: [...card.querySelectorAll(".cells li:not(.rest)")].map((cell) => [
-        Number(cell.querySelector("small").textContent),
-        Number(cell.lastChild.textContent),
-        cell.classList.contains("durable"),
-        cell.classList.contains("committed"),
-      ]),
-    })),
-  );
-
-/** Returns what a card should contain, given the state that the program prints. */
-function expected(state) {
-  const role = state.role === "pre_candidate" ? "precandidate" : state.role;
-  const name = state.life === 0 ? "not started" : !state.up ? "down" : state.paused ? "paused" : role;
-  const life = state.life > 1 ? `, life ${state.life}` : "";
-  const snapshot = (facts) => (facts ? `${facts.index}/${facts.term}` : undefined);
-  const log = state.up ? state.log : state.disk.log;
-  const onDisk = (index) => state.disk.log.entries[index - state.disk.log.base - 1];
-  const cells = log.entries.map((entry, place) => {
-    const index = log.base + place + 1,
-      disk = onDisk(index);
-    return [index, entry.term, disk?.term === entry.term && disk?.command === entry.command, index <= state.commit];
+/** Returns the indexes of the log table, and the fields and log cells of each node. */
+export const tables = (page) =>
+  page.evaluate(() => {
+    const all = (selector) => [...document.querySelectorAll(selector)];
+    const indexes = all("#logs thead th").slice(1).map((heading) => Number(heading.textContent));
+    const entry = (cell) =>
+      cell.querySelector("b")
+        ? [cell.children[0].textContent, cell.classList.contains("durable"), cell.children[1].textContent]
+        : cell.textContent.replace("empty", "");
+    const nodes = all("#nodes tbody tr").map((row) => ({
+      fields: Object.fromEntries([...row.querySelectorAll("td")].map((cell) => [cell.dataset.field, cell.textContent])),
+      cells: all(`#logs [data-node="${row.dataset.node}"] td`).map(entry),
+    }));
+    return { indexes, nodes };
   });
-  const last = state.disk.log.base + state.disk.log.entries.length;
-  const diskVote = state.disk.vote === null ? "" : ` vote ${state.disk.vote}`;
-  const diskSnapshot = state.disk.snapshot ? ` snapshot ${snapshot(state.disk.snapshot)}` : "";
+
+const lastIndex = (log) => log.base + log.entries.length;
+const logOf = (state) => (state.up ? state.log : state.disk.log);
+
+/** Returns what a cell of the log table should contain, given the state that the program prints. */
+function expectedCell(state, index) {
+  if (index <= logOf(state).base) return "S";
+  const [entry, disk] = [logOf(state), state.disk.log].map((log) => log.entries[index - log.base - 1]);
+  if (!entry) return "";
+  const progress = index <= state.applied ? "✓✓" : index <= state.commit ? "✓" : "";
+  return [`t${entry.term}`, disk?.term === entry.term && disk?.command === entry.command, progress];
+}
+
+function expectedFields(state) {
+  const snapshot = (facts) => (facts ? `${facts.index}/${facts.term}` : "");
+  const inMemory = (name) => [name, state.up ? `${state[name] ?? "none"}` : "–"];
+  const last = lastIndex(state.disk.log);
+  const diskVote = state.disk.vote === null ? "" : `, vote ${state.disk.vote}`;
+  const diskSnapshot = state.disk.snapshot ? `, snapshot ${snapshot(state.disk.snapshot)}` : "";
   return {
-    heading: `node ${state.node}: ${name} term ${state.term}${life}`,
-    vote: state.vote === null ? "none" : `${state.vote}`,
-    commit: `${state.commit}`,
-    applied: `${state.applied}`,
+    role: state.life === 0 ? "not started" : !state.up ? "down" : state.paused ? "paused" : state.role.replace("_", "-"),
+    ...Object.fromEntries(["term", "vote", "commit", "applied"].map(inMemory)),
+    restarts: state.life > 1 ? `${state.life - 1}` : "",
     snapshot: snapshot(state.snapshot),
-    voters: state.members.voters,
-    disk: `on disk: term ${state.disk.term}${diskVote}${last > 0 ? ` log up to ${last}` : " no log"}${diskSnapshot}`,
-    cells: cells.slice(-40),
+    disk: `term ${state.disk.term}${diskVote}, ${last > 0 ? `log to ${last}` : "no log"}${diskSnapshot}`,
   };
 }
 
@@ -52,18 +50,16 @@ export async function compareState(page, trace, number) {
   await page.evaluate((number) => (location.hash = `#e=${number}`), number);
   assert.equal(await selectedEvent(page), number);
   const state = JSON.parse(seaworthy(["show", trace, "--format", "state", "--to", `${number}`]));
-  const shown = await cards(page);
-  assert.equal(shown.length, state.nodes.length);
-  state.nodes.map(expected).forEach((wanted, node) => {
-    const { heading, fields, cells } = shown[node];
+  const { indexes, nodes } = await tables(page);
+  assert.equal(nodes.length, state.nodes.length);
+  state.nodes.forEach((wanted, node) => {
+    const { fields, cells } = nodes[node];
     const where = `node ${node} after ${number}`;
-    assert.equal(heading, wanted.heading, where);
-    for (const field of ["vote", "commit", "applied", "snapshot", "disk"])
-      assert.equal(fields[field], wanted[field], `${field} of ${where}`);
-    assert.ok(
-      wanted.voters.every((voter) => fields.members.includes(`${voter}`) || fields.members.includes("-")),
-      where,
-    );
-    assert.deepEqual(cells, wanted.cells, where);
+    for (const [name, text] of Object.entries(expectedFields(wanted)))
+      assert.equal(fields[name] ?? "", text, `${name} of ${where}`);
+    const isListed = (voter) => fields.configuration.includes(`${voter}`) || fields.configuration.includes("-");
+    assert.ok(wanted.members.voters.every(isListed), where);
+    assert.ok([0, ...indexes].includes(lastIndex(logOf(wanted))), `the end of the log of ${where}`);
+    assert.deepEqual(cells, indexes.map((index) => expectedCell(wanted, index)), where);
   });
 }

@@ -9,6 +9,7 @@ import { chromium } from "playwright-core";
 
 export const root = new URL("../..", import.meta.url).pathname;
 export const program = process.env.SEAWORTHY ?? join(root, "target/release/seaworthy");
+export const playground = process.env.SEAWORTHY_PLAYGROUND ?? join(root, "playground.html");
 export const folder = mkdtempSync(join(tmpdir(), "seaworthy-pages-"));
 
 /** Runs the program and returns its output. It must exit with one of these codes. */

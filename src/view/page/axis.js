@@ -1,5 +1,6 @@
 // The horizontal axis: virtual time or equal distances between events, and its visible part.
-const LEFT = 84,
+// The diagram, the overview and the slider all use it.
+const LEFT = 68,
   RIGHT = 12;
 
 const axis = {
@@ -13,33 +14,53 @@ const axis = {
 const unit = (record) => (axis.mode === "time" ? when[record] : record);
 const whole = () => (axis.mode === "time" ? [when[0] ?? 0, when[count - 1] ?? 0] : [0, Math.max(count - 1, 0)]);
 const spanMin = () => (axis.mode === "time" ? 1000 : 4);
+const plotWidth = () => axis.width - LEFT - RIGHT;
+const clampX = (x) => clamp(x, LEFT, axis.width - RIGHT);
+
+/** Returns the whole run with a margin: the range of the overview and the slider, and the most that the diagram shows. */
+function extent() {
+  const [begin, end] = whole();
+  const margin = Math.max((end - begin) * 0.01, spanMin() / 2);
+  return [begin - margin, end + margin];
+}
 
 /** Shows a range of the axis, limited to the run. */
 function look(first, last) {
-  const [begin, end] = whole();
-  const margin = Math.max((end - begin) * 0.02, spanMin() / 2);
-  const most = end - begin + 2 * margin;
-  const span = Math.min(Math.max(last - first, spanMin()), most);
-  const middle = (first + last) / 2;
-  axis.first = Math.min(Math.max(middle - span / 2, begin - margin), end + margin - span);
+  const [begin, end] = extent();
+  const span = clamp(last - first, spanMin(), end - begin);
+  axis.first = clamp((first + last - span) / 2, begin, end - span);
   axis.last = axis.first + span;
 }
 
-const acrossOf = (units) => LEFT + ((units - axis.first) / (axis.last - axis.first)) * (axis.width - LEFT - RIGHT);
+/** Shows a range of records, with a share of its length as a margin on each side. */
+function lookAround(first, last, share) {
+  const margin = Math.max((unit(last) - unit(first)) * share, 0.9);
+  look(unit(first) - margin, unit(last) + margin);
+}
+
+const acrossOf = (units) => LEFT + ((units - axis.first) / (axis.last - axis.first)) * plotWidth();
 const across = (record) => acrossOf(unit(record));
-const unitAt = (x) => axis.first + ((x - LEFT) / (axis.width - LEFT - RIGHT)) * (axis.last - axis.first);
+const unitAt = (x) => axis.first + ((x - LEFT) / plotWidth()) * (axis.last - axis.first);
 
 /** Returns the first record at or after a unit. */
-function recordFrom(units) {
-  if (axis.mode !== "time") return Math.min(Math.max(Math.ceil(units), 0), count);
-  let low = 0,
-    high = count;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (when[middle] < units) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+const recordFrom = (units) => firstNot(count, (record) => unit(record) < units);
+
+/** Returns the record to select at a unit. */
+const recordAt = (units) => (axis.mode === "time" ? recordAtTime(units) : clamp(Math.round(units), 0, count - 1));
+
+/** Returns the ticks of a range, each as its unit and its time in words. */
+function ticks(first, last) {
+  const rough = (last - first) / Math.max(plotWidth() / 80, 4);
+  const power = 10 ** Math.floor(Math.log10(rough));
+  const step = Math.max([1, 2, 5, 10].find((times) => times * power >= rough) * power, 1);
+  const start = Math.max(Math.ceil(first / step), 0) * step;
+  const length = count > 0 ? Math.floor((Math.min(last, whole()[1]) - start) / step) + 1 : 0;
+  const precision = 10 ** Math.floor(Math.log10(Math.max((when[recordAt(last)] - when[recordAt(first)]) / 50, 1e3)));
+  // Rounded up, a tick could show a later time than the selected event to its right.
+  const roundedDown = (record) => time(when[record] - (when[record] % precision), precision);
+  return Array.from({ length }, (_, place) => start + place * step)
+    .map((units) => [units, axis.mode === "time" ? time(units, step) : roundedDown(units)])
+    .filter(([, text], place, all) => text !== all[place - 1]?.[1]);
 }
 
 /** Returns the first and the last visible record. */
@@ -53,7 +74,8 @@ function setMode(mode) {
   if (axis.mode === mode) return;
   const [first, last] = seen();
   axis.mode = mode;
-  if (count > 0) look(unit(Math.min(first, count - 1)), unit(Math.max(last, 0)));
+  if (first === 0 && last === count - 1) look(...extent());
+  else look(unit(Math.min(first, count - 1)), unit(Math.max(last, 0)));
 }
 
 /** Scrolls a record into view. */

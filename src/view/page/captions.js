@@ -12,51 +12,48 @@ for (let row = 0; row < data.captions.length; row += 2) {
 /** Returns the chapter of a record, or -1 before the first. */
 const chapterAt = (record) => chapters.findLastIndex((chapter) => chapter.first <= record);
 
-/** Shows a chapter and the state at its end. Returns whether it exists. */
+/** Shows a chapter and the state at its end, or at its violation. Returns whether it exists. */
 function tell(place) {
   const chapter = chapters[place];
   if (!chapter) return false;
   const { first, last } = chapter;
-  // Short chapters are not magnified.
-  const span = Math.max(unit(last) - unit(first), axis.mode === "time" ? 1e7 : 24);
-  look(unit(first) - span * 0.04, unit(first) + span * 1.04);
-  choose(last, false, first);
+  lookAround(first, last, 0.02);
+  choose(broken.find(({ place }) => first <= place && place <= last)?.place ?? last, false, first);
   return true;
 }
 
 function turn(by) {
   const place = chapterAt(chosen.record);
   // From within a chapter, "back" shows the whole chapter.
-  const isWhole = chosen.since !== null;
+  const isWhole = chosen.since !== null || broken[0]?.place === chosen.record;
   tell(Math.min(Math.max(by < 0 && !isWhole ? place : place + by, 0), chapters.length - 1));
 }
 
 function drawCaption() {
   if (chapters.length === 0) return;
   const place = chapterAt(chosen.record);
-  document.getElementById("chapter").textContent = `${place + 1} of ${chapters.length}`;
-  const caption = document.getElementById("caption");
-  const text = chapters[place]?.text ?? "Before the story begins.";
+  byId("chapter").textContent = place < 0 ? "Start" : `${place + 1} of ${chapters.length}`;
+  const caption = byId("caption");
+  const text = chapters[place]?.text ?? "The first caption comes after this event.";
   // Screen readers would read the same text again.
   if (caption.textContent !== text) caption.textContent = text;
-  document.getElementById("story-back").disabled = place <= 0;
-  document.getElementById("story-next").disabled = place === chapters.length - 1;
+  byId("story-back").disabled = place <= 0;
+  byId("story-next").disabled = place === chapters.length - 1;
 }
 
-/** Draws the numbers of chapters at their start. */
-function drawChapters(first, last, height) {
+/** Draws each chapter as a numbered bar over its events. That of the current caption is highlighted. */
+function drawChapters() {
+  const current = chapterAt(chosen.record);
   chapters.forEach((chapter, place) => {
-    if (chapter.first < first || chapter.first > last) return;
-    const x = across(chapter.first);
-    make("title", {}, chapter.text, make("line", { class: "step", x1: x, x2: x, y1: 14, y2: height }));
-    // Chapters that are too close have a number once the diagram is magnified.
-    if (!isFree(x - 8, 14, x + 8, 30)) return;
-    take(x - 9, 14, 18, 16);
-    make("circle", { class: "chapter", cx: x, cy: 22, r: 8, "data-record": chapter.first });
-    make("text", { class: "chapter-number", x, y: 26 }, `${place + 1}`);
+    const x = clampX(across(chapter.first));
+    const width = clampX(across(chapters[place + 1]?.first ?? count - 1)) - x - 2;
+    if (width < 1) return;
+    const name = place === current ? "chapter current" : "chapter";
+    titled(make("rect", { class: name, x, y: RULER + 1, width, height: ROW - 2, rx: 3, "data-chapter": place }), chapter.text);
+    labelInside([`caption ${place + 1}`, `${place + 1}`], x, width, RULER + ROW / 2, name);
   });
 }
 
-document.getElementById("story").hidden = chapters.length === 0;
-document.getElementById("story-back").addEventListener("click", () => turn(-1));
-document.getElementById("story-next").addEventListener("click", () => turn(1));
+byId("story").hidden = chapters.length === 0;
+byId("story-back").addEventListener("click", () => turn(-1));
+byId("story-next").addEventListener("click", () => turn(1));

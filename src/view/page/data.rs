@@ -10,7 +10,7 @@ use super::messages::Messages;
 use super::states::States;
 use crate::records::Records;
 use indexmap::IndexSet;
-use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_checker::record::{MESSAGE_KINDS, Record};
 use serde::Serialize;
 use sim_core::ProcessId;
 use std::collections::BTreeSet;
@@ -30,6 +30,17 @@ pub(super) fn place(place: Option<usize>) -> i64 {
 
 pub(super) fn process(process: ProcessId) -> i64 {
     i64::from(process.0)
+}
+
+/// Removes the id of a message from the text of a record. The id has process numbers, and the report links the two ends anyway.
+fn without_id(record: &Record, text: String) -> String {
+    match record {
+        Record::Dropped { id, .. }
+        | Record::Duplicated { id }
+        | Record::Held { id }
+        | Record::Released { id } => text.replacen(&format!(" {id}"), "", 1),
+        _ => text,
+    }
 }
 
 /// Texts, each stored once.
@@ -118,7 +129,11 @@ impl<'a> Data<'a> {
                 clients.insert(client.0);
             }
             let is_told = messages.take(place, record, &words, &mut texts);
-            let text = if is_told { -1 } else { texts.place(words.phrase(*stamp, record).spell(&words)) };
+            let text = if is_told {
+                -1
+            } else {
+                texts.place(without_id(record, words.phrase(*stamp, record).spell(&words)))
+            };
             records.extend([
                 number(stamp.at.nanos().saturating_sub(before)),
                 record.kind() as i64,

@@ -124,3 +124,7 @@ function standing(state) {
   const word = STANDINGS[Math.max(state.standing, 0)];
   return word === "up" ? ROLES[Math.max(state.role, 0)] : word;
 }
+
+const standingOf = (node) => standing({ standing: field(node, "standing"), role: field(node, "role") });
+const roleName = (name) => ({ absent: "not started", precandidate: "pre-candidate" })[name] ?? name;
+const reachName = (reach) => ["", "some links cut", "cut off"][Math.max(reach, 0)] ?? `partition side ${reach - 2}`;

@@ -1,6 +1,6 @@
 // The overview of the whole run: its activity, faults, elections and violations.
-const map = document.getElementById("map");
-const scrub = document.getElementById("scrub");
+const map = byId("map");
+const scrub = byId("scrub");
 
 /** Records with a mark: faults and new leaders. */
 const faults = [],
@@ -16,62 +16,69 @@ stretches.forEach((list) =>
   }),
 );
 
+/** The height of the activity, and the width of the slider's thumb. */
+const STRIP = 22,
+  THUMB = 16;
+
+function acrossMap(units) {
+  const [begin, end] = extent();
+  return LEFT + ((units - begin) / (end - begin)) * plotWidth();
+}
+
+function unitOnMap(x) {
+  const [begin, end] = extent();
+  return begin + ((x - LEFT) / plotWidth()) * (end - begin);
+}
+
+/** The axis that the overview is drawn for, and its two shapes that move. */
 let base = null;
 
-/** Draws everything except the window, which is redrawn each time. */
-function drawBase(width, height) {
-  base = document.createElement("canvas");
-  [base.width, base.height] = [width, height];
-  const ink = base.getContext("2d");
-  const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name);
-  const [begin, end] = whole();
-  const x = (record) => Math.min(Math.floor(((unit(record) - begin) / Math.max(end - begin, 1)) * width), width - 1);
-  const heights = new Float64Array(width);
-  for (let record = 0; record < count; record++) heights[x(record)]++;
-  const most = heights.reduce((one, other) => Math.max(one, other), 1);
-  ink.fillStyle = colour("--line");
-  heights.forEach((events, place) => {
-    const size = (Math.log1p(events) / Math.log1p(most)) * height;
-    ink.fillRect(place, height - size, 1, size);
-  });
-  const line = (records, name, from, thick) => {
-    ink.fillStyle = colour(name);
-    for (const record of records) ink.fillRect(x(record), from, thick, height - from);
+function drawBase() {
+  map.replaceChildren();
+  const top = curve.length > 0 ? CURVE_BOTTOM + 10 : 8;
+  const bottom = top + STRIP;
+  map.style.height = `${bottom + 20}px`;
+  const frame = make("rect", { class: "window", y: top - 2, height: STRIP + 4, rx: 3 }, map);
+  if (curve.length > 0) drawCurve();
+  write("full run", 8, top + STRIP / 2, "soft", map);
+  drawActivity(bottom);
+  const mark = (records, name, height) => {
+    const places = new Set(records.map((record) => Math.round(acrossMap(unit(record)))));
+    make("path", { class: `moment ${name}`, d: [...places].map((x) => `M${x},${bottom}v${-height}`).join("") }, map);
   };
-  line(faults, "--candidate", height * 0.66, 1);
-  line(elections, "--leader", height * 0.33, 1);
-  line(
-    broken.map((violation) => violation.place),
-    "--wrong",
-    0,
-    3,
-  );
-  base.mode = axis.mode;
+  mark(elections, "leader", STRIP);
+  mark(faults, "candidate", STRIP / 3);
+  mark(broken.map((violation) => violation.place), "broken", STRIP);
+  let free = 0;
+  for (const [units, text] of ticks(...extent())) {
+    const x = acrossMap(units);
+    if (x < free || x + widthOf(text) + 6 > axis.width) continue;
+    make("line", { class: "tick", x1: x, x2: x, y1: bottom, y2: bottom + 16 }, map);
+    write(text, x + 4, bottom + 11, "soft", map);
+    free = x + widthOf(text) + 8;
+  }
+  // The middle of the thumb moves over the same pixels as the lanes.
+  Object.assign(scrub.style, { marginLeft: `${LEFT - THUMB / 2}px`, width: `${plotWidth() + THUMB}px` });
+  [scrub.min, scrub.max] = extent();
+  const cursor = make("line", { class: "moment now", y1: top - 4, y2: bottom + 3 }, map);
+  base = { width: axis.width, mode: axis.mode, frame, cursor };
+}
+
+/** Draws how many records each part of the run has. On the axis of events all parts have the same number. */
+function drawActivity(bottom) {
+  const before = (place) => recordFrom(unitOnMap(LEFT + 3 * place));
+  const sizes = Array.from({ length: plotWidth() / 3 }, (_, place) => Math.sqrt(before(place + 1) - before(place)));
+  const most = Math.max(...sizes, 1);
+  const bars = axis.mode === "time" ? sizes.map((size, place) => `M${LEFT + 3 * place},${bottom}v${(-STRIP * size) / most}`) : [];
+  make("path", { class: "activity", d: `M${LEFT},${bottom}h${plotWidth()}${bars.join("")}` }, map);
 }
 
 function drawMap() {
-  const width = Math.max(map.clientWidth, 100),
-    height = 36;
-  if (!base || base.width !== width || base.mode !== axis.mode) drawBase(width, height);
-  [map.width, map.height] = [width, height];
-  const ink = map.getContext("2d");
-  ink.drawImage(base, 0, 0);
-  const [begin, end] = whole();
-  const x = (units) => ((units - begin) / Math.max(end - begin, 1)) * width;
-  const style = getComputedStyle(document.documentElement);
-  ink.strokeStyle = style.getPropertyValue("--ink");
-  ink.strokeRect(x(axis.first) + 0.5, 0.5, Math.max(x(axis.last) - x(axis.first), 2), height - 1);
-  ink.fillStyle = style.getPropertyValue("--cursor");
-  if (count > 0) ink.fillRect(x(unit(chosen.record)) - 1, 0, 2, height);
-  scrub.max = Math.max(count - 1, 0);
-  scrub.value = chosen.record;
-  scrub.setAttribute(
-    "aria-valuetext",
-    count > 0 ? `event ${number(chosen.record)}, ${time(when[chosen.record])}` : "none",
-  );
+  if (count === 0) return;
+  if (base?.width !== axis.width || base.mode !== axis.mode) drawBase();
+  base.frame.setAttribute("x", acrossMap(axis.first));
+  base.frame.setAttribute("width", Math.max(acrossMap(axis.last) - acrossMap(axis.first), 3));
+  for (const end of ["x1", "x2"]) base.cursor.setAttribute(end, acrossMap(unit(chosen.record)));
+  scrub.value = unit(chosen.record);
+  scrub.setAttribute("aria-valuetext", `event ${number(chosen.record)}, ${time(when[chosen.record])}`);
 }
-
-matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
-  base = null;
-  redraw();
-});

@@ -6,14 +6,24 @@
 pub(crate) const TEMPLATE: &str = include_str!("page.html");
 pub(crate) const STYLE: &str = include_str!("style.css");
 /// The parts of the script, in the order in which they need each other.
-pub(crate) const SCRIPT: [&str; 9] = [
+pub(crate) const SCRIPT: [&str; 19] = [
     include_str!("run.js"),
     include_str!("nodes.js"),
+    include_str!("elements.js"),
     include_str!("axis.js"),
     include_str!("labels.js"),
     include_str!("diagram.js"),
-    include_str!("panels.js"),
+    include_str!("lanes.js"),
+    include_str!("arrows.js"),
+    include_str!("calls.js"),
+    include_str!("finding.js"),
+    include_str!("event.js"),
+    include_str!("logs.js"),
     include_str!("overview.js"),
+    include_str!("likelihood.js"),
     include_str!("captions.js"),
+    include_str!("search.js"),
+    include_str!("address.js"),
+    include_str!("pointer.js"),
     include_str!("page.js"),
 ];

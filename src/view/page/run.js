@@ -73,9 +73,16 @@ function wordsOf(record) {
   if (told[record] >= 0) return texts[told[record]];
   const isSent = kind[record] === KIND.sent;
   const message = isSent ? sending[record] : ending[record];
-  const other = isSent ? `→ ${to[message]}` : `← ${from[message]}`;
-  return `${other} ${texts[wordsAt[message]]}`;
+  const other = isSent ? `→ ${processName(to[message])}` : `← ${processName(from[message])}`;
+  return `${other}: ${texts[wordsAt[message]]}`;
 }
+
+/** Returns the text of a record with its process: "node 0: commit 1", or "node 0 → node 1: grants vote t1". */
+const sentenceOf = (record) =>
+  actor[record] < 0 ? wordsOf(record) : `${processName(actor[record])}${told[record] < 0 ? "" : ":"} ${wordsOf(record)}`;
+
+/** Returns the message that a record sends or ends, or -1. */
+const messageOf = (record) => (sending[record] >= 0 ? sending[record] : (ending[record] ?? -1));
 
 /** Messages that start before a block of records and end after its start. */
 const BLOCK = 1024;
@@ -104,7 +111,7 @@ const GROUPS = [
   ["append", "entries", /AppendEntries/],
   ["beat", "heartbeats", null],
   ["snapshot", "snapshots", /Snapshot/],
-  ["read", "reads, handed on", /ReadIndex|Forward/],
+  ["read", "reads and forwards", /ReadIndex|Forward/],
   ["client", "clients", /Client/],
 ];
 const groupOfKind = data.message_kinds.map(
@@ -119,24 +126,56 @@ const recordOf = (number) => Math.min(Math.max(Math.round(number) - data.first, 
 /** Of a long run, only some records are in the report. */
 const isKept = (number) => number >= data.first && number < data.first + count;
 
+const isNode = (process) => process >= 0 && process < data.nodes;
+const processName = (process) => (process < 0 ? "" : isNode(process) ? `node ${process}` : `client ${process - data.nodes}`);
+
+/** The first records of the calls that are not linearizable. The checker names history processes, and the page their clients. */
+const conflicting = new Set();
+for (const violation of data.violations.filter(({ property }) => property === "linearizability")) {
+  violation.what = violation.what.replace(/^ *(?:process|client) \d+(.* called #(\d+))/gm, (line, rest, called) => {
+    if (!isKept(called) || actor[recordOf(called)] < data.nodes) return line;
+    conflicting.add(recordOf(called));
+    return `  ${processName(actor[recordOf(called)])}${rest}`;
+  });
+}
+
 /** The violations and the point of no return, if their records are in the report. */
 const broken = data.violations
   .filter((violation) => isKept(violation.record))
   .map((violation) => ({ ...violation, place: recordOf(violation.record) }));
 const sooner =
-  data.inevitable && isKept(data.inevitable[0])
+  data.inevitable && isKept(Math.max(data.inevitable[0], 1))
     ? { place: recordOf(data.inevitable[0]), text: data.inevitable[1] }
     : null;
-const isNode = (process) => process >= 0 && process < data.nodes;
-const processName = (process) =>
-  process < 0 ? "" : isNode(process) ? `node ${process}` : `client ${process - data.nodes}`;
 
-/** Formats nanoseconds. */
-function time(nanos) {
-  const [unit, size] =
-    nanos >= 1e9 ? ["s", 1e9] : nanos >= 1e6 ? ["ms", 1e6] : nanos >= 1e3 ? ["µs", 1e3] : ["ns", 1];
-  return `${Number((nanos / size).toFixed(6))}${unit}`;
+const NANOS = { s: 1e9, ms: 1e6, µs: 1e3, ns: 1 };
+
+/** Formats nanoseconds, rounded to about `precision` nanoseconds. */
+function time(nanos, precision = 1e3) {
+  const name = nanos >= NANOS.s ? "s" : "ms";
+  const digits = Math.min(Math.max(Math.ceil(Math.log10(NANOS[name] / precision)), 0), 9);
+  return `${Number((nanos / NANOS[name]).toFixed(digits))}${name}`;
 }
+
+/** Formats nanoseconds with about three digits. */
+const roughly = (nanos) => time(nanos, Math.max(nanos / 100, 1));
+
+const many = (amount, what) => `${amount.toLocaleString("en")} ${what}${amount === 1 ? "" : "s"}`;
+const clamp = (value, min, max) => Math.min(Math.max(value, min), max);
+
+/** Returns the first of `length` places at which `isBefore` is false. */
+function firstNot(length, isBefore) {
+  let [low, high] = [0, length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Returns the last record at or before a time: the state after it is the state at that time. */
+const recordAtTime = (nanos) => Math.max(firstNot(count, (record) => when[record] <= nanos) - 1, 0);
 
 /** Returns for each process the last of its records that led to a record. */
 function causalPast(record) {

@@ -1,0 +1,60 @@
+// What does not change with the selection: the finding above the diagram, its details, and the facts of the run.
+const asSentence = (text) => text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()).replace(/(?<![.:])$/, ".");
+
+function headline() {
+  if (data.violations.length > 0) return data.violations[0].headline;
+  if (data.verdict === "CUT OFF") return "The trace ends before the run does";
+  return data.failed ? "The run did not end as expected" : "No property was violated";
+}
+
+function drawFinding() {
+  const [violation] = data.violations;
+  byId("name").textContent = data.name;
+  byId("verdict").textContent = data.verdict;
+  byId("verdict").classList.toggle("failed", data.failed || violation !== undefined);
+  byId("headline").textContent = headline();
+  byId("summary").textContent = violation ? `Rule: ${violation.rule}` : data.shows;
+  // The playground has its own verdict, and a lesson must not give its end away.
+  byId("finding").classList.toggle("unseen", isEmbedded && (!violation || chapters.length > 0));
+  byId("wrong").hidden = !violation;
+  byId("wrong").append(...data.violations.map(describeViolation));
+  if (sooner) {
+    const link = button({ class: "link" }, () => visit(sooner.place), "Show");
+    byId("wrong").append(element("div", { class: "sooner" }, `${sooner.text} `, link));
+  }
+  if (curve.length > 0) byId("wrong").append(element("p", { class: "aside" }, CURVE_HELP));
+  drawFacts();
+}
+
+function describeViolation({ property, at, record, what, cause, rule }) {
+  const moment = `at ${time(at)}, event ${record}`;
+  const link = button({ class: "link" }, () => visit(recordOf(record)), moment);
+  const name = element("strong", {}, `Violation of ${property} `);
+  return element(
+    "div",
+    {},
+    element("p", {}, name, isKept(record) ? link : `${moment}, which is not in this report`),
+    what.includes("\n") ? element("pre", { class: "scrolls", tabindex: 0 }, what) : element("p", {}, asSentence(what)),
+    cause ? element("p", {}, `Cause: ${cause}.`) : "",
+    element("p", { class: "aside" }, `Rule: ${rule}`),
+  );
+}
+
+function drawFacts() {
+  // A minimal reproduction describes itself with the text of its violation.
+  byId("purpose").textContent = data.violations[0]?.what.includes(data.shows) ? "" : data.shows;
+  const facts = [
+    many(data.nodes, "node"),
+    data.clients.length > 0 && many(data.clients.length, "client"),
+    many(count, "event") + (data.first > 1 ? ` (events 1 to ${data.first - 1} are left out)` : ""),
+    many(messageCount, "message"),
+    roughly(when[count - 1] ?? 0),
+    data.seed && `seed ${data.seed}`,
+    data.digest && `digest ${data.digest}`,
+  ];
+  byId("about").textContent = facts.filter(Boolean).join(" · ");
+  const [code, control] = byId("replay").children;
+  byId("replay").hidden = !data.replay;
+  code.textContent = data.replay;
+  control.addEventListener("click", async () => (await copy(control, data.replay)) || getSelection().selectAllChildren(code));
+}
