@@ -1,0 +1,99 @@
+// Checks that reports and the playground are legible on three screens, light and dark.
+// If SEAWORTHY_SCREENSHOTS names a directory, it gets a screenshot of each.
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { legibilityProblems } from "./legibility.mjs";
+import { assertQuiet, browserPath, close, open, openPage, playground, press, redrawn, run } from "./support.mjs";
+
+const skip = browserPath ? false : "no browser found: install chromium, or set SEAWORTHY_BROWSER to one";
+after(close);
+
+const SCREENS = [
+  { width: 1440, height: 900 },
+  { width: 1024, height: 768 },
+  { width: 390, height: 844 },
+];
+const MINIMAL = "docs/figure_8_story.json";
+const directory = process.env.SEAWORTHY_SCREENSHOTS;
+
+/** Returns the problems of a page whose diagram is in the frame `report`. */
+async function problemsOf(page, report = page) {
+  await redrawn(report);
+  const problems = (await Promise.all(page.frames().map(legibilityProblems))).flat();
+  const { y, height } = await report.locator("#diagram").boundingBox();
+  return y + height > page.viewportSize().height ? [...problems, "the diagram is not on the first screen"] : problems;
+}
+
+async function checkScreens(name, page, report = page) {
+  for (const screen of SCREENS) {
+    await page.setViewportSize(screen);
+    for (const colorScheme of ["light", "dark"]) {
+      await page.emulateMedia({ colorScheme });
+      const problems = await problemsOf(page, report);
+      const file = `${name}-${screen.width}-${colorScheme}.png`;
+      if (directory) await page.screenshot({ path: join(directory, file), fullPage: true });
+      assert.deepEqual(problems, [], file);
+    }
+  }
+}
+
+for (const [name, file] of [
+  ["first-scenario", "scenarios/leader_disconnect_reconnect_5.json"],
+  ["minimal-reproduction", MINIMAL],
+  ["long-run", "scenarios/mit/kv_many_partitions_4a.json"],
+]) {
+  test(`the report of the ${name} is legible on every screen, also when zoomed in`, { skip }, async () => {
+    const { page, seen } = await open(run(name, file).page, SCREENS[0]);
+    await checkScreens(name, page);
+    for (const screen of [SCREENS[2], SCREENS[0]]) {
+      await page.setViewportSize(screen);
+      await press(page, "l", "+", "+", "+", "+", "ArrowLeft");
+      assert.deepEqual(await problemsOf(page), [], `zoomed in at ${screen.width}`);
+    }
+    assertQuiet(seen);
+    await page.close();
+  });
+}
+
+test("the playground is legible on every screen", { skip: skip || (!existsSync(playground) && "it is not built") }, async () => {
+  const { page, seen } = await openPage(SCREENS[0]);
+  await page.goto(`file://${playground}`);
+  const report = await (await page.waitForSelector("iframe")).contentFrame();
+  await report.waitForSelector("#picture .lane-name");
+  await checkScreens("playground", page, report);
+  assertQuiet(seen);
+  await page.close();
+});
+
+test("each check finds its defect, and every term has a legible colour", { skip }, async () => {
+  const { page } = await open(run("defects", MINIMAL).page);
+  for (const [content, wanted] of [
+    [".lane-name { translate: 30px } .on-role { translate: -40px }", /^overlap: node 0 \| /],
+    ["#summary { margin-top: -20px }", /^overlap: Node \d committed/],
+    ["#summary { font-size: 10.5px }", /^too small: Rule/],
+    ["#picture { scale: 0.9 }", /^too small: node 0/],
+    // 4.48 to 1.
+    ["#summary { color: #777777 }", /^low contrast: Rule/],
+    ["#finding { opacity: 0.5 }", /^low contrast: Rule/],
+    [".role.leader { fill: #99bbff }", /^low contrast: leader/],
+    [".halo { fill: #aaaaaa }", /^low contrast: 0ms/],
+    ["#finding { width: 200vw }", /^wider than/],
+    ["#finding { height: 90vh }", /first screen$/],
+  ]) {
+    const style = await page.addStyleTag({ content });
+    const problems = await problemsOf(page);
+    assert.ok(problems.some((problem) => wanted.test(problem)), `${content}: ${problems}`);
+    await style.evaluate((element) => element.remove());
+  }
+  await page.$eval(".legend .durable", (entry) => {
+    for (let term = 0; term < 8; term++)
+      entry.after(Object.assign(entry.cloneNode(true), { className: `entry durable t${term}` }));
+  });
+  for (const colorScheme of ["light", "dark"]) {
+    await page.emulateMedia({ colorScheme });
+    assert.deepEqual(await problemsOf(page), []);
+  }
+  await page.close();
+});
