@@ -34,6 +34,17 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> TimerControl<'_, P, O> {
         true
     }
 
+    /// Restarts the timer with `min` if it runs with a shorter delay that was pinned. A process that restarts a timer keeps its
+    /// delay, so a pin can outlive [`Simulation::unpin_all`].
+    pub fn lengthen_pinned(&mut self, min: Span) {
+        let slot = self.slot();
+        if slot.is_pinned && slot.armed && slot.delay < min {
+            (slot.range, slot.delay) = ((min, min), min);
+            let (process, timer) = World::<P>::timer_at(self.index);
+            self.simulation.world.rearm_timer(process, timer);
+        }
+    }
+
     /// Holds the timer back: until [`Self::release`], only [`Self::fire`] fires it. Restarting the process does not
     /// release it.
     pub fn hold(&mut self) {

@@ -19,6 +19,8 @@ pub(crate) struct Timer {
     pub(crate) delay: Span,
     /// The range that its delay was drawn from.
     pub(crate) range: (Span, Span),
+    /// Whether its delay was pinned.
+    pub(crate) is_pinned: bool,
     ordinals: Ordinals,
     pub(crate) pins: VecDeque<Span>,
 }
@@ -60,6 +62,7 @@ impl<P: Process> World<P> {
         }
         let slot = &mut self.timers[index];
         let ordinal = slot.ordinals.take(epoch);
+        slot.is_pinned = !slot.pins.is_empty();
         (slot.range, slot.delay) = match slot.pins.pop_front() {
             // A reseed must not draw a pinned delay again, so its range has one value.
             Some(pinned) => ((pinned, pinned), pinned),

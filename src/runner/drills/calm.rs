@@ -107,6 +107,7 @@ impl<'r, 's> Calm<'r, 's> {
             for to in members.iter().copied().filter(|to| *to != process && quality != link) {
                 run.inject(&Fault::SetQuality { from: process, to, quality })?;
             }
+            run.sim.timer(process, crate::adapter::ELECTION).lengthen_pinned(times.election.0);
             let disk = run.healed_disk(process);
             let [write, notice] = [disk.write, disk.notice].map(|usual| fast_enough(usual, times.part(150)));
             let quality = Box::new(DiskQuality { write, notice, ..disk });
