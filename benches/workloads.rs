@@ -28,7 +28,7 @@
 use raft_node::{Config, Membership, Options, Payload};
 use seaworthy::adapter::{AnyProcess, NodeConfig, ProcessConfig, Request, ServiceOptions, node_id};
 use seaworthy::linear::Operation;
-use seaworthy::oracles::Judge;
+use seaworthy::oracles::{Judge, SendLimits};
 use seaworthy::record::{Action, Bytes, Call, Hash64, MessageFacts, Note, Outcome, ReadKind, Record, Return};
 use sim_core::{
     Digest, DiskQuality, DiskView, Effects, Encode, Fault, InFlight, Label, Latency, LinkQuality, Observer,
@@ -136,6 +136,18 @@ impl Watcher {
     }
 }
 
+fn judge(nodes: u16) -> Judge {
+    let raft = Options::default();
+    let limits = || SendLimits {
+        messages: raft.in_flight_messages_max.into(),
+        bytes: raft.in_flight_bytes_max,
+        overdue: Span::from_nanos(raft.election_timeout_ns.1),
+    };
+    let mut judge = Judge::new(nodes);
+    judge.check_flow_control((0..nodes).map(|_| limits()).collect());
+    judge
+}
+
 fn cluster(nodes: u16, seed: u64, options: &Arguments) -> Simulation<AnyProcess, Watcher> {
     let voters: Vec<_> = ProcessId::all(nodes).map(node_id).collect();
     let membership = Membership::of_voters(&voters).expect("the voters are distinct");
@@ -146,7 +158,7 @@ fn cluster(nodes: u16, seed: u64, options: &Arguments) -> Simulation<AnyProcess,
     };
     let configs = ProcessId::all(nodes).map(config).collect();
     let watcher = Watcher {
-        judge: options.judge.then(|| Judge::new(nodes)),
+        judge: options.judge.then(|| judge(nodes)),
         clients: options.clients.then(Clients::default),
     };
     let mut sim = Simulation::new(&settings(), configs, seed, watcher);

@@ -2,7 +2,7 @@
 //!
 //! An [`Oracle`] reads records, the [`ClusterState`] and the [`CommittedLog`], and changes only its own memory. Its cost
 //! depends on what the record changed, not on the size of the cluster state. [`Judge`] owns all oracles and shows each record
-//! only to those that it concerns. Tests compare every oracle with a slow, obvious version in `reference`.
+//! only to those that it concerns. Tests compare each safety oracle with a slow, obvious version in `reference`.
 //!
 //! **Before or after the change.** What a record removes is visible only before the cluster state takes it in; what a node
 //! became is visible only afterwards. Each oracle names its [`Moment`]s. The committed log is extended last.
