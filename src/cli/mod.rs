@@ -99,7 +99,10 @@ pub fn main() -> ExitCode {
     let parsed = args::command().try_get_matches().and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,
-        Err(error) => return print(&error).into(),
+        Err(error) => {
+            junit::refuse(&error);
+            return print(&error).into();
+        }
     };
     interrupt::survive_size_limit();
     let mut output = Output::new(&cli.common);

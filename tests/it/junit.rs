@@ -156,6 +156,7 @@ fn a_refused_command_replaces_a_green_report() {
         ("run calm.json --html absent/run.html", 3, "could not begin"),
         ("run calm.json --seeds 0..2 --view full", 2, "--view needs"),
         ("fuzz --shard-index 2 --shard-count 2", 2, "--shard-index 2"),
+        ("run calm.json --sedes 0..2", 2, "--sedes"),
         ("merge absent", 3, "absent"),
         ("regress empty", 4, "no capsules"),
     ] {
@@ -170,7 +171,13 @@ fn a_refused_command_replaces_a_green_report() {
 fn a_report_never_replaces_an_input() {
     let directory = directory("input");
     fs::write(directory.join("report.xml"), "input").expect("it can be written");
-    for command in ["run report.xml", "regress report.xml", "merge report.xml", "fuzz --results report.xml"] {
+    for command in [
+        "run --sedes",
+        "run report.xml",
+        "regress report.xml",
+        "merge report.xml",
+        "fuzz --results report.xml",
+    ] {
         assert_eq!(report(&directory, command, 2), "input");
     }
 }

@@ -15,6 +15,8 @@ use crate::violation::Violation;
 use core::time::Duration;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::Read;
 use std::path::Path;
 
 /// The first part of the class names of a command. Jenkins shows it as a package.
@@ -44,6 +46,39 @@ pub(crate) fn begin(path: &Path, package: Package) -> Result<(), Failure> {
     }
     Report::new(package)
         .save(path, Some("the command did not end: it still runs, was killed, or could not begin"))
+}
+
+/// Replaces the report of an earlier command if the command line cannot be parsed. Its inputs are unknown then, so no other
+/// kind of file is replaced.
+pub(crate) fn refuse(error: &clap::Error) {
+    if !error.use_stderr() {
+        return;
+    }
+    let words: Vec<_> = std::env::args_os().collect();
+    let paths = words.windows(2).filter_map(|pair| {
+        if pair[0] == "--junit" {
+            Some(Path::new(&pair[1]))
+        } else {
+            pair[1].to_str()?.strip_prefix("--junit=").map(Path::new)
+        }
+    });
+    for path in paths.filter(|path| path.is_file()) {
+        if let Some(package) = package_of(path) {
+            // The error in the command line is the one to report.
+            let _ = Report::new(package).save(path, Some(&error.to_string()));
+        }
+    }
+}
+
+/// Returns the package of a report of this program, or `None` for any other file.
+fn package_of(path: &Path) -> Option<Package> {
+    let mut head = Vec::new();
+    File::open(path).ok()?.take(512).read_to_end(&mut head).ok()?;
+    let head = String::from_utf8_lossy(&head);
+    let (_, name) = head.strip_prefix("<?xml")?.split_once("<testsuite name=\"")?;
+    [Package::Run, Package::Fuzz, Package::Regress]
+        .into_iter()
+        .find(|package| name.starts_with(package.name()))
 }
 
 /// Writes the error that ended a campaign before it had a report.
