@@ -1,7 +1,7 @@
 //! A violation for a first reader: a headline without numbers, and the one rule that the node broke.
 //!
 //! A property has several rules, some for leaders and some for followers. Stored violations have only their text, so a phrase of
-//! the text selects the rule. A property without cases uses its text and [`Property::rule`].
+//! the text selects the rule. Without a case, the text is the headline, and [`Property::rule`] the rule.
 
 use crate::violation::{Property, Violation};
 
@@ -126,6 +126,15 @@ const fn cases(property: Property) -> &'static [Case] {
             ("undecided after", "The check for linearizability gave up", ""),
             ("", "Clients got answers that no order of their calls explains", ""),
         ],
+        Property::Convergence => &[
+            ("did not elect", "The cluster cannot agree on a leader", ""),
+            ("did not commit", "The cluster has a leader, but does not finish its work", ""),
+            ("did not come to rest", "The cluster does not come to rest", ""),
+        ],
+        Property::Expectation => &[
+            ("did not hold within", "The scenario waited for something that did not happen", ""),
+            ("steps[", "A step of the scenario failed", ""),
+        ],
         Property::CandidateIsVoter => &[("", "started an election although it is not a voter", "")],
         Property::ResendLimit => &[("", "sent the same data again without a reason", "")],
         Property::InFlightLimit => &[("", "sent more than its flow control allows", "")],
@@ -162,10 +171,18 @@ impl Violation {
             .unwrap_or_else(|| self.property.rule())
     }
 
-    /// Returns [`Self::what`] for people: with the word "node" if it starts with the number of the node.
+    /// Returns [`Self::what`] for people: with the word "node" if it starts with the number of the node, and with "client"
+    /// for the processes of a history.
     #[must_use]
     pub fn details(&self) -> String {
-        self.with_subject(&self.what)
+        if self.property != Property::Linearizability {
+            return self.with_subject(&self.what);
+        }
+        let named = |line: &str| {
+            line.strip_prefix("  process ")
+                .map_or_else(|| line.to_string(), |rest| format!("  client {rest}"))
+        };
+        self.what.lines().map(named).collect::<Vec<_>>().join("\n")
     }
 
     fn with_subject(&self, text: &str) -> String {

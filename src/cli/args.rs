@@ -8,6 +8,7 @@ use crate::chain::Chain;
 use crate::cli::exit::Exit;
 use crate::cli::nodes::NodeArgs;
 use crate::cli::score::ScoreArgs;
+use crate::cli::subject::SubjectArgs;
 use crate::cli::{check_history::CheckHistory, debug::Debug, import::Import, judge::Judge, show::Show};
 use crate::execute::{Unavailable, build};
 use crate::fuzz::Strategy;
@@ -77,7 +78,7 @@ pub(crate) struct Common {
     #[arg(long, global = true, value_name = "WHEN", value_enum, default_value_t = Color::Auto)]
     #[arg(env = "SEAWORTHY_COLOR", hide_env = true, hide_possible_values = true)]
     pub(crate) color: Color,
-    /// Width of tables in columns [default: the terminal's, or 120]
+    /// Width of tables and text in columns [default: the terminal's; in a pipe, 120 for tables]
     #[arg(long, global = true, value_name = "N", value_parser = clap::value_parser!(u16).range(40..=1000))]
     pub(crate) width: Option<u16>,
     /// Draw with ASCII characters only
@@ -92,10 +93,15 @@ pub(crate) enum Color {
     Never,
 }
 
-/// What a table shows: `Table` folds heartbeats, `Full` has every record, `None` draws nothing.
+/// The help of `--view`.
+pub(crate) const VIEWS: &str =
+    "What to draw: auto (shortens a long run), table (folds heartbeats), full (every record) or none";
+
+/// What a table shows: see [`VIEWS`].
 // The variants have no doc comments: clap would print each on a line of its own, in the help of five commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum View {
+    Auto,
     Table,
     Full,
     None,
@@ -119,11 +125,11 @@ pub(crate) enum Command {
     Replay(Replay),
     /// Measure availability, traffic and latency, and compare options or nodes
     Score(ScoreArgs),
-    /// Shrink a failing capsule or scenario to a minimal reproduction
+    /// Shrink a failure to a minimal reproduction
     Shrink(Shrink),
     /// Replay capsules: fixed bugs must stay fixed, injected bugs must still fail
     Regress(Regress),
-    /// Explain a capsule: its events, the broken rule and the point of no return
+    /// Explain a failure: its events, the broken rule and the point of no return
     Explain(Explain),
     /// Step through a run in both directions and try what-if changes
     Debug(Debug),
@@ -131,7 +137,7 @@ pub(crate) enum Command {
     Check(Check),
     /// List the scenarios in a directory
     List(List),
-    /// Draw a trace, or convert it for other tools
+    /// Draw a run, or convert it for other tools
     Show(Show),
     /// Show where two traces diverge
     Diff(Diff),
@@ -198,8 +204,7 @@ pub(crate) struct Replay {
     /// Digest to expect: its 16 digits, or all that the replay line has
     #[arg(long, help_heading = "Options for a seed")]
     pub(crate) digest: Option<Chain>,
-    /// What to draw around the violation: table (folds heartbeats), full (every record) or none
-    #[arg(long, value_enum, default_value_t = View::Table, env = "SEAWORTHY_VIEW", hide_env = true)]
+    #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto, env = "SEAWORTHY_VIEW", hide_env = true)]
     #[arg(hide_possible_values = true, help_heading = "Options for a seed")]
     pub(crate) view: View,
     /// Write a trace for `show` and `diff`, one JSON record per line
@@ -237,26 +242,23 @@ impl FromStr for SeedOrCapsule {
 
 #[derive(Args, Debug)]
 pub(crate) struct Shrink {
-    /// Capsule, to which the reproduction is added, or failing scenario
-    #[arg(value_name = "CAPSULE|SCENARIO")]
+    /// Capsule, to which the reproduction is added; or scenario or seed that fails
+    #[arg(value_name = "CAPSULE|SCENARIO|SEED")]
     pub(crate) file: PathBuf,
-    /// Seed with which the scenario fails [default: the scenario's]
-    #[arg(long)]
-    pub(crate) seed: Option<Seed>,
     /// Write the minimal reproduction to this scenario file instead of printing it
     #[arg(long, value_name = "FILE")]
     pub(crate) save: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) node: NodeArgs,
+    pub(crate) run: SubjectArgs,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Explain {
-    /// Capsule to explain
-    #[arg(value_name = "CAPSULE")]
-    pub(crate) capsule: PathBuf,
+    /// Capsule, or scenario or seed that fails
+    #[arg(value_name = "CAPSULE|SCENARIO|SEED")]
+    pub(crate) file: PathBuf,
     #[command(flatten)]
-    pub(crate) node: NodeArgs,
+    pub(crate) run: SubjectArgs,
 }
 
 #[derive(Args, Debug)]

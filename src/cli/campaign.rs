@@ -14,7 +14,6 @@ use crate::fuzz::{CANARY, LIMITS, States, Strategy, draw_by};
 use crate::ledger::{Campaign, FailedRun, Group, Ledger};
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
-use crate::view::printable;
 use crate::violation::{Signature, Violation};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -263,7 +262,7 @@ pub(crate) fn print_report(
     if args.format == Format::Json {
         let runs = failures.iter().map(|one| one.json(ledger.campaign())).collect();
         let document = report::document(runs, about(ledger, context, &groups));
-        output.line(&printable(&document.to_string()))?;
+        output.json(&document)?;
     } else {
         print_totals(ledger, context, &groups, output)?;
     }
@@ -289,6 +288,7 @@ pub(crate) fn print_report(
 
 fn replay_command(campaign: &Campaign, context: &Context<'_>) -> Replay {
     Replay {
+        capsule: None,
         program: program(),
         scenario: context.scenario.map(Path::to_path_buf),
         strategy: context.strategy,

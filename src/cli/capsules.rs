@@ -1,26 +1,25 @@
-//! Capsules: `seaworthy replay`, `shrink` and `explain`, and the capsules that `fuzz` writes.
+//! Reads, writes and replays capsules.
 
 use crate::capsule::{self, Answer, Capsule, KeepError, Story};
-use crate::cli::args::{Explain, Format, Replay, Shrink};
+use crate::cli::args::{Format, Replay};
+use crate::cli::file_kind::{FileKind, mismatch};
 use crate::cli::files::CAPSULE_MAX;
 use crate::cli::nodes::Nodes;
-use crate::cli::output::{Output, counted, shown};
-use crate::cli::play::record;
+use crate::cli::output::{Output, counted};
 use crate::cli::{Exit, Failure, files, pages};
-use crate::execute::{self, Limits, Outcome, Unavailable};
-use crate::inevitable::inevitable;
+use crate::execute::{Limits, Outcome, Unavailable};
 use crate::scenario::Scenario;
 use crate::text::escaped;
-use crate::view::{self, printable};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// Reads a capsule.
 pub(crate) fn read(path: &Path, nodes: &Nodes) -> Result<Capsule, Failure> {
     let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
-    if !Capsule::is_meant_by(&text) && Scenario::parse(&path.to_string_lossy(), &text).is_ok() {
-        let message = "this is a scenario, expected a capsule; use `run` or `shrink` for scenarios";
-        return Err(Failure::file(path, message));
+    if !Capsule::is_meant_by(&text)
+        && let Some(failure) = mismatch(path, &[FileKind::Capsule])
+    {
+        return Err(failure);
     }
     parse(path, &text, nodes)
 }
@@ -30,10 +29,6 @@ pub(crate) fn parse(path: &Path, text: &str, nodes: &Nodes) -> Result<Capsule, F
     let capsule = Capsule::parse(text).map_err(|error| Failure::file(path, escaped(&error.to_string())))?;
     nodes.check_recorded(path, capsule.scenario.implementation.as_deref())?;
     Ok(capsule)
-}
-
-fn replace(path: &Path, text: &str) -> Result<(), Failure> {
-    capsule::replace(path, text).map_err(|error| Failure::file(path, error))
 }
 
 /// A capsule and the files that were written for it.
@@ -46,7 +41,7 @@ pub(crate) struct Saved {
 }
 
 /// Writes the HTML report of a capsule. If that fails, the program continues and reports the error at the end.
-fn write_page(path: &Path, capsule: &Capsule, output: &mut Output) -> Option<PathBuf> {
+pub(crate) fn write_page(path: &Path, capsule: &Capsule, output: &mut Output) -> Option<PathBuf> {
     pages::next_to(path, capsule).unwrap_or_else(|failure| {
         output.not_written(failure);
         None
@@ -83,7 +78,11 @@ pub(crate) fn length(capsule: &Capsule, story: &Story) -> String {
     let [messages, others] = [(story.size.deliveries, "message"), (story.size.externals, "other event")]
         .map(|(n, what)| counted(n, what));
     let before = capsule.size;
-    format!("{messages} and {others}, shrunk from {} and {}; {minimal}", before.deliveries, before.externals)
+    let end = if capsule.violation.property.needs_live_end() { " before the liveness check" } else { "" };
+    format!(
+        "{messages} and {others}{end}, shrunk from {} and {}; {minimal}",
+        before.deliveries, before.externals
+    )
 }
 
 /// Returns a capsule as JSON, with its whole reproduction if it has no file.
@@ -106,7 +105,7 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
     })
 }
 
-fn was_edited(field: &str) -> String {
+pub(crate) fn was_edited(field: &str) -> String {
     format!(
         "the run is reproduced, but `{field}` in the capsule does not match it: the capsule was edited, or another build wrote it"
     )
@@ -189,136 +188,17 @@ pub(crate) fn replay(path: &Path, args: &Replay, output: &mut Output) -> Result<
             "told": what,
             "violations": replayed.outcome.violations,
         });
-        output.line(&printable(&document.to_string()))?;
+        output.json(&document)?;
     } else {
         let violation = &capsule.violation;
         let title =
             crate::report::on_node(violation.property.name(), capsule.scenario.implementation.as_deref());
         output.line(&format!("{title}  seed {}  t={}", capsule.seed, violation.at))?;
-        output.line(&format!("  {}", escaped(&violation.first_line())))?;
+        output.line(&crate::report::finding(violation).join("\n"))?;
         output.line(&what)?;
         if let Some(story) = &capsule.story {
             output.info(&format!("minimal reproduction: {}", length(&capsule, story)));
         }
     }
     Ok(exit)
-}
-
-/// `seaworthy shrink CAPSULE|SCENARIO`.
-pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure> {
-    let path = &args.file;
-    let nodes = Nodes::new(&args.node, output)?;
-    let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
-    if Capsule::is_meant_by(&text) {
-        if args.seed.is_some() {
-            return Err(Failure::new(Exit::Usage, "--seed needs a scenario: a capsule has its own seed"));
-        }
-        let mut capsule = parse(path, &text, &nodes)?;
-        if let Some(note) = capsule.version_note() {
-            output.info(&format!(
-                "{note}; the reproduction comes from this program, and keeps the capsule's label"
-            ));
-        }
-        match capsule.replay().map_err(|error| Failure::file(path, error))?.answer {
-            // Shrinking replaces a reproduction that does not match.
-            Answer::Edited { field } if !field.starts_with("story.") => {
-                let message = format!("{}: {}", shown(path), was_edited(field));
-                return Err(Failure::new(Exit::NotReproduced, message));
-            }
-            Answer::Differs { .. } => {
-                output.info(
-                    "the run differs from the one in the capsule (see `replay`); shrinking the new run",
-                );
-            }
-            _ => {}
-        }
-        let why = "the run does not fail in this build (see `replay`), ";
-        find_story(&mut capsule, why, args, output)?;
-        // If the capsule came from a pipe, there is no file to update.
-        let written = if path.is_file() { replace(path, &capsule.to_json()) } else { Ok(()) };
-        if path.is_file() && written.is_ok() {
-            write_page(path, &capsule, output);
-        }
-        print_story(&capsule, args, output)?;
-        return written.map(|()| Exit::Clean);
-    }
-    let mut scenario = files::parse(path, &text, output)?;
-    nodes.fit(path, &mut scenario, None)?;
-    let unknown = |error: Unavailable| Failure::file(path, error);
-    let (seed, limits) = (args.seed.unwrap_or(scenario.seed).0, Limits::of(&scenario));
-    let (outcome, ()) = execute::run(&scenario, seed, limits, ()).map_err(unknown)?;
-    let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
-        let message = format!("no violation with seed {}", crate::scenario::Seed(seed));
-        return Err(Failure::new(Exit::NotReproduced, format!("{}: {message}", shown(path))));
-    };
-    find_story(&mut capsule, "", args, output)?;
-    print_story(&capsule, args, output)?;
-    Ok(Exit::Clean)
-}
-
-/// Shrinks a capsule. `why` is a further reason for a failure to shrink.
-fn find_story(capsule: &mut Capsule, why: &str, args: &Shrink, output: &mut Output) -> Result<(), Failure> {
-    output.info("shrinking; this may take some seconds");
-    let found = capsule.shrink().map_err(|error| Failure::file(&args.file, error))?;
-    let Some(story) = capsule.story.as_ref().filter(|_| found) else {
-        let message = format!(
-            "could not shrink: {why}no shorter scenario reproduces the failure, or the budget ran out"
-        );
-        return Err(Failure::new(Exit::NotReproduced, format!("{}: {message}", shown(&args.file))));
-    };
-    output.info(&format!("{}: {}", capsule.violation.property, length(capsule, story)));
-    output.info(&format!("shrunk in {}", counted(story.replays, "run")));
-    Ok(())
-}
-
-/// Writes the minimal reproduction to the file of `--save`, or prints it if there is none or it cannot be written.
-fn print_story(capsule: &Capsule, args: &Shrink, output: &mut Output) -> Result<(), Failure> {
-    let text = capsule.story.as_ref().map(|story| story.scenario.to_text()).unwrap_or_default();
-    let Some(path) = &args.save else { return Ok(output.raw(printable(&text).as_bytes())?) };
-    if let Err(failure) = replace(path, &text) {
-        output.raw(printable(&text).as_bytes())?;
-        return Err(failure);
-    }
-    output.info(&format!("minimal reproduction written to {}", shown(path)));
-    Ok(())
-}
-
-/// `seaworthy explain CAPSULE`.
-pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failure> {
-    let capsule = read(&args.capsule, &Nodes::new(&args.node, output)?)?;
-    if let Some(node) = &capsule.scenario.implementation {
-        output.line(&format!("Recorded with {node}."))?;
-    }
-    let unknown = |error: Unavailable| Failure::file(&args.capsule, error);
-    let replayed = capsule.replay().map_err(unknown)?;
-    if matches!(replayed.answer, Answer::OtherViolation | Answer::Edited { .. } | Answer::StoryDiffers { .. })
-    {
-        let (what, exit) = explained(&replayed.answer, &capsule);
-        return Err(Failure::new(exit, format!("{}: {what}", shown(&args.capsule))));
-    }
-    let story = capsule.story.as_ref().map_or(&capsule.scenario, |story| &story.scenario);
-    let (seed, limits) = (capsule.seed.0, capsule.limits());
-    let (outcome, kept) = record(story, story.seed.0, limits).map_err(unknown)?;
-    output.raw(kept.records().story(outcome.violation()).as_bytes())?;
-    if outcome.violation().is_none_or(|found| !capsule.is_same_failure(found)) {
-        let message = "this is no longer the failure of the capsule; `replay` shows what changed";
-        return Err(Failure::new(Exit::NotReproduced, message));
-    }
-    // A minimal reproduction has no randomness to redraw, so the point of no return is that of the original run. If the seed now
-    // gives another run, that one says nothing about this failure.
-    if replayed.answer != Answer::Reproduced {
-        output.info("no point of no return: the seed gives another run in this build");
-        return Ok(Exit::Clean);
-    }
-    let scenario = &capsule.scenario;
-    let kept = match &capsule.story {
-        None => kept,
-        Some(_) => record(scenario, seed, limits).map_err(unknown)?.1,
-    };
-    output.info("searching for the point of no return; this may take some seconds");
-    match inevitable(scenario, seed, limits).map_err(unknown)? {
-        Some(inevitable) => output.raw(view::course(scenario.nodes, &kept.lines, &inevitable).as_bytes())?,
-        None => output.info("no point of no return: the run is too long to search"),
-    }
-    Ok(Exit::Clean)
 }

@@ -92,7 +92,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
             "tool_version": env!("CARGO_PKG_VERSION"),
             "histories": documents,
         });
-        output.line(&document.to_string())?;
+        output.json(&document)?;
     }
     Ok(match (violated, undecided) {
         (true, _) => Exit::Violation,

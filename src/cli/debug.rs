@@ -1,15 +1,10 @@
 //! `seaworthy debug`: the debugger, with commands from a terminal or a pipe.
 
-use crate::capsule::{self, Capsule};
-use crate::cli::args::injected_bug;
-use crate::cli::capsules;
-use crate::cli::files::{self, CAPSULE_MAX};
-use crate::cli::nodes::{NodeArgs, Nodes};
+use crate::capsule;
 use crate::cli::output::{Output, labelled, shown};
+use crate::cli::subject::{Subject, SubjectArgs};
 use crate::cli::{Exit, Failure, output_paths, text_file};
 use crate::debug::{COMMANDS, Debugger, Paper, Reply, STEPS};
-use crate::execute::Limits;
-use crate::scenario::{Scenario, Seed};
 use clap::Args;
 use rustyline::completion::Completer;
 use rustyline::error::ReadlineError;
@@ -27,20 +22,11 @@ use std::path::{Path, PathBuf};
 Type `help` for the commands (docs/debugger.md), or pipe them in, one per line. The exit code is 0; 2 if a piped command \
 failed; 3 if a file could not be read or written.")]
 pub(crate) struct Debug {
-    /// Scenario, or capsule: its minimal reproduction if it has one
-    #[arg(value_name = "SCENARIO|CAPSULE")]
-    file: PathBuf,
-    /// Seed [default: the one in the file]
-    #[arg(long)]
-    seed: Option<Seed>,
-    /// Debug the original run of a capsule, not its minimal reproduction
-    #[arg(long)]
-    whole: bool,
-    /// Inject a bug into every node; `seaworthy mutations` lists them
-    #[arg(long, value_name = "NAME", value_parser = injected_bug)]
-    mutation: Option<String>,
+    /// Scenario, seed, or capsule: its minimal reproduction if it has one
+    #[arg(value_name = "SCENARIO|CAPSULE|SEED")]
+    pub(crate) file: PathBuf,
     #[command(flatten)]
-    node: NodeArgs,
+    run: SubjectArgs,
 }
 
 const PROMPT: &str = "(debug) ";
@@ -49,16 +35,12 @@ const PROMPT: &str = "(debug) ";
 const LINE_MAX: u64 = 1 << 17;
 
 pub(crate) fn debug(args: &Debug, output: &mut Output) -> Result<Exit, Failure> {
-    let (mut scenario, limits) = read(args, output)?;
-    if args.mutation.is_some() {
-        scenario.mutation.clone_from(&args.mutation);
-    }
-    let seed = args.seed.unwrap_or(scenario.seed).0;
+    let Subject { scenario, seed, limits, replay, .. } = args.run.open_to_change(&args.file, output)?;
     let paper = Paper { width: output.width, color: output.color, ascii: output.ascii };
     let debugger =
         Debugger::new(scenario, seed, limits, paper).map_err(|error| Failure::file(&args.file, error))?;
-    output.raw(debugger.greeting().as_bytes())?;
-    let mut session = Session { debugger, file: &args.file, output };
+    output.lines(&debugger.greeting())?;
+    let mut session = Session { debugger, file: replay.scenario.as_ref().unwrap_or(&args.file), output };
     if io::stdin().is_terminal() && io::stdout().is_terminal() {
         session.at_terminal()
     } else {
@@ -66,28 +48,6 @@ pub(crate) fn debug(args: &Debug, output: &mut Output) -> Result<Exit, Failure> 
         let input =
             input.map_err(|error| Failure::new(Exit::BadInput, format!("standard input: {error}")))?;
         session.at_pipe(input.replacing())
-    }
-}
-
-/// Returns the scenario to debug, and the limits of its run.
-fn read(args: &Debug, output: &mut Output) -> Result<(Scenario, Limits), Failure> {
-    let path = &args.file;
-    let nodes = Nodes::new(&args.node, output)?;
-    let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
-    if !Capsule::is_meant_by(&text) {
-        if args.whole {
-            return Err(Failure::new(Exit::Usage, "--whole needs a capsule, but this is a scenario"));
-        }
-        let mut scenario = files::parse(path, &text, output)?;
-        nodes.fit(path, &mut scenario, args.mutation.as_ref())?;
-        let limits = Limits::of(&scenario);
-        return Ok((scenario, limits));
-    }
-    let capsule = capsules::parse(path, &text, &nodes)?;
-    let limits = capsule.limits();
-    match capsule.story {
-        Some(story) if !args.whole => Ok((story.scenario, limits)),
-        _ => Ok((Scenario { seed: capsule.seed, ..capsule.scenario }, limits)),
     }
 }
 
@@ -109,7 +69,7 @@ impl Session<'_> {
     fn obey(&mut self, line: &str) -> Result<Answer, Failure> {
         let why = match self.debugger.obey(line) {
             Reply::Told(text) => {
-                self.output.raw(text.as_bytes())?;
+                self.output.lines(&text)?;
                 return Ok(Answer::Done);
             }
             Reply::Quit => return Ok(Answer::Quit),

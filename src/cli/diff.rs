@@ -84,7 +84,7 @@ pub(crate) fn diff(args: &Diff, output: &mut Output) -> Result<Exit, Failure> {
     let names = [&args.one, &args.other].map(|path| shown(path));
     let abouts = [one.finish(count)?, other.finish(count)?];
     let difference = compare(&one.side(&names[0], &abouts[0]), &other.side(&names[1], &abouts[1]), records);
-    output.raw(text(&difference, output.width, output.ascii).as_bytes())?;
+    output.lines(&text(&difference, output.width, output.ascii))?;
     if let Some(path) = &args.html
         && let Err(error) = capsule::replace(path, &html(&difference))
     {

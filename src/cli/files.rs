@@ -2,6 +2,7 @@
 
 use crate::capsule::Capsule;
 use crate::cli::args::{Check, Format, List, Schema, SchemaFormat};
+use crate::cli::file_kind::{FileKind, mismatch};
 use crate::cli::output::{Output, counted, shown};
 pub(crate) use crate::cli::text_file::read_text;
 use crate::cli::text_file::text_of;
@@ -9,7 +10,6 @@ use crate::cli::{Exit, Failure};
 use crate::execute::unknown_name;
 use crate::scenario::{self, Expect, LibraryFile, Scenario, ScenarioError};
 use crate::text::escaped;
-use crate::view::printable;
 use std::path::{Path, PathBuf};
 
 /// The maximum size of a capsule in bytes.
@@ -74,10 +74,11 @@ pub(crate) fn read(path: &Path, output: &Output) -> Result<Scenario, Failure> {
     // Read once, since a pipe can only be read once.
     let text = text_of(file, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
     if Capsule::is_meant_by(&text) {
-        let what = "this is a capsule, expected a scenario; use `replay` or `explain` for capsules";
+        let what =
+            "this is a capsule, expected a scenario; use `explain` for one capsule, and `regress` for many";
         return Err(Failure::file(path, what));
     }
-    parse(path, &text, output)
+    parse(path, &text, output).map_err(|invalid| mismatch(path, &[FileKind::Scenario]).unwrap_or(invalid))
 }
 
 /// Reads a scenario from a text, which came from `path`.
@@ -135,7 +136,7 @@ pub(crate) fn list(args: &List, output: &mut Output) -> Result<Exit, Failure> {
         };
         let scenarios: Vec<_> = rows.iter().map(row).collect();
         let document = serde_json::json!({ "schema_version": 1, "scenarios": scenarios });
-        output.line(&printable(&document.to_string()))?;
+        output.json(&document)?;
         return Ok(Exit::Clean);
     }
     for (file, verdict, scenario) in rows {
@@ -161,7 +162,7 @@ pub(crate) fn schema(args: &Schema, output: &mut Output) -> Result<Exit, Failure
     }
     match args.format {
         SchemaFormat::Json => {
-            output.line(&serde_json::to_string_pretty(&scenario::schema()).unwrap_or_default())?;
+            output.json(&serde_json::to_string_pretty(&scenario::schema()).unwrap_or_default())?;
         }
         SchemaFormat::Markdown => output.raw(scenario::reference(&library).as_bytes())?,
     }

@@ -111,7 +111,7 @@ pub(crate) fn judge(args: &Judge, output: &mut Output) -> Result<Exit, Failure> 
         output.info(&format!("{path}: the last line is cut off, and was not checked"));
     }
     match args.format {
-        Format::Json => output.line(&document(&path, exit, &header, &judged).to_string())?,
+        Format::Json => output.json(&document(&path, exit, &header, &judged))?,
         Format::Text if output.quiet && exit == Exit::Clean => {}
         Format::Text => output.line(&text(&path, exit, &header, &judged, shows_numbers(args)))?,
     }
@@ -172,7 +172,7 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
         let place = place(header, *cause);
         lines.push(format!("  {property} is violated at {place}, at {at}: {}", escaped(what)));
         lines.extend(why.iter().map(|why| format!("    cause: {}", escaped(why))));
-        lines.push(format!("    {}", property.rule()));
+        lines.push(format!("    {}", violation.rule()));
         if *property == Property::NoTruncationBelowCommit && what.contains("removed its log from") {
             lines.push(
                 "    If the log was compacted here, give the event its `to`, too (docs/judge.md)."

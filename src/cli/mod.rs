@@ -9,6 +9,8 @@ mod check_history;
 mod debug;
 mod diff;
 mod exit;
+mod explain;
+mod file_kind;
 mod files;
 mod fuzz;
 mod import;
@@ -30,7 +32,10 @@ mod results;
 mod run;
 mod score;
 mod show;
+mod shrink;
+mod subject;
 mod text_file;
+mod wrap;
 
 pub use exit::Exit;
 
@@ -111,6 +116,7 @@ pub fn main() -> ExitCode {
     let exit = match result.map(|done| done.and_then(|exit| output.take_unwritten().map_or(Ok(exit), Err))) {
         Ok(Ok(exit)) => exit,
         Ok(Err(failure)) => {
+            let failure = file_kind::redirect(&cli.command, failure);
             output.error(&failure.message);
             failure.exit
         }
@@ -149,9 +155,9 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
         Command::Merge(args) => merge::merge(args, output),
         Command::Replay(args) => replay::replay(args, output),
         Command::Score(args) => score::score(args, output),
-        Command::Shrink(args) => capsules::shrink(args, output),
+        Command::Shrink(args) => shrink::shrink(args, output),
         Command::Regress(args) => regress::regress(args, output),
-        Command::Explain(args) => capsules::explain(args, output),
+        Command::Explain(args) => explain::explain(args, output),
         Command::Debug(args) => debug::debug(args, output),
         Command::Check(args) => files::check(args, output),
         Command::List(args) => files::list(args, output),

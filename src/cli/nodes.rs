@@ -30,6 +30,12 @@ pub(crate) struct NodeArgs {
     node_timeout: Option<Span>,
 }
 
+impl NodeArgs {
+    pub(crate) const fn is_used(&self) -> bool {
+        self.node.is_some() || self.node_command.is_some()
+    }
+}
+
 const TIMEOUT_DEFAULT: Span = Span::from_secs(1);
 
 pub(super) fn command(text: &str) -> Result<String, &'static str> {

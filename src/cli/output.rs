@@ -2,7 +2,8 @@
 
 use crate::cli::Failure;
 use crate::cli::args::{Color, Common, View};
-use crate::view::{Detail, TableOptions};
+use crate::cli::wrap::wrapped;
+use crate::view::{Detail, TableOptions, printable};
 use core::fmt::Display;
 use core::ops::RangeInclusive;
 use std::io::{self, BufWriter, IsTerminal, Write};
@@ -22,6 +23,9 @@ pub(crate) struct Output {
     pub(crate) error_color: bool,
     /// The width of tables in columns.
     pub(crate) width: usize,
+    /// Whether text on standard output, and on standard error, is wrapped to that width. Without `--width`, pipes and files get
+    /// whole lines for `grep`.
+    wraps: (bool, bool),
     pub(crate) ascii: bool,
 }
 
@@ -47,6 +51,9 @@ impl Output {
             color: wants(anstream::AutoStream::choice(&io::stdout())),
             error_color: wants(anstream::AutoStream::choice(&io::stderr())),
             width,
+            wraps: [io::stdout().is_terminal(), io::stderr().is_terminal()]
+                .map(|is| is || common.width.is_some())
+                .into(),
             ascii: common.ascii,
         }
     }
@@ -61,9 +68,23 @@ impl Output {
         self.unwritten.take()
     }
 
-    /// Prints a line of the result.
+    /// Prints lines of the result for people.
     pub(crate) fn line(&mut self, text: &str) -> io::Result<()> {
-        self.raw(format!("{text}\n").as_bytes())
+        self.lines(&format!("{text}\n"))
+    }
+
+    /// Does the same for a text that has its last line break.
+    pub(crate) fn lines(&mut self, text: &str) -> io::Result<()> {
+        self.raw(self.fitted(text, self.wraps.0).as_bytes())
+    }
+
+    /// Prints a JSON document.
+    pub(crate) fn json(&mut self, document: &impl Display) -> io::Result<()> {
+        self.raw(format!("{}\n", printable(&document.to_string())).as_bytes())
+    }
+
+    fn fitted(&self, text: &str, wraps: bool) -> String {
+        if wraps { wrapped(text, self.width) } else { text.to_string() }
     }
 
     /// Prints bytes of the result.
@@ -99,7 +120,7 @@ impl Output {
     /// Prints a line to standard error.
     pub(crate) fn warn(&mut self, text: &str) {
         // An error here could only be reported to the same stream.
-        let _ = writeln!(io::stderr().lock(), "{text}");
+        let _ = writeln!(io::stderr().lock(), "{}", self.fitted(text, self.wraps.1));
     }
 
     /// Prints an error.

@@ -71,7 +71,10 @@ impl<'a> Paths<'a> {
                 let inputs = [files::find(&args.files).unwrap_or_default(), args.load.clone()].concat();
                 Self { inputs, ..paths }.output("--svg", args.svg.as_ref())
             }
-            Command::Shrink(args) => paths.input(Some(&args.file)).output("--save", args.save.as_ref()),
+            Command::Shrink(args) => paths
+                .input(Some(&args.file))
+                .input(args.run.scenario.as_ref())
+                .output("--save", args.save.as_ref()),
             Command::Diff(args) => {
                 let paths = paths.input(Some(&args.one)).input(Some(&args.other));
                 paths.output("--html", args.html.as_ref())
@@ -82,12 +85,12 @@ impl<'a> Paths<'a> {
                 let inputs = files::find_capsules(&args.files).unwrap_or_default();
                 Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Regress)
             }
-            Command::Explain(_)
-            | Command::Debug(_)
-            | Command::Check(_)
+            Command::Explain(args) => paths.input(Some(&args.file)),
+            Command::Debug(args) => paths.input(Some(&args.file)),
+            Command::Show(args) => paths.input(Some(&args.file)),
+            Command::CheckHistory(args) => Self { inputs: args.files.clone(), ..paths },
+            Command::Check(_)
             | Command::List(_)
-            | Command::Show(_)
-            | Command::CheckHistory(_)
             | Command::Schema(_)
             | Command::Mutations(_)
             | Command::Nodes(_)
@@ -95,6 +98,11 @@ impl<'a> Paths<'a> {
             | Command::Man => paths,
         }
     }
+}
+
+/// Returns the input files of a command.
+pub(crate) fn inputs(command: &Command) -> Vec<PathBuf> {
+    Paths::of(command).inputs
 }
 
 /// Checks the output files of a command, and replaces the JUnit report of an earlier one.

@@ -9,7 +9,7 @@ use crate::execute::{self, Limits, Outcome, Unavailable};
 use crate::record::{MessageFacts, Note, Record};
 use crate::report::{self, Likelihood, Replay};
 use crate::scenario::{Scenario, Seed};
-use crate::view::{Heading, Keeper, Kept, Records};
+use crate::view::{Detail, Heading, Keeper, Kept, Records, TableOptions};
 use core::ops::RangeInclusive;
 use serde_json::json;
 use sim_core::trace::{End, Header, TraceWriter};
@@ -97,6 +97,31 @@ pub(crate) fn focus(
     Some(window)
 }
 
+/// Prints the table of a run, and its summary.
+pub(crate) fn print_table(
+    records: Records<'_>,
+    heading: &Heading,
+    view: View,
+    mut options: TableOptions,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    let is_cut = view == View::Auto && options.window.is_none() && records.is_long();
+    if is_cut {
+        options.detail = Detail::Essentials;
+    }
+    output.raw(records.table(heading, &options).as_bytes())?;
+    if is_cut {
+        output.line(
+            "only the essentials of this long run are drawn; --view table draws more, --view full everything",
+        )?;
+    }
+    // With a window, the records after it may not have been kept.
+    if options.window.is_none_or(|window| options.violation.is_some_and(|at| window.contains(&at))) {
+        output.lines(&format!("\n{}", records.summary()))?;
+    }
+    Ok(())
+}
+
 impl Play<'_> {
     /// Runs the scenario, writes its files and draws its table.
     pub(crate) fn play(&self, output: &mut Output) -> Result<Outcome, Failure> {
@@ -160,7 +185,8 @@ impl Play<'_> {
 
     fn draw(&self, outcome: &Outcome, records: Records<'_>, output: &mut Output) -> Result<(), Failure> {
         let violation = outcome.violation().map(|violation| violation.record);
-        let window = match self.around.zip(violation) {
+        let around = self.around.zip(violation).filter(|_| self.view != View::Auto);
+        let window = match around {
             Some((around, at)) => Some(at.saturating_sub(around)..=at + around),
             None => focus(self.view, outcome.records, violation, output),
         };
@@ -176,8 +202,7 @@ impl Play<'_> {
             ended: outcome.at,
         };
         let options = output.table_options(self.view, window, violation);
-        output.raw(records.table(&heading, &options).as_bytes())?;
-        Ok(())
+        Ok(print_table(records, &heading, self.view, options, output)?)
     }
 
     /// Prints the verdict.

@@ -11,7 +11,6 @@ use crate::cli::run::program;
 use crate::cli::{Exit, Failure, files};
 use crate::report::quoted;
 use crate::text::escaped;
-use crate::view::printable;
 use quick_junit::TestCase;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -57,7 +56,7 @@ fn check_all(args: &Regress, junit: &mut junit::Report, output: &mut Output) -> 
     let broken = exits.iter().filter(|exit| **exit == Exit::BadInput).count();
     if args.format == Format::Json {
         let document = json!({ "schema_version": 1, "failed": failed, "broken": broken, "capsules": rows });
-        output.line(&printable(&document.to_string()))?;
+        output.json(&document)?;
     } else {
         let checked = counted(paths.len() - broken, "capsule");
         let unexpected = counted(failed - broken, "unexpected result");

@@ -5,13 +5,12 @@ use crate::cli::args::{Format, Replay as Args, SeedOrCapsule};
 use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, shown};
 use crate::cli::play::Play;
-use crate::cli::run::{announce, program};
-use crate::cli::{Exit, Failure, capsules, files};
-use crate::execute::{Limits, Outcome, adapt};
-use crate::fuzz::{self, Strategy};
-use crate::report::{self, Replay};
+use crate::cli::run::announce;
+use crate::cli::subject::Subject;
+use crate::cli::{Exit, Failure, capsules};
+use crate::execute::Outcome;
+use crate::report;
 use crate::scenario::{Scenario, Seed};
-use crate::view::printable;
 use serde_json::json;
 
 /// The number of records to draw before and after a violation.
@@ -25,7 +24,7 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
             let writes = args.save.is_some() || args.trace.is_some() || args.html.is_some();
             if is_of_seed || args.strategy.is_some() || writes {
                 let message = "--scenario, --strategy, --mutation, --digest, --trace, --html and --save need a seed, not a \
-                               capsule";
+                               capsule; `run CAPSULE` takes --trace and --html, and `shrink CAPSULE` takes --save";
                 return Err(Failure::new(Exit::Usage, message));
             }
             return capsules::replay(path, args, output);
@@ -34,21 +33,15 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
     if args.nearly {
         return Err(Failure::new(Exit::Usage, "--nearly needs a capsule: a seed has no recorded schedule"));
     }
-    let strategy = args.strategy.unwrap_or(Strategy::Portfolio);
     let nodes = Nodes::new(&args.node, output)?;
-    let (scenario, limits) = match &args.scenario {
-        Some(path) => {
-            let mut scenario = files::read(path, output)?;
-            nodes.fit(path, &mut scenario, args.mutation.as_ref())?;
-            let limits = Limits::of(&scenario);
-            (scenario, limits)
-        }
-        None => {
-            let mut scenario = Scenario { mutation: args.mutation.clone(), ..fuzz::draw_by(strategy, seed) };
-            adapt(&mut scenario, nodes.declaration());
-            (scenario, fuzz::LIMITS)
-        }
-    };
+    let Subject { scenario, limits, replay, .. } = Subject::of_seed(
+        seed,
+        args.scenario.as_deref(),
+        args.strategy,
+        args.mutation.as_ref(),
+        &nodes,
+        output,
+    )?;
     if let Some(path) = &args.save {
         // Keeps the limit, so that a livelock is one in the saved scenario too.
         let saved = Scenario { events_max: Some(limits.events_max), ..scenario.clone() };
@@ -65,13 +58,7 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
         view: args.view,
         format: args.format,
         around: Some(AROUND),
-        replay: Replay {
-            program: program(),
-            scenario: args.scenario.clone(),
-            strategy,
-            mutation: args.mutation.clone(),
-            node: nodes.arguments(scenario.implementation.as_deref()),
-        },
+        replay,
     };
     let outcome = play.play(output)?;
     play.print_verdict(&outcome, output)?;
@@ -79,13 +66,17 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
         let line = play.line(&outcome);
         let run = report::run_json(&scenario, &outcome, &line);
         let same = args.digest.as_ref().map(|chain| chain.check(&outcome).is_ok());
-        output
-            .line(&printable(&report::document(vec![run], json!({ "digest_matches": same })).to_string()))?;
+        output.json(&report::document(vec![run], json!({ "digest_matches": same })))?;
     }
     compare(args.digest.as_ref(), &outcome, output)
 }
 
-fn compare(chain: Option<&Chain>, outcome: &Outcome, output: &mut Output) -> Result<Exit, Failure> {
+/// Returns the exit code of a run, or an error if it does not have the expected digest.
+pub(crate) fn compare(
+    chain: Option<&Chain>,
+    outcome: &Outcome,
+    output: &mut Output,
+) -> Result<Exit, Failure> {
     match chain.map(|chain| chain.check(outcome)) {
         Some(Err(divergence)) => {
             let expected = chain.map(|chain| format!("{:016x}", chain.digest)).unwrap_or_default();

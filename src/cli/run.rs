@@ -3,22 +3,24 @@
 use crate::campaign::{Flow, in_order};
 use crate::chain::Chain;
 use crate::cli::args::{Format, Run, View};
+use crate::cli::file_kind::FileKind;
 use crate::cli::junit::{self, Package, Properties};
 use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted};
 use crate::cli::play::{Play, print_result};
 use crate::cli::progress::Watch;
-use crate::cli::{Exit, Failure, files};
+use crate::cli::subject::{Subject, seed_in};
+use crate::cli::{Exit, Failure, capsules, files};
 use crate::execute::{self, Limits, Outcome, Verdict, resolved};
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::text::escaped;
-use crate::view::printable;
 use core::ops::Range;
 use core::time::Duration;
 use indexmap::IndexMap;
 use serde_json::{Value, json};
 use sim_core::Digest;
+use std::path::Path;
 
 /// Returns the name of this program for a replay line.
 pub(crate) fn program() -> String {
@@ -62,38 +64,29 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
     // Read all files first, so that an error in the last one is reported at once.
     let mut scenarios = Vec::new();
     for path in paths {
-        let mut scenario = files::read(&path, output)?;
-        let skipped = nodes.fit_or_skip(&path, &mut scenario, args.mutation.as_ref())?;
-        let replay = Replay {
-            program: program(),
-            scenario: Some(path),
-            mutation: args.mutation.clone(),
-            node: nodes.arguments(scenario.implementation.as_deref()),
-            ..Replay::default()
-        };
-        scenarios.push((scenario, replay, skipped));
+        scenarios.push(open(&path, args, &nodes, output)?);
     }
     let mut documents = Vec::new();
     let (mut failed, mut skipped) = (0, Vec::new());
     let count = scenarios.len();
-    for (scenario, replay, reason) in scenarios {
+    for (subject, reason) in &scenarios {
+        let Subject { scenario, replay, .. } = subject;
         let (file, watch) = (replay.scenario.clone(), Watch::start());
         if let Some(reason) = reason {
-            junit.add(&scenario.name, file.as_deref(), Properties::all_skipped(&reason), Duration::ZERO);
+            junit.add(&scenario.name, file.as_deref(), Properties::all_skipped(reason), Duration::ZERO);
             if args.format == Format::Text && !output.quiet {
                 output.line(&format!("SKIP {}  {reason}", escaped(&scenario.name)))?;
             }
             skipped.push(json!({ "name": scenario.name, "reason": reason }));
             continue;
         }
-        let properties = args.junit.is_some().then(|| Properties::new(Some(&scenario)));
+        let properties = args.junit.is_some().then(|| Properties::new(Some(scenario)));
         let mut results = Results { documents: &mut documents, properties };
         let as_expected = match &args.seeds {
-            Some(seeds) => sweep(args, &scenario, &replay, seeds.0.clone(), output, &mut results)?,
+            Some(seeds) => sweep(args, scenario, replay, seeds.0.clone(), output, &mut results)?,
             None => {
-                let seed = args.seed.map_or(scenario.seed.0, |seed| seed.0);
-                let view = args.view.unwrap_or(if several { View::None } else { View::Table });
-                single(args, &scenario, replay, seed, view, output, &mut results)?
+                let view = args.view.unwrap_or(if several { View::None } else { View::Auto });
+                single(args, subject, view, output, &mut results)?
             }
         };
         if let Some(properties) = results.properties {
@@ -102,7 +95,7 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
         failed += usize::from(!as_expected);
     }
     if args.format == Format::Json {
-        output.line(&printable(&report::document(documents, json!({ "skipped": skipped })).to_string()))?;
+        output.json(&report::document(documents, json!({ "skipped": skipped })))?;
     } else if count > 1 && skipped.len() < count {
         let result =
             if failed == 0 { "all as expected".to_string() } else { format!("{failed} not as expected") };
@@ -115,6 +108,36 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
     Ok(if failed == 0 { Exit::Clean } else { Exit::Violation })
 }
 
+/// Returns the run of a file, with the reason if it must be skipped. A single argument may also be a capsule or a seed.
+fn open(
+    path: &Path,
+    args: &Run,
+    nodes: &Nodes,
+    output: &Output,
+) -> Result<(Subject, Option<String>), Failure> {
+    let (is_alone, mutation) = (args.files == [path], args.mutation.as_ref());
+    let seed = seed_in(path).filter(|_| is_alone);
+    let is_capsule = is_alone && FileKind::of(path) == Some(FileKind::Capsule);
+    if (is_capsule || seed.is_some()) && (args.seed.is_some() || args.seeds.is_some()) {
+        return Err(Failure::new(Exit::Usage, "--seed and --seeds need a scenario, not a capsule or a seed"));
+    }
+    if let Some(seed) = seed {
+        return Ok((Subject::of_seed(seed, None, None, mutation, nodes, output)?, None));
+    }
+    if is_capsule && mutation.is_some() {
+        return Err(Failure::new(
+            Exit::Usage,
+            "--mutation needs a scenario or a seed: a capsule has its own injected bug",
+        ));
+    }
+    if is_capsule {
+        return Ok((Subject::of_capsule(path, capsules::read(path, nodes)?, false).failing(), None));
+    }
+    let mut scenario = files::read(path, output)?;
+    let skipped = nodes.fit_or_skip(path, &mut scenario, mutation)?;
+    Ok((Subject::of_scenario(Some(path), scenario, mutation, nodes), skipped))
+}
+
 /// Prints the seed and every option before the run, so that a crash of the program does not lose them.
 pub(crate) fn announce(scenario: &Scenario, seeds: &str, output: &mut Output) {
     output.info(&format!("{}  seed {seeds}", escaped(&scenario.name)));
@@ -125,24 +148,23 @@ pub(crate) fn announce(scenario: &Scenario, seeds: &str, output: &mut Output) {
 
 fn single(
     args: &Run,
-    scenario: &Scenario,
-    replay: Replay,
-    seed: u64,
+    subject: &Subject,
     view: View,
     output: &mut Output,
     results: &mut Results<'_>,
 ) -> Result<bool, Failure> {
+    let (scenario, seed) = (&subject.scenario, args.seed.map_or(subject.seed, |seed| seed.0));
     announce(scenario, &Seed(seed).to_string(), output);
     let play = Play {
         scenario,
         seed,
-        limits: Limits::of(scenario),
+        limits: subject.limits,
         trace: args.trace.as_deref(),
         html: args.html.as_deref(),
         view,
         format: args.format,
         around: None,
-        replay,
+        replay: subject.replay.clone(),
     };
     let outcome = play.play(output)?;
     play.print_verdict(&outcome, output)?;

@@ -101,10 +101,10 @@ pub(crate) fn score(args: &ScoreArgs, output: &mut Output) -> Result<Exit, Failu
     };
     match args.format {
         Format::Text if output.quiet && exit == Exit::Clean => {}
-        Format::Text => output.line(&table(&card, output.ascii).join("\n"))?,
+        Format::Text => output.line(&table(&card, output.width, output.ascii).join("\n"))?,
         Format::Json => {
             let json = serde_json::to_string_pretty(&card).expect("a scorecard has a JSON form");
-            output.line(&crate::view::printable(&json))?;
+            output.json(&json)?;
         }
     }
     Ok(exit)

@@ -1,13 +1,15 @@
-//! `seaworthy show`: draws a trace file, or converts it for other tools.
+//! `seaworthy show`: draws a run, or converts it for other tools.
 
 mod held;
 pub(crate) mod reader;
 
 pub(crate) use reader::TraceReader;
 
-use crate::cli::args::View;
+use crate::cli::args::{Format, VIEWS, View};
+use crate::cli::file_kind::FileKind;
 use crate::cli::output::Output;
-use crate::cli::play::{KEPT_MAX, focus};
+use crate::cli::play::{KEPT_MAX, Play, focus, print_table};
+use crate::cli::subject::{Subject, SubjectArgs, seed_in};
 use crate::cli::{Exit, Failure, pages};
 use crate::mirror::Mirror;
 use crate::view::{About, ChromeWriter, Heading, Keeper, state_of};
@@ -18,6 +20,7 @@ use serde_json::json;
 use sim_core::trace::Line;
 use std::io::{self, Write};
 use std::path::PathBuf;
+use tempfile::{NamedTempFile, TempPath};
 
 /// The formats of `show`. [`SHOW_FORMATS`] describes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -50,14 +53,13 @@ Formats:
 #[derive(Args, Debug)]
 #[command(after_help = SHOW_FORMATS)]
 pub(crate) struct Show {
-    /// Trace file, as `--trace` writes it
-    #[arg(value_name = "TRACE")]
+    /// Trace file, as `--trace` writes it; or scenario, capsule or seed to run
+    #[arg(value_name = "TRACE|SCENARIO|CAPSULE|SEED")]
     pub(crate) file: PathBuf,
     /// Output format, see below
     #[arg(long, value_enum, default_value_t = ShowFormat::Table, hide_possible_values = true)]
     pub(crate) format: ShowFormat,
-    /// What the table shows: table (folds heartbeats), full (every record) or none
-    #[arg(long, value_enum, default_value_t = View::Table, env = "SEAWORTHY_VIEW", hide_env = true)]
+    #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto, env = "SEAWORTHY_VIEW", hide_env = true)]
     #[arg(hide_possible_values = true)]
     pub(crate) view: View,
     /// First record to show
@@ -66,6 +68,8 @@ pub(crate) struct Show {
     /// Last record to show
     #[arg(long, value_name = "RECORD")]
     pub(crate) to: Option<u64>,
+    #[command(flatten)]
+    run: SubjectArgs,
 }
 
 /// The records of a trace within a window.
@@ -78,7 +82,8 @@ pub(crate) fn show(args: &Show, output: &mut Output) -> Result<Exit, Failure> {
         let what = format!("--from {from} --to {to} selects no record: expected --from to be at most --to");
         return Err(Failure::new(Exit::Usage, what));
     }
-    let mut trace = TraceReader::open(&args.file)?;
+    let traced = run_and_trace(args, output)?;
+    let mut trace = TraceReader::open(traced.as_deref().unwrap_or(&args.file))?;
     let window = match (args.from, args.to) {
         (None, None) => None,
         (from, to) => Some(from.unwrap_or(1)..=to.unwrap_or(u64::MAX)),
@@ -103,6 +108,40 @@ pub(crate) fn show(args: &Show, output: &mut Output) -> Result<Exit, Failure> {
     Ok(Exit::Clean)
 }
 
+/// Runs a scenario, capsule or seed, and returns its trace. That is a file, because a run may be too long for memory.
+fn run_and_trace(args: &Show, output: &mut Output) -> Result<Option<TempPath>, Failure> {
+    let kind = FileKind::of(&args.file);
+    if kind == Some(FileKind::Trace) && args.run.is_used() {
+        let message = "a trace is drawn as it is: options that select a run or a node need a scenario, a capsule or a seed";
+        return Err(Failure::new(Exit::Usage, message));
+    }
+    if !(matches!(kind, Some(FileKind::Scenario | FileKind::Capsule))
+        || seed_in(&args.file).is_some()
+        || args.run.is_used())
+    {
+        return Ok(None);
+    }
+    let Subject { scenario, seed, limits, replay, .. } = args.run.open(&args.file, output)?.failing();
+    let no_file = |error| {
+        Failure::new(Exit::BadInput, format!("no temporary file for the trace (see TMPDIR): {error}"))
+    };
+    let path = NamedTempFile::with_prefix("seaworthy-").map_err(no_file)?.into_temp_path();
+    let (view, format) = (View::None, Format::Text);
+    Play {
+        scenario: &scenario,
+        seed,
+        limits,
+        trace: Some(&path),
+        html: None,
+        view,
+        format,
+        around: None,
+        replay,
+    }
+    .play(output)?;
+    output.take_unwritten().map_or(Ok(Some(path)), Err)
+}
+
 /// Fails if a window begins after the last record: an empty picture would hide the mistake.
 fn check_window(window: Option<&Window>, trace: &TraceReader) -> Result<(), Failure> {
     let (Some(window), last) = (window, trace.last().number) else { return Ok(()) };
@@ -122,7 +161,7 @@ fn draw(
 ) -> Result<(), Failure> {
     let mut keeper = Keeper::new(trace.header.processes, &pages::disks(&trace.header), KEPT_MAX);
     let violation = || {
-        let end = reader::end_of(&args.file)?;
+        let end = reader::end_of(&trace.path)?;
         let record = end.about["violations"][0]["record"].as_u64()?;
         // Most of what is kept leads up to it.
         Some(record.saturating_sub(KEPT_MAX as u64 * 3 / 4)..=record)
@@ -145,7 +184,9 @@ fn draw(
     let drawn = match args.format {
         ShowFormat::Mermaid => records.mermaid(window.as_ref(), violation),
         ShowFormat::Shiviz => records.shiviz(window.as_ref()),
-        ShowFormat::Timeline => records.timeline(window.as_ref(), output.width, output.ascii),
+        ShowFormat::Timeline => {
+            return Ok(output.lines(&records.timeline(window.as_ref(), output.width, output.ascii))?);
+        }
         ShowFormat::Svg => records.svg(&about()),
         ShowFormat::Logs => records.logs(&about()),
         ShowFormat::Html => return Ok(output.stream(|out| records.page(&about(), out))?),
@@ -155,7 +196,7 @@ fn draw(
             let heading = Heading { name, verdict, failed, seed, digest, ended: trace.last().at };
             let window = window.or_else(|| focus(args.view, trace.last().number, violation, output));
             let options = output.table_options(args.view, window, violation);
-            records.table(&heading, &options)
+            return Ok(print_table(records, &heading, args.view, options, output)?);
         }
     };
     Ok(output.raw(drawn.as_bytes())?)
@@ -247,5 +288,5 @@ fn state(trace: &mut TraceReader, window: Option<Window>, output: &mut Output) -
         }
     }
     check_window(window.as_ref(), trace)?;
-    Ok(output.line(&state_of(&nodes, after).to_string())?)
+    Ok(output.json(&state_of(&nodes, after))?)
 }

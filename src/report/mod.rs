@@ -33,12 +33,21 @@ pub struct Replay {
     pub mutation: Option<String>,
     /// The arguments that choose the Raft implementation.
     pub node: Vec<String>,
+    /// The capsule that holds the run. It replaces the seed and everything that selects a scenario.
+    pub capsule: Option<PathBuf>,
 }
 
 impl Replay {
     /// Returns the command that replays the run, quoted for a shell.
     #[must_use]
     pub fn line(&self, seed: u64, chain: &Chain) -> String {
+        if let Some(path) = &self.capsule {
+            let path = path.to_string_lossy();
+            // Keeps the path from being read as an option or a seed.
+            let here = if path.starts_with('-') || !path.contains(['.', '/']) { "./" } else { "" };
+            let words = [self.program.clone(), "replay".to_string(), format!("{here}{path}")];
+            return words.iter().chain(&self.node).map(|word| quoted(word)).collect::<Vec<_>>().join(" ");
+        }
         let mut line = format!("{} replay {}", quoted(&self.program), Seed(seed));
         if let Some(path) = &self.scenario {
             let path = path.to_string_lossy();
@@ -103,10 +112,10 @@ pub fn text(scenario: &Scenario, outcome: &Outcome, replay: &str) -> String {
         (Verdict::Passed, _) => lines.push(format!("PASS {name}  seed {seed}  {ended}")),
         (Verdict::FailedAsExpected(property), _) => {
             let expected = outcome.violations.iter().find(|violation| violation.property == property);
-            if let Some(Violation { record, at, what, .. }) = expected {
+            if let Some(violation @ Violation { record, at, .. }) = expected {
                 lines
                     .push(format!("BUG FOUND: {property}  in {name}  seed {seed}  t={at}  record #{record}"));
-                lines.push(format!("  {}", clipped(what)));
+                lines.extend(finding(violation));
             }
             lines.push(format!("PASS {name}  the scenario expects this violation  {ended}"));
         }
@@ -141,12 +150,10 @@ fn waived(outcome: &Outcome) -> Vec<String> {
 }
 
 fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
-    let Violation { property, record, at, what, cause, .. } = violation;
+    let Violation { property, record, at, cause, .. } = violation;
     let (name, seed) = (escaped(&title(scenario)), Seed(outcome.seed));
-    let mut lines = vec![
-        format!("FAIL {property}  in {name}  seed {seed}  t={at}  record #{record}"),
-        format!("  {}", clipped(what)),
-    ];
+    let mut lines = vec![format!("FAIL {property}  in {name}  seed {seed}  t={at}  record #{record}")];
+    lines.extend(finding(violation));
     lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
     let others: Vec<&str> =
         outcome.violations[1..].iter().take(4).map(|other| other.property.name()).collect();
@@ -155,6 +162,22 @@ fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec
     }
     lines.push(format!("  digest {:016x} after {} records", outcome.digest, outcome.records));
     lines
+}
+
+/// The most lines of a violation's text in a report.
+const DETAILS_MAX: usize = 5;
+
+/// Returns what is wrong as indented lines: the headline if it says more, and the details.
+pub(crate) fn finding(violation: &Violation) -> Vec<String> {
+    let (headline, details) = (violation.headline(), violation.details());
+    let mut lines: Vec<&str> = details.lines().map(str::trim_start).collect();
+    if lines.len() > DETAILS_MAX {
+        lines.splice(DETAILS_MAX - 2..lines.len() - 1, ["(`explain` prints all lines)"]);
+    }
+    let letters = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+    let says_more = lines.first().is_some_and(|first| letters(first) != letters(&headline));
+    let headline = says_more.then(|| format!("  {}:", clipped(&headline)));
+    headline.into_iter().chain(lines.iter().map(|line| format!("  {}", clipped(line)))).collect()
 }
 
 /// Returns a text as one line of at most 400 characters that is safe to print.

@@ -9,18 +9,36 @@ const WIDTH: usize = 80;
 const CELL: usize = 7;
 const LABEL: usize = WIDTH - CELL * HEADINGS.len();
 
-/// Returns the scorecard as lines of at most 80 columns that are safe to print.
+/// Returns the scorecard as lines that are safe to print. With fewer than 80 `columns`, it has several tables.
 #[must_use]
-pub fn table(card: &Scorecard, ascii: bool) -> Vec<String> {
+pub fn table(card: &Scorecard, columns: usize, ascii: bool) -> Vec<String> {
+    let columns = columns.clamp(LABEL + CELL, WIDTH);
+    let figures: Vec<usize> = (0..HEADINGS.len()).collect();
+    let (mut lines, mut notes) = (Vec::new(), Vec::new());
+    for shown in figures.chunks((columns - LABEL) / CELL) {
+        let rows;
+        (rows, notes) = part(card, shown, columns, ascii);
+        lines.extend(rows);
+        lines.push(String::new());
+    }
+    lines.extend(notes.iter().flat_map(|note| wrap(&[inert(note, ascii)], columns)));
+    lines
+}
+
+/// Returns a table with some of the figures, and the notes for all of them.
+fn part(card: &Scorecard, shown: &[usize], columns: usize, ascii: bool) -> (Vec<String>, Vec<String>) {
+    let row = |cells: [String; HEADINGS.len()]| {
+        shown.iter().map(|at| format!("{:>CELL$}", cells[*at])).collect::<String>()
+    };
     let wrapped = |text: &str, width| wrap(&[inert(text, ascii)], width);
     let heading = |line: usize| format!("{:LABEL$}{}", "", row(HEADINGS.map(|heading| heading[line].into())));
     let mut lines = vec![heading(0), heading(1)];
     let mut notes = Vec::new();
     for situation in card.situations.iter().map(|situation| &situation.name) {
-        lines.extend(wrapped(situation, WIDTH));
+        lines.extend(wrapped(situation, columns));
         for contender in &card.contenders {
             if card.contenders.len() > 1 {
-                lines.extend(wrapped(&contender.label, WIDTH - 2).iter().map(|line| format!("  {line}")));
+                lines.extend(wrapped(&contender.label, columns - 2).iter().map(|line| format!("  {line}")));
             }
             let parts = match contender.figures(situation) {
                 Ok(figures) => {
@@ -32,7 +50,9 @@ pub fn table(card: &Scorecard, ascii: bool) -> Vec<String> {
                     }
                     vec![row(figures.cells().map(|cell| cell.text()))]
                 }
-                Err(why) => wrapped(&why, WIDTH - LABEL - 1).iter().map(|line| format!(" {line}")).collect(),
+                Err(why) => {
+                    wrapped(&why, columns - LABEL - 1).iter().map(|line| format!(" {line}")).collect()
+                }
             };
             for part in parts {
                 // A long label keeps a line of its own.
@@ -49,11 +69,5 @@ pub fn table(card: &Scorecard, ascii: bool) -> Vec<String> {
         "gap: longest wait for service. outage: sum of gaps of {} or more, per run.",
         ServiceFigures::OUTAGE_MIN
     ));
-    lines.push(String::new());
-    lines.extend(notes.iter().flat_map(|note| wrapped(note, WIDTH)));
-    lines
-}
-
-fn row(cells: [String; HEADINGS.len()]) -> String {
-    cells.map(|cell| format!("{cell:>CELL$}")).concat()
+    (lines, notes)
 }

@@ -65,34 +65,7 @@ impl Words {
                 Note::PersistCompacted { write, base } if self.full => {
                     self.holds_too(*process, *write, &format!("log without {base} and below"));
                 }
-                Note::Persist { .. }
-                | Note::Recovered { .. }
-                | Note::Role { .. }
-                | Note::Term { .. }
-                | Note::Vote { .. }
-                | Note::Append { .. }
-                | Note::Truncate { .. }
-                | Note::Commit { .. }
-                | Note::Apply { .. }
-                | Note::Accepted { .. }
-                | Note::Refused { .. }
-                | Note::Forwarded { .. }
-                | Note::Members { .. }
-                | Note::Snapshot(_)
-                | Note::Installed(_)
-                | Note::PersistSnapshot { .. }
-                | Note::Compacted { .. }
-                | Note::PersistCompacted { .. }
-                | Note::ReadAsked { .. }
-                | Note::ReadReady { .. }
-                | Note::ReadRefused { .. }
-                | Note::StorageFailed { .. }
-                | Note::StorageCorrupt { .. }
-                | Note::Mending { .. }
-                | Note::AwaitsSession { .. }
-                | Note::Submitted { .. }
-                | Note::Call(_)
-                | Note::Return(_) => {}
+                _ => {}
             },
             Record::Crashed { process, .. } => {
                 let lost = (*process, WriteId(0))..=(*process, WriteId(u64::MAX));
@@ -101,24 +74,7 @@ impl Words {
                     self.writes.remove(&key);
                 }
             }
-            Record::Booted { .. }
-            | Record::Paused { .. }
-            | Record::Resumed { .. }
-            | Record::Panicked { .. }
-            | Record::Sent { .. }
-            | Record::Delivered { .. }
-            | Record::Dropped { .. }
-            | Record::Duplicated { .. }
-            | Record::Held { .. }
-            | Record::Released { .. }
-            | Record::TimerSet { .. }
-            | Record::TimerFired { .. }
-            | Record::WriteIssued { .. }
-            | Record::WriteDurable { .. }
-            | Record::Injected { .. }
-            | Record::Marked { .. }
-            | Record::WriteFailed { .. }
-            | Record::OperationFailed { .. } => {}
+            _ => {}
         }
     }
 
@@ -156,8 +112,28 @@ impl Words {
         }
     }
 
+    pub(super) const fn is_client(&self, process: ProcessId) -> bool {
+        process.0 >= self.count
+    }
+
+    /// Returns "node 1" or "client 0".
+    pub(super) fn name(&self, process: ProcessId) -> String {
+        process
+            .0
+            .checked_sub(self.count)
+            .map_or_else(|| format!("node {process}"), |client| format!("client {client}"))
+    }
+
+    /// Returns the other end of a message: "1" for a node, or "client 0".
+    pub(super) fn peer(&self, process: ProcessId) -> String {
+        if self.is_client(process) { self.name(process) } else { process.to_string() }
+    }
+
     /// Lists nodes, as seen from another one.
     pub(super) fn nodes(&self, nodes: &[ProcessId]) -> String {
+        if nodes.iter().any(|process| self.is_client(*process)) {
+            return nodes.iter().map(|process| self.peer(*process)).collect::<Vec<_>>().join(", ");
+        }
         if nodes.len() > 1 && nodes.len() + 1 == usize::from(self.count) {
             return "all".to_string();
         }
@@ -211,7 +187,9 @@ impl Words {
     /// Returns the name of a message of which only the id is known.
     fn named(&self, id: &MessageId) -> String {
         let kind = MESSAGE_KINDS.get(usize::from(id.kind)).copied().unwrap_or("message");
-        if self.full { format!("{kind} {id}") } else { kind.to_string() }
+        // As one word, the names of responses do not fit a lane.
+        let kind = kind.replace("Response", " response");
+        if self.full { format!("{kind} {id}") } else { kind }
     }
 
     fn mishap(&self, before: &str, id: &MessageId, after: &str) -> Phrase {
@@ -238,7 +216,9 @@ impl Words {
                 let after = format!(" {}", self.facts(facts));
                 return Phrase::Toward { before: format!("{to} "), others: vec![id.to], after };
             }
-            Record::Delivered { id, facts } => format!("{from} {} {}", id.from, self.received(facts)),
+            Record::Delivered { id, facts } => {
+                format!("{from} {} {}", self.peer(id.from), self.received(facts))
+            }
             Record::Dropped { id, reason } => {
                 return self.mishap(&format!("{lost} "), id, &format!(" lost ({})", why(*reason)));
             }
@@ -254,6 +234,7 @@ impl Words {
                     format!("timeout in {}", milliseconds(delay))
                 }
             }
+            Record::TimerFired { process, .. } if self.is_client(*process) => "timer".to_string(),
             Record::TimerFired { timer, .. } => timer_name(*timer),
             Record::WriteIssued { write, .. } => format!("write {} issued", write.0),
             Record::WriteDurable { process, write } => match self.writes.get(&(*process, *write)) {
@@ -338,7 +319,7 @@ pub fn timer_name(timer: TimerId) -> String {
 }
 
 /// Returns a duration to the millisecond.
-fn milliseconds(span: Span) -> String {
+pub(super) fn milliseconds(span: Span) -> String {
     format!("{}ms", (span.nanos() + 500_000) / 1_000_000)
 }
 

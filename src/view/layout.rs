@@ -6,10 +6,12 @@ use crate::{Detail, TableOptions};
 use seaworthy_checker::record::{Note, Record};
 use sim_core::VirtualTime;
 
-/// The narrowest lane. With less room, all nodes share one lane.
-const LANE_MIN: usize = 8;
-/// The narrowest text in a lane, next to role and term.
+/// The narrowest text in a node's own lane: `InstallSnapshot` after an indent. With less room, all nodes share one lane.
+const WORD_MAX: usize = 16;
+/// The narrowest text in a shared lane.
 const TEXT_MIN: usize = 5;
+/// A shared lane has the marks of all nodes next to it if its text stays at least this wide.
+const TEXT_EASY: usize = 24;
 /// Record numbers are shown in a folded table only if lanes stay at least this wide.
 const LANE_EASY: usize = 20;
 /// The narrowest table.
@@ -32,6 +34,8 @@ pub(super) struct Layout {
     pub(super) lanes: Vec<usize>,
     /// Whether every node has its own lane.
     pub(super) own_lanes: bool,
+    /// The column with the marks of all nodes, with its border; 0 if the lanes have the marks.
+    pub(super) strip: usize,
     /// A node's name in a shared lane, with a colon and a space.
     pub(super) name: usize,
     /// Role, term and reachability, without a space.
@@ -49,56 +53,12 @@ impl Layout {
         for (stamp, record) in lines {
             whole_micros &= stamp.at.nanos() % 1_000 == 0;
             match record {
-                Record::Noted { note, .. } => match note {
-                    Note::Term { term } | Note::Role { term, .. } | Note::Recovered { term, .. } => {
-                        term_max = term_max.max(*term);
-                    }
-                    Note::Vote { .. }
-                    | Note::Append { .. }
-                    | Note::Truncate { .. }
-                    | Note::Persist { .. }
-                    | Note::Commit { .. }
-                    | Note::Apply { .. }
-                    | Note::Proposed { .. }
-                    | Note::Accepted { .. }
-                    | Note::Refused { .. }
-                    | Note::Forwarded { .. }
-                    | Note::Members { .. }
-                    | Note::Snapshot(_)
-                    | Note::Installed(_)
-                    | Note::PersistSnapshot { .. }
-                    | Note::Compacted { .. }
-                    | Note::PersistCompacted { .. }
-                    | Note::ReadAsked { .. }
-                    | Note::ReadReady { .. }
-                    | Note::ReadRefused { .. }
-                    | Note::StorageFailed { .. }
-                    | Note::StorageCorrupt { .. }
-                    | Note::Mending { .. }
-                    | Note::AwaitsSession { .. }
-                    | Note::Submitted { .. }
-                    | Note::Call(_)
-                    | Note::Return(_) => {}
-                },
+                Record::Noted {
+                    note: Note::Term { term } | Note::Role { term, .. } | Note::Recovered { term, .. },
+                    ..
+                } => term_max = term_max.max(*term),
                 Record::Injected { fault } => reach |= cuts(fault),
-                Record::Booted { .. }
-                | Record::Crashed { .. }
-                | Record::Paused { .. }
-                | Record::Resumed { .. }
-                | Record::Panicked { .. }
-                | Record::Sent { .. }
-                | Record::Delivered { .. }
-                | Record::Dropped { .. }
-                | Record::Duplicated { .. }
-                | Record::Held { .. }
-                | Record::Released { .. }
-                | Record::TimerSet { .. }
-                | Record::TimerFired { .. }
-                | Record::WriteIssued { .. }
-                | Record::WriteDurable { .. }
-                | Record::Marked { .. }
-                | Record::WriteFailed { .. }
-                | Record::OperationFailed { .. } => {}
+                _ => {}
             }
         }
         let full = options.detail == Detail::Full;
@@ -111,23 +71,32 @@ impl Layout {
         let width = options.width.max(WIDTH_MIN);
 
         let count = usize::from(nodes.max(1));
-        let lane_min = LANE_MIN.max(mark + 1 + TEXT_MIN);
+        let lane_min = mark + 1 + WORD_MAX;
         let lane = |time: usize| (width.saturating_sub(time + 2) / count).saturating_sub(1);
         let own_lanes = nodes > 0 && lane(bare) >= lane_min;
+        let name = if own_lanes { 0 } else { decimal_digits(u64::from(nodes.saturating_sub(1))) + 2 };
+        let strip = count * (mark + 1);
+        let has_strip =
+            !own_lanes && nodes > 0 && name - 2 <= mark && width >= bare + 3 + strip + name + TEXT_EASY;
+        let strip = if has_strip { strip } else { 0 };
         let numbered = if own_lanes {
-            lane(bare + number) >= if full { lane_min } else { LANE_EASY }
+            lane(bare + number) >= if full { lane_min } else { LANE_EASY.max(lane_min) }
         } else {
-            width >= bare + number + 2 * LANE_EASY
+            width >= bare + number + strip + 2 * LANE_EASY
         };
         let number = if numbered { number } else { 0 };
         let time = bare + number;
         let count = if own_lanes { count } else { 1 };
-        let name = if own_lanes { 0 } else { decimal_digits(u64::from(nodes.saturating_sub(1))) + 2 };
         // Only times of years and very large terms need more than the narrowest table.
         let width = width.max(time + 3 + name + mark + 1 + TEXT_MIN);
-        let room = width - time - 2 - count;
+        let room = width - time - 2 - count - strip;
         let lanes = (0..count).map(|lane| room / count + usize::from(lane < room % count)).collect();
-        Self { width, time, pointer, number, digits, lanes, own_lanes, name, mark, reach }
+        Self { width, time, pointer, number, digits, lanes, own_lanes, strip, name, mark, reach }
+    }
+
+    /// Returns the width of the mark within a lane, with a space.
+    pub(super) const fn badge(&self) -> usize {
+        if self.strip > 0 { 0 } else { self.mark + 1 }
     }
 
     /// Returns the width of all lanes with the borders between them.
@@ -137,7 +106,7 @@ impl Layout {
 
     /// Returns the width of the text in a lane.
     pub(super) fn text(&self, lane: usize) -> usize {
-        self.lanes[lane].saturating_sub(self.name + self.mark + 1)
+        self.lanes[lane].saturating_sub(self.name + self.badge())
     }
 }
 
@@ -145,6 +114,14 @@ impl Layout {
 pub(super) fn time(at: VirtualTime, digits: usize) -> String {
     let (whole, rest) = (at.nanos() / 1_000_000, at.nanos() % 1_000_000);
     if digits == 3 { format!("+{whole}.{:03}ms", rest / 1_000) } else { format!("+{whole}.{rest:06}ms") }
+}
+
+/// Returns an instant for a sentence: "158ms", or "12.345s" from ten seconds on.
+pub(super) fn rounded(at: VirtualTime) -> String {
+    match at.nanos() / 1_000_000 {
+        millis @ ..10_000 => format!("{millis}ms"),
+        millis => format!("{}.{:03}s", millis / 1_000, millis % 1_000),
+    }
 }
 
 fn decimal_digits(number: u64) -> usize {

@@ -38,8 +38,10 @@ mod phrase;
 mod records;
 mod routine_messages;
 mod rows;
+mod selection;
 mod shiviz;
 mod story;
+mod summary;
 mod svg;
 mod table_writer;
 mod timeline;
@@ -95,6 +97,9 @@ pub enum Detail {
     Folded,
     /// Every record is an entry.
     Full,
+    /// Only steps, new leaders, crashes, restarts and the like, and what happened just before the violation. At most a screen or
+    /// two, however long the run is.
+    Essentials,
 }
 
 /// Options of a table.
@@ -114,7 +119,7 @@ pub struct TableOptions {
     pub violation: Option<u64>,
 }
 
-/// Returns the records of a run with `nodes` nodes as a table. Records of other processes have no lane and are left out.
+/// Returns the records of a run with `nodes` nodes as a table. Processes beyond the nodes are clients.
 #[must_use]
 pub fn table(nodes: u16, lines: &[(Stamp, Record)], heading: &Heading, options: &TableOptions) -> String {
     Records::whole(nodes, lines).table(heading, options)

@@ -1,5 +1,6 @@
 //! The likelihood of a failure over time, as text.
 
+use crate::layout::rounded;
 use crate::story::{aligned, sentence};
 use seaworthy_checker::record::Record;
 use sim_core::Stamp;
@@ -42,6 +43,10 @@ pub fn course(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) ->
         let bar = "#".repeat(*failed as usize * BAR / (*of).max(1) as usize);
         text.push(format!("      {at}  {failed:>3} of {of}  {bar}").trim_end().to_string());
     }
+    if course.iter().all(|moment| moment.failed == moment.of) {
+        // A chart of full bars says nothing.
+        text.clear();
+    }
     let since = since.map(|moment| (moment, sentence(nodes, lines, moment.after.number)));
     text.push(match (since, before) {
         (None, _) => "No point of no return: some branches pass until the event that violates the property."
@@ -53,7 +58,9 @@ pub fn course(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) ->
             let told = told.map_or_else(String::new, |told| format!(" ({told})"));
             format!(
                 "Point of no return: {}{told}. After it {of} of {of} branches fail, before it {} of {}.",
-                after.at, before.failed, before.of
+                rounded(after.at),
+                before.failed,
+                before.of
             )
         }
     });
@@ -76,7 +83,7 @@ pub fn since(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) -> 
     };
     let text = format!(
         "Point of no return (at {}{told}): from here on {failed} of {of} branches fail; {before}.",
-        after.at
+        rounded(after.at)
     );
     Some((after.number, text))
 }

@@ -66,9 +66,42 @@ impl Words {
             }
             MessageFacts::Forward { term, bytes } => format!("forwards {bytes} bytes (t{term})"),
             MessageFacts::ClientRequest { number, read } => {
-                format!("{} {number}", if read { "reads, request" } else { "request" })
+                format!("{} {number}", if read { "read request" } else { "request" })
             }
             MessageFacts::ClientReply { number, reply } => format!("answers {number}: {}", replied(reply)),
+        }
+    }
+
+    /// Describes a message as the object of "sends" or "receives".
+    pub(super) fn object(&self, facts: &MessageFacts) -> String {
+        match *facts {
+            MessageFacts::RequestVoteResponse { term, granted: true } => format!("a vote (t{term})"),
+            MessageFacts::RequestVoteResponse { term, granted: false } => {
+                format!("a refusal to vote (t{term})")
+            }
+            MessageFacts::PreVoteResponse { term, granted: true } => format!("a pre-vote (t{term})"),
+            MessageFacts::PreVoteResponse { term, granted: false } => {
+                format!("a refusal to pre-vote (t{term})")
+            }
+            MessageFacts::AppendEntriesAccepted { term, match_index } => {
+                format!("an acknowledgement up to {match_index} (t{term})")
+            }
+            MessageFacts::AppendEntriesRefused { term, prev_index, .. } => {
+                format!("a rejection at {prev_index} (t{term})")
+            }
+            MessageFacts::InstallSnapshotResponse { term, index, received, installed } => {
+                let part = if installed { String::new() } else { format!("{received} bytes of ") };
+                format!("an acknowledgement of {part}snapshot {index} (t{term})")
+            }
+            MessageFacts::ReadIndexResponse { term, read, index: Some(index) } => {
+                format!("index {index} for read {read} (t{term})")
+            }
+            MessageFacts::ReadIndexResponse { term, read, index: None } => {
+                format!("a refusal of read {read} (t{term})")
+            }
+            MessageFacts::Forward { term, .. } => format!("a forwarded command (t{term})"),
+            MessageFacts::ClientReply { number, reply } => format!("reply {number} ({})", replied(reply)),
+            ref facts => self.facts(facts),
         }
     }
 

@@ -78,14 +78,14 @@ impl Words {
             }
             Note::AwaitsSession { waits: true } => "waits for a session".to_string(),
             Note::AwaitsSession { waits: false } => "stops waiting for a session".to_string(),
-            Note::Submitted { number, command, .. } => format!("{number} is {}", self.command(*command)),
-            Note::Call(call) => format!("calls {}: {}", call.number, self.called(call)),
-            Note::Return(back) => format!("{} of {}", self.returned(&back.outcome), back.number),
+            Note::Submitted { number, command, .. } => format!("call {number} is {}", self.command(*command)),
+            Note::Call(call) => format!("starts call {} ({})", call.number, self.called(call)),
+            Note::Return(back) => format!("call {} ends ({})", back.number, self.returned(&back.outcome)),
         };
         Phrase::Text(text)
     }
 
-    fn called(&self, call: &Call) -> String {
+    pub(super) fn called(&self, call: &Call) -> String {
         let key = call.key;
         match &call.action {
             Action::Get => {
@@ -107,16 +107,16 @@ impl Words {
         }
     }
 
-    fn returned(&self, outcome: &Outcome) -> String {
+    pub(super) fn returned(&self, outcome: &Outcome) -> String {
         match outcome {
-            Outcome::Read(read) => format!("reads {}, end", self.value(read.as_ref())),
-            Outcome::Done => "done, end".to_string(),
-            Outcome::Length(length) => format!("done ({length} bytes), end"),
-            Outcome::Deleted(true) => "deleted, end".to_string(),
-            Outcome::Deleted(false) => "was absent, end".to_string(),
-            Outcome::Mismatch(saw) => format!("finds {}, end", self.value(saw.as_ref())),
-            Outcome::Refused => "refused, end".to_string(),
-            Outcome::Unknown => "gives up, end".to_string(),
+            Outcome::Read(read) => format!("reads {}", self.value(read.as_ref())),
+            Outcome::Done => "done".to_string(),
+            Outcome::Length(length) => format!("done, {length} bytes"),
+            Outcome::Deleted(true) => "deleted".to_string(),
+            Outcome::Deleted(false) => "was absent".to_string(),
+            Outcome::Mismatch(saw) => format!("finds {}", self.value(saw.as_ref())),
+            Outcome::Refused => "refused".to_string(),
+            Outcome::Unknown => "gives up".to_string(),
         }
     }
 

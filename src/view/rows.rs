@@ -1,15 +1,15 @@
 //! Turns records into rows: groups what belongs together, counts routine events, and leaves out what changes nothing.
 
-use crate::cluster::{Cluster, Mark, Standing};
+use crate::cluster::{Cluster, Mark};
 use crate::describe::{Beats, Words};
 use crate::faults::verb;
 use crate::phrase::{Phrase, add};
 use crate::records::Records;
 use crate::routine_messages::{self, Fate, Letter};
+use crate::selection::{Essentials, is_cause, is_told, is_upkeep};
 use crate::table_writer::{Cell, Pen, Place, Row};
 use crate::{Detail, TableOptions};
-use seaworthy_checker::record::timers::ELECTION;
-use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
+use seaworthy_checker::record::{Note, Record, Role};
 use sim_core::{Fault, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -23,6 +23,7 @@ pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) ->
         letters: if full { Vec::new() } else { routine_messages::read(lines) },
         cluster: run.cluster(),
         words: run.words(full, options.ascii),
+        essentials: (options.detail == Detail::Essentials).then(|| Essentials::of(lines, options.violation)),
         open: None,
         stretch: None,
         row: None,
@@ -74,6 +75,7 @@ struct Teller<'a> {
     letters: Vec<Letter>,
     cluster: Cluster,
     words: Words,
+    essentials: Option<Essentials>,
     // At most one of row and band is pending. The period comes after both, and the event after all.
     open: Option<Open>,
     stretch: Option<Stretch>,
@@ -93,6 +95,10 @@ impl<'a> Teller<'a> {
     fn in_window(&self, place: usize) -> bool {
         let number = self.lines[place].0.number;
         self.options.window.as_ref().is_none_or(|window| window.contains(&number))
+    }
+
+    fn is_selected(&self, place: usize) -> bool {
+        self.essentials.as_ref().is_none_or(|essentials| essentials.has(&self.lines[place]))
     }
 
     /// Every record is an entry.
@@ -129,6 +135,14 @@ impl<'a> Teller<'a> {
         }
         self.cluster.apply(record);
         self.words.learn(record);
+        if let Some(Essentials { left_out, .. }) = &self.essentials
+            && let (Some(first), Some(last)) = (left_out.first(), left_out.last())
+            && *first == stamp.number
+        {
+            let text = format!("records {first} to {last} are left out");
+            self.flush();
+            self.pen.band(self.place(place), &text);
+        }
         if let Record::Marked { text } = record {
             self.marked = Some((stamp.at, text));
             self.set_band(place, false);
@@ -148,7 +162,7 @@ impl<'a> Teller<'a> {
     }
 
     fn set_band(&mut self, place: usize, fault: bool) {
-        if !self.in_window(place) {
+        if !self.in_window(place) || !self.is_selected(place) {
             return;
         }
         let (stamp, record) = &self.lines[place];
@@ -182,11 +196,13 @@ impl<'a> Teller<'a> {
         while last > begin && !self.in_window(last - 1) {
             last -= 1;
         }
-        if begin == last {
+        if !(begin..last).any(|place| self.is_selected(place)) {
             return;
         }
         let violation = (begin..last).find(|place| self.place(*place).violation);
-        if violation.is_some() || (begin..last).any(|place| self.is_told(place, &open)) {
+        if violation.is_some()
+            || (begin..last).any(|place| is_told(&self.lines[place].1, self.letters[place], open.before))
+        {
             let phrases = self.story(begin, last);
             let sender =
                 if let Record::Delivered { id, .. } = &self.lines[begin].1 { Some(id.from) } else { None };
@@ -197,78 +213,6 @@ impl<'a> Teller<'a> {
             for place in begin..last {
                 self.count(place);
             }
-        }
-    }
-
-    /// Returns whether a record makes its event worth showing.
-    fn is_told(&self, place: usize, open: &Open) -> bool {
-        match &self.lines[place].1 {
-            Record::Booted { .. }
-            | Record::Crashed { .. }
-            | Record::Paused { .. }
-            | Record::Resumed { .. }
-            | Record::Panicked { .. }
-            | Record::Injected { .. }
-            | Record::Marked { .. }
-            | Record::WriteFailed { .. }
-            | Record::OperationFailed { .. } => true,
-            Record::TimerFired { timer, .. } => *timer == ELECTION,
-            Record::TimerSet { .. } | Record::WriteIssued { .. } | Record::WriteDurable { .. } => false,
-            Record::Dropped { .. }
-            | Record::Duplicated { .. }
-            | Record::Held { .. }
-            | Record::Released { .. } => self.letters[place] == Letter::Told,
-            Record::Sent { facts, .. } => match facts {
-                MessageFacts::RequestVote { .. }
-                | MessageFacts::RequestVoteResponse { .. }
-                | MessageFacts::AppendEntriesRefused { .. }
-                | MessageFacts::PreVote { .. }
-                | MessageFacts::PreVoteResponse { .. }
-                | MessageFacts::InstallSnapshot { .. }
-                | MessageFacts::TimeoutNow { .. }
-                | MessageFacts::ReadIndex { .. }
-                | MessageFacts::ReadIndexResponse { .. } => true,
-                MessageFacts::AppendEntries { .. } => self.letters[place] == Letter::Told,
-                // Notes report the commits that follow from an acceptance.
-                MessageFacts::AppendEntriesAccepted { .. }
-                | MessageFacts::InstallSnapshotResponse { .. }
-                | MessageFacts::Forward { .. }
-                | MessageFacts::ClientRequest { .. }
-                | MessageFacts::ClientReply { .. } => false,
-            },
-            Record::Delivered { facts, .. } => match facts {
-                MessageFacts::RequestVoteResponse { term, .. } => {
-                    open.before.standing == Standing::Candidate && open.before.term == *term
-                }
-                MessageFacts::PreVoteResponse { .. } => open.before.standing == Standing::PreCandidate,
-                MessageFacts::AppendEntriesRefused { term, .. } => {
-                    open.before.standing == Standing::Leader && open.before.term == *term
-                }
-                MessageFacts::RequestVote { .. }
-                | MessageFacts::AppendEntries { .. }
-                | MessageFacts::AppendEntriesAccepted { .. }
-                | MessageFacts::PreVote { .. }
-                | MessageFacts::InstallSnapshot { .. }
-                | MessageFacts::InstallSnapshotResponse { .. }
-                | MessageFacts::TimeoutNow { .. }
-                | MessageFacts::ReadIndex { .. }
-                | MessageFacts::ReadIndexResponse { .. }
-                | MessageFacts::Forward { .. }
-                | MessageFacts::ClientRequest { .. }
-                | MessageFacts::ClientReply { .. } => false,
-            },
-            Record::Noted { note, .. } => match note {
-                // The initial configuration is no change.
-                Note::Members { index, .. } => *index > 0,
-                Note::Recovered { .. }
-                | Note::Persist { .. }
-                | Note::Accepted { .. }
-                | Note::PersistSnapshot { .. }
-                | Note::PersistCompacted { .. }
-                | Note::AwaitsSession { .. }
-                | Note::Submitted { .. } => false,
-                _ => true,
-            },
         }
     }
 
@@ -318,11 +262,11 @@ impl<'a> Teller<'a> {
             unreachable!("only what is sent is a heartbeat")
         };
         let begin = self.place(place);
-        let (cluster, own_lanes) = (&self.cluster, self.pen.own_lanes());
+        let (cluster, marks_all) = (&self.cluster, self.pen.marks_all());
         let stretch = self.stretch.get_or_insert_with(|| Stretch {
             place: begin,
             // Events of a quiet period do not change the marks.
-            marks: if own_lanes { cluster.marks().collect() } else { Vec::new() },
+            marks: if marks_all { cluster.marks().collect() } else { Vec::new() },
             leaders: BTreeMap::new(),
         });
         let fresh = || {
@@ -347,6 +291,12 @@ impl<'a> Teller<'a> {
     /// Adds an event to the row of its instant, or starts a row. `sender` sent the message that caused it, if any.
     fn entry(&mut self, place: Place, process: ProcessId, phrases: Vec<String>, sender: Option<ProcessId>) {
         self.flush_stretch();
+        if self.words.is_client(process) {
+            self.flush();
+            return self
+                .pen
+                .client_row(place, &format!("{}: {}", self.words.name(process), phrases.join("; ")));
+        }
         let cell = Cell { mark: self.cluster.mark(process), phrases };
         let joins = self.row.as_ref().is_some_and(|row| {
             // An effect must not be next to its cause in one row.
@@ -367,7 +317,7 @@ impl<'a> Teller<'a> {
             cells: BTreeMap::new(),
             routine: false,
         });
-        if self.pen.own_lanes() {
+        if self.pen.marks_all() {
             // Marks of the other nodes in this row stay as they were after it.
             let mut marks: Vec<Mark> = self.cluster.marks().collect();
             for (node, cell) in &row.cells {
@@ -406,62 +356,4 @@ impl<'a> Teller<'a> {
 
 fn note_of(record: &Record) -> Option<&Note> {
     if let Record::Noted { note, .. } = record { Some(note) } else { None }
-}
-
-/// Returns whether a record is background work of every node, which sentences leave out.
-fn is_upkeep(record: &Record) -> bool {
-    match record {
-        Record::TimerSet { timer, .. } => *timer != ELECTION,
-        Record::WriteIssued { .. } | Record::WriteDurable { .. } => true,
-        Record::Sent { facts, .. } => matches!(
-            facts,
-            MessageFacts::AppendEntriesAccepted { .. }
-                | MessageFacts::InstallSnapshotResponse { .. }
-                | MessageFacts::Forward { .. }
-                | MessageFacts::ClientRequest { .. }
-                | MessageFacts::ClientReply { .. }
-        ),
-        Record::Booted { .. }
-        | Record::Crashed { .. }
-        | Record::Paused { .. }
-        | Record::Resumed { .. }
-        | Record::Panicked { .. }
-        | Record::Delivered { .. }
-        | Record::Dropped { .. }
-        | Record::Duplicated { .. }
-        | Record::Held { .. }
-        | Record::Released { .. }
-        | Record::TimerFired { .. }
-        | Record::Noted { .. }
-        | Record::Injected { .. }
-        | Record::Marked { .. }
-        | Record::WriteFailed { .. }
-        | Record::OperationFailed { .. } => false,
-    }
-}
-
-/// Returns whether a record starts an event of its process.
-fn is_cause(record: &Record) -> bool {
-    match record {
-        Record::Booted { .. }
-        | Record::Crashed { .. }
-        | Record::Paused { .. }
-        | Record::Resumed { .. }
-        | Record::Delivered { .. }
-        | Record::TimerFired { .. }
-        | Record::WriteDurable { .. }
-        | Record::WriteFailed { .. }
-        | Record::Injected { .. }
-        | Record::Marked { .. } => true,
-        Record::Noted { note, .. } => matches!(note, Note::Proposed { .. }),
-        Record::Panicked { .. }
-        | Record::Sent { .. }
-        | Record::Dropped { .. }
-        | Record::Duplicated { .. }
-        | Record::Held { .. }
-        | Record::Released { .. }
-        | Record::TimerSet { .. }
-        | Record::WriteIssued { .. }
-        | Record::OperationFailed { .. } => false,
-    }
 }

@@ -1,13 +1,21 @@
 //! A run in sentences: one per event, and the violation at the end.
 //!
-//! Made for minimal reproductions: for a long run it shows only the beginning and the end.
+//! Made for minimal reproductions. It folds heartbeats, shows a loop once, and leaves out the middle of a run that is still long.
 
-use crate::describe::{Words, timer_name};
-use crate::phrase::{self, Phrase};
+mod loops;
+mod obstacles;
+mod sentences;
+mod votes;
+
+use crate::describe::{Words, many};
+use crate::layout::{rounded, time};
 use crate::records::Records;
-use seaworthy_checker::record::{BEGINNINGS, Hash64, MessageFacts, Note, Record};
-use seaworthy_checker::violation::Violation;
-use sim_core::{ProcessId, Stamp, VirtualTime};
+use loops::Loop;
+use seaworthy_checker::record::{BEGINNINGS, Hash64, MessageFacts, Record};
+use seaworthy_checker::text::escaped;
+use seaworthy_checker::violation::{Property, Violation};
+use sentences::{Sentence, sentences, tell};
+use sim_core::{Stamp, VirtualTime};
 
 /// Returns whether the effects of a step already describe it, or whether it only holds messages or timers.
 pub fn tells_itself(step: &str) -> bool {
@@ -15,25 +23,18 @@ pub fn tells_itself(step: &str) -> bool {
     begins("deliver ") || begins("tick ") || begins("hold timers ") || (begins("hold ") && step.contains('→'))
 }
 
-/// An event and its effects.
-struct Sentence {
-    /// Its first record.
-    number: u64,
-    at: VirtualTime,
-    head: String,
-    /// The acting process; none for steps and faults.
-    actor: Option<ProcessId>,
-    phrases: Vec<Phrase>,
-    /// Whether it is worth showing without an effect.
-    stands: bool,
-}
+/// How many lines of a long run are shown from its beginning, and from its end.
+const FIRST_LINES: usize = 25;
+const LAST_LINES: usize = 55;
 
-/// How many sentences of a long run are shown, from its beginning and from its end.
-const TOLD_MAX: usize = 200;
+/// The most events that are listed as exceptions from a loop.
+const OTHERS_MAX: usize = 12;
+
+/// The fewest heartbeats and acknowledgements in a row that are folded. A minimal reproduction may depend on a few.
+const ROUTINE_MIN: usize = 8;
 
 /// Returns the records of a run with `nodes` nodes, up to the first violation, as sentences on one line each; then the
-/// violation, its cause if the checker knows it, and the broken rule. The middle of a run with more than 400 sentences is left
-/// out.
+/// violation, its cause if it is known, and the broken rule.
 #[must_use]
 pub fn story(nodes: u16, lines: &[(Stamp, Record)], violation: Option<&Violation>) -> String {
     Records::whole(nodes, lines).story(violation)
@@ -44,46 +45,105 @@ impl Records<'_> {
     #[must_use]
     pub fn story(self, violation: Option<&Violation>) -> String {
         let last = violation.map_or(u64::MAX, |violation| violation.record);
-        let (words, sentences) = sentences(self, last);
-        let mut text = Vec::new();
-        let worth: Vec<&Sentence> =
-            sentences.iter().filter(|sentence| sentence.stands || !sentence.phrases.is_empty()).collect();
-        let left_out = TOLD_MAX..worth.len().saturating_sub(TOLD_MAX);
-        let times = aligned(worth.iter().map(|sentence| sentence.at));
+        let (words, mut sentences) = sentences(self, last);
+        sentences.retain(Sentence::is_shown);
+        let waited = violation
+            .filter(|found| found.property.needs_live_end() || found.property == Property::Expectation);
+        let repeated = waited.and_then(|violation| Loop::find(&words, &sentences, violation.at));
+        let before = repeated.as_ref().map_or(sentences.len(), |repeated| repeated.round[0]);
+        let mut lines = Vec::new();
         if self.dropped().number > 0 {
-            text.push(format!("      … records 1 to {} …", self.dropped().number));
+            lines.push(Line::Text(format!("      … records 1 to {} …", self.dropped().number)));
         }
-        for (place, (sentence, at)) in worth.iter().zip(times).enumerate() {
-            if !left_out.contains(&place) {
-                text.push(format!("{:>4}. {at}  {}.", place + 1, sentence.spell(&words)));
-            } else if place == left_out.start {
-                text.push(format!("      … {} more …", left_out.len()));
-            }
+        lines.extend(folded(&sentences[..before]));
+        if let Some(Loop { round, later, others, .. }) = &repeated {
+            lines.push(Line::Text("From here on, the cluster repeats itself. One round:".to_string()));
+            lines.extend(round.iter().copied().map(Line::Event));
+            let alike = many((later - others.len()) as u64, "more event");
+            let rest = if others.is_empty() {
+                String::new()
+            } else {
+                format!(", and {}", many(others.len() as u64, "other"))
+            };
+            lines.push(Line::Text(format!("      … {alike} like these or heartbeats{rest} …")));
+            lines.extend(others.iter().filter(|_| others.len() <= OTHERS_MAX).copied().map(Line::Event));
         }
-        match violation {
-            Some(Violation { property, at, what, cause, .. }) => {
-                text.push(format!("Violation at {at}: {}.", what.trim_end()));
-                text.extend(cause.iter().map(|cause| format!("Cause: {cause}.")));
-                text.push(format!("Violated property {property}: {}", property.rule()));
-            }
-            None => text.push("No violation.".to_string()),
+        let mut text = spelled(&words, &sentences, lines);
+        if let Some(violation) = waited {
+            text.extend(obstacles::describe(self, violation, repeated.map(|repeated| repeated.second_half)));
         }
+        text.extend(violation.map_or_else(|| vec!["No violation.".to_string()], conclusion));
         text.push(String::new());
         text.join("\n")
     }
 }
 
-/// Returns times as texts of the same width, aligned at the decimal point.
-pub(crate) fn aligned(times: impl Iterator<Item = VirtualTime>) -> Vec<String> {
-    let texts: Vec<String> = times.map(|at| at.to_string()).collect();
-    let point = |text: &str| text.find('.').unwrap_or(text.len());
-    let before = texts.iter().map(|text| point(text)).max().unwrap_or_default();
-    let after = texts.iter().map(|text| text.len() - point(text)).max().unwrap_or_default();
-    let align = |text: &String| {
-        let (seconds, rest) = text.split_at(point(text));
-        format!("{seconds:>before$}{rest:<after$}")
+/// A line of the list of events.
+enum Line {
+    /// The sentence at this place.
+    Event(usize),
+    Text(String),
+}
+
+/// Returns the lines for sentences, without long series of heartbeats and without the middle of a long run.
+fn folded(sentences: &[Sentence]) -> Vec<Line> {
+    // Each line with the place of its first sentence.
+    let mut lines: Vec<(usize, Line)> = Vec::new();
+    let mut place = 0;
+    for series in sentences.chunk_by(|one, next| one.is_routine && next.is_routine) {
+        let end = place + series.len();
+        if series.len() >= ROUTINE_MIN {
+            // The last event of a run is shown in any case.
+            let count = series.len() - usize::from(end == sentences.len());
+            lines.push((
+                place,
+                Line::Text(format!("      … {count} events: heartbeats and acknowledgements …")),
+            ));
+            place += count;
+        }
+        lines.extend((place..end).map(|place| (place, Line::Event(place))));
+        place = end;
+    }
+    if lines.len() > FIRST_LINES + LAST_LINES + 1 {
+        let middle = FIRST_LINES..lines.len() - LAST_LINES;
+        let (first, next) = (lines[middle.start].0, lines[middle.end].0);
+        lines.splice(middle, [(first, Line::Text(format!("      … {} more events …", next - first)))]);
+    }
+    lines.into_iter().map(|(_, line)| line).collect()
+}
+
+fn spelled(words: &Words, sentences: &[Sentence], lines: Vec<Line>) -> Vec<String> {
+    let at =
+        |line: &Line| if let Line::Event(place) = line { sentences[*place].at } else { VirtualTime::ZERO };
+    let times = aligned(lines.iter().map(at));
+    let spell = |(line, at)| match line {
+        Line::Event(place) => format!("{:>4}. {at}  {}.", place + 1, sentences[place].spell(words)),
+        Line::Text(text) => text,
     };
-    texts.iter().map(align).collect()
+    lines.into_iter().zip(times).map(spell).collect()
+}
+
+fn conclusion(violation: &Violation) -> Vec<String> {
+    let (at, details) = (rounded(violation.at), violation.details());
+    let mut text: Vec<String> =
+        details.trim_end().lines().map(|line| format!("  {}", escaped(line.trim_start()))).collect();
+    match text.as_mut_slice() {
+        [line] => *line = format!("Violation at {at}: {}.", line.trim_start()),
+        _ => text.insert(0, format!("Violation at {at}:")),
+    }
+    text.extend(violation.cause.iter().map(|cause| format!("Cause: {}.", escaped(cause))));
+    text.push(format!("Broken rule of {}: {}", violation.property, violation.rule()));
+    text
+}
+
+/// Returns times in milliseconds as texts of the same width. They have a fraction only if one of them needs it.
+pub(crate) fn aligned(times: impl Iterator<Item = VirtualTime>) -> Vec<String> {
+    let mut texts: Vec<String> = times.map(|at| time(at, 3).replace('+', "")).collect();
+    if texts.iter().all(|text| text.ends_with(".000ms")) {
+        texts.iter_mut().for_each(|text| *text = text.replace(".000", ""));
+    }
+    let width = texts.iter().map(String::len).max().unwrap_or_default();
+    texts.iter().map(|text| format!("{text:>width$}")).collect()
 }
 
 /// Returns the event that starts with this record as a sentence, without its full stop.
@@ -119,10 +179,10 @@ impl Teller {
     pub fn tell(&self, lines: &[(Stamp, Record)]) -> Vec<String> {
         let mut sentences = Vec::new();
         for (stamp, record) in lines {
-            tell(&self.words, *stamp, record, &mut sentences);
+            tell(&self.words, *stamp, record, None, &mut sentences);
         }
-        let is_worth = |sentence: &&Sentence| sentence.stands || !sentence.phrases.is_empty();
-        let told: Vec<_> = sentences.iter().filter(is_worth).map(|told| told.spell(&self.words)).collect();
+        let told: Vec<_> =
+            sentences.iter().filter(|told| told.is_shown()).map(|told| told.spell(&self.words)).collect();
         if !told.is_empty() {
             return told;
         }
@@ -138,119 +198,4 @@ impl Teller {
     pub fn command(&self, hash: Hash64) -> String {
         self.words.command(hash)
     }
-}
-
-/// Reads all records up to this one.
-fn sentences(run: Records<'_>, last: u64) -> (Words, Vec<Sentence>) {
-    let mut words = run.words(false, false);
-    let mut sentences = Vec::new();
-    for (stamp, record) in run.lines.iter().filter(|(stamp, _)| stamp.number <= last) {
-        words.learn(record);
-        tell(&words, *stamp, record, &mut sentences);
-    }
-    (words, sentences)
-}
-
-impl Sentence {
-    fn spell(&self, words: &Words) -> String {
-        let phrases: Vec<String> = self.phrases.iter().map(|phrase| phrase.spell(words)).collect();
-        let rest = if phrases.is_empty() { String::new() } else { format!(": {}", phrases.join(", ")) };
-        format!("{}{rest}", self.head)
-    }
-}
-
-fn tell(words: &Words, stamp: Stamp, record: &Record, sentences: &mut Vec<Sentence>) {
-    let all_begin = sentences.last().is_some_and(|last| last.head.is_empty());
-    let mut begin = |head: String, actor: Option<ProcessId>, stands: bool| {
-        sentences.push(Sentence {
-            number: stamp.number,
-            at: stamp.at,
-            head,
-            actor,
-            phrases: Vec::new(),
-            stands,
-        });
-    };
-    match record {
-        // All nodes start at the beginning, with the content of the file.
-        Record::Booted { life: 1, .. } if stamp.at == VirtualTime::ZERO => begin(String::new(), None, false),
-        Record::Booted { process, life: 1 } => begin(format!("{process} starts"), Some(*process), true),
-        Record::Booted { process, life } => {
-            begin(format!("{process} restarts (life {life})"), Some(*process), true);
-        }
-        Record::Crashed { process, .. } => begin(format!("{process} crashes"), None, true),
-        Record::Panicked { process, report, .. } => {
-            begin(format!("{process} panics: {}", report.message), None, true);
-        }
-        Record::Paused { process } => begin(format!("{process} is paused"), None, true),
-        Record::Resumed { process } => begin(format!("{process} resumes"), Some(*process), true),
-        Record::TimerFired { process, timer } => {
-            begin(format!("the {} of {process} fires", timer_name(*timer)), Some(*process), false);
-        }
-        Record::Delivered { id, facts } => {
-            begin(format!("{} receives from {}: {}", id.to, id.from, words.facts(facts)), Some(id.to), true);
-        }
-        Record::WriteDurable { process, write } => {
-            begin(format!("write {} of {process} is durable", write.0), Some(*process), false);
-        }
-        Record::WriteFailed { process, write, error } => {
-            begin(format!("write {} of {process} fails ({error:?})", write.0), Some(*process), true);
-        }
-        // A step describes its faults; deliveries and timers describe themselves.
-        Record::Marked { text } if tells_itself(text) => {}
-        Record::Marked { text } => begin(text.clone(), None, true),
-        Record::Noted { process, note } if all_begin => {
-            if let Some(head) = begins_with(*process, note) {
-                begin(head, None, true);
-                // Its other records follow from that.
-                begin(String::new(), None, false);
-            }
-        }
-        Record::Noted { process, note } => add(sentences, stamp, *process, words.note(*process, note)),
-        Record::Sent { id, facts, .. } => {
-            let phrase = Phrase::Toward {
-                before: format!("sends {} to ", words.facts(facts)),
-                others: vec![id.to],
-                after: String::new(),
-            };
-            add(sentences, stamp, id.from, phrase);
-        }
-        Record::Dropped { .. }
-        | Record::Duplicated { .. }
-        | Record::Held { .. }
-        | Record::Released { .. }
-        | Record::TimerSet { .. }
-        | Record::WriteIssued { .. }
-        | Record::Injected { .. }
-        | Record::OperationFailed { .. } => {}
-    }
-}
-
-/// Describes the initial content of a node's disk, if any.
-fn begins_with(process: ProcessId, note: &Note) -> Option<String> {
-    let Note::Recovered { term, vote, last_index, snapshot, .. } = note else { return None };
-    let up_to = snapshot.as_ref().map(|snapshot| format!("a snapshot up to {}", snapshot.index));
-    let covered = snapshot.as_ref().map_or(0, |snapshot| snapshot.index);
-    let log = (*last_index > covered).then(|| format!("a log up to {last_index}"));
-    let vote = vote.map(|vote| format!("its vote for {vote}"));
-    let held: Vec<String> = [up_to, log, vote].into_iter().flatten().collect();
-    let with = if held.is_empty() { String::new() } else { format!(" with {}", held.join(", ")) };
-    (*term > 0 || !held.is_empty()).then(|| format!("{process} starts in term {term}{with}"))
-}
-
-/// Adds an action of a process to the sentence of its event, or starts a sentence if a step caused it.
-fn add(sentences: &mut Vec<Sentence>, stamp: Stamp, process: ProcessId, phrase: Phrase) {
-    let is_its = |sentence: &&mut Sentence| sentence.at == stamp.at && sentence.actor == Some(process);
-    if let Some(sentence) = sentences.last_mut().filter(is_its) {
-        return phrase::add(&mut sentence.phrases, phrase);
-    }
-    let head = format!("{process}");
-    sentences.push(Sentence {
-        number: stamp.number,
-        at: stamp.at,
-        head,
-        actor: Some(process),
-        phrases: vec![phrase],
-        stands: false,
-    });
 }

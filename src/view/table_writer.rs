@@ -4,7 +4,7 @@ use crate::cluster::{Mark, Reach, Standing};
 use crate::layout::{Layout, time};
 use crate::records::Records;
 use crate::{Heading, TableOptions};
-use anstyle::{AnsiColor, Color, Style};
+use anstyle::{Ansi256Color, AnsiColor, Color, Style};
 use seaworthy_checker::text::{inert, pad, width, wrap};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +32,7 @@ pub(super) struct Place {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Row {
     pub(super) place: Place,
-    /// The marks of all nodes; empty if they share one lane.
+    /// The marks of all nodes; empty if the table has no room for them.
     pub(super) marks: Vec<Mark>,
     pub(super) cells: BTreeMap<ProcessId, Cell>,
     /// Whether it contains only routine events.
@@ -92,6 +92,11 @@ impl Pen {
         self.layout.own_lanes
     }
 
+    /// Returns whether every row has the marks of all nodes.
+    pub(super) fn marks_all(&self) -> bool {
+        self.layout.own_lanes || self.layout.strip > 0
+    }
+
     pub(super) fn finish(self) -> String {
         self.out
     }
@@ -127,9 +132,15 @@ impl Pen {
         let _ = write!(head, "{:>room$}", "TIME");
         self.border();
         self.ink(BOLD, &head);
+        if self.layout.strip > 0 {
+            let names: Vec<String> =
+                (0..self.nodes).map(|node| format!("{node:<0$}", self.layout.mark)).collect();
+            self.border();
+            self.ink(BOLD, &names.join(" "));
+        }
         for lane in 0..self.layout.lanes.len() {
             self.border();
-            let name = if self.layout.own_lanes { lane.to_string() } else { "node: entry".to_string() };
+            let name = if self.layout.own_lanes { lane.to_string() } else { "node: event".to_string() };
             self.ink(BOLD, &name);
             pad(&mut self.out, name.len(), self.layout.lanes[lane]);
         }
@@ -168,16 +179,24 @@ impl Pen {
     /// Writes a band across all lanes.
     pub(super) fn band(&mut self, place: Place, text: &str) {
         let [left, _, right] = self.borders.corners[1];
+        self.across(place, text, [left, self.borders.across, right], BOLD);
+    }
+
+    /// Writes what a client does. Clients have no lanes.
+    pub(super) fn client_row(&mut self, place: Place, text: &str) {
+        self.across(place, text, [self.borders.down, ' ', self.borders.down], PLAIN);
+    }
+
+    fn across(&mut self, place: Place, text: &str, [left, fill, right]: [char; 3], style: Style) {
         let inner = self.layout.inner();
         let text = [text.to_string()];
         for (index, line) in wrap(&text, inner.saturating_sub(4)).iter().enumerate() {
             let time = self.time(place, index == 0);
-            let across =
-                |count: usize| -> String { core::iter::repeat_n(self.borders.across, count).collect() };
+            let across = |count: usize| -> String { core::iter::repeat_n(fill, count).collect() };
             let rest = across(inner.saturating_sub(3 + width(line)));
             let begin = format!("{left}{} ", across(1));
             let end = format!(" {rest}{right}");
-            let style = if place.violation { PLAIN.invert() } else { BOLD };
+            let style = if place.violation { PLAIN.invert() } else { style };
             let dim = if place.violation { PLAIN.invert() } else { DIM };
             self.border_in(dim);
             self.ink(style, &time);
@@ -226,10 +245,33 @@ impl Pen {
         for (index, text) in wrap(&cell.phrases, self.layout.text(0)).iter().enumerate() {
             self.begin(row.place, index == 0);
             let name = if index == 0 { name.as_str() } else { "" };
-            self.lane(row.place, 0, (index == 0).then_some(cell.mark), !row.routine, name, text);
+            let has_strip = self.layout.strip > 0;
+            if has_strip {
+                self.strip(row, node, index == 0);
+            }
+            self.lane(
+                row.place,
+                0,
+                (index == 0 && !has_strip).then_some(cell.mark),
+                !row.routine,
+                name,
+                text,
+            );
             self.end(row.place);
         }
         self.above = Some(row.place.at);
+    }
+
+    /// Writes the marks of all nodes, or blanks in further lines of a row.
+    fn strip(&mut self, row: &Row, actor: ProcessId, first: bool) {
+        self.border_in(if row.place.violation { PLAIN } else { DIM });
+        for (node, mark) in row.marks.iter().enumerate() {
+            pad(&mut self.out, 0, usize::from(node > 0));
+            let badge = if first { self.badge(*mark) } else { String::new() };
+            let acts = !row.routine && node == actor.index();
+            self.ink(if row.place.violation { PLAIN } else { style_of(*mark, acts) }, &badge);
+            pad(&mut self.out, width(&badge), self.layout.mark);
+        }
     }
 
     fn begin(&mut self, place: Place, first: bool) {
@@ -259,9 +301,9 @@ impl Pen {
         let badge = mark.map(|mark| self.badge(mark)).unwrap_or_default();
         let used = width(&badge);
         self.ink(styled(mark.map_or(PLAIN, |mark| style_of(mark, acts))), &badge);
-        pad(&mut self.out, used, self.layout.mark + 1);
+        pad(&mut self.out, used, self.layout.badge());
         self.ink(styled(if acts { PLAIN } else { DIM }), text);
-        let used = self.layout.name + self.layout.mark + 1 + width(text);
+        let used = self.layout.name + self.layout.badge() + width(text);
         pad(&mut self.out, used, self.layout.lanes[lane]);
     }
 
@@ -341,7 +383,7 @@ impl Pen {
         let [left, middle, right] = self.borders.corners[which];
         let mut line = String::from(left);
         line.extend(core::iter::repeat_n(self.borders.across, self.layout.time));
-        for lane in &self.layout.lanes {
+        for lane in self.layout.strip.checked_sub(1).iter().chain(&self.layout.lanes) {
             line.push(middle);
             line.extend(core::iter::repeat_n(self.borders.across, *lane));
         }
@@ -370,18 +412,16 @@ impl Pen {
     }
 }
 
-/// Returns the colour of a mark. Its letter says the same without colours.
+/// Returns the colour of a mark: of the 256 terminal colours, the one nearest to that in the HTML report. Its letter says the
+/// same without colours.
 pub fn style_of(mark: Mark, acts: bool) -> Style {
-    let on = |background: AnsiColor| {
-        Style::new().fg_color(Some(Color::Ansi(AnsiColor::Black))).bg_color(Some(Color::Ansi(background)))
-    };
+    let white_on = |background: u8| Ansi256Color(231).on(Ansi256Color(background));
     let style = match mark.standing {
         Standing::Absent => PLAIN,
-        Standing::Leader => on(AnsiColor::Green),
-        Standing::Candidate | Standing::PreCandidate => on(AnsiColor::Yellow),
-        Standing::Follower => Style::new().fg_color(Some(Color::Ansi(AnsiColor::Cyan))),
-        Standing::Paused => on(AnsiColor::Magenta),
-        Standing::Down => on(AnsiColor::Red),
+        Standing::Leader => white_on(25),
+        Standing::Candidate | Standing::PreCandidate => white_on(130),
+        Standing::Follower | Standing::Paused => white_on(241),
+        Standing::Down => white_on(124),
     };
     if acts { style.bold() } else { style }
 }

@@ -7,7 +7,7 @@
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::{Effect, Hash64, Note, Record};
-use seaworthy_checker::text::{inert, pad, width};
+use seaworthy_checker::text::{pad, width};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -51,7 +51,9 @@ impl Records<'_> {
         let begin = calls.iter().map(|call| call.called.at).min().unwrap_or(VirtualTime::ZERO);
         let last = lines.last().map_or(begin, |(stamp, _)| stamp.at);
         let end = calls.iter().map(|call| call.returned.map_or(last, |stamp| stamp.at)).max().unwrap_or(last);
-        let room = columns.max(80) - TOLD - 13;
+        let columns = columns.max(40);
+        let words = TOLD.min((columns - 13) * 2 / 3);
+        let room = columns - words - 13;
         let place = |at: VirtualTime| {
             let (behind, whole) =
                 (u128::from(at.since(begin).nanos()), u128::from(end.since(begin).nanos().max(1)));
@@ -68,9 +70,9 @@ impl Records<'_> {
             if !call.answered.is_empty() {
                 told.push_str(&format!(": {}", call.answered));
             }
-            let told: String = told.chars().take(TOLD - 1).collect();
+            let told: String = told.chars().take(words - 1).collect();
             line.push_str(&told);
-            pad(&mut line, 12 + width(&told), 12 + TOLD);
+            pad(&mut line, 12 + width(&told), 12 + words);
             line.push_str(&bar(call, room, place, ascii));
             text.push_str(line.trim_end());
             text.push('\n');
@@ -105,16 +107,14 @@ fn calls(run: Records<'_>, ascii: bool) -> Vec<Call> {
     for (stamp, record) in run.lines {
         words.learn(record);
         let Record::Noted { process, note } = record else { continue };
-        let told = |note: &Note| inert(&words.note(*process, note).spell(&words), ascii);
         match note {
-            Note::Call(_) => {
+            Note::Call(call) => {
                 open.insert(*process, calls.len());
-                let asked = told(note);
                 calls.push(Call {
                     client: *process,
                     called: *stamp,
                     returned: None,
-                    asked: asked.strip_prefix("calls ").unwrap_or(&asked).to_string(),
+                    asked: format!("{}: {}", call.number, words.called(call)),
                     answered: String::new(),
                     effect: None,
                 });
@@ -127,9 +127,7 @@ fn calls(run: Records<'_>, ascii: bool) -> Vec<Call> {
             Note::Return(back) => {
                 if let Some(call) = open.remove(process).and_then(|call| calls.get_mut(call)) {
                     call.returned = Some(*stamp);
-                    let answered = told(note);
-                    call.answered =
-                        answered.rsplit_once(", end of").map_or(&*answered, |(told, _)| told).to_string();
+                    call.answered = words.returned(&back.outcome);
                     let index = back.index.map(|index| (index, None));
                     call.effect = call.effect.or(index);
                 }

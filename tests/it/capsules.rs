@@ -63,8 +63,8 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     let explained = expect(&["explain", capsule], 0, "Violation at ");
     for part in [
         "   1. ",
-        "Violated property no_truncation_below_commit: A node never removes",
-        "receives from",
+        "Broken rule of no_truncation_below_commit: A node never removes",
+        "receives heartbeat t1 from",
         "Likelihood of the failure over time",
         " of 24",
         "Point of no return: ",
@@ -215,7 +215,7 @@ fn invalid_arguments_of_capsule_commands_are_explained() {
     expect(&["shrink", "no_such.json"], 3, "no_such.json: No such file");
     expect(&["replay", "./no_such.json"], 3, "no_such.json: No such file");
     expect(&["replay", scenario], 3, "this is a scenario, expected a capsule");
-    expect(&["explain", scenario], 3, "this is a scenario");
+    expect(&["explain", scenario], 3, "nothing to explain");
     expect(&["regress", scenario], 3, "this is a scenario");
     expect(&["replay", "./Cargo.toml"], 3, "invalid capsule: ");
     expect(&["replay", "nonsense"], 2, "for a capsule, give its path, such as ./failure.json");
@@ -307,7 +307,7 @@ fn capsules_with_edited_fields_are_not_reproduced() {
     // Some editors write a byte order mark.
     std::fs::write(&path, format!("\u{feff}{whole}")).expect("the file can be written");
     expect(&["replay", as_text(&path)], 1, "reproduced");
-    expect(&["run", as_text(&path)], 3, "this is a capsule, expected a scenario");
+    expect(&["run", as_text(&path)], 1, "FAIL durable_vote");
     expect(&["check", as_text(&path)], 3, "this is a capsule");
     expect(&["replay", as_text(&path), "--strategy", "swarm"], 2, "--strategy");
     let existing = path.with_extension("json.tmp");
@@ -430,8 +430,9 @@ fn explanations_begin_with_the_initial_disks() {
     let printed = expect(&["explain", as_text(&path)], 0, "searching for the point of no return");
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let first: Vec<String> =
-        printed.lines().take_while(|line| !line.contains("end: heal")).map(words).collect();
-    let expected = ["1. 0.000s 0 starts in term 1 with a log up to 1.", "2. 0.000s 1 starts in term 3."];
+        printed.lines().skip(2).take_while(|line| !line.contains("end: heal")).map(words).collect();
+    let expected =
+        ["1. 0.000ms node 0 starts in term 1 with a log up to 1.", "2. 0.000ms node 1 starts in term 3."];
     assert_eq!(first, expected);
 }
 

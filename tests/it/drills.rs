@@ -98,7 +98,7 @@ fn each_bug_passes_without_its_drill_and_where_it_does_no_harm() {
 
 #[test]
 fn a_short_pinned_timeout_does_not_depose_the_leader_of_a_drill() {
-    let scenario = crate::support::scenario(
+    let scenario = scenario(
         r#""pins": [{ "election_timeout": { "node": 1, "delays": ["53ms", "53ms", "53ms"] } }],
         "steps": [{ "campaign": 0 }, { "sleep": "100ms" }], "end": { "live": { "drills": ["slow_disks"] } }"#,
     );

@@ -91,7 +91,8 @@ fn no_command_prints_control_characters_from_files() {
     prints_text(&["debug", &scenario]);
     prints_text(&["check", &scenario, &library]);
     prints_text(&["list", &library]);
-    for format in ["table", "timeline", "mermaid", "shiviz", "chrome", "json", "state", "svg", "html"] {
+    for format in ["table", "timeline", "mermaid", "shiviz", "chrome", "json", "state", "svg", "logs", "html"]
+    {
         prints_text(&["show", &trace, "--format", format]);
     }
     prints_text(&["diff", &trace, &trace]);

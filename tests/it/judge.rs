@@ -273,7 +273,10 @@ fn checked_events_can_be_shown_in_every_view() {
     assert_eq!(judged.status.code(), Some(0), "{}", text(&judged.stderr));
     assert!(drawn.contains("becomes leader t1") && drawn.contains("isolate 2"), "{drawn}");
     let shown = seaworthy(&["show", trace, "--width", "150"]);
-    assert_eq!(text(&shown.stdout), drawn[..drawn.rfind("PASS ").expect("a verdict")], "the same table");
+    assert!(
+        text(&shown.stdout).starts_with(&drawn[..drawn.rfind("PASS ").expect("a verdict")]),
+        "the same table"
+    );
     for format in ["mermaid", "shiviz", "chrome", "json", "html"] {
         let shown = seaworthy(&["show", trace, "--format", format]);
         assert_eq!(shown.status.code(), Some(0), "{format}: {}", text(&shown.stderr));

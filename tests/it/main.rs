@@ -45,6 +45,7 @@ mod steps;
 mod storage_faults;
 mod strategy;
 mod support;
+mod terminal;
 mod text_files;
 mod tidy;
 #[cfg(feature = "mutations")]

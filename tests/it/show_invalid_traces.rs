@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::sync::OnceLock;
 
-const FORMATS: [&str; 9] =
-    ["table", "mermaid", "shiviz", "chrome", "json", "state", "timeline", "svg", "html"];
+const FORMATS: [&str; 10] =
+    ["table", "mermaid", "shiviz", "chrome", "json", "state", "timeline", "svg", "logs", "html"];
 
 /// Returns a path in a directory for this process.
 fn file(name: &str) -> PathBuf {

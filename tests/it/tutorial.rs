@@ -40,6 +40,8 @@ fn the_tutorial_shows_the_real_output() {
     std::fs::write(directory.join("mine.json"), scenario).expect("the file can be written");
     std::fs::write(directory.join("typo.json"), scenario.replace("\"isolate\"", "\"isolte\""))
         .expect("the file can be written");
+    std::fs::write(directory.join("wrong.json"), scenario.replace(r#""second", "on""#, r#""first", "on""#))
+        .expect("the file can be written");
     assert!(examples(&page).len() >= 6, "the commands are not found");
     run_examples(&page, &directory);
 }

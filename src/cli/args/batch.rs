@@ -1,6 +1,6 @@
 //! The options of the commands that make many runs: `run`, `fuzz`, `merge` and `regress`.
 
-use super::{Format, Jobs, SeedRange, View, injected_bug};
+use super::{Format, Jobs, SeedRange, VIEWS, View, injected_bug};
 use crate::cli::nodes::NodeArgs;
 use crate::fuzz::Strategy;
 use crate::scenario::Seed;
@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 #[derive(Args, Debug)]
 pub(crate) struct Run {
-    /// Scenario files, or directories of them
+    /// Scenario files, or directories of them; or one capsule; or one seed, as `fuzz` prints it
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// Seed: decimal, 0x… or a 40-digit git hash [default: the scenario's]
@@ -23,8 +23,7 @@ pub(crate) struct Run {
     pub(crate) mutation: Option<String>,
     #[command(flatten)]
     pub(crate) jobs: Jobs,
-    /// What to draw: table (folds heartbeats), full (every record) or none [default: table for a single run]
-    #[arg(long, value_enum, hide_possible_values = true)]
+    #[arg(long, help = format!("{VIEWS} [default: auto for a single run]"), value_enum, hide_possible_values = true)]
     pub(crate) view: Option<View>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]

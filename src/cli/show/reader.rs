@@ -27,7 +27,7 @@ struct EndLine {
 
 /// A trace that is being read.
 pub(crate) struct TraceReader {
-    path: PathBuf,
+    pub(super) path: PathBuf,
     /// The first line.
     pub(crate) header: Header,
     /// The last line, once it was read; `None` if the trace is cut off.

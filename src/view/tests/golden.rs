@@ -158,10 +158,10 @@ becomes candidate │F0                   │F0                   │F0         
 │           │   × RequestVote to  │                     │                     │                    │
 │           │    2,3 lost (cut)   │                     │                     │                    │
 │16 +2.000ms│C1                   │F0 → 0 refuses 4 (t1)│F0                   │F0                  │
-│17 +3.000ms│C1                   │F0 ×                 │F0                   │F0                  │
-│           │                     │    AppendEntriesResp│                     │                    │
-│           │                     │    onse to 0 lost   │                     │                    │
-│           │                     │    (receiver down)  │                     │                    │
+│17 +3.000ms│C1                   │F0 × AppendEntries   │F0                   │F0                  │
+│           │                     │    response to 0    │                     │                    │
+│           │                     │    lost (receiver   │                     │                    │
+│           │                     │    down)            │                     │                    │
 └───────────┴─────────────────────┴─────────────────────┴─────────────────────┴────────────────────┘
 C candidate; F follower
 "#,
@@ -254,38 +254,23 @@ L leader; C candidate; F follower
 }
 
 #[test]
-fn forty_columns_still_hold_three_lanes() {
+fn forty_columns_break_no_word() {
     let window = Some(10..=24);
     same(
         &draw(&Story::elected(), &TableOptions { window, ..options(40) }),
         r#"
 PASS story; seed 0x2a; digest 00c0ffee
 35 records, ended +900.000ms
-┌──────────┬─────────┬────────┬────────┐
-│      TIME│0        │1       │2       │
-├──────────┼─────────┼────────┼────────┤
-│+150.000ms│F0       │C1 becom│F0      │
-│          │         │   es   │        │
-│          │         │   candi│        │
-│          │         │   date │        │
-│          │         │   t1   │        │
-│          │         │   timeo│        │
-│          │         │   ut in│        │
-│          │         │   214ms│        │
-│          │         │   → all│        │
-│          │         │   Reque│        │
-│          │         │   stVot│        │
-│          │         │   e t1 │        │
-│          │         │   last │        │
-│          │         │   0/0  │        │
-│+151.250ms│F1 ← 1   │C1      │F0      │
-│          │   Reques│        │        │
-│          │   tVote │        │        │
-│          │   t1    │        │        │
-│          │   votes │        │        │
-│          │   for 1 │        │        │
-│          │   (t1)  │        │        │
-└──────────┴─────────┴────────┴────────┘
+┌──────────┬───────────────────────────┐
+│      TIME│node: event                │
+├──────────┼───────────────────────────┤
+│+150.000ms│1: C1 becomes candidate t1 │
+│          │      timeout in 214ms     │
+│          │      → all RequestVote t1 │
+│          │       last 0/0            │
+│+151.250ms│0: F1 ← 1 RequestVote t1   │
+│          │      votes for 1 (t1)     │
+└──────────┴───────────────────────────┘
 C candidate; F follower
 "#,
     );
@@ -308,7 +293,7 @@ fn nodes_without_room_for_lanes_share_one() {
 PASS story; seed 0x2a; digest 00c0ffee
 39 records, ended +900.000ms
 ┌───────────┬──────────────────────────────────────────────┐
-│ #     TIME│node: entry                                   │
+│ #     TIME│node: event                                   │
 ├───────────┼──────────────────────────────────────────────┤
 │17 +0.000ms│8: F0  boots                                  │
 │19 +1.000ms│3: C1  becomes candidate t1                   │

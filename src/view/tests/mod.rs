@@ -1,9 +1,11 @@
 //! Stories told by hand, and how they look.
 
+mod explaining;
 mod golden;
 mod inert;
 mod kept;
 pub(super) mod story;
+mod summary;
 mod telling;
 mod words;
 

@@ -193,8 +193,8 @@ fn colours_follow_the_role() {
     let mut story = Story::elected();
     story.at(300_000).crash(0, 0);
     let drawn = draw(&story, &TableOptions { color: true, ..options(100) });
-    for (mark, color) in [("L1", "42"), ("C1", "43"), ("F1", "36"), ("X", "41")] {
-        assert!(drawn.contains(&format!("\u{1b}[{color}m{mark}")), "{mark} in {color}");
+    for (mark, color) in [("L1", 25), ("C1", 130), ("F1", 241), ("X", 124)] {
+        assert!(drawn.contains(&format!("\u{1b}[48;5;{color}m{mark}")), "{mark} in {color}");
     }
 }
 
@@ -218,10 +218,10 @@ fn of_a_long_run_the_middle_is_left_out_of_the_sentences() {
         }
         crate::story(3, &story.lines, None)
     };
-    let (whole, cut) = (told(400), told(1_000));
-    assert!(!whole.contains('…') && whole.lines().count() == 401, "{whole}");
-    assert_eq!(cut.lines().count(), 402, "{cut}");
-    assert!(line(&cut, " 200. ").ends_with("note 200."), "{cut}");
-    assert_eq!(cut.lines().nth(200), Some("      … 600 more …"));
-    assert!(cut.lines().nth(201).is_some_and(|next| next.starts_with(" 801. ") && next.contains("note 801")));
+    let (whole, cut) = (told(80), told(1_000));
+    assert!(!whole.contains('…') && whole.lines().count() == 81, "{whole}");
+    assert_eq!(cut.lines().count(), 82, "{cut}");
+    assert!(line(&cut, " 25. ").ends_with("note 25."), "{cut}");
+    assert_eq!(cut.lines().nth(25), Some("      … 920 more events …"));
+    assert!(cut.lines().nth(26).is_some_and(|next| next.starts_with(" 946. ") && next.contains("note 946")));
 }

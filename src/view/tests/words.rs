@@ -40,10 +40,10 @@ fn notes_are_told_in_the_words_of_the_field() {
         (Note::ReadReady { read: 2, index: 7 }, "serves read 2 at 7"),
         (Note::StorageFailed { what: "a sync failed".into() }, "stops, disk: a sync failed"),
         (Note::StorageCorrupt { what: "bad checksum".into() }, "does not start, disk: bad checksum"),
-        (called(Action::Get, ReadKind::Lease), "calls 3: get 8 by lease"),
-        (called(Action::Cas(None, bytes("x")), ReadKind::Log), "calls 3: cas 8 nothing \"x\""),
-        (returned(Outcome::Read(Some(bytes("x")))), "reads \"x\", end of 3"),
-        (returned(Outcome::Unknown), "gives up, end of 3"),
+        (called(Action::Get, ReadKind::Lease), "starts call 3 (get 8 by lease)"),
+        (called(Action::Cas(None, bytes("x")), ReadKind::Log), "starts call 3 (cas 8 nothing \"x\")"),
+        (returned(Outcome::Read(Some(bytes("x")))), "call 3 ends (reads \"x\")"),
+        (returned(Outcome::Unknown), "call 3 ends (gives up)"),
     ];
     for (note, text) in expected {
         let drawn = told(note);
@@ -121,7 +121,7 @@ fn messages_are_told_in_the_words_of_the_field() {
         ),
         (MessageFacts::TimeoutNow { term: 3 }, "TimeoutNow t3"),
         (MessageFacts::ReadIndexResponse { term: 3, read: 1, index: Some(7) }, "read 1 must see 7 (t3)"),
-        (MessageFacts::ClientRequest { number: 5, read: true }, "reads, request 5"),
+        (MessageFacts::ClientRequest { number: 5, read: true }, "read request 5"),
         (
             MessageFacts::ClientReply { number: 5, reply: Reply::NotLeader(Some(p(1))) },
             "answers 5: not the leader, maybe 1",

@@ -127,7 +127,7 @@ impl Judge<'_, '_> {
 
     fn fork(&self, before: State, one: State, two: State) -> Stop {
         let (base, one_name, two_name) = (self.name(before), self.name(one), self.name(two));
-        let what = if before == self.items.len() { "what the key began with" } else { "the value of " };
+        let what = if before == self.items.len() { "the initial value" } else { "the value of " };
         let base = if before == self.items.len() { String::new() } else { base };
         let why = format!("{one_name} and {two_name} both replaced {what}{base}, which can be replaced once");
         self.stop(&[before, one, two], why)
@@ -171,7 +171,8 @@ impl Judge<'_, '_> {
     /// Describes the values that the operations of a block wrote or saw.
     fn about(&self, block: &Zone) -> String {
         let one = |place: usize| match self.items.get(place).map(|item| (item.action, item.outcome)) {
-            None => "what the key began with".to_string(),
+            None => "the initial value".to_string(),
+            Some((_, Outcome::Read(None))) => "the read of nothing".to_string(),
             Some((_, Outcome::Read(seen) | Outcome::Mismatch(seen))) => held(seen.as_ref()),
             Some((Action::Put(value) | Action::Cas { new: value, .. }, _)) => value.to_string(),
             Some((Action::Append(more), _)) => format!("what append {more} made"),

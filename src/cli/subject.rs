@@ -1,0 +1,178 @@
+//! The run that a command works on: a scenario, a capsule, or a seed as a replay line has it.
+
+use crate::capsule::Capsule;
+use crate::chain::Chain;
+use crate::cli::args::injected_bug;
+use crate::cli::files::{self, CAPSULE_MAX};
+use crate::cli::nodes::{NodeArgs, Nodes, connection};
+use crate::cli::output::Output;
+use crate::cli::run::program;
+use crate::cli::{Exit, Failure, capsules, replay};
+use crate::execute::{self, Limits, adapt};
+use crate::fuzz::{self, Strategy};
+use crate::report::Replay;
+use crate::scenario::{Expect, Scenario, Seed};
+use clap::Args;
+use std::path::{Path, PathBuf};
+
+/// The options that select a run. With them, every replay line also works with another command in place of `replay`.
+#[derive(Args, Debug)]
+#[command(next_help_heading = "Which run")]
+pub(crate) struct SubjectArgs {
+    /// Seed for a scenario [default: the one in the file]
+    #[arg(long)]
+    seed: Option<Seed>,
+    /// Inject a bug into every node; `seaworthy mutations` lists them
+    #[arg(long, value_name = "NAME", value_parser = injected_bug)]
+    mutation: Option<String>,
+    /// Scenario for a seed [default: drawn from the seed, as by `fuzz`]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) scenario: Option<PathBuf>,
+    /// Strategy that drew the scenario from the seed [default: portfolio]
+    #[arg(long, value_name = "NAME", conflicts_with = "scenario")]
+    strategy: Option<Strategy>,
+    /// Digest that the run must have, from its replay line
+    #[arg(long)]
+    digest: Option<Chain>,
+    /// Take the original run of a capsule, not its minimal reproduction
+    #[arg(long)]
+    pub(crate) whole: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+/// A run that has not been made yet.
+pub(crate) struct Subject {
+    pub(crate) scenario: Scenario,
+    pub(crate) seed: u64,
+    pub(crate) limits: Limits,
+    pub(crate) replay: Replay,
+    /// The capsule that holds the run, if any.
+    pub(crate) capsule: Option<Capsule>,
+}
+
+/// Returns the seed that an argument stands for, unless a file has that name.
+pub(crate) fn seed_in(argument: &Path) -> Option<u64> {
+    let seed: Seed = argument.to_str()?.parse().ok()?;
+    argument.symlink_metadata().is_err().then_some(seed.0)
+}
+
+fn usage<T>(message: &str) -> Result<T, Failure> {
+    Err(Failure::new(Exit::Usage, message))
+}
+
+impl SubjectArgs {
+    /// Returns whether any of these options is set.
+    pub(crate) const fn is_used(&self) -> bool {
+        let Self { seed, mutation, scenario, strategy, digest, whole, node } = self;
+        let selects = seed.is_some() || mutation.is_some() || scenario.is_some() || strategy.is_some();
+        selects || digest.is_some() || *whole || node.is_used()
+    }
+
+    /// Returns the run that `argument` and these options select. A capsule must stay as it is.
+    pub(crate) fn open(&self, argument: &Path, output: &mut Output) -> Result<Subject, Failure> {
+        let subject = self.open_to_change(argument, output)?;
+        if subject.capsule.is_some() && (self.seed.is_some() || self.mutation.is_some()) {
+            return usage(
+                "--seed and --mutation need a scenario: a capsule has its own seed and injected bug",
+            );
+        }
+        Ok(subject)
+    }
+
+    /// Does the same, but lets `--seed` and `--mutation` change the run of a capsule.
+    pub(crate) fn open_to_change(&self, argument: &Path, output: &mut Output) -> Result<Subject, Failure> {
+        let (nodes, mutation) = (Nodes::new(&self.node, output)?, self.mutation.as_ref());
+        let mut subject = match seed_in(argument) {
+            Some(_) if self.seed.is_some() => return usage("--seed needs a scenario, but this is a seed"),
+            Some(seed) => {
+                Subject::of_seed(seed, self.scenario.as_deref(), self.strategy, mutation, &nodes, output)?
+            }
+            None if self.scenario.is_some() || self.strategy.is_some() => {
+                return usage("--scenario and --strategy need a seed, but this is a file");
+            }
+            None => self.read(argument, &nodes, output)?,
+        };
+        if self.whole && subject.capsule.is_none() {
+            return usage("--whole needs a capsule");
+        }
+        subject.seed = self.seed.map_or(subject.seed, |seed| seed.0);
+        if mutation.is_some() {
+            subject.scenario.mutation = mutation.cloned();
+        }
+        if self.digest.is_some() {
+            let (outcome, ()) = execute::run(&subject.scenario, subject.seed, subject.limits, ())?;
+            replay::compare(self.digest.as_ref(), &outcome, output)?;
+        }
+        Ok(subject)
+    }
+
+    fn read(&self, path: &Path, nodes: &Nodes, output: &Output) -> Result<Subject, Failure> {
+        let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
+        if Capsule::is_meant_by(&text) {
+            return Ok(Subject::of_capsule(path, capsules::parse(path, &text, nodes)?, self.whole));
+        }
+        let mut scenario = files::parse(path, &text, output)?;
+        nodes.fit(path, &mut scenario, self.mutation.as_ref())?;
+        Ok(Subject::of_scenario(Some(path), scenario, self.mutation.as_ref(), nodes))
+    }
+}
+
+impl Subject {
+    /// Returns the run of a scenario that fits its node. `mutation` is the injected bug of the command line.
+    pub(crate) fn of_scenario(
+        path: Option<&Path>,
+        scenario: Scenario,
+        mutation: Option<&String>,
+        nodes: &Nodes,
+    ) -> Self {
+        let replay = Replay {
+            program: program(),
+            scenario: path.map(Path::to_path_buf),
+            mutation: mutation.cloned(),
+            node: nodes.arguments(scenario.implementation.as_deref()),
+            ..Replay::default()
+        };
+        Self { seed: scenario.seed.0, limits: Limits::of(&scenario), scenario, replay, capsule: None }
+    }
+
+    /// Returns the run of a seed: with the scenario at `path`, or else with the one that `fuzz` draws from it.
+    pub(crate) fn of_seed(
+        seed: u64,
+        path: Option<&Path>,
+        strategy: Option<Strategy>,
+        mutation: Option<&String>,
+        nodes: &Nodes,
+        output: &Output,
+    ) -> Result<Self, Failure> {
+        if let Some(path) = path {
+            let mut scenario = files::read(path, output)?;
+            nodes.fit(path, &mut scenario, mutation)?;
+            return Ok(Self { seed, ..Self::of_scenario(Some(path), scenario, mutation, nodes) });
+        }
+        let strategy = strategy.unwrap_or_default();
+        let mut scenario = Scenario { mutation: mutation.cloned(), ..fuzz::draw_by(strategy, seed) };
+        adapt(&mut scenario, nodes.declaration());
+        let drawn = Self::of_scenario(None, scenario, mutation, nodes);
+        Ok(Self { seed, limits: fuzz::LIMITS, replay: Replay { strategy, ..drawn.replay }, ..drawn })
+    }
+
+    /// Returns the minimal reproduction of a capsule; its original run if it has none, or if `whole` is set.
+    pub(crate) fn of_capsule(path: &Path, capsule: Capsule, whole: bool) -> Self {
+        let scenario = match &capsule.story {
+            Some(story) if !whole => story.scenario.clone(),
+            _ => Scenario { seed: capsule.seed, ..capsule.scenario.clone() },
+        };
+        let (file, node) = (Some(path.to_path_buf()), connection().to_vec());
+        let replay = Replay { program: program(), capsule: file, node, ..Replay::default() };
+        Self { seed: scenario.seed.0, limits: capsule.limits(), scenario, replay, capsule: Some(capsule) }
+    }
+
+    /// Makes the violation of a capsule a failure. A minimal reproduction expects it, and would pass.
+    pub(crate) fn failing(mut self) -> Self {
+        if self.capsule.is_some() {
+            self.scenario.expect = Expect::Pass;
+        }
+        self
+    }
+}

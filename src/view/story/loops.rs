@@ -1,0 +1,94 @@
+//! Finds the loop of a cluster that makes no progress.
+//!
+//! Timeouts and latencies are random, so no two rounds are equal. Events are *alike* if they differ only in numbers such as terms
+//! and indexes. The loop consists of the events that are frequent in the second half of the wait.
+
+use super::sentences::{Cause, Sentence};
+use crate::describe::Words;
+use sim_core::VirtualTime;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A wait with fewer events is shown in full.
+const WAIT_MIN: usize = 60;
+
+/// The most events of a round.
+const ROUND_MAX: usize = 20;
+
+/// An event is frequent if the most frequent one occurs at most this many times as often.
+const RARER_MAX: usize = 4;
+
+/// The events that repeat at the end of a run.
+pub(super) struct Loop {
+    /// The places of the sentences of one round; at least one.
+    pub(super) round: Vec<usize>,
+    /// The number of sentences after the round.
+    pub(super) later: usize,
+    /// The places of those that are neither like one of the round nor routine.
+    pub(super) others: Vec<usize>,
+    /// The first record of the second half of the wait.
+    pub(super) second_half: u64,
+}
+
+impl Loop {
+    /// Looks for a loop between the last step and `end`.
+    pub(super) fn find(words: &Words, sentences: &[Sentence], end: VirtualTime) -> Option<Self> {
+        let step = sentences.iter().rposition(|sentence| sentence.cause == Cause::Step && sentence.at < end);
+        let start = step.map_or(0, |step| step + 1);
+        let wait = &sentences[start..];
+        if wait.len() < WAIT_MIN {
+            return None;
+        }
+        let (kinds, half) = (kinds(words, wait), wait.len() / 2);
+        let frequent = |routine: bool| {
+            frequent((half..wait.len()).filter(|at| wait[*at].is_routine == routine).map(|at| kinds[at]))
+        };
+        // Heartbeats belong to the round only if nothing else repeats.
+        let mut missing = frequent(false);
+        let is_idle = missing.is_empty();
+        if is_idle {
+            missing = frequent(true);
+        }
+        let recurring: BTreeSet<usize> = kinds[half..].iter().copied().collect();
+        let is_in_loop =
+            |at: &usize| kinds[*at..*at + WAIT_MIN / 2].iter().all(|kind| recurring.contains(kind));
+        let starts = || (0..=half).filter(|at| missing.contains(&kinds[*at])).filter(is_in_loop);
+        let first = starts().find(|at| wait[*at].cause == Cause::Timer).or_else(|| starts().next())?;
+
+        let (mut round, mut shown) = (Vec::new(), BTreeSet::new());
+        for at in (first..wait.len()).filter(|at| is_idle || !wait[*at].is_routine).take(ROUND_MAX) {
+            round.push(start + at);
+            shown.insert(kinds[at]);
+            missing.remove(&kinds[at]);
+            if missing.is_empty() {
+                break;
+            }
+        }
+        let later = round.last()? + 1 - start..wait.len();
+        let is_other = |at: &usize| !wait[*at].is_routine && !shown.contains(&kinds[*at]);
+        let others = later.clone().filter(is_other).map(|at| start + at).collect();
+        Some(Self { round, later: later.len(), others, second_half: wait[half].number })
+    }
+}
+
+/// Returns a number for each sentence, the same for those that are alike.
+fn kinds(words: &Words, sentences: &[Sentence]) -> Vec<usize> {
+    let mut known = BTreeMap::new();
+    let kind = |sentence: &Sentence| {
+        let mut text = sentence.spell(words);
+        text.retain(|c| !c.is_ascii_digit());
+        let next = known.len();
+        *known.entry((sentence.actor, sentence.cause, text)).or_insert(next)
+    };
+    sentences.iter().map(kind).collect()
+}
+
+fn frequent(kinds: impl Iterator<Item = usize>) -> BTreeSet<usize> {
+    let mut counts: BTreeMap<usize, usize> = BTreeMap::new();
+    kinds.for_each(|kind| *counts.entry(kind).or_default() += 1);
+    let most = counts.values().copied().max().unwrap_or_default();
+    counts
+        .into_iter()
+        .filter(|(_, count)| *count > 2 && count * RARER_MAX >= most)
+        .map(|(kind, _)| kind)
+        .collect()
+}

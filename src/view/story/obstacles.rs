@@ -1,0 +1,212 @@
+//! Describes a cluster that a check has waited for in vain: the state of its nodes, and what keeps failing between them.
+
+use super::votes::Votes;
+use crate::cluster::{Cluster, Reach};
+use crate::describe::many;
+use crate::layout::rounded;
+use crate::notes::configuration;
+use crate::records::Records;
+use seaworthy_checker::cluster_state::{ClusterState, NodeState};
+use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
+use seaworthy_checker::violation::{Property, Violation};
+use sim_core::ProcessId;
+use std::collections::BTreeMap;
+
+/// The most nodes, and the most obstacles, that are listed.
+const LINES_MAX: usize = 9;
+
+/// What a node has asked of another one, and how that one answered.
+#[derive(Default)]
+struct Link {
+    sent: u64,
+    arrived: u64,
+    /// Requests for votes and pre-votes that arrived.
+    requests: u64,
+    grants: u64,
+    refusals: u64,
+    /// The reason of the last refusal.
+    reason: Option<String>,
+    /// AppendEntries that arrived, and those of them with entries.
+    appends: u64,
+    with_entries: u64,
+    acknowledgements: u64,
+    rejections: u64,
+    /// The index of the last rejection.
+    rejected: u64,
+    chunks: u64,
+    installs: u64,
+}
+
+/// What happened in the loop.
+#[derive(Default)]
+struct Traffic {
+    links: BTreeMap<(ProcessId, ProcessId), Link>,
+    campaigns: u64,
+    leaders: u64,
+}
+
+/// Returns the state of the nodes at the violation, and the obstacles from the record `since` on. Returns nothing if
+/// the initial disks are not known.
+pub(super) fn describe(run: Records<'_>, violation: &Violation, since: Option<u64>) -> Vec<String> {
+    let (mut votes, mut cluster, mut traffic, mut began) =
+        (Votes::new(run), run.cluster(), Traffic::default(), None);
+    for (stamp, record) in run.lines.iter().take_while(|(stamp, _)| stamp.number <= violation.record) {
+        let reason = votes.observe(*stamp, record);
+        cluster.apply(record);
+        if since.is_some_and(|since| stamp.number >= since) {
+            began.get_or_insert(stamp.at);
+            traffic.count(record, reason);
+        }
+    }
+    if !votes.unknown_logs.is_empty() {
+        return Vec::new();
+    }
+    let state = &votes.state;
+    let nodes = (0..run.nodes)
+        .zip(&state.nodes)
+        .map(|(id, node)| node_line(ProcessId(id), node, &cluster, run.nodes));
+    let mut text = listed("The nodes at the end:", nodes.collect());
+    if let Some(began) = began {
+        // A scenario may wait for anything, so its obstacle may be another one.
+        let what = if violation.property == Property::Convergence {
+            "Why the cluster is stuck"
+        } else {
+            "What keeps failing"
+        };
+        text.extend(listed(
+            &format!("{what} (counted from {} on):", rounded(began)),
+            traffic.obstacles(state),
+        ));
+    }
+    text
+}
+
+fn listed(heading: &str, mut lines: Vec<String>) -> Vec<String> {
+    if lines.len() > LINES_MAX {
+        let more = lines.drain(LINES_MAX - 1..).count();
+        lines.push(format!("and {more} more"));
+    }
+    let heading = (!lines.is_empty()).then(|| heading.to_string());
+    heading.into_iter().chain(lines.iter().map(|line| format!("  {line}"))).collect()
+}
+
+fn node_line(id: ProcessId, node: &NodeState, cluster: &Cluster, nodes: u16) -> String {
+    let mark = cluster.mark(id);
+    let mut line = format!("node {id}: {}", mark.standing.name());
+    if node.up {
+        let NodeState { term, commit, applied, .. } = node;
+        line += &format!(
+            " in term {term}, log up to {}, committed {commit}, applied {applied}",
+            node.log.last_index()
+        );
+        if *node.members != Members::voters(nodes) {
+            let none = if node.members.voters.is_empty() { "none" } else { "" };
+            line += &format!(", voters {none}{}", configuration(&node.members));
+        }
+    }
+    line + match mark.reach {
+        Reach::Everybody => "",
+        Reach::Side(_) => ", on one side of a partition",
+        Reach::Partly => ", some links cut",
+        Reach::Isolated => ", cut off",
+    }
+}
+
+impl Traffic {
+    fn count(&mut self, record: &Record, reason: Option<String>) {
+        match record {
+            Record::Noted { note: Note::Role { role: Role::Leader, .. }, .. } => self.leaders += 1,
+            Record::Noted { note: Note::Role { role: Role::Candidate, .. }, .. } => self.campaigns += 1,
+            Record::Delivered { id, facts } => {
+                let link = self.links.entry((id.from, id.to)).or_default();
+                link.arrived += 1;
+                match facts {
+                    MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. } => link.requests += 1,
+                    MessageFacts::AppendEntries { entries, .. } => {
+                        link.appends += 1;
+                        link.with_entries += u64::from(*entries > 0);
+                    }
+                    MessageFacts::InstallSnapshot { .. } => link.chunks += 1,
+                    _ => {}
+                }
+            }
+            Record::Sent { id, facts, .. } => {
+                self.links.entry((id.from, id.to)).or_default().sent += 1;
+                let link = self.links.entry((id.to, id.from)).or_default();
+                match *facts {
+                    MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. } => self.campaigns += 1,
+                    MessageFacts::RequestVoteResponse { granted, .. }
+                    | MessageFacts::PreVoteResponse { granted, .. } => {
+                        link.grants += u64::from(granted);
+                        link.refusals += u64::from(!granted);
+                        link.reason = reason;
+                    }
+                    MessageFacts::AppendEntriesAccepted { .. } => link.acknowledgements += 1,
+                    MessageFacts::AppendEntriesRefused { prev_index, .. } => {
+                        link.rejections += 1;
+                        link.rejected = prev_index;
+                    }
+                    MessageFacts::InstallSnapshotResponse { installed, .. } => {
+                        link.installs += u64::from(installed)
+                    }
+                    _ => {}
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn obstacles(&self, state: &ClusterState) -> Vec<String> {
+        let mut found = Vec::new();
+        if self.leaders > 1 {
+            found.push(format!("no leader stays: {} elections were won", self.leaders));
+        } else if self.campaigns == 0 && !state.nodes.iter().any(NodeState::leads) {
+            found.push("no node leads, and none starts an election".to_string());
+        }
+        for ((from, to), link) in &self.links {
+            if let (Some(sender), Some(receiver)) =
+                (state.node(*from), state.node(*to).filter(|node| node.up))
+            {
+                let lacks_entries = sender.leads() && receiver.log.last_index() < sender.log.last_index();
+                found.extend(link.obstacles(*from, *to, lacks_entries));
+            }
+        }
+        found
+    }
+}
+
+impl Link {
+    /// A single message proves nothing: it or its answer may still be on its way.
+    fn obstacles(&self, from: ProcessId, to: ProcessId, lacks_entries: bool) -> Vec<String> {
+        let Self { sent, requests, refusals, appends, rejections, rejected, chunks, .. } = *self;
+        let mut found = Vec::new();
+        if self.arrived == 0 && sent > 1 {
+            found.push(format!("none of {sent} messages from node {from} reaches node {to}"));
+        }
+        if self.grants == 0 && refusals > 1 {
+            let reason =
+                self.reason.as_ref().map(|reason| format!(", the last time {reason}")).unwrap_or_default();
+            found.push(format!("node {to} never votes for node {from}: it refuses {refusals} times{reason}"));
+        } else if self.grants + refusals == 0 && requests > 1 {
+            found.push(format!("node {to} answers none of {requests} requests of node {from} for a vote"));
+        }
+        if self.acknowledgements == 0 && rejections > 1 {
+            found.push(format!(
+                "node {to} accepts no AppendEntries of node {from}: it rejects {rejections}, the last at index {rejected}"
+            ));
+        } else if self.acknowledgements + rejections == 0 && appends > 1 {
+            found.push(format!("node {to} answers none of {appends} AppendEntries of node {from}"));
+        }
+        if chunks > 1 {
+            let complete = many(self.installs, "time");
+            found.push(format!(
+                "node {to} gets {chunks} snapshot chunks from node {from}, and reports a whole snapshot {complete}"
+            ));
+        } else if lacks_entries && appends > 1 && self.with_entries + chunks == 0 {
+            found.push(format!(
+                "node {to} lacks entries, but gets only heartbeats from its leader, node {from}"
+            ));
+        }
+        found
+    }
+}

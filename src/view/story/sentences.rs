@@ -1,0 +1,178 @@
+//! Turns records into sentences, one for each event.
+
+use super::tells_itself;
+use super::votes::Votes;
+use crate::describe::{Words, timer_name};
+use crate::phrase::{self, Phrase};
+use crate::records::Records;
+use seaworthy_checker::record::timers::HEARTBEAT;
+use seaworthy_checker::record::{MessageFacts, Note, Record};
+use seaworthy_checker::text::inert;
+use sim_core::{ProcessId, Stamp, VirtualTime};
+
+/// What started an event.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Cause {
+    Step,
+    Timer,
+    MessageFrom(ProcessId),
+    Other,
+}
+
+/// An event and its effects.
+pub(super) struct Sentence {
+    /// Its first record.
+    pub(super) number: u64,
+    pub(super) at: VirtualTime,
+    pub(super) head: String,
+    /// The acting process; none for steps and faults.
+    pub(super) actor: Option<ProcessId>,
+    pub(super) phrases: Vec<Phrase>,
+    /// Whether it is worth showing without an effect.
+    stands: bool,
+    pub(super) cause: Cause,
+    /// Whether it is a heartbeat or an acknowledgement that changes nothing.
+    pub(super) is_routine: bool,
+}
+
+/// Reads all records up to this one.
+pub(super) fn sentences(run: Records<'_>, last: u64) -> (Words, Vec<Sentence>) {
+    let mut words = run.words(false, false);
+    let (mut sentences, mut votes) = (Vec::new(), Votes::new(run));
+    for (stamp, record) in run.lines.iter().filter(|(stamp, _)| stamp.number <= last) {
+        words.learn(record);
+        tell(&words, *stamp, record, votes.observe(*stamp, record), &mut sentences);
+    }
+    (words, sentences)
+}
+
+impl Sentence {
+    fn new(stamp: Stamp, record: &Record, head: String, actor: Option<ProcessId>, stands: bool) -> Self {
+        let cause = match record {
+            Record::Marked { .. } => Cause::Step,
+            Record::TimerFired { .. } => Cause::Timer,
+            Record::Delivered { id, .. } => Cause::MessageFrom(id.from),
+            _ => Cause::Other,
+        };
+        let Stamp { number, at } = stamp;
+        Self { number, at, head, actor, phrases: Vec::new(), stands, cause, is_routine: is_routine(record) }
+    }
+
+    pub(super) fn is_shown(&self) -> bool {
+        self.stands || !self.phrases.is_empty()
+    }
+
+    pub(super) fn spell(&self, words: &Words) -> String {
+        let phrases: Vec<String> = self.phrases.iter().map(|phrase| phrase.spell(words)).collect();
+        let rest = if phrases.is_empty() { String::new() } else { format!(": {}", phrases.join(", ")) };
+        format!("{}{rest}", self.head)
+    }
+}
+
+/// Adds a record to the sentences. `reason` says why a vote is refused.
+pub(super) fn tell(
+    words: &Words,
+    stamp: Stamp,
+    record: &Record,
+    reason: Option<String>,
+    sentences: &mut Vec<Sentence>,
+) {
+    let name = |process: &ProcessId| words.name(*process);
+    let all_begin = sentences.last().is_some_and(|last| last.head.is_empty());
+    let mut begin = |head: String, actor: Option<ProcessId>, stands: bool| {
+        sentences.push(Sentence::new(stamp, record, head, actor, stands));
+    };
+    match record {
+        // All nodes start at the beginning, with the content of the file.
+        Record::Booted { life: 1, .. } if stamp.at == VirtualTime::ZERO => begin(String::new(), None, false),
+        Record::Booted { process, life: 1 } => {
+            begin(format!("{} starts", name(process)), Some(*process), true)
+        }
+        Record::Booted { process, life } => {
+            begin(format!("{} restarts (life {life})", name(process)), Some(*process), true);
+        }
+        Record::Crashed { process, .. } => begin(format!("{} crashes", name(process)), None, true),
+        Record::Panicked { process, report, .. } => {
+            begin(format!("{} panics: {}", name(process), inert(&report.message, words.ascii)), None, true);
+        }
+        Record::Paused { process } => begin(format!("{} is paused", name(process)), None, true),
+        Record::Resumed { process } => begin(format!("{} resumes", name(process)), Some(*process), true),
+        Record::TimerFired { process, timer } => {
+            let timer = if words.is_client(*process) { "timer".to_string() } else { timer_name(*timer) };
+            begin(format!("the {timer} of {} fires", name(process)), Some(*process), false);
+        }
+        Record::Delivered { id, facts } => {
+            let head =
+                format!("{} receives {} from {}", name(&id.to), words.object(facts), words.peer(id.from));
+            begin(head, Some(id.to), true);
+        }
+        Record::WriteDurable { process, write } => {
+            begin(format!("write {} of {} is durable", write.0, name(process)), Some(*process), false);
+        }
+        Record::WriteFailed { process, write, error } => {
+            begin(format!("write {} of {} fails ({error})", write.0, name(process)), Some(*process), true);
+        }
+        // A step describes its faults; deliveries and timers describe themselves.
+        Record::Marked { text } if tells_itself(text) => {}
+        Record::Marked { text } => begin(inert(text, words.ascii), None, true),
+        Record::Noted { process, note } if all_begin => {
+            if let Some(head) = begins_with(*process, note) {
+                begin(head, None, true);
+                // Its other records follow from that.
+                begin(String::new(), None, false);
+            }
+        }
+        Record::Noted { process, note } => add(words, sentences, stamp, record, words.note(*process, note)),
+        Record::Sent { id, facts, .. } => {
+            let phrase = Phrase::Toward {
+                before: format!("sends {} to ", words.object(facts)),
+                others: vec![id.to],
+                after: reason.map(|reason| format!(" {reason}")).unwrap_or_default(),
+            };
+            add(words, sentences, stamp, record, phrase);
+        }
+        Record::Dropped { .. }
+        | Record::Duplicated { .. }
+        | Record::Held { .. }
+        | Record::Released { .. }
+        | Record::TimerSet { .. }
+        | Record::WriteIssued { .. }
+        | Record::Injected { .. }
+        | Record::OperationFailed { .. } => {}
+    }
+}
+
+/// Describes the initial content of a node's disk, if any.
+fn begins_with(process: ProcessId, note: &Note) -> Option<String> {
+    let Note::Recovered { term, vote, last_index, snapshot, .. } = note else { return None };
+    let up_to = snapshot.as_ref().map(|snapshot| format!("a snapshot up to {}", snapshot.index));
+    let covered = snapshot.as_ref().map_or(0, |snapshot| snapshot.index);
+    let log = (*last_index > covered).then(|| format!("a log up to {last_index}"));
+    let vote = vote.map(|vote| format!("its vote for {vote}"));
+    let held: Vec<String> = [up_to, log, vote].into_iter().flatten().collect();
+    let with = if held.is_empty() { String::new() } else { format!(" with {}", held.join(", ")) };
+    (*term > 0 || !held.is_empty()).then(|| format!("node {process} starts in term {term}{with}"))
+}
+
+/// Adds an action of a process to the sentence of its event, or starts a sentence if a step caused it.
+fn add(words: &Words, sentences: &mut Vec<Sentence>, stamp: Stamp, record: &Record, phrase: Phrase) {
+    let actor = record.process();
+    if !sentences.last().is_some_and(|last| last.at == stamp.at && last.actor == actor) {
+        let head = actor.map(|actor| words.name(actor)).unwrap_or_default();
+        sentences.push(Sentence::new(stamp, record, head, actor, false));
+    }
+    let sentence = sentences.last_mut().expect("the event has a sentence");
+    sentence.is_routine &= is_routine(record);
+    phrase::add(&mut sentence.phrases, phrase);
+}
+
+fn is_routine(record: &Record) -> bool {
+    match record {
+        Record::TimerFired { timer, .. } => *timer == HEARTBEAT,
+        Record::Sent { facts, .. } | Record::Delivered { facts, .. } => matches!(
+            facts,
+            MessageFacts::AppendEntries { entries: 0, .. } | MessageFacts::AppendEntriesAccepted { .. }
+        ),
+        _ => false,
+    }
+}

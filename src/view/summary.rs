@@ -1,0 +1,140 @@
+//! A run in two lines: who led when, and how much happened.
+
+use crate::cluster::{Cluster, Reach, Standing};
+use crate::describe::many;
+use crate::layout::rounded;
+use crate::records::Records;
+use seaworthy_checker::cluster_state::ClusterState;
+use seaworthy_checker::record::{Note, Outcome, Record, Role};
+use sim_core::{ProcessId, VirtualTime};
+
+/// The most leaders that are named: the first, and the last ones.
+const LEADERS_MAX: usize = 4;
+
+/// The time of one node as leader.
+struct Leadership {
+    node: ProcessId,
+    term: u64,
+    /// None if it began before the records.
+    from: Option<VirtualTime>,
+    /// The fault that it did not get over, and when that began.
+    fault: Option<(&'static str, VirtualTime)>,
+    until: Option<VirtualTime>,
+}
+
+impl Records<'_> {
+    /// Returns a summary of the run in two lines: its leaders, and its numbers of commits, calls, crashes and messages.
+    #[must_use]
+    pub fn summary(self) -> String {
+        let counted = match self.dropped() {
+            last if last.number > 0 => format!("after {}: ", rounded(last.at)),
+            _ => String::new(),
+        };
+        format!("{counted}{}\n{counted}{}\n", leaders(self), counts(self))
+    }
+}
+
+fn leaders(run: Records<'_>) -> String {
+    let all = leaderships(run);
+    let Some(newest) = all.iter().map(|one| one.term).max() else {
+        return "no node became leader".to_string();
+    };
+    let mut parts: Vec<String> = all.iter().map(|one| one.describe(newest)).collect();
+    if all.len() > LEADERS_MAX {
+        let middle = 1..all.len() + 2 - LEADERS_MAX;
+        parts.splice(middle.clone(), [format!("{} more elections were won", middle.len())]);
+    }
+    if all.iter().all(|one| one.until.is_some()) {
+        parts.push("no node leads at the end".to_string());
+    }
+    parts.join("; ")
+}
+
+fn leaderships(run: Records<'_>) -> Vec<Leadership> {
+    let (mut cluster, mut state) = (run.cluster(), run.state_before(&[]));
+    let begin = |node, term, from| Leadership { node, term, from, fault: None, until: None };
+    let mut all: Vec<_> =
+        state.those(|node| node.leads()).map(|node| begin(node, cluster.mark(node).term, None)).collect();
+    let mut open: Vec<usize> = (0..all.len()).collect();
+    let mut newest = all.iter().map(|one| one.term).max().unwrap_or_default();
+    for (stamp, record) in run.lines {
+        cluster.apply(record);
+        state.apply(*stamp, record);
+        if let Record::Noted { process, note: Note::Role { role: Role::Leader, term } } = record {
+            open.push(all.len());
+            all.push(begin(*process, *term, Some(stamp.at)));
+            newest = newest.max(*term);
+        }
+        open.retain(|place| {
+            let one = &mut all[*place];
+            match fault(one.node, &cluster, &state) {
+                Some(what) => one.fault = one.fault.or(Some((what, stamp.at))),
+                // The fault ended before another node took over.
+                None if one.term == newest => one.fault = None,
+                None => {}
+            }
+            let leads = state.node(one.node).is_some_and(|node| node.leads() && node.term == one.term);
+            one.until = (!leads).then_some(stamp.at);
+            leads
+        });
+    }
+    all
+}
+
+/// Returns what keeps a leader from its work.
+fn fault(node: ProcessId, cluster: &Cluster, state: &ClusterState) -> Option<&'static str> {
+    let mark = cluster.mark(node);
+    let reaches =
+        |other| other == node || (mark.reach != Reach::Isolated && cluster.mark(other).reach == mark.reach);
+    match (mark.standing, mark.reach) {
+        (Standing::Down, _) => Some("went down"),
+        (Standing::Paused, _) => Some("was paused"),
+        (_, Reach::Everybody | Reach::Partly) => None,
+        _ if state.node(node)?.members.is_quorum(reaches) => None,
+        (_, Reach::Isolated) => Some("was cut off"),
+        (_, Reach::Side(_)) => Some("was cut off from a quorum"),
+    }
+}
+
+impl Leadership {
+    fn describe(&self, newest: u64) -> String {
+        let node = self.node;
+        let from = |word: &str| self.from.map(|at| format!(" {word} {}", rounded(at))).unwrap_or_default();
+        match (self.fault, self.until) {
+            (Some((what, at)), _) => format!("node {node} led{} and {what} at {}", from("from"), rounded(at)),
+            (None, Some(at)) => format!("node {node} led{} until {}", from("from"), rounded(at)),
+            (None, None) if self.term < newest => {
+                format!("node {node} led{} and has not stepped down", from("from"))
+            }
+            (None, None) => format!("node {node} has led{}", from("since")),
+        }
+    }
+}
+
+fn counts(run: Records<'_>) -> String {
+    let [mut commit, mut calls, mut served, mut crashes, mut sent, mut lost] = [0; 6];
+    for (_, record) in run.lines {
+        match record {
+            Record::Noted { note: Note::Commit { index }, .. } => commit = commit.max(*index),
+            Record::Noted { note: Note::Call(_), .. } => calls += 1,
+            Record::Noted { note: Note::Return(back), .. } => {
+                served += u64::from(!matches!(back.outcome, Outcome::Refused | Outcome::Unknown));
+            }
+            Record::Crashed { .. } | Record::Panicked { .. } => crashes += 1,
+            Record::Sent { .. } => sent += 1,
+            Record::Dropped { id, .. } if id.copy == 0 => lost += 1,
+            _ => {}
+        }
+    }
+    let parts = [
+        Some(if commit == 0 {
+            "nothing committed".to_string()
+        } else {
+            format!("committed up to index {commit}")
+        }),
+        (calls > 0).then(|| format!("{}, {served} served", many(calls, "client call"))),
+        (crashes > 0).then(|| format!("a node went down {}", many(crashes, "time"))),
+        Some(format!("{}, {lost} lost", many(sent, "message"))),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
+}

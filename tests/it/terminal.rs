@@ -1,0 +1,185 @@
+//! What people see in a terminal: summaries, widths, colours, explanations, and the kinds of argument that commands take.
+#![cfg(feature = "mutations")]
+
+use crate::support::{program, root, text};
+use seaworthy::view::{Keeper, Mark, Standing, style_of};
+use std::process::Stdio;
+
+const FIRST: &str = "scenarios/leader_disconnect_reconnect_5.json";
+const CAPSULE: &str = "tests/capsules/durable_vote-ffa04e7a7898d217.json";
+const FILES: &str = "tests/released/files";
+
+/// Returns exit code, standard output and standard error of a command line.
+fn call(line: &str) -> (i32, String, String) {
+    let output = program().args(line.split(' ')).stdin(Stdio::null()).output().unwrap();
+    (output.status.code().unwrap(), text(&output.stdout), text(&output.stderr))
+}
+
+#[test]
+fn a_run_ends_with_summary_verdict_and_replay_line() {
+    let (_, out, _) = call(&format!("run {FIRST}"));
+    let end: Vec<&str> = out.rsplit_once("\n\n").unwrap().1.lines().collect();
+    assert_eq!(end[0], "node 2 led from 158ms and was cut off at 458ms; node 0 has led since 571ms");
+    assert!(end.len() == 5 && end[2].starts_with("PASS ") && end[4].starts_with("replay: "), "{end:#?}");
+    assert_eq!(call(&format!("run {FIRST}")).1, out);
+}
+
+#[test]
+fn a_long_run_shows_its_essentials_and_says_how_to_see_more() {
+    let file = "src/score/situations/leader_crash.json";
+    let (brief, all) = (call(&format!("run {file}")).1, call(&format!("run {file} --view table")).1);
+    assert!(
+        brief.lines().count() < 60 && brief.contains("crash") && brief.contains("--view table"),
+        "{brief}"
+    );
+    assert!(all.lines().count() > 1_000 && all.contains("client 0: "));
+}
+
+#[test]
+fn five_nodes_fit_80_columns_without_broken_words() {
+    let words = |width: u16| {
+        let out = call(&format!("run {FIRST} --width {width}")).1;
+        let words = out.split(|c: char| !c.is_ascii_alphabetic()).filter(|word| *word != "event");
+        words.map(String::from).collect::<std::collections::BTreeSet<_>>()
+    };
+    let whole = words(1_000);
+    for width in [80, 100, 120] {
+        assert_eq!(words(width), whole, "{width} columns");
+    }
+}
+
+#[test]
+fn every_command_respects_the_width_and_leaves_json_alone() {
+    let with_json = [
+        format!("run {FIRST}"),
+        format!("run {FIRST} --seeds 0..2"),
+        "fuzz --seed 1 --runs 20".to_string(),
+        "fuzz --seed 1 --runs 20 --mutation vote_not_persisted --no-capsule".to_string(),
+        format!("merge {FILES}/campaign.ndjson"),
+        "replay 7".to_string(),
+        format!("replay {CAPSULE}"),
+        format!("regress {CAPSULE}"),
+        "score src/score/situations/leader_crash.json --seeds 0..1".to_string(),
+        "list scenarios/service".to_string(),
+        format!("judge {FILES}/two_leaders.ndjson"),
+        format!("check-history {FILES}/stale_read.ndjson"),
+        format!("show {FILES}/trace.ndjson"),
+    ];
+    let others = [
+        format!("explain {CAPSULE}"),
+        format!("debug {CAPSULE}"),
+        format!("check {FIRST} Cargo.toml"),
+        format!("diff {FILES}/trace.ndjson {FILES}/every_record.ndjson"),
+        format!("show {FILES}/every_record.ndjson --format timeline"),
+        "mutations".to_string(),
+        "nodes".to_string(),
+    ];
+    for command in with_json.iter().chain(&others) {
+        let (code, out, err) = call(&format!("{command} --width 50"));
+        assert!(code != 2 && !out.is_empty(), "{command}: {err}");
+        for line in out.lines().chain(err.lines()).filter(|line| !line.starts_with("replay: ")) {
+            assert!(line.chars().count() <= 50 || !line.trim().contains(' '), "{command}: {line}");
+        }
+    }
+    for command in with_json {
+        let json = format!("{command} --format json");
+        assert_eq!(call(&format!("{json} --width 50")).1, call(&json).1, "{command}");
+    }
+}
+
+#[test]
+fn roles_have_the_terminal_colour_that_is_nearest_to_theirs_in_the_report() {
+    let css = std::fs::read_to_string(root().join("src/view/page/style.css")).unwrap();
+    let level = |step: i32| if step == 0 { 0 } else { 55 + 40 * step };
+    let rgb = |number: i32| match number - 16 {
+        cube @ ..216 => [cube / 36, cube / 6 % 6, cube % 6].map(level),
+        grey => [8 + 10 * (grey - 216); 3],
+    };
+    for standing in [Standing::Leader, Standing::Candidate, Standing::Follower, Standing::Down] {
+        let hex = css.split_once(&format!("--{}: #", standing.name())).unwrap().1;
+        let wanted = [0, 2, 4].map(|at| i32::from_str_radix(&hex[at..at + 2], 16).unwrap());
+        let distance =
+            |number: &i32| rgb(*number).iter().zip(wanted).map(|(a, b)| (a - b).pow(2)).sum::<i32>();
+        let nearest = (16..256).min_by_key(distance).unwrap();
+        let mut mark = Mark::default();
+        mark.standing = standing;
+        let style = style_of(mark, false).render().to_string();
+        assert!(style.contains(&format!("48;5;{nearest}m")), "{standing:?}: {style:?}, expected {nearest}");
+    }
+}
+
+#[test]
+fn commands_take_a_scenario_a_capsule_a_seed_and_the_rest_of_a_replay_line() {
+    let scenario = format!("{FIRST} --mutation vote_not_persisted");
+    let found = call("fuzz --seed 1 --runs 20 --mutation vote_not_persisted --no-capsule").1;
+    let rest = |out: &str| out.lines().find_map(|line| line.split_once(" replay ")).unwrap().1.to_string();
+    let (drawn, written) = (rest(&found), rest(&call(&format!("run {scenario}")).1));
+    let seed = drawn.split_once(" --digest").unwrap().0;
+    for argument in [&scenario, CAPSULE, seed] {
+        let (code, out, err) = call(&format!("run {argument}"));
+        assert!(code == 1 && out.contains("\nFAIL durable_vote"), "{argument}: {out}{err}");
+        assert_eq!(call(&format!("replay {}", rest(&out))).0, 1, "{argument}");
+    }
+    for command in ["explain", "debug", "show", "shrink"] {
+        // `shrink` would write to the capsule.
+        for argument in [&scenario, &drawn, &written, CAPSULE]
+            .iter()
+            .filter(|one| (command, **one) != ("shrink", CAPSULE))
+        {
+            let (code, out, err) = call(&format!("{command} {argument}"));
+            assert!(code == 0 && out.contains("durable_vote"), "{command} {argument}: {out}{err}");
+        }
+        assert_eq!(call(&format!("{command} {seed} --digest 0123456789abcdef")).0, 5, "{command}");
+    }
+}
+
+#[test]
+fn a_file_for_another_command_names_that_command() {
+    for (file, right) in
+        [("trace", "show"), ("campaign", "merge"), ("events", "judge"), ("history", "check-history")]
+    {
+        let path = format!("{FILES}/{file}.ndjson");
+        for command in [
+            "run",
+            "explain",
+            "debug",
+            "shrink",
+            "show",
+            "replay",
+            "fuzz",
+            "check",
+            "merge",
+            "judge",
+            "check-history",
+        ] {
+            let (code, _, err) = call(&format!("{command} {path}"));
+            let is_named = code == 3 && err.contains(&format!("seaworthy {right} {path}\n"));
+            assert_eq!(is_named, command != right, "{command} {path}: {err}");
+        }
+    }
+}
+
+#[test]
+fn a_stuck_cluster_is_explained_by_its_cause_and_one_round() {
+    for (bug, cause) in [
+        ("equal_log_refused", "the last time although its term, its vote and its log allow it"),
+        ("rejections_ignored", "lacks entries, but gets only heartbeats"),
+        ("leader_not_heard", "no leader stays"),
+    ] {
+        let scenario = crate::support::scenario(&format!(
+            r#""nodes": 2, "mutation": "{bug}", "initial": {{ {} }}, "steps": []"#,
+            if bug == "rejections_ignored" { r#""1": { "log": [1] }"# } else { "" }
+        ));
+        let explain = || {
+            let disks: Vec<_> = seaworthy::execute::build::disks::beginnings(&scenario).collect();
+            let keeper = Keeper::new(2, &disks, 1_000_000);
+            let (outcome, keeper) =
+                seaworthy::execute::run(&scenario, 1, Default::default(), keeper).unwrap();
+            keeper.finish().records().story(outcome.violation())
+        };
+        let text = explain();
+        let (_, why) = text.split_once("Why the cluster is stuck").unwrap_or_else(|| panic!("{text}"));
+        assert!(text.lines().count() < 60 && text.contains("One round:") && why.contains(cause), "{text}");
+        assert_eq!(explain(), text);
+    }
+}
