@@ -171,18 +171,29 @@ impl Violation {
             .unwrap_or_else(|| self.property.rule())
     }
 
-    /// Returns [`Self::what`] for people: with the word "node" if it starts with the number of the node, and with "client"
-    /// for the processes of a history.
+    /// Returns [`Self::what`] for people: with the word "node" if it starts with the number of the node, and without the
+    /// processes of a history, whose numbers are not those of clients.
     #[must_use]
     pub fn details(&self) -> String {
+        self.details_with_clients(|_| None)
+    }
+
+    /// Does the same, but names the client that `client_of` returns for a process of the history.
+    #[must_use]
+    pub fn details_with_clients(&self, client_of: impl Fn(u64) -> Option<u16>) -> String {
         if self.property != Property::Linearizability {
             return self.with_subject(&self.what);
         }
         let named = |line: &str| {
-            line.strip_prefix("  process ")
-                .map_or_else(|| line.to_string(), |rest| format!("  client {rest}"))
+            let (process, rest) = line.strip_prefix("  process ")?.split_once(' ')?;
+            let client = client_of(process.parse().ok()?).map(|client| format!("client {client}  "));
+            Some(format!("  {}{}", client.unwrap_or_default(), rest.trim_start()))
         };
-        self.what.lines().map(named).collect::<Vec<_>>().join("\n")
+        self.what
+            .lines()
+            .map(|line| named(line).unwrap_or_else(|| line.to_string()))
+            .collect::<Vec<_>>()
+            .join("\n")
     }
 
     fn with_subject(&self, text: &str) -> String {
@@ -217,6 +228,16 @@ mod tests {
         assert!(leader.details().starts_with("node 1, leader"));
         let what = "2, not leading, committed up to 3, where no leader has committed beyond 2";
         assert!(violation(Property::CommitLegality, Some(2), what).rule().starts_with("A follower"));
+    }
+
+    #[test]
+    fn the_process_of_a_history_is_replaced_by_its_client_or_left_out() {
+        let found = violation(Property::Linearizability, None, "  process 7   get\n  process 12  put\n  why");
+        assert_eq!(found.details(), "  get\n  put\n  why");
+        assert_eq!(
+            found.details_with_clients(|process| (process == 7).then_some(1)),
+            "  client 1  get\n  put\n  why"
+        );
     }
 
     #[test]

@@ -1,22 +1,29 @@
 //! Describes faults, starting with the verb of the corresponding scenario step, if there is one.
 
-use crate::describe::{Words, listed, spared};
+use crate::describe::{Words, spared};
 use seaworthy_checker::record::MESSAGE_KINDS;
 use sim_core::{ClockChange, CrashMode, CrashPoint, Fault, FileId, Honesty, Kept, ProcessId};
 
 impl Words {
     /// Describes a fault.
     pub(super) fn fault(&self, fault: &Fault) -> String {
-        let link = |from: &ProcessId, to: &ProcessId| format!("{from}{}{to}", self.glyphs.to);
-        let any = |process: &Option<ProcessId>| process.map_or_else(|| "*".to_string(), |p| p.to_string());
+        let link = |from: &ProcessId, to: &ProcessId| {
+            format!("{}{}{}", self.peer(*from), self.glyphs.to, self.peer(*to))
+        };
+        let any = |process: &Option<ProcessId>| process.map_or_else(|| "*".to_string(), |p| self.peer(p));
         let kind = |kind: &Option<u8>, none: &'static str| {
             kind.map_or(none, |kind| MESSAGE_KINDS.get(usize::from(kind)).copied().unwrap_or("unknown"))
         };
         let verb = verb(fault);
         match fault {
             Fault::Cut { from, to, in_flight } => format!("{verb} {}{}", link(from, to), spared(*in_flight)),
-            Fault::Isolate { process, in_flight } => format!("{verb} {process}{}", spared(*in_flight)),
+            Fault::Isolate { process, in_flight } => {
+                format!("{verb} {}{}", self.peer(*process), spared(*in_flight))
+            }
             Fault::Partition { groups, in_flight } => {
+                let listed = |group: &[ProcessId]| {
+                    group.iter().map(|one| self.peer(*one)).collect::<Vec<_>>().join(",")
+                };
                 let sides: Vec<String> = groups.iter().map(|group| listed(group)).collect();
                 format!("{verb} {}{}", sides.join(" | "), spared(*in_flight))
             }
@@ -54,7 +61,7 @@ impl Words {
             | Fault::WipeDisk { process }
             | Fault::DisarmCrash { process }
             | Fault::HealDisk { process }
-            | Fault::SetDisk { process, .. } => format!("{verb} {process}"),
+            | Fault::SetDisk { process, .. } => format!("{verb} {}", self.peer(*process)),
             Fault::SetCrashMode { process, mode } => format!("{verb} {process} to {}", crash_mode(*mode)),
             Fault::DropAfter { process, count } => format!("{verb} {process}, {count} messages to come"),
             Fault::FailOperation { process, nth } => format!("{verb} {process}, operation {nth} to come"),
@@ -75,7 +82,9 @@ impl Words {
             Fault::CrashAtComing { process, coming, when } => {
                 format!("{verb} {process}, {} storage operation {coming} to come", point(*when))
             }
-            Fault::SetClock { process, clock } => format!("{verb} {process} {}", course(*clock, self.ascii)),
+            Fault::SetClock { process, clock } => {
+                format!("{verb} {} {}", self.peer(*process), course(*clock, self.ascii))
+            }
         }
     }
 }

@@ -29,6 +29,7 @@ mod keeper;
 mod layout;
 mod likelihood;
 mod logs;
+mod marks;
 mod mermaid;
 mod messages;
 mod notes;

@@ -79,7 +79,7 @@ pub fn since(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) -> 
     };
     let before = match inevitable.before {
         Some(before) => format!("just before it, {} of {} did", before.failed, before.of),
-        None => "and so do those from the start".to_string(),
+        None => "branches from the start fail too".to_string(),
     };
     let text = format!(
         "Point of no return (at {}{told}): from here on {failed} of {of} branches fail; {before}.",

@@ -4,7 +4,8 @@ use crate::cluster::Cluster;
 use crate::describe::Words;
 use crate::past::Past;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
-use seaworthy_checker::record::Record;
+use seaworthy_checker::record::{Note, Record};
+use seaworthy_checker::violation::Violation;
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
 /// The records of a run, or some adjacent ones and the state before them. Each view is a method.
@@ -47,6 +48,18 @@ impl<'a> Records<'a> {
     /// Returns the state of the nodes before the first record. `disks` is the content of disks at the start of the run.
     pub(crate) fn state_before(&self, disks: &[(ProcessId, DiskState)]) -> ClusterState {
         self.past.map_or_else(|| Past::new(self.nodes, disks).state, |past| past.state.clone())
+    }
+
+    /// Returns the details of a violation, with the names that clients have in all views.
+    pub(crate) fn details(&self, violation: &Violation) -> String {
+        violation.details_with_clients(|wanted| {
+            self.lines.iter().find_map(|(_, record)| match record {
+                Record::Noted { process, note: Note::Call(call) } if call.client == wanted => {
+                    process.0.checked_sub(self.nodes)
+                }
+                _ => None,
+            })
+        })
     }
 
     /// Returns what describes the records.

@@ -72,7 +72,9 @@ impl Records<'_> {
         if let Some(violation) = waited {
             text.extend(obstacles::describe(self, violation, repeated.map(|repeated| repeated.second_half)));
         }
-        text.extend(violation.map_or_else(|| vec!["No violation.".to_string()], conclusion));
+        text.extend(
+            violation.map_or_else(|| vec!["No violation.".to_string()], |found| conclusion(self, found)),
+        );
         text.push(String::new());
         text.join("\n")
     }
@@ -123,8 +125,8 @@ fn spelled(words: &Words, sentences: &[Sentence], lines: Vec<Line>) -> Vec<Strin
     lines.into_iter().zip(times).map(spell).collect()
 }
 
-fn conclusion(violation: &Violation) -> Vec<String> {
-    let (at, details) = (rounded(violation.at), violation.details());
+fn conclusion(run: Records<'_>, violation: &Violation) -> Vec<String> {
+    let (at, details) = (rounded(violation.at), run.details(violation));
     let mut text: Vec<String> =
         details.trim_end().lines().map(|line| format!("  {}", escaped(line.trim_start()))).collect();
     match text.as_mut_slice() {

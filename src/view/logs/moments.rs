@@ -1,12 +1,10 @@
 //! Selects the moments of a run that get a panel.
 
 use crate::About;
+use crate::marks::{END, is_caption};
 use seaworthy_checker::record::{Note, Record, Role};
 use seaworthy_checker::violation::Violation;
 use sim_core::{ProcessId, Stamp};
-
-/// How the marks of the liveness check start. It is not a part of the last chapter.
-const END: &str = "end: ";
 
 /// A moment between two records.
 pub(super) struct Moment<'a> {
@@ -94,11 +92,4 @@ fn chapters(lines: &[(Stamp, Record)], captions: &[String]) -> Vec<(usize, Momen
         }
     }
     chapters
-}
-
-/// Returns whether a text is a caption in some round.
-fn is_caption(caption: &str, text: &str) -> bool {
-    let Some((before, _)) = caption.split_once("{round}") else { return caption == text };
-    let round = text.strip_prefix(before).and_then(|rest| rest.split(|c: char| !c.is_ascii_digit()).next());
-    round.is_some_and(|round| !round.is_empty() && caption.replace("{round}", round) == text)
 }

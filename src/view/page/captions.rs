@@ -1,15 +1,13 @@
 //! Finds the captions (`note`) among the marks of a run.
 
 use super::data::{Texts, number};
+use crate::marks::{END, is_caption};
 use seaworthy_checker::record::Record;
 use seaworthy_checker::text::escaped;
 
 /// The caption of the liveness check in a run with captions.
 const EPILOGUE: &str = "The steps are over. The liveness check heals the cluster: it must elect a leader, commit one more \
                         entry and become idle.";
-
-/// How the marks of the liveness check start.
-const END: &str = "end: ";
 
 /// The captions so far: record, text.
 pub(super) struct Captions<'a> {
@@ -25,7 +23,7 @@ impl<'a> Captions<'a> {
 
     pub(super) fn take(&mut self, at: usize, record: &Record, texts: &mut Texts) {
         let Record::Marked { text } = record else { return };
-        let text = if self.written.iter().any(|caption| is_told_by(caption, text)) {
+        let text = if self.written.iter().any(|caption| is_caption(caption, text)) {
             escaped(text)
         } else if text.starts_with(END) && !self.is_over && !self.rows.is_empty() {
             self.is_over = true;
@@ -35,14 +33,6 @@ impl<'a> Captions<'a> {
         };
         self.rows.extend([number(at as u64), texts.place(text)]);
     }
-}
-
-/// Returns whether a text is a caption in some round.
-fn is_told_by(caption: &str, text: &str) -> bool {
-    let Some((before, _)) = caption.split_once("{round}") else { return caption == text };
-    let Some(rest) = text.strip_prefix(before) else { return false };
-    let round = &rest[..rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len())];
-    !round.is_empty() && caption.replace("{round}", round) == text
 }
 
 #[cfg(test)]

@@ -153,7 +153,7 @@ impl<'a> Data<'a> {
             property: violation.property.name(),
             rule: violation.rule(),
             headline: violation.headline(),
-            what: violation.details().trim_end().to_string(),
+            what: run.details(violation).trim_end().to_string(),
             cause: violation.cause.as_deref(),
         });
         Self {

@@ -129,14 +129,12 @@ const isKept = (number) => number >= data.first && number < data.first + count;
 const isNode = (process) => process >= 0 && process < data.nodes;
 const processName = (process) => (process < 0 ? "" : isNode(process) ? `node ${process}` : `client ${process - data.nodes}`);
 
-/** The first records of the calls that are not linearizable. The checker names history processes, and the page their clients. */
+/** The first records of the calls that are not linearizable. */
 const conflicting = new Set();
 for (const violation of data.violations.filter(({ property }) => property === "linearizability")) {
-  violation.what = violation.what.replace(/^ *(?:process|client) \d+(.* called #(\d+))/gm, (line, rest, called) => {
-    if (!isKept(called) || actor[recordOf(called)] < data.nodes) return line;
-    conflicting.add(recordOf(called));
-    return `  ${processName(actor[recordOf(called)])}${rest}`;
-  });
+  for (const [, called] of violation.what.matchAll(/ called #(\d+)/g)) {
+    if (isKept(called) && actor[recordOf(called)] >= data.nodes) conflicting.add(recordOf(called));
+  }
 }
 
 /** The violations and the point of no return, if their records are in the report. */
