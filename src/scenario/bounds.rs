@@ -1,11 +1,12 @@
 //! Bounds on numbers in predicates.
 
+use crate::form::{read_forms, schema};
 use crate::name::Name;
 use crate::shorthand::{or, shorthand};
 use core::fmt;
 use schemars::JsonSchema;
-use serde::de::{Error, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::de::Error;
+use serde::{Deserialize, Serialize, Serializer};
 
 /// A number of nodes: exact, or an object with bounds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -119,41 +120,17 @@ macro_rules! number_or_name {
             }
         }
 
-        impl<'de> Deserialize<'de> for $type {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                struct Either;
-                impl Visitor<'_> for Either {
-                    type Value = $type;
+        read_forms!(
+            $type,
+            $expected,
+            number = |number| Ok($type::Number(number)),
+            text = |text| text.parse().map($type::$name).map_err(Error::custom),
+        );
 
-                    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                        f.write_str($expected)
-                    }
-
-                    fn visit_u64<E: Error>(self, number: u64) -> Result<$type, E> {
-                        Ok($type::Number(number))
-                    }
-
-                    fn visit_str<E: Error>(self, text: &str) -> Result<$type, E> {
-                        text.parse().map($type::$name).map_err(E::custom)
-                    }
-                }
-                deserializer.deserialize_any(Either)
-            }
-        }
-
-        impl JsonSchema for $type {
-            fn schema_name() -> std::borrow::Cow<'static, str> {
-                stringify!($type).into()
-            }
-
-            fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-                let name = generator.subschema_for::<Name>();
-                schemars::json_schema!({
-                    "description": $description,
-                    "anyOf": [{ "type": "integer", "minimum": 0 }, name],
-                })
-            }
-        }
+        schema!($type, |generator| {
+            "description": $description,
+            "anyOf": [{ "type": "integer", "minimum": 0 }, generator.subschema_for::<Name>()],
+        });
     };
 }
 

@@ -1,13 +1,11 @@
 //! Kinds of messages, by name.
 
-use core::fmt;
+use crate::form::{read_forms, schema};
 use core::str::FromStr;
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use seaworthy_checker::diagnostics::did_you_mean;
 use seaworthy_checker::record::MESSAGE_KINDS;
-use serde::de::{Error, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::borrow::Cow;
+use serde::de::Error;
+use serde::{Serialize, Serializer};
 
 /// A kind of message, by its name in [`MESSAGE_KINDS`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,30 +49,10 @@ impl Serialize for MessageKind {
     }
 }
 
-impl<'de> Deserialize<'de> for MessageKind {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct KindVisitor;
-        impl Visitor<'_> for KindVisitor {
-            type Value = MessageKind;
+read_forms!(
+    MessageKind,
+    "the name of a kind of message, such as \"AppendEntries\"",
+    text = |text| text.parse().map_err(|_| Error::unknown_variant(text, MESSAGE_KINDS)),
+);
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("the name of a kind of message, such as \"AppendEntries\"")
-            }
-
-            fn visit_str<E: Error>(self, text: &str) -> Result<MessageKind, E> {
-                text.parse().map_err(|_| E::unknown_variant(text, MESSAGE_KINDS))
-            }
-        }
-        deserializer.deserialize_str(KindVisitor)
-    }
-}
-
-impl JsonSchema for MessageKind {
-    fn schema_name() -> Cow<'static, str> {
-        "MessageKind".into()
-    }
-
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({ "description": "A kind of message.", "enum": MESSAGE_KINDS })
-    }
-}
+schema!(MessageKind, { "description": "A kind of message.", "enum": MESSAGE_KINDS });

@@ -1,9 +1,8 @@
 //! Names for nodes and moments.
 
-use crate::form::{read_text, text_form};
+use crate::form::{as_text, schema};
 use core::fmt;
 use core::str::FromStr;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A name for nodes or a moment: `[a-z][a-z0-9_]*`, at most 40 characters, no reserved word.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -84,32 +83,15 @@ pub(crate) fn is_identifier(text: &str) -> bool {
         && text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_')
 }
 
-impl Serialize for Name {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&self.0)
-    }
-}
+as_text!(Name, "a name, such as \"old\"");
 
-impl<'de> Deserialize<'de> for Name {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        read_text(deserializer, "a name, such as \"old\"")
-    }
-}
-
-impl schemars::JsonSchema for Name {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "Name".into()
-    }
-
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        let mut schema = text_form("^[a-z][a-z0-9_]{0,39}$");
-        let description = "A name for nodes or for a moment: a lower-case letter, then lower-case letters, digits and `_`, at \
-                           most 40 characters. Words that have a meaning as a target, such as `leader`, are none.";
-        schema.insert("description".into(), description.into());
-        schema.insert("not".into(), serde_json::json!({ "enum": RESERVED }));
-        schema
-    }
-}
+schema!(Name, {
+    "type": "string",
+    "pattern": "^[a-z][a-z0-9_]{0,39}$",
+    "description": "A name for nodes or for a moment: a lower-case letter, then lower-case letters, digits and `_`, at \
+                    most 40 characters. Words that have a meaning as a target, such as `leader`, are none.",
+    "not": { "enum": RESERVED },
+});
 
 #[cfg(test)]
 mod tests {

@@ -1,7 +1,7 @@
 //! Node numbers as keys of objects.
 
+use crate::form::{as_text, text_form};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 /// A node number as the key of an object: `"2"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -25,17 +25,7 @@ impl core::str::FromStr for NodeKey {
     }
 }
 
-impl Serialize for NodeKey {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
-}
-
-impl<'de> Deserialize<'de> for NodeKey {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        crate::form::read_text(deserializer, "the number of a node as text, such as \"2\"")
-    }
-}
+as_text!(NodeKey, "the number of a node as text, such as \"2\"");
 
 impl JsonSchema for NodeKey {
     fn inline_schema() -> bool {
@@ -47,6 +37,6 @@ impl JsonSchema for NodeKey {
     }
 
     fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        crate::form::text_form("^(0|[1-9][0-9]{0,2})$")
+        text_form("^(0|[1-9][0-9]{0,2})$")
     }
 }

@@ -2,8 +2,8 @@
 //!
 //! A preset is resolved while a file is read, and is never written. So a capsule keeps its meaning when a preset changes.
 
+use crate::form::read_forms;
 use crate::raft::RaftOptions;
-use core::fmt;
 use serde::de::value::StrDeserializer;
 use serde::de::{DeserializeSeed, Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, forward_to_deserialize_any};
@@ -46,35 +46,22 @@ impl Serialize for RaftOptions {
     }
 }
 
-impl<'de> Deserialize<'de> for RaftOptions {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(OptionsVisitor)
+read_forms!(RaftOptions, "struct RaftOptions", object = |map| read_options(map),);
+
+/// Reads the options, and takes those that are not given from the preset.
+fn read_options<'de, A: MapAccess<'de>>(map: A) -> Result<RaftOptions, A::Error> {
+    let mut entries = Entries { map, known: &[], given: Vec::new(), preset: None };
+    let options = RaftOptions::deserialize(&mut entries)?;
+    let Some(Preset::Production) = entries.preset else { return Ok(options) };
+    let (mut own, mut merged) = (fields_of(&options), fields_of(&RaftOptions::production()));
+    for key in entries.given {
+        // An option that is not written has its default.
+        match own.remove(key) {
+            Some(value) => merged.insert(key.to_owned(), value),
+            None => merged.remove(key),
+        };
     }
-}
-
-struct OptionsVisitor;
-
-impl<'de> Visitor<'de> for OptionsVisitor {
-    type Value = RaftOptions;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("struct RaftOptions")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<RaftOptions, A::Error> {
-        let mut entries = Entries { map, known: &[], given: Vec::new(), preset: None };
-        let options = RaftOptions::deserialize(&mut entries)?;
-        let Some(Preset::Production) = entries.preset else { return Ok(options) };
-        let (mut own, mut merged) = (fields_of(&options), fields_of(&RaftOptions::production()));
-        for key in entries.given {
-            // An option that is not written has its default.
-            match own.remove(key) {
-                Some(value) => merged.insert(key.to_owned(), value),
-                None => merged.remove(key),
-            };
-        }
-        RaftOptions::deserialize(Value::Object(merged)).map_err(A::Error::custom)
-    }
+    RaftOptions::deserialize(Value::Object(merged)).map_err(A::Error::custom)
 }
 
 /// Passes all entries except the preset to the derived reader. Nothing is buffered, so errors keep their positions.

@@ -1,10 +1,10 @@
 //! The seed of a run.
 
-use crate::form::text_form;
+use crate::form::{read_forms, schema, text_form};
 use core::fmt;
 use core::str::FromStr;
-use serde::de::{Error, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::de::Error;
+use serde::{Serialize, Serializer};
 
 /// The seed of a run. Written `0x2a`; read from decimal (`42`), hexadecimal (`0x2a`) or a 40-digit git hash, of which
 /// the first 16 digits count.
@@ -45,49 +45,26 @@ impl Serialize for Seed {
     }
 }
 
-impl<'de> Deserialize<'de> for Seed {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct SeedVisitor;
-        impl Visitor<'_> for SeedVisitor {
-            type Value = Seed;
+read_forms!(
+    Seed,
+    EXPECTED,
+    text = |text| text.parse().map_err(Error::custom),
+    number = |number| match number {
+        0..=NUMBER_MAX => Ok(Seed(number)),
+        _ => Err(Error::custom(format!(
+            "`{number}` is above 2^53, where JSON numbers lose digits: expected text, \"{number}\""
+        ))),
+    },
+);
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(EXPECTED)
-            }
-
-            fn visit_str<E: Error>(self, text: &str) -> Result<Seed, E> {
-                text.parse().map_err(E::custom)
-            }
-
-            fn visit_u64<E: Error>(self, number: u64) -> Result<Seed, E> {
-                if number > NUMBER_MAX {
-                    return Err(E::custom(format!(
-                        "`{number}` is above 2^53, where JSON numbers lose digits: expected text, \"{number}\""
-                    )));
-                }
-                Ok(Seed(number))
-            }
-        }
-        deserializer.deserialize_any(SeedVisitor)
-    }
-}
-
-impl schemars::JsonSchema for Seed {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "Seed".into()
-    }
-
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        schemars::json_schema!({
-            "description": "The seed of a run: decimal, hexadecimal with 0x, or a 40-digit git hash (its first 16 \
-                            digits count). Numbers above 2^53 must be text.",
-            "anyOf": [
-                text_form("^(0x[0-9a-fA-F]{1,16}|[0-9]{1,20}|[0-9a-fA-F]{40})$"),
-                { "type": "integer", "minimum": 0, "maximum": NUMBER_MAX },
-            ],
-        })
-    }
-}
+schema!(Seed, {
+    "description": "The seed of a run: decimal, hexadecimal with 0x, or a 40-digit git hash (its first 16 \
+                    digits count). Numbers above 2^53 must be text.",
+    "anyOf": [
+        text_form("^(0x[0-9a-fA-F]{1,16}|[0-9]{1,20}|[0-9a-fA-F]{40})$"),
+        { "type": "integer", "minimum": 0, "maximum": NUMBER_MAX },
+    ],
+});
 
 #[cfg(test)]
 mod tests {

@@ -4,12 +4,10 @@
 //! or [`tagged`] implement the traits with them. Nothing is buffered, so a reader that tracks positions in the file
 //! (`read::located`) can still report them.
 
-use core::fmt;
+use crate::form::read_forms;
 use core::marker::PhantomData;
 use serde::de::value::{MapAccessDeserializer, MapDeserializer, StrDeserializer};
-use serde::de::{
-    DeserializeSeed, EnumAccess, Error, IgnoredAny, MapAccess, SeqAccess, VariantAccess, Visitor,
-};
+use serde::de::{DeserializeSeed, EnumAccess, Error, IgnoredAny, MapAccess, VariantAccess, Visitor};
 use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 
 /// Implements `Serialize` and `Deserialize` for a struct with a full form and a short one.
@@ -26,38 +24,20 @@ macro_rules! shorthand {
             }
         }
 
-        impl<'de> serde::Deserialize<'de> for $type {
-            fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                struct ShortVisitor;
-                impl<'de> serde::de::Visitor<'de> for ShortVisitor {
-                    type Value = $type;
-
-                    fn expecting(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-                        f.write_str($expected)
-                    }
-
-                    fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<$type, E> {
-                        let number = serde::de::IntoDeserializer::into_deserializer(number);
-                        <$short as serde::Deserialize>::deserialize(number).map(|$value| $make)
-                    }
-
-                    fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<$type, E> {
-                        let text = serde::de::IntoDeserializer::into_deserializer(text);
-                        <$short as serde::Deserialize>::deserialize(text).map(|$value| $make)
-                    }
-
-                    fn visit_seq<A: serde::de::SeqAccess<'de>>(self, items: A) -> Result<$type, A::Error> {
-                        let items = serde::de::value::SeqAccessDeserializer::new(items);
-                        <$short as serde::Deserialize>::deserialize(items).map(|$value| $make)
-                    }
-
-                    fn visit_map<A: serde::de::MapAccess<'de>>(self, map: A) -> Result<$type, A::Error> {
-                        <$type>::deserialize(serde::de::value::MapAccessDeserializer::new(map))
-                    }
-                }
-                deserializer.deserialize_any(ShortVisitor)
-            }
-        }
+        $crate::form::read_forms!(
+            $type,
+            $expected,
+            number = |number| {
+                let number = serde::de::IntoDeserializer::into_deserializer(number);
+                <$short as serde::Deserialize>::deserialize(number).map(|$value| $make)
+            },
+            text = |text| {
+                let text = serde::de::IntoDeserializer::into_deserializer(text);
+                <$short as serde::Deserialize>::deserialize(text).map(|$value| $make)
+            },
+            list = |items| <$short as serde::Deserialize>::deserialize(items).map(|$value| $make),
+            object = |map| <$type>::deserialize(serde::de::value::MapAccessDeserializer::new(map)),
+        );
     };
 }
 
@@ -70,27 +50,12 @@ macro_rules! tagged {
             }
         }
 
-        impl<'de> serde::Deserialize<'de> for $type {
-            fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                struct TagVisitor;
-                impl<'de> serde::de::Visitor<'de> for TagVisitor {
-                    type Value = $type;
-
-                    fn expecting(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-                        f.write_str($expected)
-                    }
-
-                    fn visit_str<E: serde::de::Error>(self, word: &str) -> Result<$type, E> {
-                        <$type>::deserialize($crate::shorthand::Word::new(word))
-                    }
-
-                    fn visit_map<A: serde::de::MapAccess<'de>>(self, map: A) -> Result<$type, A::Error> {
-                        <$type>::deserialize($crate::shorthand::Single::new(map, $expected))
-                    }
-                }
-                deserializer.deserialize_any(TagVisitor)
-            }
-        }
+        $crate::form::read_forms!(
+            $type,
+            $expected,
+            text = |word| <$type>::deserialize($crate::shorthand::Word::new(word)),
+            object = |map| <$type>::deserialize($crate::shorthand::Single::new(map, $expected)),
+        );
     };
 }
 
@@ -276,34 +241,16 @@ impl<'de> DeserializeSeed<'de> for NoMore {
 /// The value of a unit variant: `{}` or null.
 struct Nothing;
 
-impl<'de> Deserialize<'de> for Nothing {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct NothingVisitor;
-        impl<'de> Visitor<'de> for NothingVisitor {
-            type Value = Nothing;
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NoFields {}
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an empty object: it takes no options")
-            }
-
-            fn visit_unit<E: Error>(self) -> Result<Nothing, E> {
-                Ok(Nothing)
-            }
-
-            fn visit_seq<A: SeqAccess<'de>>(self, _: A) -> Result<Nothing, A::Error> {
-                Err(A::Error::invalid_type(serde::de::Unexpected::Seq, &self))
-            }
-
-            fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Nothing, A::Error> {
-                #[derive(Deserialize)]
-                #[serde(deny_unknown_fields)]
-                struct NoFields {}
-                NoFields::deserialize(MapAccessDeserializer::new(map)).map(|NoFields {}| Nothing)
-            }
-        }
-        deserializer.deserialize_any(NothingVisitor)
-    }
-}
+read_forms!(
+    Nothing,
+    "an empty object: it takes no options",
+    null = |()| Ok(Nothing),
+    object = |map| NoFields::deserialize(MapAccessDeserializer::new(map)).map(|NoFields {}| Nothing),
+);
 
 /// Makes the schema of a full form accept `short` too, with the description outside.
 pub(crate) fn or(schema: &mut schemars::Schema, short: &serde_json::Value) {

@@ -1,12 +1,9 @@
 //! Signed values of clocks: drift and jumps.
 
-use crate::form::{read_text, text_form};
+use crate::form::{as_text, schema};
 use core::fmt;
 use core::str::FromStr;
-use schemars::{JsonSchema, Schema, SchemaGenerator};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sim_core::{Ratio, Span};
-use std::borrow::Cow;
 
 /// How much faster a clock runs than true time, in millionths; slower if negative. Written `"2%"` or `"-0.5%"`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -113,47 +110,19 @@ fn signed(text: &str) -> (bool, &str) {
     }
 }
 
-/// Implements serialization and the schema of a value written as text.
-macro_rules! as_text {
-    ($type:ident, $expected:literal, $pattern:literal, $description:literal) => {
-        impl Serialize for $type {
-            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                serializer.collect_str(self)
-            }
-        }
+as_text!(Drift, "a signed percentage, such as \"2%\" or \"-0.5%\"");
+schema!(Drift, {
+    "type": "string",
+    "pattern": "^[+-]?[0-9]{1,3}(\\.[0-9]+)?%$",
+    "description": "How much faster a clock runs than true time, slower if negative: `\"2%\"`, `\"-0.5%\"`.",
+});
 
-        impl<'de> Deserialize<'de> for $type {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                read_text(deserializer, $expected)
-            }
-        }
-
-        impl JsonSchema for $type {
-            fn schema_name() -> Cow<'static, str> {
-                stringify!($type).into()
-            }
-
-            fn json_schema(_: &mut SchemaGenerator) -> Schema {
-                let mut schema = text_form($pattern);
-                schema.insert("description".to_owned(), $description.into());
-                schema
-            }
-        }
-    };
-}
-
-as_text!(
-    Drift,
-    "a signed percentage, such as \"2%\" or \"-0.5%\"",
-    "^[+-]?[0-9]{1,3}(\\.[0-9]+)?%$",
-    "How much faster a clock runs than true time, slower if negative: `\"2%\"`, `\"-0.5%\"`."
-);
-as_text!(
-    Jump,
-    "a signed duration with its unit, such as \"5s\" or \"-200ms\"",
-    "^[+-]?[0-9]+(\\.[0-9]+)?(d|h|min|s|ms|us|ns)$",
-    "How far a clock jumps, backwards if negative: `\"5s\"`, `\"-200ms\"`."
-);
+as_text!(Jump, "a signed duration with its unit, such as \"5s\" or \"-200ms\"");
+schema!(Jump, {
+    "type": "string",
+    "pattern": "^[+-]?[0-9]+(\\.[0-9]+)?(d|h|min|s|ms|us|ns)$",
+    "description": "How far a clock jumps, backwards if negative: `\"5s\"`, `\"-200ms\"`.",
+});
 
 #[cfg(test)]
 mod tests {

@@ -2,7 +2,7 @@
 
 use crate::check::Checker;
 use crate::defaults::{is_within_default, is_yes, within_default, yes};
-use crate::form::{read_text, text_form};
+use crate::form::{as_text, schema};
 use crate::name::Name;
 use crate::shorthand::{or, shorthand, tagged};
 use crate::steps::links::or_target;
@@ -11,7 +11,7 @@ use crate::target::Target;
 use core::fmt;
 use core::str::FromStr;
 use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
 /// A key of the key-value store: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload; any other name is a
@@ -60,31 +60,14 @@ impl FromStr for Key {
     }
 }
 
-impl Serialize for Key {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&self.0)
-    }
-}
+as_text!(Key, "a key, such as \"x\"");
 
-impl<'de> Deserialize<'de> for Key {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        read_text(deserializer, "a key, such as \"x\"")
-    }
-}
-
-impl JsonSchema for Key {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "Key".into()
-    }
-
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        let mut schema = text_form("^[a-z0-9_]{1,40}$");
-        let description = "A key: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload, any other \
-                           name a key of its own.";
-        schema.insert("description".to_owned(), description.into());
-        schema
-    }
-}
+schema!(Key, {
+    "type": "string",
+    "pattern": "^[a-z0-9_]{1,40}$",
+    "description": "A key: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload, any other \
+                    name a key of its own.",
+});
 
 /// The operation of a call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,14 +1,14 @@
 //! Steps that slow down, fill, damage and wipe disks.
 
 use crate::defaults::{is_one, is_yes, one, yes};
+use crate::form::{read_forms, schema};
 use crate::shorthand::shorthand;
 use crate::steps::links::or_target;
 use crate::steps::on_nodes;
 use crate::target::Target;
-use core::fmt;
 use schemars::JsonSchema;
-use serde::de::{Error, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::de::{Error, Unexpected};
+use serde::{Deserialize, Serialize, Serializer};
 use sim_core::Latency;
 
 /// A file of a node.
@@ -110,43 +110,22 @@ impl Serialize for FilePlace {
     }
 }
 
-impl<'de> Deserialize<'de> for FilePlace {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct PlaceVisitor;
-        impl Visitor<'_> for PlaceVisitor {
-            type Value = FilePlace;
+const PLACE: &str = "an offset in bytes, or \"random\"";
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an offset in bytes, or \"random\"")
-            }
+read_forms!(
+    FilePlace,
+    PLACE,
+    number = |offset| Ok(FilePlace::Offset(offset)),
+    text = |word| match word {
+        "random" => Ok(FilePlace::Random),
+        other => Err(Error::invalid_value(Unexpected::Str(other), &PLACE)),
+    },
+);
 
-            fn visit_u64<E: Error>(self, offset: u64) -> Result<FilePlace, E> {
-                Ok(FilePlace::Offset(offset))
-            }
-
-            fn visit_str<E: Error>(self, word: &str) -> Result<FilePlace, E> {
-                match word {
-                    "random" => Ok(FilePlace::Random),
-                    other => Err(E::invalid_value(serde::de::Unexpected::Str(other), &self)),
-                }
-            }
-        }
-        deserializer.deserialize_any(PlaceVisitor)
-    }
-}
-
-impl JsonSchema for FilePlace {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "FilePlace".into()
-    }
-
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        schemars::json_schema!({
-            "description": "A place in a file: an offset in bytes, or a random one.",
-            "anyOf": [{ "type": "integer", "minimum": 0 }, { "enum": ["random"] }],
-        })
-    }
-}
+schema!(FilePlace, {
+    "description": "A place in a file: an offset in bytes, or a random one.",
+    "anyOf": [{ "type": "integer", "minimum": 0 }, { "enum": ["random"] }],
+});
 
 /// Flips bits of durable data. The node notices when it reads the data at its next start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

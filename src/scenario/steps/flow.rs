@@ -2,14 +2,15 @@
 
 use crate::check::Checker;
 use crate::defaults::{is_one, is_within_default, one, within_default};
+use crate::form::read_forms;
 use crate::name::Name;
 use crate::predicate::Predicate;
 use crate::shorthand::{or, shorthand};
 use crate::steps::{Sleep, Step, StepValue};
 use crate::target::Target;
-use core::fmt;
 use schemars::JsonSchema;
-use serde::de::{DeserializeSeed, Error, MapAccess, Visitor};
+use serde::de::value::StrDeserializer;
+use serde::de::{DeserializeSeed, Error, MapAccess};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sim_core::Span;
 
@@ -41,39 +42,29 @@ impl Serialize for Assert {
 /// The keys of [`Assert`] besides the names of predicates.
 const ASSERT_KEYS: &[&str] = &["that", "bind"];
 
-impl<'de> Deserialize<'de> for Assert {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct AssertVisitor;
-        impl<'de> Visitor<'de> for AssertVisitor {
-            type Value = Assert;
+read_forms!(
+    Assert,
+    "a predicate, or an object with `that`",
+    text =
+        |word| Deserialize::deserialize(StrDeserializer::new(word)).map(|that| Assert { that, bind: None }),
+    object = |map| read_assert(map),
+);
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a predicate, or an object with `that`")
-            }
-
-            fn visit_str<E: Error>(self, word: &str) -> Result<Assert, E> {
-                let word = serde::de::IntoDeserializer::into_deserializer(word);
-                <Predicate as Deserialize>::deserialize(word).map(|that| Assert { that, bind: None })
-            }
-
-            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Assert, A::Error> {
-                let (mut that, mut bind, mut bare) = (None, None, false);
-                while let Some(key) = map.next_key_seed(AssertKey { bare })? {
-                    match key.as_str() {
-                        "that" => that = Some(map.next_value()?),
-                        "bind" => bind = Some(map.next_value()?),
-                        _ => {
-                            bare = true;
-                            that = Some(map.next_value_seed(Tagged(&key))?);
-                        }
-                    }
-                }
-                let that = that.ok_or_else(|| A::Error::missing_field("that"))?;
-                Ok(Assert { that, bind })
+/// Reads an object with `that`, or a bare predicate.
+fn read_assert<'de, A: MapAccess<'de>>(mut map: A) -> Result<Assert, A::Error> {
+    let (mut that, mut bind, mut bare) = (None, None, false);
+    while let Some(key) = map.next_key_seed(AssertKey { bare })? {
+        match key.as_str() {
+            "that" => that = Some(map.next_value()?),
+            "bind" => bind = Some(map.next_value()?),
+            _ => {
+                bare = true;
+                that = Some(map.next_value_seed(Tagged(&key))?);
             }
         }
-        deserializer.deserialize_any(AssertVisitor)
     }
+    let that = that.ok_or_else(|| A::Error::missing_field("that"))?;
+    Ok(Assert { that, bind })
 }
 
 /// Reads a key of [`Assert`] or the name of a predicate, and refuses further keys after the latter.

@@ -3,6 +3,7 @@
 use crate::answer::Answer;
 use crate::check::Checker;
 use crate::defaults::{is_leader, leader};
+use crate::form::{read_forms, read_text, schema, text_form};
 use crate::shorthand::{or, shorthand};
 use crate::steps::links::or_target;
 use crate::steps::{StepValue, on_nodes};
@@ -10,7 +11,7 @@ use crate::target::Target;
 use core::fmt;
 use core::str::FromStr;
 use schemars::JsonSchema;
-use serde::de::{Error, SeqAccess, Visitor};
+use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeSet;
 
@@ -80,55 +81,30 @@ impl Serialize for MemberChanges {
     }
 }
 
-impl<'de> Deserialize<'de> for MemberChanges {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct ChangesVisitor;
-        impl<'de> Visitor<'de> for ChangesVisitor {
-            type Value = MemberChanges;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                write!(f, "{CHANGE}, or a list of changes")
-            }
-
-            fn visit_str<E: Error>(self, text: &str) -> Result<MemberChanges, E> {
-                text.parse().map(|change| MemberChanges(vec![change])).map_err(E::custom)
-            }
-
-            fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<MemberChanges, A::Error> {
-                let mut changes = Vec::new();
-                while let Some(OneChange(change)) = items.next_element()? {
-                    changes.push(change);
-                }
-                Ok(MemberChanges(changes))
-            }
-        }
-        deserializer.deserialize_any(ChangesVisitor)
-    }
-}
+read_forms!(
+    MemberChanges,
+    format_args!("{CHANGE}, or a list of changes"),
+    text = |text| text.parse().map(|change| MemberChanges(vec![change])).map_err(Error::custom),
+    list =
+        |items| Ok(MemberChanges(Vec::deserialize(items)?.into_iter().map(|OneChange(one)| one).collect())),
+);
 
 /// A change in a list.
 struct OneChange(MemberChange);
 
 impl<'de> Deserialize<'de> for OneChange {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        crate::form::read_text(deserializer, CHANGE).map(Self)
+        read_text(deserializer, CHANGE).map(Self)
     }
 }
 
-impl JsonSchema for MemberChanges {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "MemberChanges".into()
-    }
+const CHANGE_PATTERN: &str = "^ *(\\+|-|learner *\\+).+$";
 
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        let one = crate::form::text_form("^ *(\\+|-|learner *\\+).+$");
-        schemars::json_schema!({
-            "description": "Changes that are made together: `\"+4\"` (a voter), `\"learner +5\"`, `\"-1\"`, or a list of them. \
-                            Any target may follow the sign: `\"-leader\"`, `\"+spare\"`.",
-            "anyOf": [one, { "type": "array", "items": one, "minItems": 1 }],
-        })
-    }
-}
+schema!(MemberChanges, {
+    "description": "Changes that are made together: `\"+4\"` (a voter), `\"learner +5\"`, `\"-1\"`, or a list of them. \
+                    Any target may follow the sign: `\"-leader\"`, `\"+spare\"`.",
+    "anyOf": [text_form(CHANGE_PATTERN), { "type": "array", "items": text_form(CHANGE_PATTERN), "minItems": 1 }],
+});
 
 /// How a cluster changes from one configuration to the next.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]

@@ -1,15 +1,15 @@
 //! Steps that deliver, drop, duplicate and reorder messages in flight.
 
 use crate::check::Checker;
+use crate::form::{read_forms, schema};
 use crate::message_kind::MessageKind;
 use crate::shorthand::shorthand;
 use crate::steps::StepValue;
 use crate::steps::links::or_target;
 use crate::target::Target;
-use core::fmt;
 use schemars::JsonSchema;
-use serde::de::{Error, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::de::{Error, Unexpected};
+use serde::{Deserialize, Serialize, Serializer};
 
 /// Delivers one held message now: the oldest that matches.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -86,48 +86,25 @@ impl Serialize for HowMany {
     }
 }
 
-impl<'de> Deserialize<'de> for HowMany {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct HowManyVisitor;
-        impl Visitor<'_> for HowManyVisitor {
-            type Value = HowMany;
+read_forms!(
+    HowMany,
+    HOW_MANY,
+    // A larger number gets the usual message about its range.
+    number = |number| Ok(HowMany::Count(u32::try_from(number).unwrap_or(u32::MAX))),
+    text = |word| match word {
+        "all" => Ok(HowMany::All),
+        "until_quiet" => Ok(HowMany::UntilQuiet),
+        other => Err(Error::invalid_value(Unexpected::Str(other), &HOW_MANY)),
+    },
+);
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(HOW_MANY)
-            }
-
-            fn visit_u64<E: Error>(self, number: u64) -> Result<HowMany, E> {
-                // A larger number gets the usual message about its range.
-                Ok(HowMany::Count(u32::try_from(number).unwrap_or(u32::MAX)))
-            }
-
-            fn visit_str<E: Error>(self, word: &str) -> Result<HowMany, E> {
-                match word {
-                    "all" => Ok(HowMany::All),
-                    "until_quiet" => Ok(HowMany::UntilQuiet),
-                    other => Err(E::invalid_value(serde::de::Unexpected::Str(other), &self)),
-                }
-            }
-        }
-        deserializer.deserialize_any(HowManyVisitor)
-    }
-}
-
-impl JsonSchema for HowMany {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "HowMany".into()
-    }
-
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        schemars::json_schema!({
-            "description": "How many messages: a number, 1 to 100000, or a word.",
-            "anyOf": [
-                { "type": "integer", "minimum": 1, "maximum": 100_000 },
-                { "enum": ["all", "until_quiet"] },
-            ],
-        })
-    }
-}
+schema!(HowMany, {
+    "description": "How many messages: a number, 1 to 100000, or a word.",
+    "anyOf": [
+        { "type": "integer", "minimum": 1, "maximum": 100_000 },
+        { "enum": ["all", "until_quiet"] },
+    ],
+});
 
 /// Delivers held messages now, the oldest first. An empty object matches all messages held now.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,15 +1,15 @@
 //! Steps that crash nodes and set clocks.
 
 use crate::clocks::SetClock;
+use crate::form::{read_forms, schema};
 use crate::shorthand::shorthand;
 use crate::steps::links::or_target;
 use crate::steps::on_nodes;
 use crate::storage::Keep;
 use crate::target::Target;
-use core::fmt;
 use schemars::JsonSchema;
-use serde::de::{Error, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::de::Error;
+use serde::{Deserialize, Serialize, Serializer};
 
 /// Crashes nodes: they lose their memory and, by default, writes that are not durable. A target, or an object with `nodes`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -64,49 +64,27 @@ impl Serialize for OperationRef {
     }
 }
 
-impl<'de> Deserialize<'de> for OperationRef {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct OperationVisitor;
-        impl Visitor<'_> for OperationVisitor {
-            type Value = OperationRef;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(OPERATION)
-            }
-
-            fn visit_u64<E: Error>(self, number: u64) -> Result<OperationRef, E> {
-                Ok(OperationRef::Number(number))
-            }
-
-            fn visit_str<E: Error>(self, text: &str) -> Result<OperationRef, E> {
-                if text == "next" {
-                    return Ok(OperationRef::Coming(1));
-                }
-                let digits =
-                    text.strip_prefix('+').filter(|digits| digits.bytes().all(|b| b.is_ascii_digit()));
-                let count = digits.and_then(|digits| digits.parse().ok());
-                count
-                    .map(OperationRef::Coming)
-                    .ok_or_else(|| E::custom(format!("`{text}` is no operation: expected {OPERATION}")))
-            }
+read_forms!(
+    OperationRef,
+    OPERATION,
+    number = |number| Ok(OperationRef::Number(number)),
+    text = |text| {
+        if text == "next" {
+            return Ok(OperationRef::Coming(1));
         }
-        deserializer.deserialize_any(OperationVisitor)
-    }
-}
+        let digits = text.strip_prefix('+').filter(|digits| digits.bytes().all(|b| b.is_ascii_digit()));
+        let count = digits.and_then(|digits| digits.parse().ok());
+        count
+            .map(OperationRef::Coming)
+            .ok_or_else(|| Error::custom(format!("`{text}` is no operation: expected {OPERATION}")))
+    },
+);
 
-impl JsonSchema for OperationRef {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "OperationRef".into()
-    }
-
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        schemars::json_schema!({
-            "description": "A file operation: its number from 1, \"next\", or the k-th from now, \
-                            such as \"+3\".",
-            "anyOf": [{ "type": "integer", "minimum": 1 }, { "type": "string", "pattern": "^(next|\\+[0-9]+)$" }],
-        })
-    }
-}
+schema!(OperationRef, {
+    "description": "A file operation: its number from 1, \"next\", or the k-th from now, \
+                    such as \"+3\".",
+    "anyOf": [{ "type": "integer", "minimum": 1 }, { "type": "string", "pattern": "^(next|\\+[0-9]+)$" }],
+});
 
 /// When a node crashes, relative to an operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]

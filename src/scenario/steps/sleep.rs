@@ -1,11 +1,8 @@
 //! How long to sleep.
 
-use crate::form::with_expected;
-use core::fmt;
-use schemars::JsonSchema;
-use serde::de::value::SeqAccessDeserializer;
-use serde::de::{Error, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use crate::form::{read_forms, schema, with_expected};
+use serde::de::Error;
+use serde::{Deserialize, Serialize, Serializer};
 use sim_core::{Span, SpanError};
 
 /// How long to sleep: a duration, or a range for a random one.
@@ -26,45 +23,21 @@ impl Serialize for Sleep {
     }
 }
 
-impl<'de> Deserialize<'de> for Sleep {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        const EXPECTED: &str =
-            "a duration with its unit, such as \"150ms\", or a range, such as [\"10ms\", \"500ms\"]";
-        struct SleepVisitor;
-        impl<'de> Visitor<'de> for SleepVisitor {
-            type Value = Sleep;
+const EXPECTED: &str =
+    "a duration with its unit, such as \"150ms\", or a range, such as [\"10ms\", \"500ms\"]";
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(
-                    "a duration with its unit, such as \"150ms\", or a range, such as [\"10ms\", \"500ms\"]",
-                )
-            }
+read_forms!(
+    Sleep,
+    EXPECTED,
+    text = |text| text
+        .parse()
+        .map(Sleep::For)
+        .map_err(|error: SpanError| Error::custom(with_expected(&error, EXPECTED))),
+    list = |range| <(Span, Span)>::deserialize(range)
+        .map(|(shortest, longest)| Sleep::Between(shortest, longest)),
+);
 
-            fn visit_str<E: Error>(self, text: &str) -> Result<Sleep, E> {
-                text.parse()
-                    .map(Sleep::For)
-                    .map_err(|error: SpanError| E::custom(with_expected(&error, EXPECTED)))
-            }
-
-            fn visit_seq<A: SeqAccess<'de>>(self, items: A) -> Result<Sleep, A::Error> {
-                let range = <(Span, Span)>::deserialize(SeqAccessDeserializer::new(items));
-                range.map(|(shortest, longest)| Sleep::Between(shortest, longest))
-            }
-        }
-        deserializer.deserialize_any(SleepVisitor)
-    }
-}
-
-impl JsonSchema for Sleep {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "Sleep".into()
-    }
-
-    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        let (one, pair) = (<Span>::json_schema(generator), <(Span, Span)>::json_schema(generator));
-        schemars::json_schema!({
-            "description": "Lets time pass: a duration, or a range for a random one.",
-            "anyOf": [one, pair],
-        })
-    }
-}
+schema!(Sleep, |generator| {
+    "description": "Lets time pass: a duration, or a range for a random one.",
+    "anyOf": [Span::json_schema(generator), <(Span, Span)>::json_schema(generator)],
+});

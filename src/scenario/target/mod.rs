@@ -4,10 +4,11 @@ mod parse;
 #[cfg(test)]
 mod tests;
 
+use crate::form::read_forms;
 use crate::name::Name;
 use core::fmt;
-use serde::de::{Error, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::de::Error;
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
 
 /// A set of nodes or clients, resolved each time it is used. See [`Target::GRAMMAR`] for its forms.
@@ -232,35 +233,13 @@ impl Serialize for Target {
     }
 }
 
-impl<'de> Deserialize<'de> for Target {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct TargetVisitor;
-        impl<'de> Visitor<'de> for TargetVisitor {
-            type Value = Target;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(Target::USUAL)
-            }
-
-            fn visit_u64<E: Error>(self, number: u64) -> Result<Target, E> {
-                parse::node_number(&number.to_string()).map(Target::Node).map_err(E::custom)
-            }
-
-            fn visit_str<E: Error>(self, text: &str) -> Result<Target, E> {
-                text.parse().map_err(E::custom)
-            }
-
-            fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Target, A::Error> {
-                let mut list = Vec::new();
-                while let Some(item) = items.next_element()? {
-                    list.push(item);
-                }
-                Ok(Target::List(list))
-            }
-        }
-        deserializer.deserialize_any(TargetVisitor)
-    }
-}
+read_forms!(
+    Target,
+    Target::USUAL,
+    number = |number| parse::node_number(&number.to_string()).map(Target::Node).map_err(Error::custom),
+    text = |text| text.parse().map_err(Error::custom),
+    list = |items| Vec::deserialize(items).map(Target::List),
+);
 
 /// Turns the variants and their documentation ("`up`: every node that …") into the accepted forms with their meaning.
 fn forms(schema: &mut schemars::Schema) {
