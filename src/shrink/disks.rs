@@ -5,7 +5,7 @@
 //! still makes no progress, only the disks are at fault, and the scenario is as short as it can be.
 
 use super::plan::{Form, Plan};
-use super::reducer::Reducer;
+use super::reducer::{Reducer, SEEDS};
 use crate::cluster_state::{ClusterState, LogState, NodeState};
 use crate::execute::Limits;
 use crate::execute::build::disks;
@@ -39,7 +39,6 @@ pub(super) fn as_initial_state(
     scenario: &Scenario,
     ending: Stamp,
     limits: Limits,
-    seeds: u64,
 ) -> Option<Plan> {
     let mut cluster = ClusterState::new(scenario.nodes);
     for (node, disk) in disks::beginnings(scenario) {
@@ -63,7 +62,7 @@ pub(super) fn as_initial_state(
     // The first candidate is random, and was decided before `ending`.
     candidates.into_iter().find_map(|header| {
         let plan = Plan { form: Form::Timed, header, events: Vec::new(), over: Span::ZERO };
-        reducer.fails_with_some_seed(&plan, limits, seeds)
+        reducer.fails_with_some_seed(&plan, limits, SEEDS)
     })
 }
 
@@ -197,7 +196,7 @@ fn attempt(reducer: &mut Reducer, plan: &mut Plan, change: impl FnOnce(&mut Stat
         return false;
     }
     let limits = reducer.limits;
-    reducer.fails_with_some_seed(&candidate, limits, super::reducer::SEEDS).map(|done| *plan = done).is_some()
+    reducer.fails_with_some_seed(&candidate, limits, SEEDS).map(|done| *plan = done).is_some()
 }
 
 /// Returns the last index of all logs.

@@ -90,9 +90,6 @@ const GOOD_ENOUGH: u64 = 2;
 /// The faults and commands of a longer result are tried again with random deliveries.
 const RERANDOMIZE_MIN: u64 = 20;
 
-/// The number of other seeds to try with the final disks of a result. The result is short, so this is cheap.
-const SEEDS_OF_END: u64 = 50;
-
 /// A run this many times longer than another result is unlikely to shrink to less.
 const MUCH_LONGER: u64 = 10;
 
@@ -225,9 +222,7 @@ impl Search {
         if self.reducer.property == Property::Convergence
             && let Some(ending) = run.outcome.ending
         {
-            if let Some(plan) =
-                disks::as_initial_state(&mut self.reducer, scenario, ending, no_longer, reducer::SEEDS)
-            {
+            if let Some(plan) = disks::as_initial_state(&mut self.reducer, scenario, ending, no_longer) {
                 let plan = self.reducer.with_lowest_limit(plan);
                 self.reducer.reduce(vec![plan], &ORDERS[..1], &mut reproductions);
             }
@@ -260,14 +255,13 @@ impl Search {
             self.reducer.reduce(forms(scenario, run), ways, &mut reproductions);
         }
         reproductions.sort_by_key(Reproduction::rank);
-        for improve in [Self::start_from_disks, Self::by_hand, Self::in_smaller_cluster] {
-            if let Some(plan) = reproductions.first().and_then(|shortest| improve(self, no_longer, shortest))
-            {
-                let mut shorter = Vec::new();
-                self.reducer.reduce(vec![plan], &ORDERS[..1], &mut shorter);
-                reproductions.extend(shorter);
-                reproductions.sort_by_key(Reproduction::rank);
-            }
+        if let Some(plan) =
+            reproductions.first().and_then(|shortest| self.in_smaller_cluster(no_longer, shortest))
+        {
+            let mut shorter = Vec::new();
+            self.reducer.reduce(vec![plan], &ORDERS[..1], &mut shorter);
+            reproductions.extend(shorter);
+            reproductions.sort_by_key(Reproduction::rank);
         }
         self.rerandomized(&mut reproductions);
         // Only a livelock needs this check.
@@ -282,28 +276,6 @@ impl Search {
             return Ok(Some(Shrunk { scenario, outcome, size, before, replays, is_minimal }));
         }
         Ok(None)
-    }
-
-    /// Starts the shortest reproduction of a cluster without progress from its final disks: the steps before that are then not
-    /// needed.
-    fn start_from_disks(&mut self, limits: Limits, shortest: &Reproduction) -> Option<Plan> {
-        let Reproduction { plan, outcome, size, .. } = shortest;
-        let ending = outcome
-            .ending
-            .filter(|_| self.reducer.makes_no_progress() && size.events() > disks::size(&plan.header))?;
-        disks::as_initial_state(&mut self.reducer, &plan.scenario(), ending, limits, SEEDS_OF_END)
-    }
-
-    /// Writes the shortest reproduction out in full, if its deliveries and timers are random. The original run may have been
-    /// too long for that.
-    fn by_hand(&mut self, _: Limits, shortest: &Reproduction) -> Option<Plan> {
-        let Reproduction { plan, size, .. } = shortest;
-        if plan.form != Form::Timed || size.externals <= 1 || self.reducer.is_endless.is_some() {
-            return None;
-        }
-        let scenario = plan.scenario();
-        let run = self.reducer.record(&scenario, self.reducer.limits)?;
-        forms(&scenario, &run).into_iter().find(|plan| plan.form == Form::ByHand)
     }
 
     /// Looks for a smaller cluster that makes no progress for the same reason.
