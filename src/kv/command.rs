@@ -33,6 +33,8 @@ impl fmt::Display for Key {
 }
 
 /// What a command does.
+// Separate from the checker's `record::Action` and `linear::Action`, which have neither keys nor sessions, and whose public
+// `Cas` variants and value types differ from each other too.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation {
     /// Opens a session.

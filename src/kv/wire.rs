@@ -9,6 +9,7 @@ use crate::value::Value;
 use sim_core::Span;
 
 /// How a get is performed.
+// Separate from the checker's `record::ReadKind`, so that the store and the checker can each be used without the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReadKind {
     /// As a command through the log.

@@ -159,6 +159,7 @@ pub struct LeadersElected {
 
 /// The longest time between two answers to any clients, or since the last one. Only time in which a client waits counts. At least
 /// one bound is required.
+// Separate from `Elapsed`, because the JSON schema has a definition with its own description for each.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct WithoutService {

@@ -70,6 +70,7 @@ schema!(Key, {
 });
 
 /// The operation of a call.
+// Separate from `kv::Operation`, because files name keys by text and cannot open or close sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Operation {

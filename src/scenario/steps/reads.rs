@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
 /// How a read is served.
+// Separate from `record::ReadKind`, because files must reject `log`: only a client's call can read through the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ReadKind {
