@@ -243,7 +243,10 @@ pub(crate) fn print_report(
         if tally.runs > 0 {
             output.info(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
         }
-        print_missing(ledger, output);
+        // A search that stops at a failure leaves out the later runs on purpose.
+        if !matches!(ledger.holes()[..], [(start, _)] if start == first.run + 1) {
+            print_missing(ledger, output);
+        }
         output.info(&format!("first failure in run {}", first.run + 1));
     }
     let mut failures = Vec::new();

@@ -5,7 +5,7 @@ use crate::cli::args::{Format, Replay};
 use crate::cli::file_kind::{FileKind, mismatch};
 use crate::cli::files::CAPSULE_MAX;
 use crate::cli::nodes::Nodes;
-use crate::cli::output::{Output, counted};
+use crate::cli::output::{Output, counted, shown};
 use crate::cli::{Exit, Failure, files, pages};
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::scenario::Scenario;
@@ -29,6 +29,16 @@ pub(crate) fn parse(path: &Path, text: &str, nodes: &Nodes) -> Result<Capsule, F
     let capsule = Capsule::parse(text).map_err(|error| Failure::file(path, escaped(&error.to_string())))?;
     nodes.check_recorded(path, capsule.scenario.implementation.as_deref())?;
     Ok(capsule)
+}
+
+/// Returns whether the seed of a capsule still gives its run. Fails if the capsule contradicts that run.
+pub(crate) fn is_reproduced(path: &Path, capsule: &Capsule) -> Result<bool, Failure> {
+    let answer = capsule.replay().map_err(|error| Failure::file(path, error))?.answer;
+    if matches!(answer, Answer::OtherViolation | Answer::Edited { .. } | Answer::StoryDiffers { .. }) {
+        let (what, exit) = explained(&answer, capsule);
+        return Err(Failure::new(exit, format!("{}: {what}", shown(path))));
+    }
+    Ok(answer == Answer::Reproduced)
 }
 
 /// A capsule and the files that were written for it.

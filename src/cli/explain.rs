@@ -1,18 +1,17 @@
 //! `seaworthy explain`: a failure in words, with the broken rule and the point of no return.
 
-use crate::capsule::{Answer, Capsule};
+use crate::capsule::Capsule;
 use crate::cli::args::Explain;
-use crate::cli::capsules::{explained, length};
-use crate::cli::output::{Output, shown};
+use crate::cli::capsules::{is_reproduced, length};
+use crate::cli::output::Output;
 use crate::cli::play::{print_result, record};
-use crate::cli::subject::Subject;
+use crate::cli::subject::{Subject, no_violation};
 use crate::cli::{Exit, Failure};
 use crate::execute::{Limits, Unavailable};
 use crate::point_of_no_return::point_of_no_return;
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
 use crate::view::{self, Kept};
-use std::path::Path;
 
 pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failure> {
     let path = &args.file;
@@ -22,11 +21,7 @@ pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failu
     let (outcome, kept) = record(&scenario, seed, limits).map_err(unknown)?;
     let violation = outcome.violation();
     if violation.is_none() && capsule.is_none() {
-        let why = format!(
-            "nothing to explain: no violation with seed {}\n`run` draws the run, and `fuzz` tries other seeds",
-            Seed(seed)
-        );
-        return Err(Failure::file(path, why));
+        return Err(Failure::file(path, format!("nothing to explain: {}", no_violation(path, seed))));
     }
     let shrunk = capsule
         .as_ref()
@@ -40,8 +35,7 @@ pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failu
         None => format!("The run of {} with seed {}:", escaped(&scenario.name), Seed(seed)),
     });
     print_result(&heading.join("\n"), violation.is_some(), output)?;
-    let events = kept.records().story(violation);
-    output.lines(&if output.ascii { events.replace('…', "...").replace('→', "->") } else { events })?;
+    output.lines(&kept.records().story(violation))?;
     if capsule.as_ref().is_some_and(|capsule| violation.is_none_or(|found| !capsule.is_same_failure(found))) {
         let message = "this is no longer the failure of the capsule; `replay` shows what changed";
         return Err(Failure::new(Exit::NotReproduced, message));
@@ -60,16 +54,6 @@ pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failu
         }
     }
     Ok(Exit::Clean)
-}
-
-/// Returns whether the seed of a capsule still gives its run. Fails if the capsule contradicts that run.
-fn is_reproduced(path: &Path, capsule: &Capsule) -> Result<bool, Failure> {
-    let answer = capsule.replay().map_err(|error| Failure::file(path, error))?.answer;
-    if matches!(answer, Answer::OtherViolation | Answer::Edited { .. } | Answer::StoryDiffers { .. }) {
-        let (what, exit) = explained(&answer, capsule);
-        return Err(Failure::new(exit, format!("{}: {what}", shown(path))));
-    }
-    Ok(answer == Answer::Reproduced)
 }
 
 fn likelihood(

@@ -49,6 +49,10 @@ impl FileKind {
         })
     }
 
+    pub(crate) const fn name(self) -> &'static str {
+        self.words().0
+    }
+
     /// Returns the name of the kind, and the command for it.
     const fn words(self) -> (&'static str, Option<&'static str>) {
         match self {
@@ -63,11 +67,13 @@ impl FileKind {
     }
 }
 
-/// Returns whether JSON without white space has the two fields that every scenario has. A list of scenarios has them too.
+/// Returns whether JSON without white space has two of the main fields of a scenario. A list of scenarios has them too.
 fn is_scenario(text: &str) -> bool {
     let counts_nodes =
         text.split(r#""nodes":"#).skip(1).any(|rest| rest.starts_with(|c: char| c.is_ascii_digit()));
-    counts_nodes && text.contains(r#""name":"#) && !text.contains(r#""schema_version":"#)
+    counts_nodes
+        && (text.contains(r#""name":"#) || text.contains(r#""steps":"#))
+        && !text.contains(r#""schema_version":"#)
 }
 
 /// Returns the kinds of file that a command takes in some place; none if its reader calls [`mismatch`] itself.
@@ -101,10 +107,11 @@ pub(crate) fn redirect(command: &Command, failure: Failure) -> Failure {
 /// Returns the error for a file that is of a known kind, but not of an expected one.
 pub(crate) fn mismatch(path: &Path, expected: &[FileKind]) -> Option<Failure> {
     let (name, command) = FileKind::of(path).filter(|kind| !expected.contains(kind))?.words();
-    let expected: Vec<&str> = expected.iter().map(|kind| kind.words().0).collect();
+    let expected: Vec<&str> = expected.iter().map(|kind| kind.name()).collect();
+    let expected = expected.join(" or ").replacen(" or", ",", expected.len().saturating_sub(2));
     let advice = command.map_or_else(
         || "open it in a browser".to_string(),
         |command| format!("try: {} {command} {}", quoted(&program()), quoted(&path.to_string_lossy())),
     );
-    Some(Failure::file(path, format!("this is {name}, expected {}\n{advice}", expected.join(" or "))))
+    Some(Failure::file(path, format!("this is {name}, expected {expected}\n{advice}")))
 }

@@ -2,7 +2,7 @@
 
 use crate::cli::Failure;
 use crate::cli::args::{Color, Common, View};
-use crate::cli::wrap::wrapped;
+use crate::cli::wrap::{with_ascii_signs, wrapped};
 use crate::view::{Detail, TableOptions, printable};
 use core::fmt::Display;
 use core::ops::RangeInclusive;
@@ -84,7 +84,8 @@ impl Output {
     }
 
     fn fitted(&self, text: &str, wraps: bool) -> String {
-        if wraps { wrapped(text, self.width) } else { text.to_string() }
+        let text = if self.ascii { with_ascii_signs(text) } else { text.to_string() };
+        if wraps { wrapped(&text, self.width) } else { text }
     }
 
     /// Prints bytes of the result.

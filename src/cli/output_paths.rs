@@ -3,6 +3,7 @@
 
 use crate::capsule;
 use crate::cli::args::{Command, ReportOptions};
+use crate::cli::file_kind::FileKind;
 use crate::cli::junit::{self, Package};
 use crate::cli::output::{Output, shown};
 use crate::cli::{Exit, Failure, files};
@@ -82,7 +83,11 @@ impl<'a> Paths<'a> {
             Command::Judge(args) => paths.input(Some(&args.file)).output("--trace", args.trace.as_ref()),
             Command::Import(args) => paths.input(Some(&args.log)).output("--out", args.out.as_ref()),
             Command::Regress(args) => {
-                let inputs = files::find_capsules(&args.files).unwrap_or_default();
+                let inputs = args
+                    .junit
+                    .as_ref()
+                    .and_then(|_| files::find_capsules(&args.files).ok())
+                    .unwrap_or_default();
                 Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Regress)
             }
             Command::Explain(args) => paths.input(Some(&args.file)),
@@ -112,7 +117,7 @@ pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failur
     if let Some((path, package)) = junit {
         let others = outputs.iter().filter(|(option, _)| *option != "--junit").map(|(_, other)| *other);
         let is_taken = others.chain(inputs.iter().map(PathBuf::as_path)).any(|other| is_same(other, path));
-        if !is_taken && writable(path).is_ok() {
+        if !is_taken && kept_kind("--junit", path).is_none() && writable(path).is_ok() {
             junit::begin(path, package)?;
         }
     }
@@ -123,6 +128,10 @@ pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failur
         }
         if let Some((other, _)) = outputs[..place].iter().find(|(_, other)| is_same(other, path)) {
             let what = format!("{other} and {option} must not name the same file: {}", shown(path));
+            return Err(Failure::new(Exit::Usage, what));
+        }
+        if let Some(kind) = kept_kind(option, path) {
+            let what = format!("{option} would replace {}: {}", kind.name(), shown(path));
             return Err(Failure::new(Exit::Usage, what));
         }
         writable(path).map_err(|error| Failure::file(path, error))?;
@@ -137,6 +146,14 @@ pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failur
         Err(error) => return Err(Failure::file(folder, error)),
     }
     Ok(())
+}
+
+/// Returns the kind of a file that an option must not replace. In `--junit dir/*.json`, the shell makes an input its value.
+fn kept_kind(option: &str, path: &Path) -> Option<FileKind> {
+    let is_report = ["--junit", "--trace", "--html", "--svg"].contains(&option);
+    let is_input =
+        |kind: &FileKind| matches!(kind, FileKind::Scenario | FileKind::Capsule | FileKind::Results);
+    is_report.then(|| FileKind::of(path)).flatten().filter(is_input)
 }
 
 /// The default of `--capsules`.

@@ -90,7 +90,9 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
             }
         };
         if let Some(properties) = results.properties {
-            junit.add(&scenario.name, file.as_deref(), properties.tests(), watch.elapsed());
+            // The name of a drawn scenario depends on its seed.
+            let name = if file.is_none() && subject.capsule.is_none() { "seed" } else { &scenario.name };
+            junit.add(name, file.as_deref(), properties.tests(), watch.elapsed());
         }
         failed += usize::from(!as_expected);
     }
@@ -131,7 +133,7 @@ fn open(
         ));
     }
     if is_capsule {
-        return Ok((Subject::of_capsule(path, capsules::read(path, nodes)?, false).failing(), None));
+        return Ok((Subject::of_capsule(path, capsules::read(path, nodes)?, false).failing()?, None));
     }
     let mut scenario = files::read(path, output)?;
     let skipped = nodes.fit_or_skip(path, &mut scenario, mutation)?;

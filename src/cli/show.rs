@@ -121,7 +121,7 @@ fn run_and_trace(args: &Show, output: &mut Output) -> Result<Option<TempPath>, F
     {
         return Ok(None);
     }
-    let Subject { scenario, seed, limits, replay, .. } = args.run.open(&args.file, output)?.failing();
+    let Subject { scenario, seed, limits, replay, .. } = args.run.open(&args.file, output)?.failing()?;
     let no_file = |error| {
         Failure::new(Exit::BadInput, format!("no temporary file for the trace (see TMPDIR): {error}"))
     };

@@ -4,7 +4,7 @@ use crate::capsule::{self, Answer, Capsule};
 use crate::cli::args::Shrink;
 use crate::cli::capsules::{length, was_edited, write_page};
 use crate::cli::output::{Output, counted, shown};
-use crate::cli::subject::Subject;
+use crate::cli::subject::{Subject, no_violation};
 use crate::cli::{Exit, Failure};
 use crate::execute::{self, Unavailable};
 use crate::view::printable;
@@ -45,8 +45,7 @@ pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure
     let unknown = |error: Unavailable| Failure::file(path, error);
     let (outcome, ()) = execute::run(&scenario, seed, limits, ()).map_err(unknown)?;
     let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
-        let message = format!("no violation with seed {}", crate::scenario::Seed(seed));
-        return Err(Failure::new(Exit::NotReproduced, format!("{}: {message}", shown(path))));
+        return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
     };
     find_story(&mut capsule, "", args, output)?;
     print_story(&capsule, args, output)?;

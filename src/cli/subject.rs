@@ -34,7 +34,7 @@ pub(crate) struct SubjectArgs {
     /// Digest that the run must have, from its replay line
     #[arg(long)]
     digest: Option<Chain>,
-    /// Take the original run of a capsule, not its minimal reproduction
+    /// Take the original run of a capsule, not its minimal reproduction (`shrink` always does)
     #[arg(long)]
     pub(crate) whole: bool,
     #[command(flatten)]
@@ -51,10 +51,20 @@ pub(crate) struct Subject {
     pub(crate) capsule: Option<Capsule>,
 }
 
-/// Returns the seed that an argument stands for, unless a file has that name.
+/// Returns the seed that an argument stands for, unless a file has that name. It needs `0x`: a missing directory
+/// `2024` must not pass as a seed.
 pub(crate) fn seed_in(argument: &Path) -> Option<u64> {
-    let seed: Seed = argument.to_str()?.parse().ok()?;
+    let seed: Seed = argument.to_str().filter(|text| text.starts_with("0x"))?.parse().ok()?;
     argument.symlink_metadata().is_err().then_some(seed.0)
+}
+
+/// Says that the run of an argument passes, and what to try.
+pub(crate) fn no_violation(argument: &Path, seed: u64) -> String {
+    let advice = match seed_in(argument) {
+        Some(_) => "a seed needs all options of its `replay:` line, such as --mutation, --scenario or --node",
+        None => "`run` draws the run, and `fuzz` tries other seeds",
+    };
+    format!("no violation with seed {}\n{advice}", Seed(seed))
 }
 
 fn usage<T>(message: &str) -> Result<T, Failure> {
@@ -95,6 +105,9 @@ impl SubjectArgs {
         };
         if self.whole && subject.capsule.is_none() {
             return usage("--whole needs a capsule");
+        }
+        if self.digest.is_some() && subject.capsule.is_some() {
+            return usage("--digest needs a scenario or a seed: a capsule has its own digests");
         }
         subject.seed = self.seed.map_or(subject.seed, |seed| seed.0);
         if mutation.is_some() {
@@ -168,11 +181,12 @@ impl Subject {
         Self { seed: scenario.seed.0, limits: capsule.limits(), scenario, replay, capsule: Some(capsule) }
     }
 
-    /// Makes the violation of a capsule a failure. A minimal reproduction expects it, and would pass.
-    pub(crate) fn failing(mut self) -> Self {
-        if self.capsule.is_some() {
+    /// Checks a capsule, and makes its violation a failure. A minimal reproduction expects it, and would pass.
+    pub(crate) fn failing(mut self) -> Result<Self, Failure> {
+        if let (Some(capsule), Some(path)) = (&self.capsule, &self.replay.capsule) {
+            capsules::is_reproduced(path, capsule)?;
             self.scenario.expect = Expect::Pass;
         }
-        self
+        Ok(self)
     }
 }

@@ -17,11 +17,15 @@ pub(crate) fn open(path: &Path) -> io::Result<Text> {
     if path == Path::new("-") {
         return Text::new(Box::new(io::stdin()));
     }
+    Text::new(Box::new(open_file(path)?))
+}
+
+fn open_file(path: &Path) -> io::Result<File> {
     let file = File::open(path)?;
     if file.metadata()?.is_dir() {
         return Err(io::Error::other("this is a directory, expected a file"));
     }
-    Text::new(Box::new(file))
+    Ok(file)
 }
 
 /// Opens a file of lines, or standard input for `-`: see [`Lines`].
@@ -31,7 +35,7 @@ pub(crate) fn open_lines(path: &Path) -> io::Result<Lines<Text>> {
 
 /// Reads a text of at most `most` bytes: a pipe or a device may be endless.
 pub(crate) fn read_text(path: &Path, most: u64) -> io::Result<String> {
-    text_of(File::open(path)?, most)
+    text_of(open_file(path)?, most)
 }
 
 /// Reads an open file as [`read_text`] does.

@@ -1,4 +1,4 @@
-//! Breaks the lines of a text between words, so that they fit a width.
+//! Fits a text to a terminal: breaks its lines between words, and spells out signs.
 
 use textwrap::core::{Word, display_width};
 use textwrap::{Options, WordSeparator, WordSplitter};
@@ -6,11 +6,27 @@ use textwrap::{Options, WordSeparator, WordSplitter};
 /// The beginnings of lines that people copy and scripts read. They stay whole.
 const WHOLE: [&str; 4] = ["replay: ", "capsule: ", "HTML report: ", "  try: "];
 
+/// Spells out the signs that this program uses in sentences.
+pub(crate) fn with_ascii_signs(text: &str) -> String {
+    let spell = |line: &str| {
+        if is_whole(line) {
+            line.to_string()
+        } else {
+            line.replace('…', "...").replace('→', "->").replace('§', "section ")
+        }
+    };
+    text.split_inclusive('\n').map(spell).collect()
+}
+
+fn is_whole(line: &str) -> bool {
+    WHOLE.iter().any(|start| line.starts_with(start))
+}
+
 /// Returns the text with lines of at most `width` columns, except where one word is wider. Further lines are indented, so user
 /// text never starts a line.
 pub(crate) fn wrapped(text: &str, width: usize) -> String {
     let wrap = |line: &str| {
-        if display_width(line) <= width || WHOLE.iter().any(|start| line.starts_with(start)) {
+        if display_width(line) <= width || is_whole(line) {
             return line.to_string();
         }
         let indent = " ".repeat(hanging(line, width));

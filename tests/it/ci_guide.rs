@@ -43,6 +43,7 @@ impl Project {
 
     /// Runs a script as GitHub does, and returns both outputs.
     #[track_caller]
+    #[expect(clippy::disallowed_methods, reason = "the scripts need the tools of this machine")]
     fn run(&self, script: &str, code: i32) -> String {
         let program = program();
         let directory = Path::new(program.get_program()).parent().expect("a file has a parent");

@@ -107,8 +107,9 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    const fn new(package: Package) -> Self {
-        Self { package, suites: Vec::new(), classes: BTreeSet::new() }
+    fn new(package: Package) -> Self {
+        // No scenario may take the class of the command itself.
+        Self { package, suites: Vec::new(), classes: [format!("{}.command", package.name())].into() }
     }
 
     /// Adds the tests of a scenario or a capsule, which took `time` together.
@@ -162,6 +163,7 @@ impl Report {
 
     fn save(mut self, path: &Path, unfinished: Option<&str>) -> Result<(), Failure> {
         let test = unfinished.map_or_else(|| passed("finished", ""), |why| error("finished", why));
+        self.classes.clear();
         self.add("command", None, vec![test], Duration::ZERO);
         let mut report = quick_junit::Report::new("seaworthy");
         report.set_time(self.suites.iter().filter_map(|suite| suite.time).sum());
