@@ -23,8 +23,8 @@ const fn cases(property: Property) -> &'static [Case] {
                 "A candidate becomes leader only with the votes of a quorum in its term (Raft §5.2)."),
         ],
         Property::DurableVote => &[
-            ("before it was durable", "sent a vote that was not on its disk",
-                "A voter makes its vote durable before it answers the candidate (Raft Figure 2)."),
+            ("before it was durable", "acted on a vote that was not on its disk",
+                "A node makes its vote durable before it grants it or asks for votes (Raft Figure 2)."),
             ("voted", "voted twice in one term", ONE_VOTE),
             ("gave two votes", "voted twice in one term", ONE_VOTE),
         ],
@@ -92,11 +92,11 @@ const fn cases(property: Property) -> &'static [Case] {
             ("need not overlap", "changed too many voters at once",
                 "Every quorum of a configuration overlaps every quorum of the next one (Raft §6)."),
             ("has committed only", "uses a configuration that it has not committed",
-                "A node whose configurations take effect when they are applied uses only committed ones."),
+                "This Raft uses a configuration only after it has committed and applied it."),
             ("applied it first", "applied a configuration differently from another node",
                 "All nodes derive the same configuration from the same entry."),
             ("later ones", "acted with an outdated configuration",
-                "A node whose configurations take effect when they are applied acts at most one configuration behind its log."),
+                "A node must not act while its log has two or more configurations that it has not applied."),
             ("its log", "uses a configuration that differs from its log", LATEST_CONFIGURATION),
         ],
         Property::SnapshotConsistency => &[
@@ -128,7 +128,7 @@ const fn cases(property: Property) -> &'static [Case] {
         ],
         Property::Convergence => &[
             ("did not elect", "The cluster cannot agree on a leader", ""),
-            ("did not commit", "The cluster has a leader, but does not finish its work", ""),
+            ("did not commit", "The cluster does not finish its work", ""),
             ("did not come to rest", "The cluster does not come to rest", ""),
         ],
         Property::Expectation => &[

@@ -101,7 +101,7 @@ fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
     let vote = mirror.vote.map_or_else(|| "-".to_string(), |vote| vote.to_string());
     let reach = match mark.reach {
         Reach::Everybody => String::new(),
-        Reach::Side(side) => format!("side {}", char::from(b'A' + side.min(25))),
+        Reach::Side(side) => format!("side {}", char::from(b'a' + side.min(25))),
         Reach::Partly => "some links cut".to_string(),
         Reach::Isolated => "cut off".to_string(),
     };

@@ -27,6 +27,18 @@ pub struct Inevitable {
     pub before: Option<Moment>,
 }
 
+impl Inevitable {
+    /// Returns a warning if the point of no return may be an accident of the sample.
+    fn doubt(&self) -> &'static str {
+        match self.before {
+            Some(Moment { failed, of, .. }) if u64::from(failed) * 20 >= u64::from(of) * 19 => {
+                " Such a small difference may be chance: look for the cause earlier."
+            }
+            _ => "",
+        }
+    }
+}
+
 /// The length of the longest bar.
 const BAR: usize = 24;
 
@@ -57,10 +69,11 @@ pub fn course(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) ->
         (Some((Moment { after, of, .. }, told)), Some(before)) => {
             let told = told.map_or_else(String::new, |told| format!(" ({told})"));
             format!(
-                "Point of no return: {}{told}. After it {of} of {of} branches fail, before it {} of {}.",
+                "Point of no return: {}{told}. After it {of} of {of} branches fail, before it {} of {}.{}",
                 rounded(after.at),
                 before.failed,
-                before.of
+                before.of,
+                inevitable.doubt()
             )
         }
     });
@@ -82,8 +95,9 @@ pub fn since(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) -> 
         None => "branches from the start fail too".to_string(),
     };
     let text = format!(
-        "Point of no return (at {}{told}): from here on {failed} of {of} branches fail; {before}.",
-        rounded(after.at)
+        "Point of no return (at {}{told}): from here on {failed} of {of} branches fail; {before}.{}",
+        rounded(after.at),
+        inevitable.doubt()
     );
     Some((after.number, text))
 }

@@ -347,7 +347,7 @@ impl<'a> Teller<'a> {
         }
         if let Some(mut band) = self.band.take() {
             if band.faults > FAULTS_MAX {
-                band.text.push_str(&format!("; {} faults in all", band.faults));
+                band.text.push_str(&format!("; {} changes in all", band.faults));
             }
             self.pen.band(band.place, &band.text);
         }

@@ -16,6 +16,7 @@ use seaworthy_checker::text::escaped;
 use seaworthy_checker::violation::{Property, Violation};
 use sentences::{Sentence, sentences, tell};
 use sim_core::{Stamp, VirtualTime};
+use std::collections::BTreeMap;
 
 /// Returns whether the effects of a step already describe it, or whether it only holds messages or timers.
 pub fn tells_itself(step: &str) -> bool {
@@ -161,6 +162,8 @@ pub fn sentence(nodes: u16, lines: &[(Stamp, Record)], number: u64) -> Option<St
 /// Describes the events of a run one by one.
 pub struct Teller {
     words: Words,
+    /// Why votes were refused, by record.
+    reasons: BTreeMap<u64, String>,
 }
 
 impl Teller {
@@ -174,14 +177,16 @@ impl Teller {
     pub fn of_records(run: Records<'_>, ascii: bool) -> Self {
         let mut words = run.words(false, ascii);
         run.lines.iter().for_each(|(_, record)| words.learn(record));
-        Self { words }
+        let mut votes = votes::Votes::new(run);
+        let reason = |(stamp, record): &(Stamp, Record)| Some((stamp.number, votes.observe(*stamp, record)?));
+        Self { words, reasons: run.lines.iter().filter_map(reason).collect() }
     }
 
     /// Describes adjacent records as sentences, without their full stops.
     pub fn tell(&self, lines: &[(Stamp, Record)]) -> Vec<String> {
         let mut sentences = Vec::new();
         for (stamp, record) in lines {
-            tell(&self.words, *stamp, record, None, &mut sentences);
+            tell(&self.words, *stamp, record, self.reasons.get(&stamp.number).cloned(), &mut sentences);
         }
         let told: Vec<_> =
             sentences.iter().filter(|told| told.is_shown()).map(|told| told.spell(&self.words)).collect();

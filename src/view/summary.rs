@@ -68,7 +68,10 @@ fn leaderships(run: Records<'_>) -> Vec<Leadership> {
         open.retain(|place| {
             let one = &mut all[*place];
             match fault(one.node, &cluster, &state) {
-                Some(what) => one.fault = one.fault.or(Some((what, stamp.at))),
+                // Of the faults of one step, the last one has the whole effect.
+                Some(what) => {
+                    one.fault = one.fault.filter(|(_, at)| *at < stamp.at).or(Some((what, stamp.at)))
+                }
                 // The fault ended before another node took over.
                 None if one.term == newest => one.fault = None,
                 None => {}
@@ -84,15 +87,22 @@ fn leaderships(run: Records<'_>) -> Vec<Leadership> {
 /// Returns what keeps a leader from its work.
 fn fault(node: ProcessId, cluster: &Cluster, state: &ClusterState) -> Option<&'static str> {
     let mark = cluster.mark(node);
-    let reaches =
-        |other| other == node || (mark.reach != Reach::Isolated && cluster.mark(other).reach == mark.reach);
+    let reaches = |other| {
+        let theirs = cluster.mark(other);
+        let is_linked = match (mark.reach, theirs.reach) {
+            (Reach::Isolated, _) | (_, Reach::Isolated) => false,
+            (Reach::Side(one), Reach::Side(other)) => one == other,
+            _ => true,
+        };
+        other == node || (is_linked && !matches!(theirs.standing, Standing::Down | Standing::Paused))
+    };
     match (mark.standing, mark.reach) {
         (Standing::Down, _) => Some("went down"),
         (Standing::Paused, _) => Some("was paused"),
-        (_, Reach::Everybody | Reach::Partly) => None,
         _ if state.node(node)?.members.is_quorum(reaches) => None,
         (_, Reach::Isolated) => Some("was cut off"),
         (_, Reach::Side(_)) => Some("was cut off from a quorum"),
+        (_, Reach::Everybody | Reach::Partly) => Some("lost its quorum"),
     }
 }
 
@@ -133,7 +143,7 @@ fn counts(run: Records<'_>) -> String {
             format!("committed up to index {commit}")
         }),
         (calls > 0).then(|| format!("{}, {served} served", many(calls, "client call"))),
-        (crashes > 0).then(|| format!("a node went down {}", many(crashes, "time"))),
+        (crashes > 0).then(|| format!("{crashes} {}", if crashes == 1 { "crash" } else { "crashes" })),
         Some(format!("{}, {lost} lost", many(sent, "message"))),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join("; ")

@@ -256,7 +256,7 @@ test("the report can be used with the keyboard and a screen reader", { skip }, a
   assert.ok(number < last);
   assert.equal(
     await page.getAttribute("#scrub", "aria-valuetext").then((text) => text.split(",")[0]),
-    `event ${number}`,
+    `record ${number}`,
   );
   assert.equal(await page.getAttribute("#sentence", "role"), "status");
   assertQuiet(seen);

@@ -88,7 +88,7 @@ export const close = () => browser?.close();
 /** Returns the number of the selected event. */
 export const selectedEvent = async (page) => {
   await redrawn(page);
-  return Number((await page.textContent("#event-title")).match(/^Event (\d+) of/)[1]);
+  return Number((await page.textContent("#event-title")).match(/^Record (\d+) of/)[1]);
 };
 
 /** Waits until the address names the event that is selected in the page or in its frame, and returns the address. */

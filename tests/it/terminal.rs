@@ -11,8 +11,8 @@ const FILES: &str = "tests/released/files";
 
 /// Returns exit code, standard output and standard error of a command line.
 fn call(line: &str) -> (i32, String, String) {
-    let output = program().args(line.split(' ')).stdin(Stdio::null()).output().unwrap();
-    (output.status.code().unwrap(), text(&output.stdout), text(&output.stderr))
+    let output = program().args(line.split(' ')).stdin(Stdio::null()).output().expect("the program starts");
+    (output.status.code().expect("no signal"), text(&output.stdout), text(&output.stderr))
 }
 
 #[test]
@@ -130,6 +130,57 @@ fn commands_take_a_scenario_a_capsule_a_seed_and_the_rest_of_a_replay_line() {
             assert!(code == 0 && out.contains("durable_vote"), "{command} {argument}: {out}{err}");
         }
         assert_eq!(call(&format!("{command} {seed} --digest 0123456789abcdef")).0, 5, "{command}");
+    }
+}
+
+#[test]
+fn a_missing_directory_with_a_number_for_a_name_is_no_seed() {
+    assert_eq!(call("run 2024").0, 3);
+}
+
+#[test]
+fn a_report_option_without_its_value_does_not_replace_the_first_input() {
+    let folder = tempfile::tempdir().unwrap();
+    let copy = folder.path().join("first.json");
+    for (command, option, file) in
+        [("run", "--junit", FIRST), ("run", "--html", FIRST), ("regress", "--junit", CAPSULE)]
+    {
+        std::fs::copy(root().join(file), &copy).unwrap();
+        let output = program().args([command, option]).arg(&copy).arg(file).output().unwrap();
+        assert_eq!(output.status.code(), Some(2), "{command} {option}");
+        assert_eq!(std::fs::read(&copy).unwrap(), std::fs::read(root().join(file)).unwrap());
+    }
+}
+
+#[test]
+fn an_edited_capsule_is_not_drawn() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let mut capsule: serde_json::Value =
+        serde_json::from_slice(&std::fs::read(root().join(CAPSULE)).unwrap()).unwrap();
+    capsule["size"]["deliveries"] = 77.into();
+    std::fs::write(&file, capsule.to_string()).unwrap();
+    for command in ["run", "show", "explain"] {
+        assert_eq!(
+            program().arg(command).arg(file.path()).output().unwrap().status.code(),
+            Some(5),
+            "{command}"
+        );
+    }
+}
+
+#[test]
+fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes() {
+    for (bug, cause) in [
+        ("parts_in_any_order", "  node 2 has stopped: not a snapshot"),
+        ("later_term_not_told", "  node 2 still leads term 1, but node 0 is in term"),
+        ("compacts_during_snapshot", "snapshots as installed"),
+    ] {
+        let scenario =
+            seaworthy::Scenario::read(root().join(format!("scenarios/mutations/{bug}.json"))).unwrap();
+        let keeper = Keeper::new(scenario.nodes, &[], 1_000_000);
+        let (outcome, keeper) = seaworthy::execute::run(&scenario, 0, Default::default(), keeper).unwrap();
+        let text = keeper.finish().records().story(outcome.violation());
+        assert!(text.contains(cause) && !text.contains("its leader"), "{text}");
     }
 }
 

@@ -118,7 +118,12 @@ impl Runner<'_> {
         self.sim.observer_mut().requests.expect_call(client, open.number, call.within);
         let whom = to.map_or_else(String::new, |to| format!(" to {to}"));
         let op = serde_json::to_string(&call.op).unwrap_or_default().replace('"', "");
-        self.annotate(format!("call by {}{whom}: {op}", call.client));
+        // Views know a client only by its number.
+        self.annotate(format!(
+            "call by client {} ({}){whom}: {op}",
+            client.0 - self.scenario.nodes,
+            call.client
+        ));
         let script = Script { asked: self.asked(call), to: to.map(|to| to.0), within: call.within };
         self.sim.request(client, Request::Call(Box::new(script)));
         if !call.wait {

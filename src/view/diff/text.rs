@@ -3,10 +3,10 @@
 use super::{Difference, Row, Told};
 use seaworthy_checker::text::{inert, pad, width, wrap};
 
-/// Returns the comparison in lines of at most `columns` columns, or 60 if that is less.
+/// Returns the comparison in lines of at most `columns` columns, or 40 if that is less.
 #[must_use]
 pub fn text(difference: &Difference, columns: usize, ascii: bool) -> String {
-    let side = (columns.max(60) - 3) / 2;
+    let side = (columns.max(40) - 3) / 2;
     let mut lines = vec![difference.sentence()];
     for (what, one, other) in &difference.about {
         lines.push(format!("{what}: {} | {}", inert(one, ascii), inert(other, ascii)));

@@ -278,7 +278,7 @@ impl Canvas {
                 Cell::Compacted => (4, 0, "in a snapshot".to_string()),
                 Cell::Empty | Cell::Gap => continue,
             };
-            kinds[kind].get_or_insert((cell, width_of(term) + 22, text));
+            kinds[kind].get_or_insert_with(|| (cell, width_of(term) + 22, text));
         }
         let mut x = left;
         for (cell, width, text) in kinds.into_iter().flatten() {

@@ -4,7 +4,7 @@ const AROUND = 9;
 function drawEvent() {
   const record = chosen.record;
   byId("event-title").textContent =
-    count > 0 ? `Event ${number(record)} of ${number(count - 1)}, at ${time(when[record])}` : "There are no events";
+    count > 0 ? `Record ${number(record)} of ${number(count - 1)}, at ${time(when[record])}` : "There are no records";
   if (count === 0) return;
   const notes = broken
     .filter((violation) => violation.place === record)

@@ -13,7 +13,9 @@ function drawFinding() {
   byId("verdict").textContent = data.verdict;
   byId("verdict").classList.toggle("failed", data.failed || violation !== undefined);
   byId("headline").textContent = headline();
-  byId("summary").textContent = violation ? `Rule: ${violation.rule}` : data.shows;
+  // A failed step breaks no rule of Raft.
+  const finding = ({ property, what, rule }) => (property === "expectation" ? what.split("\n")[0] : `Rule: ${rule}`);
+  byId("summary").textContent = violation ? finding(violation) : data.shows;
   // The playground has its own verdict, and a lesson must not give its end away.
   byId("finding").classList.toggle("unseen", isEmbedded && (!violation || chapters.length > 0));
   byId("wrong").hidden = !violation;
@@ -27,7 +29,7 @@ function drawFinding() {
 }
 
 function describeViolation({ property, at, record, what, cause, rule }) {
-  const moment = `at ${time(at)}, event ${record}`;
+  const moment = `at ${time(at)}, record ${record}`;
   const link = button({ class: "link" }, () => visit(recordOf(record)), moment);
   const name = element("strong", {}, `Violation of ${property} `);
   return element(
@@ -46,7 +48,7 @@ function drawFacts() {
   const facts = [
     many(data.nodes, "node"),
     data.clients.length > 0 && many(data.clients.length, "client"),
-    many(count, "event") + (data.first > 1 ? ` (events 1 to ${data.first - 1} are left out)` : ""),
+    many(count, "record") + (data.first > 1 ? ` (records 1 to ${data.first - 1} are left out)` : ""),
     many(messageCount, "message"),
     roughly(when[count - 1] ?? 0),
     data.seed && `seed ${data.seed}`,

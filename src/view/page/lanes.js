@@ -30,7 +30,8 @@ function forPeriods(node, first, last, key, visit) {
 }
 
 function drawRoles(node, y, first, last) {
-  const roleAndTerm = (state) => `${standing(state)} ${state.term}`;
+  // A leader learns of a new term one record before it steps down. It never leads that term.
+  const roleAndTerm = (state) => (standing(state) === "leader" ? "leader" : `${standing(state)} ${state.term}`);
   forPeriods(node, first, last, roleAndTerm, (state, x, width) => {
     const name = standing(state);
     const bar = make("rect", { class: `role ${name}`, x, y: y - BAR / 2, width: Math.max(width - 1, 1), height: BAR, rx: 3 });

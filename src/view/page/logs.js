@@ -20,7 +20,7 @@ const isSameEntry = (one, other) => one.term === other?.term && one.command === 
 function drawStates() {
   const changed = count > 0 ? goTo(chosen.record, chosen.since ?? chosen.record) : new Map();
   const shown = nodes.filter((node) => !filter.hidden.has(node.id));
-  byId("state-title").textContent = count > 0 ? `Logs after event ${number(chosen.record)}` : "Logs";
+  byId("state-title").textContent = count > 0 ? `Logs after record ${number(chosen.record)}` : "Logs";
   drawLogs(shown, changed);
   drawFields(shown, changed);
 }

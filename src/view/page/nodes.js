@@ -127,4 +127,5 @@ function standing(state) {
 
 const standingOf = (node) => standing({ standing: field(node, "standing"), role: field(node, "role") });
 const roleName = (name) => ({ absent: "not started", precandidate: "pre-candidate" })[name] ?? name;
-const reachName = (reach) => ["", "some links cut", "cut off"][Math.max(reach, 0)] ?? `partition side ${reach - 2}`;
+const reachName = (reach) =>
+  ["", "some links cut", "cut off"][Math.max(reach, 0)] ?? `partition side ${(reach + 7).toString(36)}`;

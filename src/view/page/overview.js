@@ -80,5 +80,5 @@ function drawMap() {
   base.frame.setAttribute("width", Math.max(acrossMap(axis.last) - acrossMap(axis.first), 3));
   for (const end of ["x1", "x2"]) base.cursor.setAttribute(end, acrossMap(unit(chosen.record)));
   scrub.value = unit(chosen.record);
-  scrub.setAttribute("aria-valuetext", `event ${number(chosen.record)}, ${time(when[chosen.record])}`);
+  scrub.setAttribute("aria-valuetext", `record ${number(chosen.record)}, ${time(when[chosen.record])}`);
 }

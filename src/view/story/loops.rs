@@ -32,8 +32,7 @@ pub(super) struct Loop {
 impl Loop {
     /// Looks for a loop between the last step and `end`.
     pub(super) fn find(words: &Words, sentences: &[Sentence], end: VirtualTime) -> Option<Self> {
-        let step = sentences.iter().rposition(|sentence| sentence.cause == Cause::Step && sentence.at < end);
-        let start = step.map_or(0, |step| step + 1);
+        let start = last_step(sentences, end).map_or(0, |step| step + 1);
         let wait = &sentences[start..];
         if wait.len() < WAIT_MIN {
             return None;
@@ -68,6 +67,17 @@ impl Loop {
         let others = later.clone().filter(is_other).map(|at| start + at).collect();
         Some(Self { round, later: later.len(), others, second_half: wait[half].number })
     }
+}
+
+/// Returns the place of the last step before `end` that does not belong to the loop, as the steady writes of a drill do.
+fn last_step(sentences: &[Sentence], end: VirtualTime) -> Option<usize> {
+    let mut steps = (0..sentences.len())
+        .rev()
+        .filter(|at| sentences[*at].cause == Cause::Step && sentences[*at].at < end);
+    let letters = |at: usize| sentences[at].head.chars().filter(|c| !c.is_ascii_digit());
+    let last = steps.clone().next()?;
+    let alike = steps.clone().take_while(|at| letters(*at).eq(letters(last))).count();
+    steps.nth(if alike >= ROUND_MAX { alike } else { 0 })
 }
 
 /// Returns a number for each sentence, the same for those that are alike.

@@ -8,6 +8,7 @@ use crate::notes::configuration;
 use crate::records::Records;
 use seaworthy_checker::cluster_state::{ClusterState, NodeState};
 use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
+use seaworthy_checker::text::escaped;
 use seaworthy_checker::violation::{Property, Violation};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
@@ -43,6 +44,8 @@ struct Traffic {
     links: BTreeMap<(ProcessId, ProcessId), Link>,
     campaigns: u64,
     leaders: u64,
+    /// Why nodes have stopped by themselves, at any time.
+    stopped: BTreeMap<ProcessId, String>,
 }
 
 /// Returns the state of the nodes at the violation, and the obstacles from the record `since` on. Returns nothing if
@@ -53,6 +56,7 @@ pub(super) fn describe(run: Records<'_>, violation: &Violation, since: Option<u6
     for (stamp, record) in run.lines.iter().take_while(|(stamp, _)| stamp.number <= violation.record) {
         let reason = votes.observe(*stamp, record);
         cluster.apply(record);
+        traffic.note_stops(record);
         if since.is_some_and(|since| stamp.number >= since) {
             began.get_or_insert(stamp.at);
             traffic.count(record, reason);
@@ -113,6 +117,16 @@ fn node_line(id: ProcessId, node: &NodeState, cluster: &Cluster, nodes: u16) -> 
 }
 
 impl Traffic {
+    fn note_stops(&mut self, record: &Record) {
+        match record {
+            Record::Noted { process, note: Note::StorageFailed { what } | Note::StorageCorrupt { what } } => {
+                self.stopped.insert(*process, escaped(what));
+            }
+            Record::Booted { process, .. } => drop(self.stopped.remove(process)),
+            _ => {}
+        }
+    }
+
     fn count(&mut self, record: &Record, reason: Option<String>) {
         match record {
             Record::Noted { note: Note::Role { role: Role::Leader, .. }, .. } => self.leaders += 1,
@@ -157,7 +171,12 @@ impl Traffic {
     }
 
     fn obstacles(&self, state: &ClusterState) -> Vec<String> {
-        let mut found = Vec::new();
+        let mut found: Vec<_> =
+            self.stopped.iter().map(|(node, why)| format!("node {node} has stopped: {why}")).collect();
+        let is_up = |id| state.node(id).is_some_and(|node| node.up);
+        if !state.nodes.iter().any(|node| node.up && node.members.is_quorum(is_up)) {
+            found.push("too few nodes are up for a quorum".to_string());
+        }
         if self.leaders > 1 {
             found.push(format!("no leader stays: {} elections were won", self.leaders));
         } else if self.campaigns == 0 && !state.nodes.iter().any(NodeState::leads) {
@@ -167,7 +186,15 @@ impl Traffic {
             if let (Some(sender), Some(receiver)) =
                 (state.node(*from), state.node(*to).filter(|node| node.up))
             {
-                let lacks_entries = sender.leads() && receiver.log.last_index() < sender.log.last_index();
+                if sender.leads() && receiver.term > sender.term && self.leaders == 0 {
+                    found.push(format!(
+                        "node {from} still leads term {}, but node {to} is in term {}",
+                        sender.term, receiver.term
+                    ));
+                }
+                let lacks_entries = sender.leads()
+                    && receiver.term == sender.term
+                    && receiver.log.last_index() < sender.log.last_index();
                 found.extend(link.obstacles(*from, *to, lacks_entries));
             }
         }
@@ -186,21 +213,21 @@ impl Link {
         if self.grants == 0 && refusals > 1 {
             let reason =
                 self.reason.as_ref().map(|reason| format!(", the last time {reason}")).unwrap_or_default();
-            found.push(format!("node {to} never votes for node {from}: it refuses {refusals} times{reason}"));
+            found.push(format!("node {to} refuses node {from} its vote {refusals} times{reason}"));
         } else if self.grants + refusals == 0 && requests > 1 {
             found.push(format!("node {to} answers none of {requests} requests of node {from} for a vote"));
         }
         if self.acknowledgements == 0 && rejections > 1 {
             found.push(format!(
-                "node {to} accepts no AppendEntries of node {from}: it rejects {rejections}, the last at index {rejected}"
+                "node {to} rejects {rejections} AppendEntries of node {from} and accepts none (last at index {rejected})"
             ));
         } else if self.acknowledgements + rejections == 0 && appends > 1 {
             found.push(format!("node {to} answers none of {appends} AppendEntries of node {from}"));
         }
         if chunks > 1 {
-            let complete = many(self.installs, "time");
+            let complete = many(self.installs, "snapshot");
             found.push(format!(
-                "node {to} gets {chunks} snapshot chunks from node {from}, and reports a whole snapshot {complete}"
+                "node {to} gets {chunks} snapshot chunks from node {from}, and reports {complete} as installed"
             ));
         } else if lacks_entries && appends > 1 && self.with_entries + chunks == 0 {
             found.push(format!(

@@ -122,6 +122,8 @@ pub(super) fn tell(
                 begin(String::new(), None, false);
             }
         }
+        // The next record says what such a write holds.
+        Record::Noted { note: Note::Persist { hard: None, log: None, .. }, .. } => {}
         Record::Noted { process, note } => add(words, sentences, stamp, record, words.note(*process, note)),
         Record::Sent { id, facts, .. } => {
             let phrase = Phrase::Toward {

@@ -41,6 +41,13 @@ fn a_partition_cuts_a_leader_off_only_on_the_side_without_a_quorum() {
 }
 
 #[test]
+fn a_leader_loses_its_quorum_when_its_followers_are_cut_off_or_down() {
+    let mut story = Story::elected();
+    assert_eq!(leaders(story.at(200_000).fault(isolate(0))), "node 1 has led since 152ms");
+    assert_eq!(leaders(story.at(300_000).crash(2, 0)), "node 1 led from 152ms and lost its quorum at 300ms");
+}
+
+#[test]
 fn a_run_of_any_length_has_a_short_summary_and_few_essentials() {
     let mut story = Story::elected();
     assert!(!Records::whole(3, &story.lines).is_long());

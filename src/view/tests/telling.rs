@@ -52,7 +52,7 @@ fn many_faults_at_once_are_counted() {
     }
     let drawn = draw(&story, &options(200));
     assert_eq!(drawn.matches("clog 0→1 for 5ms").count(), 6, "{drawn}");
-    assert!(drawn.contains("; 20 faults in all ─"), "{drawn}");
+    assert!(drawn.contains("; 20 changes in all ─"), "{drawn}");
 }
 
 #[test]
