@@ -25,7 +25,7 @@ pub(crate) struct Durability {
     /// The write that has, or will have, the current hard state.
     hard_state_write: PersistId,
     /// The writes after `durable`, oldest first.
-    in_progress: VecDeque<WriteInProgress>,
+    pub(crate) in_progress: VecDeque<WriteInProgress>,
     /// Messages that wait for a write, in the order of those writes.
     waiting: VecDeque<WaitingMessage>,
     /// The last index up to which the durable log matches the log in memory.
@@ -43,7 +43,7 @@ pub(crate) struct Durability {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct WriteInProgress {
+pub(crate) struct WriteInProgress {
     /// The last index up to which the durable log will match the log in memory after this write. Lowered when
     /// the log in memory is truncated: an old write must not confirm the entries that replace its own.
     last_index: LogIndex,

@@ -75,6 +75,9 @@ pub struct Machine {
     /// Whether it has the injected bug of [`Self::repeating`].
     #[cfg(feature = "mutations")]
     pub(crate) repeats: bool,
+    /// Whether it has the injected bug of [`Self::executing_stale`].
+    #[cfg(feature = "mutations")]
+    pub(crate) executes_stale: bool,
 }
 
 /// Injected bugs.
@@ -84,6 +87,12 @@ impl Machine {
     #[must_use]
     pub fn repeating(self) -> Self {
         Self { repeats: true, ..self }
+    }
+
+    /// Returns the machine with an injected bug: it executes a command that is older than its session's last one.
+    #[must_use]
+    pub fn executing_stale(self) -> Self {
+        Self { executes_stale: true, ..self }
     }
 
     /// Returns a copy of the machine without its sessions, an injected bug.
@@ -165,6 +174,11 @@ impl Machine {
             Freshness::Duplicate(response) => {
                 Applied { effect: Effect::Duplicate { session: id, number }, response }
             }
+            #[cfg(feature = "mutations")]
+            Freshness::Stale if self.executes_stale => Applied {
+                effect: Effect::Executed { session: id, number },
+                response: self.execute(operation),
+            },
             Freshness::Stale => {
                 Applied { effect: Effect::Stale { session: id, number }, response: Response::Stale }
             }

@@ -13,6 +13,8 @@ mod documentation;
 mod drills;
 mod example_scenarios;
 mod exported;
+#[cfg(feature = "mutations")]
+mod fresh_bugs;
 mod fuzzing;
 mod golden;
 mod guide;

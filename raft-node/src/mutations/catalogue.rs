@@ -5,7 +5,9 @@
 
 /// Defines [`Mutation`] from the rows of the catalogue.
 macro_rules! catalogue {
-    ($($(#[$doc:meta])+ $bug:ident $name:literal breaks $property:literal: $what:literal, $source:literal;)*) => {
+    ($($set:ident {
+        $($(#[$doc:meta])+ $bug:ident $name:literal breaks $property:literal: $what:literal, $source:literal;)*
+    })*) => {
         /// A published bug that a node can have, to test that a tester finds it. Chosen by
         /// [`crate::Options`].
         ///
@@ -13,50 +15,55 @@ macro_rules! catalogue {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[cfg_attr(feature = "mutations", repr(u8))]
         pub enum Mutation {
-            $(
+            $($(
                 #[doc = concat!("Injected bug: ", $what, ". Breaks `", $property, "`. Source: ", $source, ".")]
                 #[doc = ""]
                 $(#[$doc])+
                 $bug,
-            )*
+            )*)*
         }
 
         impl Mutation {
-            /// Every injected bug, in the order of their numbers.
-            pub const ALL: [Self; <[&str]>::len(&[$($name),*])] = [$(Self::$bug),*];
+            $(
+                /// A set of injected bugs, in the order of their numbers.
+                ///
+                /// `ALL` has those that a search must find. `FRESH` and `HELD_OUT` have others, which measure a
+                /// search; `HELD_OUT` must not be used to tune it.
+                pub const $set: [Self; <[&str]>::len(&[$($name),*])] = [$(Self::$bug),*];
+            )*
 
             /// The name, in `snake_case`, as read by [`Mutation::from_str`](core::str::FromStr::from_str).
             #[must_use]
             pub const fn name(self) -> &'static str {
-                match self { $(Self::$bug => $name,)* }
+                match self { $($(Self::$bug => $name,)*)* }
             }
 
             /// The name of a property that the bug breaks. It may break others too, or earlier.
             #[must_use]
             pub const fn breaks(self) -> &'static str {
-                match self { $(Self::$bug => $property,)* }
+                match self { $($(Self::$bug => $property,)*)* }
             }
 
             /// What is wrong, as a sentence without a full stop.
             #[must_use]
             pub const fn what(self) -> &'static str {
-                match self { $(Self::$bug => $what,)* }
+                match self { $($(Self::$bug => $what,)*)* }
             }
 
             /// Where the bug was reported, or the rule that it breaks.
             #[must_use]
             pub const fn source(self) -> &'static str {
-                match self { $(Self::$bug => $source,)* }
+                match self { $($(Self::$bug => $source,)*)* }
             }
         }
     };
 }
 
 #[cfg(not(feature = "mutations"))]
-catalogue! {}
+catalogue! { ALL {} FRESH {} HELD_OUT {} }
 
 #[cfg(feature = "mutations")]
-catalogue! {
+catalogue_with_fresh_bugs! {
     /// The term is persisted and the vote is not, so the node votes again in the same term after a restart.
     VoteNotPersisted "vote_not_persisted" breaks "durable_vote":
         "a vote for another node is granted without being persisted",

@@ -12,6 +12,7 @@ use crate::types::{LogIndex, NodeId, Term};
 impl Mutation {
     #[cold]
     pub(crate) fn finish_step(self, node: &RaftNode, out: &mut Outputs) -> Option<()> {
+        fresh_hook!(self.finish_step(node, out));
         if self == Self::VoteNotPersisted
             && let Some(Output::Persist { write, .. }) = out.last_mut()
             && let Some(HardState { vote, .. }) = &mut write.hard
@@ -47,6 +48,7 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn set_role(self, node: &mut RaftNode, role: &Role) -> Option<()> {
+        fresh_hook!(self.set_role(node, role));
         if self == Self::VoteForgottenOnStepDown && matches!(role, Role::Follower(_)) {
             node.hard_state.vote = None;
         }
@@ -55,6 +57,7 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn become_candidate(self, node: &mut RaftNode, forced: bool, out: &mut Outputs) -> Option<()> {
+        fresh_hook!(self.become_candidate(node, forced, out));
         let Role::PreCandidate(poll) = &mut node.role else { return None };
         if self != Self::VotesOfPreVoteKept || poll.answered == VoterSet::default() {
             return None;
@@ -69,7 +72,8 @@ impl Mutation {
     }
 
     #[cold]
-    pub(crate) fn may_campaign(self, _: &RaftNode) -> Option<bool> {
+    pub(crate) fn may_campaign(self, node: &RaftNode) -> Option<bool> {
+        fresh_hook!(self.may_campaign(node));
         (self == Self::LearnerCampaigns).then_some(true)
     }
 
@@ -80,6 +84,7 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn may_lead(self, node: &RaftNode, last: (Term, LogIndex)) -> Option<bool> {
+        fresh_hook!(self.may_lead(node, last));
         let own = (node.log.last_term(), node.log.last_index());
         match self {
             Self::UpToDateByIndexOnly => Some(last.1 >= own.1),

@@ -2,7 +2,21 @@
 //!
 //! `catalogue` lists them. The other modules hold the wrong version of each rule; a rule that has one calls
 //! it with `bug_hook!`. To add a bug, add a row to the catalogue and an arm to the hook of the rule that it
-//! breaks.
+//! breaks. `fresh` holds the bugs that are not in [`Mutation::ALL`].
+
+/// Passes a hook on to the rules of a fresh bug, if the bug is one.
+#[cfg(feature = "mutations")]
+macro_rules! fresh_hook {
+    ($bug:ident.$rule:ident($($argument:expr),*)) => {
+        if let Some(rules) = $bug.rules() {
+            return rules.$rule($($argument),*);
+        }
+    };
+}
+
+#[cfg(feature = "mutations")]
+#[macro_use]
+mod fresh;
 
 mod catalogue;
 #[cfg(feature = "mutations")]
@@ -69,7 +83,11 @@ impl FromStr for Mutation {
     type Err = UnknownMutation;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
-        let named = Self::ALL.into_iter().find(|mutation| mutation.name() == name);
+        let named = Self::ALL
+            .into_iter()
+            .chain(Self::FRESH)
+            .chain(Self::HELD_OUT)
+            .find(|mutation| mutation.name() == name);
         named.ok_or_else(|| UnknownMutation(name.to_owned()))
     }
 }

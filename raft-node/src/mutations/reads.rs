@@ -33,7 +33,8 @@ impl Mutation {
     }
 
     #[cold]
-    pub(crate) fn confirmed_round(self, _: &RaftNode) -> Option<Option<u64>> {
+    pub(crate) fn confirmed_round(self, node: &RaftNode) -> Option<Option<u64>> {
+        fresh_hook!(self.confirmed_round(node));
         (self == Self::ReadNotConfirmed).then_some(Some(u64::MAX))
     }
 
@@ -49,6 +50,7 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn has_lease(self, node: &RaftNode, leader: &Leader) -> Option<bool> {
+        fresh_hook!(self.has_lease(node, leader));
         match self {
             Self::LeaseNeverEnds => {
                 Some(node.options.lease_reads && leader.may_use_lease() && leader.lease_start.is_some())
@@ -64,7 +66,8 @@ impl Mutation {
     }
 
     #[cold]
-    pub(crate) fn wait_for_predecessor(self, _: &RaftNode) -> Option<()> {
+    pub(crate) fn wait_for_predecessor(self, node: &RaftNode) -> Option<()> {
+        fresh_hook!(self.wait_for_predecessor(node));
         (self == Self::LeaseOutlivesTransfer).then_some(())
     }
 }

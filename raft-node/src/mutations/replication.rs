@@ -2,7 +2,7 @@
 
 use super::Mutation;
 use crate::entry::Entries;
-use crate::message::AppendResult;
+use crate::message::{AppendResult, Conflict};
 use crate::node::RaftNode;
 use crate::node::append::AppendRequest;
 use crate::node::replicate::Sender;
@@ -18,6 +18,7 @@ impl Mutation {
         request: &AppendRequest,
         out: &mut Outputs,
     ) -> Option<()> {
+        fresh_hook!(self.on_append_entries(node, term, request, out));
         if term >= node.hard_state.term {
             return None;
         }
@@ -50,6 +51,7 @@ impl Mutation {
         request: &AppendRequest,
         out: &mut Outputs,
     ) -> Option<()> {
+        fresh_hook!(self.append_if_consistent(node, request, out));
         let prev = request.prev.0;
         let accepts = match self {
             Self::CommitNotCapped => {
@@ -107,6 +109,7 @@ impl Mutation {
         entries: &Entries,
         out: &mut Outputs,
     ) -> Option<()> {
+        fresh_hook!(self.merge(node, prev, entries, out));
         (self == Self::ConflictKept).then(|| {
             let kept = usize::try_from(node.log.last_index().0 - prev.0).unwrap_or(usize::MAX);
             if kept < entries.len() {
@@ -122,6 +125,7 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn become_leader(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
+        fresh_hook!(self.become_leader(node, out));
         if self == Self::LeaderDropsUncommitted {
             node.truncate(node.commit_index.next(), out);
         }
@@ -129,7 +133,8 @@ impl Mutation {
     }
 
     #[cold]
-    pub(crate) fn on_rejected(self, _: &RaftNode) -> Option<()> {
+    pub(crate) fn on_rejected(self, node: &mut RaftNode, position: usize, conflict: Conflict) -> Option<()> {
+        fresh_hook!(self.on_rejected(node, position, conflict));
         (self == Self::RejectionsIgnored).then_some(())
     }
 

@@ -36,6 +36,7 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn on_heartbeat_timeout(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
+        fresh_hook!(self.on_heartbeat_timeout(node, out));
         if self == Self::ProbeWithEveryHeartbeat
             && let Role::Leader(leader) = &mut node.role
         {

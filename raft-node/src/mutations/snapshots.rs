@@ -38,6 +38,7 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn has_contents_of(self, node: &RaftNode, snapshot: &SnapshotMeta) -> Option<bool> {
+        fresh_hook!(self.has_contents_of(node, snapshot));
         (self == Self::OldSnapshotInstalled).then(|| node.log.term_at(snapshot.index) == Some(snapshot.term))
     }
 

@@ -52,7 +52,7 @@ impl RaftNode {
     /// Follows the sender as the leader of the current term (Raft §5.2). Returns false if this node is that
     /// leader itself: then the message is invalid. Removes [`WITHOUT_QUORUM`] from the round.
     #[inline]
-    pub(super) fn follow(&mut self, leader: NodeId, round: &mut u64, out: &mut Outputs) -> bool {
+    pub(crate) fn follow(&mut self, leader: NodeId, round: &mut u64, out: &mut Outputs) -> bool {
         if matches!(self.role, Role::Leader(_)) {
             return false;
         }

@@ -37,6 +37,7 @@ impl RaftNode {
     #[inline]
     pub(super) fn note_response(&mut self, from: NodeId, term: Term, round: u64) -> Option<usize> {
         if term != self.hard_state.term {
+            bug_hook!(self.discard_response(from));
             return None;
         }
         let position = self.members.position(from)?;
@@ -88,7 +89,7 @@ impl RaftNode {
         conflict: Conflict,
         out: &mut Outputs,
     ) {
-        bug_hook!(self.on_rejected());
+        bug_hook!(self.on_rejected(position, conflict));
         let Some((sender, followers)) = self.replication() else { return };
         let progress = &mut followers[position];
         if round < progress.retry_round {

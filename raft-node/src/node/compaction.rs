@@ -12,7 +12,7 @@ use crate::types::LogIndex;
 
 impl RaftNode {
     /// Takes the host's snapshot of its state machine as of `index`.
-    pub(super) fn on_snapshot(&mut self, index: LogIndex, data: Arc<[u8]>, out: &mut Outputs) {
+    pub(crate) fn on_snapshot(&mut self, index: LogIndex, data: Arc<[u8]>, out: &mut Outputs) {
         let latest = self.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.index);
         let (Some(term), true) = (self.log.term_at(index), index > latest && index <= self.applied_index)
         else {

@@ -113,7 +113,7 @@ impl RaftNode {
     ///
     /// A more up-to-date log wins over priority. tikv/raft-rs requires a longer log instead: then a long log
     /// of an early term and a short one of a late term can refuse each other forever.
-    pub(super) fn may_lead(&self, last: (Term, LogIndex), priority: i64) -> bool {
+    pub(crate) fn may_lead(&self, last: (Term, LogIndex), priority: i64) -> bool {
         bug_hook!(self.may_lead(last));
         let own = (self.log.last_term(), self.log.last_index());
         last > own || (last == own && priority >= self.options.priority)
@@ -182,7 +182,8 @@ impl RaftNode {
 
     /// Restarts everything that was measured by the host's clock, because the clock went backwards.
     #[cold]
-    pub(super) fn clock_went_back(&mut self, now: LocalTime) {
+    pub(crate) fn clock_went_back(&mut self, now: LocalTime) {
+        bug_hook!(self.clock_went_back(now));
         let longest = self.options.election_timeout_ns.1;
         self.leader_heard_at = self.leader_heard_at.map(|heard_at| heard_at.min(now));
         self.forwarded_reads.iter_mut().for_each(|(_, sent_at)| *sent_at = now.min(*sent_at));

@@ -46,7 +46,7 @@ impl RaftNode {
     }
 
     /// Appends a configuration, which is in force from now on, and sends it.
-    fn append_configuration(&mut self, configuration: Configuration, out: &mut Outputs) {
+    pub(crate) fn append_configuration(&mut self, configuration: Configuration, out: &mut Outputs) {
         let kind = EntryKind::Change(Arc::new(configuration));
         self.append(Entries::One(Entry { term: self.hard_state.term, kind }), out);
         // This also probes the new members.
@@ -69,7 +69,7 @@ impl RaftNode {
     /// Returns to an earlier configuration if the entry of the latest one was removed from the log (thesis
     /// §4.1).
     #[inline]
-    pub(super) fn roll_back_configuration(&mut self, from: LogIndex, out: &mut Outputs) {
+    pub(crate) fn roll_back_configuration(&mut self, from: LogIndex, out: &mut Outputs) {
         bug_hook!(self.roll_back_configuration());
         if self.configurations.truncate(from) {
             self.configuration_changed(out);

@@ -43,9 +43,9 @@ pub struct RaftNode {
     pub(crate) options: Options,
     pub(crate) configurations: ConfigurationHistory,
     /// The members of the configuration in force.
-    members: MemberIndex,
+    pub(crate) members: MemberIndex,
     /// This node's position among the members, if it is one.
-    position: Option<usize>,
+    pub(crate) position: Option<usize>,
     pub(crate) hard_state: HardState,
     pub(crate) log: Log,
     pub(crate) role: Role,
@@ -54,7 +54,7 @@ pub struct RaftNode {
     pub(crate) applied_index: LogIndex,
     /// The last index that the host reported as applied; used only if the options limit what is unapplied.
     host_applied_index: LogIndex,
-    snapshot: Option<Arc<Snapshot>>,
+    pub(crate) snapshot: Option<Arc<Snapshot>>,
     /// Compactions that wait for a write, oldest first: the write, and the new base of the log.
     pending_compactions: VecDeque<(PersistId, LogIndex)>,
     pub(crate) incoming_snapshot: Option<IncomingSnapshot>,
@@ -131,6 +131,7 @@ impl RaftNode {
     /// Handles the inputs that do not come with every message, outside the hot path.
     #[cold]
     fn on_rare_input(&mut self, input: Input, out: &mut Outputs) {
+        bug_hook!(self.on_rare_input(&input, out));
         match input {
             Input::TimerFired(Timer::Election) => self.on_election_timeout(out),
             Input::TimerFired(Timer::Heartbeat) => self.on_heartbeat_timeout(out),
@@ -183,6 +184,7 @@ impl RaftNode {
 
     #[cold]
     fn on_rare_message(&mut self, from: NodeId, message: Message, out: &mut Outputs) {
+        bug_hook!(self.on_rare_message(from, &message, out));
         if message.term() > self.hard_state.term && message.is_of_its_term() {
             self.adopt_term(message.term(), out);
         }
@@ -414,7 +416,7 @@ impl RaftNode {
     ///
     /// Only committed entries count: the others may need later entries to become committed.
     #[inline]
-    fn is_backlogged(&self) -> bool {
+    pub(crate) fn is_backlogged(&self) -> bool {
         let max = self.options.unapplied_entries_max;
         if max == 0 {
             return false;

@@ -67,7 +67,7 @@ impl RaftNode {
         }
     }
 
-    pub(super) fn on_read_index_response(
+    pub(crate) fn on_read_index_response(
         &mut self,
         term: Term,
         id: ReadId,

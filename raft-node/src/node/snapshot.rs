@@ -155,7 +155,7 @@ impl RaftNode {
     }
 
     /// A member reports how much of a snapshot it has.
-    pub(super) fn on_install_snapshot_response(
+    pub(crate) fn on_install_snapshot_response(
         &mut self,
         from: NodeId,
         (term, round): (Term, u64),

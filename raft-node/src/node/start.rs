@@ -95,9 +95,14 @@ impl RaftNode {
             // A host that writes atomically never leaves such a disk. Make it match the log in memory.
             node.durability.log_replaced(snapshot, LogIndex::ZERO);
         }
-        node.report_configuration(out);
-        node.finish_step(out);
+        node.finish_boot(out);
         node
+    }
+
+    fn finish_boot(&mut self, out: &mut Outputs) {
+        bug_hook!(self.finish_boot());
+        self.report_configuration(out);
+        self.finish_step(out);
     }
 }
 

@@ -30,24 +30,26 @@ struct Row {
 
 /// Defines the bugs of the server, one per row: details, variant, name, broken property, summary and source.
 macro_rules! catalogue {
-    ($($(#[$doc:meta])+ $bug:ident $name:literal breaks $property:literal: $what:literal, $source:literal;)+) => {
+    ($($set:ident {
+        $($(#[$doc:meta])+ $bug:ident $name:literal breaks $property:literal: $what:literal, $source:literal;)*
+    })*) => {
         /// An injected bug of the server around a node. The node itself is correct.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum HostMutation {
-            $(
+            $($(
                 #[doc = concat!("Injected: ", $what, ". Breaks `", $property, "`. Source: ", $source, ".")]
                 #[doc = ""]
                 $(#[$doc])+
                 $bug,
-            )+
+            )*)*
         }
 
         impl HostMutation {
-            const ALL: [Self; [$($name),+].len()] = [$(Self::$bug),+];
+            $(const $set: [Self; <[&str]>::len(&[$($name),*])] = [$(Self::$bug),*];)*
 
             const fn row(self) -> Row {
                 match self {
-                    $(Self::$bug => Row { name: $name, breaks: $property, what: $what, source: $source },)+
+                    $($(Self::$bug => Row { name: $name, breaks: $property, what: $what, source: $source },)*)*
                 }
             }
         }
@@ -55,54 +57,84 @@ macro_rules! catalogue {
 }
 
 catalogue! {
-    /// All state machines do so, and stay equal.
-    RetryApplied "retry_applied" breaks "exactly_once":
-        "the state machine executes a retried command again",
-        "eliben/raft TestAppendLinearizableAfterDelay; MIT 6.5840 lab 3";
-    /// A node that starts from it executes retries again. The thesis says: "State machines must also serialize the information
-    /// they keep for providing linearizability to clients".
-    SessionsNotInSnapshot "sessions_not_in_snapshot" breaks "snapshot_consistency":
-        "a snapshot contains the keys but not the client sessions",
-        "Ongaro's thesis, 5.1";
-    /// The state machine may not have reached that index. Only clients notice. The thesis says that the leader "waits for its
-    /// state machine to advance at least as far as the readIndex".
-    ReadBeforeApplied "read_before_applied" breaks "linearizability":
-        "a read is served as soon as its index is known, before that index is applied",
-        "Ongaro's thesis, 6.4, step 4";
-    /// LogCabin and others did this. The paper is "Protocol-Aware Recovery for Consensus-Based Storage".
-    RecoveryDropsLastEntry "recovery_drops_last_entry" breaks "durability":
-        "a node that starts drops the last log entry as torn, even if it was durable",
-        "Alagappan et al., FAST 2018";
-    /// One corrupt byte may then destroy the only copy of what the node acknowledged (section 3.4 of the same paper: a torn
-    /// write and a corrupt one look alike).
-    VouchesBeforeMended "vouches_before_mended" breaks "message_sanity":
-        "a node that starts acknowledges what a crash left on its disk before the repair is durable",
-        "Alagappan et al., FAST 2018";
-    /// Every crash may then cost a node, although its disk holds everything that it acknowledged (section 2.3 of the same
-    /// paper: systems that stop at a wrong checksum, whatever the reason).
-    TornEndRefused "torn_end_refused" breaks "durability":
-        "a node does not start if a crash has torn the end of its log",
-        "Alagappan et al., FAST 2018";
+    ALL {
+        /// All state machines do so, and stay equal.
+        RetryApplied "retry_applied" breaks "exactly_once":
+            "the state machine executes a retried command again",
+            "eliben/raft TestAppendLinearizableAfterDelay; MIT 6.5840 lab 3";
+        /// A node that starts from it executes retries again. The thesis says: "State machines must also serialize the
+        /// information they keep for providing linearizability to clients".
+        SessionsNotInSnapshot "sessions_not_in_snapshot" breaks "snapshot_consistency":
+            "a snapshot contains the keys but not the client sessions",
+            "Ongaro's thesis, 5.1";
+        /// The state machine may not have reached that index. Only clients notice. The thesis says that the leader "waits for
+        /// its state machine to advance at least as far as the readIndex".
+        ReadBeforeApplied "read_before_applied" breaks "linearizability":
+            "a read is served as soon as its index is known, before that index is applied",
+            "Ongaro's thesis, 6.4, step 4";
+        /// LogCabin and others did this. The paper is "Protocol-Aware Recovery for Consensus-Based Storage".
+        RecoveryDropsLastEntry "recovery_drops_last_entry" breaks "durability":
+            "a node that starts drops the last log entry as torn, even if it was durable",
+            "Alagappan et al., FAST 2018";
+        /// One corrupt byte may then destroy the only copy of what the node acknowledged (section 3.4 of the same paper: a torn
+        /// write and a corrupt one look alike).
+        VouchesBeforeMended "vouches_before_mended" breaks "message_sanity":
+            "a node that starts acknowledges what a crash left on its disk before the repair is durable",
+            "Alagappan et al., FAST 2018";
+        /// Every crash may then cost a node, although its disk holds everything that it acknowledged (section 2.3 of the same
+        /// paper: systems that stop at a wrong checksum, whatever the reason).
+        TornEndRefused "torn_end_refused" breaks "durability":
+            "a node does not start if a crash has torn the end of its log",
+            "Alagappan et al., FAST 2018";
+    }
+    FRESH {
+        /// They are applied on top of a state that already includes them.
+        ApplyQueueSurvivesInstall "apply_queue_survives_install" breaks "state_machine_safety":
+            "entries that wait to be applied stay queued when a snapshot is installed",
+            "Raft, section 7";
+        /// A late copy of an earlier command takes effect again.
+        OlderCommandExecuted "older_command_executed" breaks "exactly_once":
+            "a session recognizes only a repetition of its latest command",
+            "Ongaro's thesis, 6.3";
+        /// Another leader may have replaced the command.
+        ClientAnsweredByIndex "client_answered_by_index" breaks "linearizability":
+            "a client gets the result of any entry that is applied at the index of its command",
+            "MIT 6.5840 students' guide";
+        /// A late response to a read from before the restart serves a new read.
+        ReadIdsReusedAfterRestart "read_ids_reused_after_restart" breaks "read_safety":
+            "a server numbers its reads from 1 again after a restart",
+            "compare etcd #20418; antflydb/antfly #599";
+    }
+    HELD_OUT {}
 }
 
-/// The number of bugs of the Raft node.
-const OF_NODES: usize = raft_node::Mutation::ALL.len();
+/// Returns the bugs of the node, then those of the server.
+const fn joined<const N: usize>(node: &[raft_node::Mutation], host: &[HostMutation]) -> [Mutation; N] {
+    let mut all = [Mutation::Host(HostMutation::RetryApplied); N];
+    let mut place = 0;
+    while place < N {
+        all[place] = if place < node.len() {
+            Mutation::Node(node[place])
+        } else {
+            Mutation::Host(host[place - node.len()])
+        };
+        place += 1;
+    }
+    all
+}
 
 impl Mutation {
-    /// The bugs in our own code: those of the node, then those of the server.
-    pub const ALL: [Self; OF_NODES + HostMutation::ALL.len()] = {
-        let mut all = [Self::Host(HostMutation::RetryApplied); OF_NODES + HostMutation::ALL.len()];
-        let mut place = 0;
-        while place < all.len() {
-            all[place] = if place < OF_NODES {
-                Self::Node(raft_node::Mutation::ALL[place])
-            } else {
-                Self::Host(HostMutation::ALL[place - OF_NODES])
-            };
-            place += 1;
-        }
-        all
-    };
+    /// The bugs in our own code that the search must find: those of the node, then those of the server.
+    pub const ALL: [Self; raft_node::Mutation::ALL.len() + HostMutation::ALL.len()] =
+        joined(&raft_node::Mutation::ALL, &HostMutation::ALL);
+
+    /// Bugs that were written without knowledge of the search, to measure it. [`Mutation::every`] leaves them out.
+    pub const FRESH: [Self; raft_node::Mutation::FRESH.len() + HostMutation::FRESH.len()] =
+        joined(&raft_node::Mutation::FRESH, &HostMutation::FRESH);
+
+    /// Bugs like [`Mutation::FRESH`] that must not be used to tune the search.
+    pub const HELD_OUT: [Self; raft_node::Mutation::HELD_OUT.len() + HostMutation::HELD_OUT.len()] =
+        joined(&raft_node::Mutation::HELD_OUT, &HostMutation::HELD_OUT);
 
     /// Returns [`Mutation::ALL`], then the bugs that tamper with any node.
     pub fn every() -> impl Iterator<Item = Self> + Clone {
@@ -114,8 +146,12 @@ impl Mutation {
     pub const fn needs(self) -> &'static [Feature] {
         match self {
             Self::Tampering(mutation) => mutation.needs(),
-            Self::Host(HostMutation::SessionsNotInSnapshot) => &[Feature::Snapshots],
-            Self::Host(HostMutation::ReadBeforeApplied) => &[Feature::Reads],
+            Self::Host(HostMutation::SessionsNotInSnapshot | HostMutation::ApplyQueueSurvivesInstall) => {
+                &[Feature::Snapshots]
+            }
+            Self::Host(HostMutation::ReadBeforeApplied | HostMutation::ReadIdsReusedAfterRestart) => {
+                &[Feature::Reads]
+            }
             Self::Host(_) | Self::Node(_) => &[],
         }
     }
@@ -202,7 +238,8 @@ impl FromStr for Mutation {
     type Err = NoSuchMutation;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
-        let named = Self::every().find(|mutation| mutation.name() == name);
+        let named =
+            Self::every().chain(Self::FRESH).chain(Self::HELD_OUT).find(|mutation| mutation.name() == name);
         named.ok_or_else(|| NoSuchMutation(name.to_owned()))
     }
 }

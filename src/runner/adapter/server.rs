@@ -85,6 +85,8 @@ impl Server {
         if let Some(contents) = contents {
             service.install(contents, fx);
         }
+        #[cfg(feature = "mutations")]
+        let life = if options.mutation == Some(HostMutation::ReadIdsReusedAfterRestart) { 1 } else { life };
         let server = Self {
             store,
             service,
@@ -248,6 +250,8 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
 
     #[inline]
     fn accept(&mut self, index: LogIndex, term: Term) {
+        #[cfg(feature = "mutations")]
+        self.server.service.note_accepted(index);
         self.fx.note(Note::Accepted { index: index.0, term: term.0 });
     }
 

@@ -33,7 +33,11 @@ pub struct ServiceOptions {
 impl ServiceOptions {
     /// Returns the state machine, with the injected bug if it belongs there.
     fn with_bug(self, machine: Machine) -> Machine {
-        if self.mutation == Some(HostMutation::RetryApplied) { machine.repeating() } else { machine }
+        match self.mutation {
+            Some(HostMutation::RetryApplied) => machine.repeating(),
+            Some(HostMutation::OlderCommandExecuted) => machine.executing_stale(),
+            _ => machine,
+        }
     }
 }
 
@@ -43,6 +47,9 @@ struct Waiting {
     client: ProcessId,
     id: RequestId,
     command: Hash64,
+    /// The index whose entry answers the client, whatever its command. Only for an injected bug.
+    #[cfg(feature = "mutations")]
+    index: Option<LogIndex>,
 }
 
 /// A pending read.
@@ -69,6 +76,9 @@ pub(super) struct Service {
     waiting: Vec<Waiting>,
     /// Pending reads whose index is not applied yet.
     ready: Vec<(u64, Reader)>,
+    /// The index of the command that the node accepted last. Only for an injected bug.
+    #[cfg(feature = "mutations")]
+    accepted: Option<LogIndex>,
 }
 
 impl Service {
@@ -85,6 +95,8 @@ impl Service {
             snapshot: 0,
             waiting: Vec::new(),
             ready: Vec::new(),
+            #[cfg(feature = "mutations")]
+            accepted: None,
         }
     }
 
@@ -140,6 +152,8 @@ impl Service {
         if !self.waiting.is_empty() {
             self.waiting.retain(|waiting| {
                 let is_this = waiting.command == command;
+                #[cfg(feature = "mutations")]
+                let is_this = is_this || waiting.index == Some(index);
                 if is_this {
                     let answer = Answer::Done(applied.response.clone());
                     answer_to(waiting.client, Answered { id: waiting.id, answer, index: index.0 }, fx);
@@ -164,7 +178,22 @@ impl Service {
     /// Remembers to answer a client once `command` is applied. A client waits for one thing at a time: earlier ones were
     /// [forgotten](Self::forget) when the request arrived.
     pub(super) fn wait(&mut self, client: ProcessId, id: RequestId, command: Hash64) {
-        self.waiting.push(Waiting { client, id, command });
+        self.waiting.push(Waiting {
+            client,
+            id,
+            command,
+            #[cfg(feature = "mutations")]
+            index: self.accepted.take(),
+        });
+    }
+
+    /// Remembers the index of a command, if the injected bug needs it.
+    #[cfg(feature = "mutations")]
+    #[inline]
+    pub(super) fn note_accepted(&mut self, index: LogIndex) {
+        if self.options.mutation == Some(HostMutation::ClientAnsweredByIndex) {
+            self.accepted = Some(index);
+        }
     }
 
     /// Forgets the earlier requests of a client.
@@ -208,6 +237,10 @@ impl Service {
         let machine = self.options.with_bug(machine);
         (self.log, self.machine) = (log, machine);
         self.snapshot = index.0;
+        #[cfg(feature = "mutations")]
+        if self.options.mutation == Some(HostMutation::ApplyQueueSurvivesInstall) {
+            return self.serve_ready(fx);
+        }
         self.queue.retain(|(waiting, _)| *waiting > index);
         self.serve_ready(fx);
     }

@@ -1,0 +1,57 @@
+//! The fresh and the held-out bugs: each has a witness, a scenario that fails with the bug and passes without it.
+
+use crate::support::root;
+use seaworthy::adapter::Mutation;
+use seaworthy::execute::{Limits, Outcome, Verdict, run};
+use seaworthy::scenario::{Expect, Scenario};
+
+const SEEDS: u64 = 3;
+
+/// The bugs that no check detects. Their witnesses fail an expectation instead.
+const UNCHECKED: [&str; 2] = ["learner_elected_during_change", "lease_survives_clock_going_back"];
+
+fn outcome(scenario: &Scenario, seed: u64) -> Outcome {
+    run(scenario, seed, Limits::default(), ()).expect("the build has the bug").0
+}
+
+fn check_witness(directory: &str, bug: Mutation) {
+    let name = bug.name();
+    let path = root().join(format!("benches/scoreboard/{directory}/{name}.json"));
+    let faulty = Scenario::read(&path).unwrap_or_else(|error| panic!("{}", error.render(false, 120)));
+    assert_eq!(faulty.mutation.as_deref(), Some(name));
+    let mut correct = faulty.clone();
+    (correct.mutation, correct.expect) = (None, Expect::Pass);
+    let is_checked = !UNCHECKED.contains(&name);
+    let expected = if is_checked { bug.breaks() } else { "expectation" };
+    for seed in 0..SEEDS {
+        let failed = outcome(&faulty, seed);
+        let is_expected =
+            matches!(failed.verdict, Verdict::FailedAsExpected(property) if property.name() == expected);
+        assert!(is_expected, "{name} with seed {seed}: {:?}", failed.violations);
+        assert!(seed > 0 || failed == outcome(&faulty, seed), "{name} is not deterministic");
+        let passed = outcome(&correct, seed);
+        assert_eq!(passed.verdict, Verdict::Passed, "without {name}, seed {seed}: {:?}", passed.violations);
+        assert_eq!(passed.excused, None, "{name} skips the liveness check");
+        assert!(!is_checked || passed.voided.is_empty(), "{name} leaves the fault model");
+    }
+}
+
+#[test]
+fn every_witness_fails_with_its_bug_and_passes_without_it() {
+    for (directory, bugs) in
+        [("fresh", Mutation::FRESH.as_slice()), ("held_out", Mutation::HELD_OUT.as_slice())]
+    {
+        for bug in bugs {
+            check_witness(directory, *bug);
+        }
+    }
+}
+
+#[test]
+fn fresh_bugs_parse_from_their_names_but_are_not_listed() {
+    assert_eq!((Mutation::FRESH.len(), Mutation::HELD_OUT.len()), (40, 0));
+    for bug in Mutation::FRESH.into_iter().chain(Mutation::HELD_OUT) {
+        assert_eq!(bug.name().parse(), Ok(bug));
+        assert!(Mutation::every().all(|listed| listed != bug), "{bug:?}");
+    }
+}
