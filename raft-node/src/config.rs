@@ -8,7 +8,7 @@ use crate::types::NodeId;
 ///
 /// Nodes of one cluster may have different options, so that a cluster can be changed one node at a time.
 /// Their election timeouts should be the same.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Options {
     /// The interval between heartbeats in nanoseconds; at least 1. Keep it well below the election timeout
     /// (Raft §5.6).

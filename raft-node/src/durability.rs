@@ -13,7 +13,7 @@ use crate::step::{Output, Outputs};
 use crate::storage::{HardState, LogWrite, Snapshot, Write};
 use crate::types::{LogIndex, NodeId, PersistId, Term};
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Durability {
     /// Set while the host repairs the state that it started the node from. Until then no write counts as
     /// durable. The index is the last one up to which that state matches the log in memory.
@@ -42,7 +42,7 @@ pub(crate) struct Durability {
     compacted: LogIndex,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct WriteInProgress {
     /// The last index up to which the durable log will match the log in memory after this write. Lowered when
     /// the log in memory is truncated: an old write must not confirm the entries that replace its own.
@@ -51,7 +51,7 @@ pub(crate) struct WriteInProgress {
     done: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct WaitingMessage {
     after: PersistId,
     to: NodeId,

@@ -1,5 +1,6 @@
 //! Log entries, and runs of consecutive entries. An entry does not know its index.
 
+use core::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use crate::membership::Configuration;
@@ -83,6 +84,12 @@ pub enum Entries {
     One(Entry),
     /// Any number of entries, usually two or more.
     Many(Arc<[Entry]>),
+}
+
+impl Hash for Entries {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.as_slice().hash(state);
+    }
 }
 
 impl Entries {

@@ -6,7 +6,7 @@ use crate::entry::{Entries, Entry};
 use crate::message::Conflict;
 use crate::types::{LogIndex, Term};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Log {
     /// The index before the first entry; zero if nothing was ever compacted.
     base: LogIndex,

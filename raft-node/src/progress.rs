@@ -8,7 +8,7 @@ use crate::storage::{Snapshot, SnapshotMeta};
 use crate::types::{LocalTime, LogIndex};
 
 /// How a leader sends to a member.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum ProgressState {
     /// The leader searches for the point where the logs agree. It sends one message with entries, and only
     /// heartbeats until that is accepted or rejected.
@@ -20,7 +20,7 @@ pub(crate) enum ProgressState {
     Snapshot,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Progress {
     /// The next entry to send: above `matched`, and at most one past the leader's last entry. While a
     /// snapshot is sent, it is the entry after the snapshot, and `matched` may be higher.
@@ -52,7 +52,7 @@ pub(crate) struct Progress {
 }
 
 /// Unanswered messages with entries, oldest first: the last index of each, and its size in bytes.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct InFlight {
     messages: VecDeque<(LogIndex, u64)>,
     bytes: u64,
@@ -62,7 +62,7 @@ struct InFlight {
 }
 
 /// A snapshot in transfer. The leader sends one chunk at a time.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct SnapshotTransfer {
     /// Stays the same while the log has the entries after it, even if the leader takes newer ones. Otherwise
     /// a slow link might never deliver one.

@@ -70,7 +70,7 @@ fn nth_largest<T: Copy + Ord>(buffer: &mut [T], values: impl Iterator<Item = T>,
 }
 
 /// The votes in each half of a configuration.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Tally {
     pub(crate) granted: [usize; 2],
     pub(crate) refused: [usize; 2],
@@ -85,7 +85,7 @@ impl Tally {
 }
 
 /// A set of members, by position.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct VoterSet([u64; MEMBERS_MAX.div_ceil(64)]);
 
 impl VoterSet {

@@ -7,7 +7,7 @@ use crate::progress::Progress;
 use crate::quorum::{Tally, VoteOutcome, VoterSet};
 use crate::types::{LocalTime, LogIndex, NodeId, PersistId, ReadId, RoleKind};
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Role {
     Follower(Follower),
     PreCandidate(Poll),
@@ -15,7 +15,7 @@ pub(crate) enum Role {
     Leader(Leader),
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Follower {
     /// The leader of the current term, once the node has heard from it.
     pub(crate) leader: Option<NodeId>,
@@ -23,14 +23,14 @@ pub(crate) struct Follower {
 
 /// The responses to a vote or pre-vote. The configuration cannot change meanwhile: only a leader could change
 /// it, and the node would then follow that leader.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Poll {
     /// The members that have responded, by position.
     pub(crate) answered: VoterSet,
     tally: Tally,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Candidate {
     /// The write that makes the candidacy durable. No vote counts before.
     pub(crate) own_vote: PersistId,
@@ -40,7 +40,7 @@ pub(crate) struct Candidate {
     pub(crate) predecessor: Option<NodeId>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Leader {
     /// One per member, by position. The leader's own entry says how much of its log is durable.
     pub(crate) progress: Vec<Progress>,
@@ -70,7 +70,7 @@ pub(crate) struct Leader {
 
 /// Whether a leader may use its lease. Voters do not hold up the election that a TimeoutNow starts, and that
 /// message can arrive at any later time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum LeaseUse {
     Allowed,
     /// The successor supports leases, so it waits until this node has stepped down, provided that this node
@@ -81,7 +81,7 @@ pub(crate) enum LeaseUse {
 }
 
 /// A read that waits for the leader to be confirmed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct WaitingRead {
     pub(crate) id: ReadId,
     /// The follower that asked; none for the leader's own host.
@@ -91,7 +91,7 @@ pub(crate) struct WaitingRead {
 }
 
 /// A leadership transfer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Transfer {
     pub(crate) to: NodeId,
     /// When the leader gives up the transfer and continues to lead.
@@ -99,7 +99,7 @@ pub(crate) struct Transfer {
 }
 
 /// A member that the latest configuration removes, until that configuration is committed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RemovedMember {
     pub(crate) id: NodeId,
     /// The next entry to send to it.

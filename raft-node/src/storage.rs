@@ -62,7 +62,7 @@ pub struct Durable {
 }
 
 /// A change of the durable log: `entries`, which may be empty, replace everything from `first` on.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct LogWrite {
     /// The first index that changes. It is above the base, and at most one past the last entry.
     pub first: LogIndex,

@@ -23,6 +23,7 @@ mod digest;
 pub mod disk;
 mod effects;
 mod fault;
+mod held;
 mod id;
 mod inject;
 pub mod inspect;

@@ -5,7 +5,7 @@ const PAST_MAX: usize = 1_024;
 
 /// Counts from 0 in each epoch. If more than [`PAST_MAX`] epochs are in use, the lowest is forgotten and restarts at
 /// 0.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Ordinals {
     epoch: u64,
     next: u32,

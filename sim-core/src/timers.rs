@@ -21,7 +21,7 @@ pub(crate) struct Timer {
     pub(crate) range: (Span, Span),
     /// Whether its delay was pinned.
     pub(crate) is_pinned: bool,
-    ordinals: Ordinals,
+    pub(crate) ordinals: Ordinals,
     pub(crate) pins: VecDeque<Span>,
 }
 

@@ -35,7 +35,7 @@ impl fmt::Display for Key {
 /// What a command does.
 // Separate from the checker's `record::Action` and `linear::Action`, which have neither keys nor sessions, and whose public
 // `Cas` variants and value types differ from each other too.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Operation {
     /// Opens a session.
     OpenSession,
@@ -92,7 +92,7 @@ impl Operation {
 }
 
 /// An operation, with the session and the number that identify it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Command {
     /// The session: [`SessionId::NONE`] in [`Operation::OpenSession`], and only there.
     pub session: SessionId,

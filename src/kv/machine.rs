@@ -17,7 +17,7 @@ pub const SESSIONS_MAX_DEFAULT: u32 = 256;
 pub const SESSIONS_MAX_LIMIT: u32 = 65_536;
 
 /// Settings that all machines of a cluster must share. They are part of the state, so snapshots contain them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
     sessions_max: u32,
 }
@@ -63,7 +63,7 @@ impl Config {
 /// The state machine. Machines with the same [`Config`] that applied the same entries are equal.
 ///
 /// Its size is bounded by the size of the entries that it applied.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Machine {
     pub(crate) config: Config,
     pub(crate) applied: u64,

@@ -8,7 +8,7 @@ use core::fmt;
 use sim_core::{Digest, Encode};
 
 /// The response to a log entry.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Response {
     /// The entry is not a command of this machine, and had no effect.
     Opaque,

@@ -8,7 +8,7 @@ use sim_core::{Digest, Encode};
 use std::collections::BTreeMap;
 
 /// The state of a session (Ongaro §6.3). A client has one command outstanding, so one response is enough.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Session {
     /// The number and the response of the last command that took effect.
     pub(crate) last: Option<(u64, Response)>,
@@ -52,7 +52,7 @@ impl Session {
 }
 
 /// The open sessions.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Sessions {
     open: BTreeMap<SessionId, Session>,
     /// The sum of [`Session::part`] over all sessions.

@@ -8,7 +8,7 @@ use sim_core::Digest;
 use std::collections::BTreeMap;
 
 /// Keys and values.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Store {
     held: BTreeMap<Key, Value>,
     /// The sum of [`part`] over all keys. A sum does not depend on the order, and parts can be subtracted again.

@@ -3,6 +3,7 @@
 //! Must not know what the bytes mean.
 
 use core::fmt;
+use core::hash::{Hash, Hasher};
 use sim_core::Digest;
 use std::sync::Arc;
 
@@ -15,6 +16,12 @@ pub struct Value {
     bytes: Arc<Vec<u8>>,
     /// The digest of all complete words of eight bytes.
     words: Digest,
+}
+
+impl Hash for Value {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.as_slice().hash(state);
+    }
 }
 
 impl Value {

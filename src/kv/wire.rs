@@ -10,7 +10,7 @@ use sim_core::Span;
 
 /// How a get is performed.
 // Separate from the checker's `record::ReadKind`, so that the store and the checker can each be used without the other.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ReadKind {
     /// As a command through the log.
     Log,
@@ -35,7 +35,7 @@ impl ReadKind {
 }
 
 /// An operation that a client calls, as the history records it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Asked {
     /// A get.
     Read {
@@ -56,7 +56,7 @@ impl Asked {
 }
 
 /// Identifies a request among those of one client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId {
     /// The number of the request, from 1. Retries keep it.
     pub request: u64,
@@ -65,7 +65,7 @@ pub struct RequestId {
 }
 
 /// A request from a client to a server.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Request {
     /// Identifies the request. The answer repeats it.
     pub id: RequestId,
@@ -74,7 +74,7 @@ pub struct Request {
 }
 
 /// What a request asks for.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Body {
     /// Append a command to the log, and answer with the response of the state machine: [`Answer::Done`].
     Log(Command),
@@ -88,7 +88,7 @@ pub enum Body {
 }
 
 /// A server's answer to a request.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Answer {
     /// The command was applied, with this response.
     Done(Response),

@@ -7,7 +7,7 @@ use crate::types::LogIndex;
 
 /// A stack of configurations, each with the index of its entry. The one in force is on top, so the stack is
 /// never empty.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct ConfigurationHistory {
     earlier: Vec<(LogIndex, Arc<Configuration>)>,
     current: (LogIndex, Arc<Configuration>),

@@ -6,7 +6,7 @@ use crate::types::NodeId;
 
 /// The members of a configuration in ascending order. A member's position is its place in this order, so that
 /// what a node knows of each member fits into a plain `Vec`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct MemberIndex {
     ids: Box<[NodeId]>,
     /// Whether each member votes in the incoming and in the outgoing half of the configuration.

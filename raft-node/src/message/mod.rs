@@ -27,7 +27,7 @@ pub const NO_ROUND: u64 = 0;
 pub const WITHOUT_QUORUM: u64 = 1 << 63;
 
 /// A message from one node to another. An invalid message never makes a node panic.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
     /// A candidate requests a vote (Raft §5.2).
     RequestVote {

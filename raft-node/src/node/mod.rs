@@ -37,7 +37,7 @@ use crate::types::{LocalTime, LogIndex, NodeId, PersistId, ReadId, RoleKind, Ter
 use snapshot::{Chunk, IncomingSnapshot};
 
 /// One node of a Raft cluster. The [crate documentation](crate) describes the contract of a step.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct RaftNode {
     pub(crate) id: NodeId,
     pub(crate) options: Options,
@@ -71,7 +71,7 @@ pub struct RaftNode {
 
 /// What the current step has changed that affects timers. Reported at the end of the step, so that it sets
 /// each timer once.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct TimerChanges {
     role_changed: bool,
     /// The term has changed since the last delay was drawn, so the next rearm draws a new one.

@@ -22,7 +22,7 @@ pub(crate) struct Chunk {
 
 /// A snapshot of which some chunks have arrived, all from one leader: another leader's snapshot of the same
 /// index may have other bytes.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct IncomingSnapshot {
     from: NodeId,
     term: Term,

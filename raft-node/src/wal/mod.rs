@@ -125,7 +125,7 @@ impl Iterator for Persisted {
 const TAIL_MAX: usize = 1 << 16;
 
 /// The writer of a write-ahead log.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Wal {
     /// The number of the last frame.
     seq: u64,
@@ -158,7 +158,7 @@ pub struct Wal {
 }
 
 /// What a sync makes durable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct PendingSync {
     /// All frames up to this one.
     seq: u64,
@@ -167,7 +167,7 @@ struct PendingSync {
 }
 
 /// An operation that waits.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Step {
     /// Append a frame to the log and the tail.
     Append(EncodedFrame),
@@ -177,7 +177,7 @@ enum Step {
     Rewrite { seq: u64, file: Vec<u8> },
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct EncodedFrame {
     seq: u64,
     /// The frame that it records as durable.

@@ -17,7 +17,7 @@ use crate::storage::{HardState, Snapshot};
 use crate::types::{LogIndex, Term};
 
 /// How a frame refers to a snapshot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct SnapshotRef {
     pub(super) index: LogIndex,
     pub(super) term: Term,

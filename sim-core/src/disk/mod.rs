@@ -1,6 +1,7 @@
 //! Disks: their latencies, and what can go wrong with them.
 
 mod crash;
+mod hash;
 mod settings;
 #[cfg(test)]
 mod tests;
@@ -13,14 +14,14 @@ use crate::queue::Key;
 use crate::{FileId, Span, VirtualTime, WriteId};
 use std::collections::VecDeque;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Kind {
     Append,
     Replace,
 }
 
 /// How durable an operation is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Durability {
     Volatile,
     /// A lying disk has reported it as durable.
@@ -32,7 +33,7 @@ enum Durability {
 }
 
 /// An operation that is not durable yet.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 struct Operation {
     number: u64,
     file: FileId,
@@ -45,7 +46,7 @@ struct Operation {
     extra: Option<Box<Extra>>,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 struct Extra {
     /// For a replacement, the previous contents. For a misdirected append, its bytes.
     bytes: Vec<u8>,
@@ -54,7 +55,7 @@ struct Extra {
 }
 
 /// Statistics about appends that were written to the wrong place.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Hash)]
 pub(crate) struct Misdirected {
     pub(crate) appends: u64,
     /// The generation of the file that the last one belongs to.
@@ -68,7 +69,7 @@ impl Misdirected {
 }
 
 /// How a sync will end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum SyncOutcome {
     Honest,
     Lie,
@@ -89,7 +90,7 @@ pub(crate) struct Sync {
 }
 
 /// Damage that becomes visible when the file is next read from the disk.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 struct Damage {
     file: FileId,
     offset: usize,
@@ -98,7 +99,7 @@ struct Damage {
     generation: u64,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 enum DamageKind {
     /// Flips these bits of one byte.
     Flip(u8),
@@ -107,7 +108,7 @@ enum DamageKind {
 }
 
 /// Faults that will affect future operations.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct DiskFaults {
     /// The operation at which the process crashes.
     pub(crate) crash: Option<(u64, CrashPoint)>,

@@ -38,7 +38,7 @@ impl Encode for DiskQuality {
 }
 
 /// Which operations survive a crash although they are not durable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum CrashKeeps {
     /// None.
@@ -52,7 +52,7 @@ pub enum CrashKeeps {
 }
 
 /// What survives a crash of data that is not durable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Hash)]
 #[cfg_attr(
     feature = "serde",
     derive(serde::Serialize, serde::Deserialize),
@@ -67,7 +67,7 @@ pub struct CrashMode {
 }
 
 /// The moment within a storage operation at which a process crashes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum CrashPoint {
     /// Before the operation.
@@ -84,7 +84,7 @@ pub enum CrashPoint {
 }
 
 /// What happens to data whose sync failed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum Unsynced {
     /// It can be read until the next crash and is lost then, even if later syncs succeed. Linux behaved like this for
@@ -96,7 +96,7 @@ pub enum Unsynced {
 }
 
 /// Whether a sync really makes data durable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum FsyncMode {
     /// It does.
@@ -109,7 +109,7 @@ pub enum FsyncMode {
 }
 
 /// Why a disk operation failed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum DiskError {
     /// The disk is full.

@@ -4,6 +4,7 @@
 //! changes, so all logs can share one copy. Must not know what a log is used for.
 
 use super::log::LogCell;
+use core::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 /// The number of entries in a full chunk. The first chunk holds indexes 1 to this, wherever a log begins.
@@ -31,6 +32,13 @@ const fn number(index: u64) -> u64 {
 fn place(index: u64, chunk: &[LogCell]) -> Option<usize> {
     let behind = CHUNK - 1 - (index - 1) % CHUNK;
     chunk.len().checked_sub(1)?.checked_sub(usize::try_from(behind).ok()?)
+}
+
+impl Hash for Cells {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.base, self.last_index()).hash(state);
+        self.iter().for_each(|cell| cell.hash(state));
+    }
 }
 
 impl Cells {

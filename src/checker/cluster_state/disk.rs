@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The state on a node's disk, which survives a crash.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct DiskState {
     /// The term.
     pub term: u64,
@@ -22,7 +22,7 @@ pub struct DiskState {
 }
 
 /// How the state that a node found on its disk compares with what was durable there.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Finding {
     /// The durable state, plus a prefix of the pending writes in the order in which they were issued.
     #[default]
@@ -75,7 +75,7 @@ impl FoundState<'_> {
 }
 
 /// The pending writes, oldest first. Their entries are in one shared buffer, so a write needs no allocation.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(super) struct PendingWrites {
     writes: VecDeque<PendingWrite>,
     cells: VecDeque<LogCell>,
@@ -92,7 +92,7 @@ pub(super) struct Survival {
     pub(super) finding: Finding,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 struct PendingWrite {
     write: WriteId,
     /// Whether the write is durable, and is kept only because older writes are not.
@@ -108,7 +108,7 @@ struct PendingWrite {
     rest: Option<Box<RareContents>>,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 struct RareContents {
     /// A snapshot, and whether it replaces the log.
     snapshot: Option<(Arc<SnapshotFacts>, bool)>,

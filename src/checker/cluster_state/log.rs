@@ -4,7 +4,7 @@ use super::cells::Cells;
 use crate::record::{Hash64, SnapshotFacts};
 
 /// One entry of a log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct LogCell {
     /// The entry's term.
     pub term: u64,
@@ -17,7 +17,7 @@ pub struct LogCell {
 /// A log. Its first entry has index 1.
 ///
 /// Of the compacted entries, only the last index, its term and its hash are kept: the base.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct LogState {
     base_term: u64,
     base_prefix: Hash64,

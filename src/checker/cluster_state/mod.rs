@@ -27,6 +27,7 @@ pub use {
 };
 
 use crate::record::{Members, Note, Record};
+use core::hash::{Hash, Hasher};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::sync::Arc;
 
@@ -37,6 +38,14 @@ pub struct ClusterState {
     pub nodes: Vec<NodeState>,
     pub(crate) differences: Differences,
     version: u64,
+}
+
+/// Leaves out the version, which only counts changes.
+impl Hash for ClusterState {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { nodes, differences, version: _ } = self;
+        (nodes, differences).hash(state);
+    }
 }
 
 impl ClusterState {

@@ -7,7 +7,7 @@ use sim_core::{ProcessId, WriteId};
 use std::sync::Arc;
 
 /// The state of a node.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct NodeState {
     /// Whether the node runs.
     pub up: bool,

@@ -16,7 +16,7 @@ use crate::violation::Property;
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::CandidateIsVoter`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct CandidateIsVoter;
 
 impl CandidateIsVoter {

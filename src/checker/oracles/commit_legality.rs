@@ -22,7 +22,7 @@ use crate::violation::Property;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::CommitLegality`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct CommitLegality;
 
 impl CommitLegality {

@@ -12,7 +12,7 @@ use crate::violation::Property;
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::CommitMonotonic`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct CommitMonotonic;
 
 impl CommitMonotonic {

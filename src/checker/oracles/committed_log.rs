@@ -13,7 +13,7 @@ use sim_core::ProcessId;
 use std::sync::Arc;
 
 /// A committed entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Committed {
     /// The entry's term.
     pub term: u64,
@@ -26,7 +26,7 @@ pub struct Committed {
 }
 
 /// The result of applying an entry for the first time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Applied {
     /// The hash of the state machine after the entry.
     pub state: Hash64,
@@ -37,7 +37,7 @@ pub struct Applied {
 }
 
 /// A configuration and the entry that holds it.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 struct Configuration {
     index: u64,
     /// The hash of the log up to and including the entry.
@@ -46,7 +46,7 @@ struct Configuration {
 }
 
 /// Every committed entry, and every configuration that is or was in a log.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct CommittedLog {
     entries: LogWindow<Committed>,
     /// By index: the result of applying the entry first.

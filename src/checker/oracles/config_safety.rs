@@ -33,13 +33,13 @@ use crate::violation::Property;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::ConfigSafety`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct ConfigSafety {
     starting_points: Vec<StartingPoint>,
 }
 
 /// The configuration of a node whose log holds none.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 struct StartingPoint {
     /// Whether the node has reported a configuration since it started.
     has_reported: bool,

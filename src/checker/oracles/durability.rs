@@ -27,7 +27,7 @@ use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeSet;
 
 /// The oracle for [`Property::Durability`].
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct Durability {
     /// The nodes whose disks may hold something that they did not write.
     damaged: BTreeSet<ProcessId>,

@@ -24,14 +24,14 @@ use crate::violation::Property;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::DurableVote`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct DurableVote {
     /// By node.
     ballots: Vec<Ballots>,
 }
 
 /// The votes of one node in the most recent terms, in the order of terms.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 struct Ballots {
     list: Vec<Ballot>,
     /// Votes of lower terms are forgotten.
@@ -39,7 +39,7 @@ struct Ballots {
 }
 
 /// A node's vote in one term.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Hash)]
 struct Ballot {
     term: u64,
     /// The candidate that the node decided for last, and how often the node had started by then.

@@ -17,12 +17,13 @@ use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, NodeState};
 use crate::record::{Members, Note, Record, Role};
 use crate::violation::Property;
+use core::hash::{Hash, Hasher};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 /// The oracle for [`Property::ElectionSafety`].
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct ElectionSafety {
     /// By term: the leader, and since when it leads.
     leaders: BTreeMap<u64, (ProcessId, VirtualTime)>,
@@ -99,6 +100,20 @@ struct Votes {
     terms: BTreeMap<u64, Vec<Vote>>,
     /// The highest term whose votes are forgotten.
     forgotten: Option<u64>,
+}
+
+/// Leaves out the order of the votes and the lives of the voters, which only explanations use.
+impl Hash for Votes {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { terms, forgotten } = self;
+        (terms.len(), forgotten).hash(state);
+        for (term, votes) in terms {
+            let mut votes: Vec<_> =
+                votes.iter().map(|Vote { voter, candidate, life: _ }| (voter, candidate)).collect();
+            votes.sort_unstable();
+            (term, votes).hash(state);
+        }
+    }
 }
 
 impl Votes {

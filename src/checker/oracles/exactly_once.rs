@@ -19,7 +19,7 @@ use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The oracle for [`Property::ExactlyOnce`].
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct ExactlyOnce {
     /// The index at which a command was done.
     done: BTreeMap<Hash64, u64>,

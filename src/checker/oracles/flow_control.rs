@@ -24,7 +24,7 @@ const FREE_REPEATS: u64 = 3;
 const FRAMING: (u64, u64) = (64, 32);
 
 /// What a node may send to one follower while it leads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct SendLimits {
     /// The most unacknowledged messages with entries.
     pub messages: u64,
@@ -35,7 +35,7 @@ pub struct SendLimits {
 }
 
 /// The oracle for [`Property::ResendLimit`] and [`Property::InFlightLimit`]. Without limits it checks nothing.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(super) struct FlowControl {
     /// By leader.
     limits: Vec<SendLimits>,
@@ -44,7 +44,7 @@ pub(super) struct FlowControl {
 }
 
 /// What one follower is sent in one term.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 struct Stream {
     term: u64,
     /// The index of the leader's configuration. With another one the follower may have left and joined again.

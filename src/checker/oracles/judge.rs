@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 /// Checks every safety property while a run happens.
 ///
 /// It is a [`sim_core::Observer`]: show it the records of a run, then read [`Judge::violations`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct Judge {
     cluster: ClusterState,
     committed: CommittedLog,
@@ -27,7 +27,7 @@ pub struct Judge {
 }
 
 /// Damage that a node may not be able to detect.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Hash)]
 struct UndetectableDamage {
     /// The properties that Raft cannot guarantee if the node loses data.
     waived: &'static [Property],

@@ -16,7 +16,7 @@ use crate::violation::Property;
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::LeaderCompleteness`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct LeaderCompleteness;
 
 impl LeaderCompleteness {

@@ -18,6 +18,7 @@ use super::Violations;
 use crate::linear::{self, BUDGET_DEFAULT, History, Model, Verdict, check_with_certificate};
 use crate::record::{Action, Bytes, Effect, Hash64, Note, Outcome, ReadKind, Record};
 use crate::violation::Property;
+use core::hash::{Hash, Hasher};
 use sim_core::Stamp;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -62,6 +63,20 @@ fn outcome(outcome: &Outcome) -> linear::Outcome {
         Outcome::Mismatch(saw) => linear::Outcome::Mismatch(maybe(saw.as_ref())),
         Outcome::Refused => linear::Outcome::Failed,
         Outcome::Unknown => linear::Outcome::Unknown,
+    }
+}
+
+/// Hashes which calls follow each return, and not their record numbers, which depend on unrelated events.
+impl Hash for Linearizability {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { history, positions, commands, local_readers, invalid_history } = self;
+        (positions, commands, local_readers, invalid_history).hash(state);
+        let operations = history.operations();
+        for linear::Operation { process, key, action, call: _, end, outcome } in operations {
+            let calls_before =
+                end.map(|end| operations.partition_point(|other| other.call.number < end.number));
+            (process, key, action, calls_before, outcome).hash(state);
+        }
     }
 }
 

@@ -25,7 +25,7 @@ use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The oracle for [`Property::LogMatching`].
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct LogMatching {
     /// By index, from 1: the first term that was seen there, its hash, and the node that had it.
     first: LogWindow<(u64, FirstSeen)>,
@@ -36,7 +36,7 @@ pub struct LogMatching {
 }
 
 /// The first occurrence of an entry.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Hash)]
 struct FirstSeen {
     prefix: Hash64,
     node: ProcessId,

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 /// Items by index, from 1. Those up to the base are forgotten.
 ///
 /// Items usually arrive in order. Only a broken cluster leaves gaps, but items after a gap are kept too.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(super) struct LogWindow<T> {
     /// The last forgotten index.
     base: u64,

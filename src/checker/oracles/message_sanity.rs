@@ -30,14 +30,14 @@ use crate::violation::Property;
 use sim_core::{Interest, MessageId, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::MessageSanity`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct MessageSanity {
     /// By node.
     candidacies: Vec<Candidacies>,
 }
 
 /// The length of a node's log each time it became a candidate since it started, by term.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 struct Candidacies {
     life: u32,
     /// The term that the node led last.

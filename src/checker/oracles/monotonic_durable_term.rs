@@ -14,7 +14,7 @@ use crate::violation::Property;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::MonotonicDurableTerm`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct MonotonicDurableTerm {
     /// By node: the previous durable term and vote.
     before: Vec<(u64, Option<ProcessId>)>,

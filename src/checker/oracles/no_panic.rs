@@ -15,7 +15,7 @@ use crate::violation::Property;
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::NoPanic`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct NoPanic;
 
 impl NoPanic {

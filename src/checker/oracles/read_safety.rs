@@ -20,7 +20,7 @@ use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::VecDeque;
 
 /// The oracle for [`Property::ReadSafety`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct ReadSafety {
     /// By node: the pending reads, and the length of the committed log when each was requested.
     asked: Vec<VecDeque<(u64, u64)>>,

@@ -19,7 +19,7 @@ use crate::violation::Property;
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::SnapshotConsistency`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct SnapshotConsistency;
 
 impl SnapshotConsistency {

@@ -18,7 +18,7 @@ use crate::violation::Property;
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::StateMachineSafety`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct StateMachineSafety;
 
 impl StateMachineSafety {

@@ -22,7 +22,7 @@ use crate::violation::Property;
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::StateOrder`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct StateOrder;
 
 impl StateOrder {

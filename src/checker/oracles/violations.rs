@@ -1,6 +1,7 @@
 //! The violations that were found: the first of each property.
 
 use crate::violation::{Property, Violation};
+use core::hash::{Hash, Hasher};
 use sim_core::{ProcessId, Stamp};
 
 /// Collects what the oracles report.
@@ -16,6 +17,14 @@ pub struct Violations {
 impl Default for Violations {
     fn default() -> Self {
         Self { violations: Vec::new(), closed: 0, checks: [0; Property::ALL.len()] }
+    }
+}
+
+/// Hashes which properties can still be violated. No verdict depends on the rest.
+impl Hash for Violations {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { violations: _, closed, checks: _ } = self;
+        closed.hash(state);
     }
 }
 

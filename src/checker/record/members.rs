@@ -5,7 +5,7 @@ use sim_core::{Digest, Encode, ProcessId};
 use std::collections::BTreeSet;
 
 /// A configuration (Raft §6; joint configurations and learners: thesis chapter 4). Each list is in ascending order.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Hash)]
 pub struct Members {
     /// The nodes whose votes and logs count.
     pub voters: Vec<ProcessId>,

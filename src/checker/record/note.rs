@@ -201,7 +201,7 @@ pub enum Note {
 }
 
 /// The description of a snapshot.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Hash)]
 pub struct SnapshotFacts {
     /// The last index that the snapshot covers.
     pub index: u64,
@@ -216,7 +216,7 @@ pub struct SnapshotFacts {
 }
 
 /// The effect of an entry on the state machine.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Hash)]
 #[serde(rename_all = "snake_case")]
 pub enum Effect {
     /// None that the state machine knows: the entry is not a client command with a session.

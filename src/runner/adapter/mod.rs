@@ -73,7 +73,7 @@ impl From<Envelope> for Message {
 }
 
 /// The answer of a node to a client.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct Answered {
     /// The request that this answers.
     pub id: kv::RequestId,

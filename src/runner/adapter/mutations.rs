@@ -34,7 +34,7 @@ macro_rules! catalogue {
         $($(#[$doc:meta])+ $bug:ident $name:literal breaks $property:literal: $what:literal, $source:literal;)*
     })*) => {
         /// An injected bug of the server around a node. The node itself is correct.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub enum HostMutation {
             $($(
                 #[doc = concat!("Injected: ", $what, ". Breaks `", $property, "`. Source: ", $source, ".")]

@@ -4,6 +4,7 @@ use super::notes::{self, node_id};
 use super::server::{Server, ServerHost};
 use super::service::{Reader, ServiceOptions, answer_to};
 use super::{APPLY, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Reading, Request};
+use core::hash::{Hash, Hasher};
 use raft_node::{Config, RaftNode};
 use seaworthy_checker::record::{Hash64, Note, ReadKind};
 use seaworthy_kv as kv;
@@ -36,6 +37,13 @@ pub struct NodeProcess<N> {
 
 /// A server with the built-in Raft node.
 pub type RaftProcess = NodeProcess<Builtin>;
+
+impl Hash for RaftProcess {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { node, server, reported_applied } = self;
+        (node.raft(), server, reported_applied).hash(state);
+    }
+}
 
 impl RaftProcess {
     /// Returns the Raft node.

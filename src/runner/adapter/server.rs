@@ -16,7 +16,7 @@ use sim_core::{DiskView, Effects, Span, TimerId};
 use std::sync::Arc;
 
 /// A server without its Raft node.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Server {
     pub(super) store: Store,
     pub(super) service: Service,

@@ -15,7 +15,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The options of the state machine.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Hash)]
 pub struct ServiceOptions {
     /// The limits of the state machine.
     pub machine: seaworthy_kv::Config,
@@ -42,7 +42,7 @@ impl ServiceOptions {
 }
 
 /// A client that waits for its command to be applied.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 struct Waiting {
     client: ProcessId,
     id: RequestId,
@@ -53,7 +53,7 @@ struct Waiting {
 }
 
 /// A pending read.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Hash)]
 pub(super) struct Reader {
     /// The client to answer, if there is one.
     pub(super) client: Option<(ProcessId, RequestId)>,
@@ -61,7 +61,7 @@ pub(super) struct Reader {
     pub(super) key: Option<Key>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(super) struct Service {
     options: ServiceOptions,
     machine: Machine,

@@ -21,7 +21,7 @@ pub const SNAPSHOT: FileId = FileId(2);
 /// The purpose of the draw of a new log's salt. Checksums begin with it, so that no command can look like a frame of the log.
 const SALT: u32 = 17;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(super) struct Store {
     wal: Wal,
     /// The latest sync since the node started.

@@ -20,7 +20,7 @@ const fn is_called<O: Oracle>(moment: u8, last: bool) -> bool {
 macro_rules! oracles {
     ($($property:ident, $name:literal, [$($module:ident)?], $rule:literal;)*) => {
         /// Every oracle, in a field named like its module.
-        #[derive(Clone, Debug)]
+        #[derive(Clone, Debug, Hash)]
         pub(super) struct Oracles {
             $($(pub(super) $module: crate::oracles::$module::$property,)?)*
         }
