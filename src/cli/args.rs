@@ -1,8 +1,10 @@
 //! The command line: every command, its options and their help texts.
 
 mod batch;
+mod explore;
 
 pub(crate) use batch::{Fuzz, Merge, Regress, ReportOptions, Run};
+pub(crate) use explore::Explore;
 
 use crate::chain::Chain;
 use crate::cli::exit::Exit;
@@ -41,7 +43,7 @@ Environment:
 
 /// The commands as `--help` groups them.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Run and search", &["run", "fuzz", "merge", "replay", "score"]),
+    ("Run and search", &["run", "fuzz", "explore", "merge", "replay", "score"]),
     ("Work on a failure", &["explain", "shrink", "debug", "regress"]),
     ("Scenario files", &["check", "list", "schema", "mutations"]),
     ("Traces", &["show", "diff"]),
@@ -119,6 +121,8 @@ pub(crate) enum Command {
     Run(Run),
     /// Search for failures with random scenarios, or one scenario and random seeds
     Fuzz(Fuzz),
+    /// Try every order of the next events, from dangerous states of a run
+    Explore(Explore),
     /// Merge the results of a sharded campaign
     Merge(Merge),
     /// Replay a seed or a capsule, and check that the run is the same

@@ -80,7 +80,9 @@ fn is_scenario(text: &str) -> bool {
 const fn taken_by(command: &Command) -> &'static [FileKind] {
     use FileKind::{Capsule, Events, History, Results, Scenario, Trace};
     match command {
-        Command::Explain(_) | Command::Shrink(_) | Command::Debug(_) => &[Scenario, Capsule],
+        Command::Explain(_) | Command::Explore(_) | Command::Shrink(_) | Command::Debug(_) => {
+            &[Scenario, Capsule]
+        }
         Command::Show(_) => &[Trace, Scenario, Capsule],
         Command::Diff(_) => &[Trace],
         Command::Merge(args) if args.scenario.is_some() => &[Results, Scenario],

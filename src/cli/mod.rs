@@ -10,6 +10,7 @@ mod debug;
 mod diff;
 mod exit;
 mod explain;
+mod explore;
 mod file_kind;
 mod files;
 mod fuzz;
@@ -152,6 +153,7 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
     match &cli.command {
         Command::Run(args) => run::run(args, output),
         Command::Fuzz(args) => fuzz::fuzz(args, output),
+        Command::Explore(args) => explore::explore(args, output),
         Command::Merge(args) => merge::merge(args, output),
         Command::Replay(args) => replay::replay(args, output),
         Command::Score(args) => score::score(args, output),

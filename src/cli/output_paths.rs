@@ -76,6 +76,10 @@ impl<'a> Paths<'a> {
                 .input(Some(&args.file))
                 .input(args.run.scenario.as_ref())
                 .output("--save", args.save.as_ref()),
+            Command::Explore(args) => paths
+                .input(Some(&args.file))
+                .input(args.run.scenario.as_ref())
+                .output("--save", args.save.as_ref()),
             Command::Diff(args) => {
                 let paths = paths.input(Some(&args.one)).input(Some(&args.other));
                 paths.output("--html", args.html.as_ref())

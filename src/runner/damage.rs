@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 type Place = (ProcessId, FileId);
 
 /// The damaged files.
-#[derive(Default)]
+#[derive(Clone, Default, Hash)]
 pub(super) struct Damages {
     /// The damaged files, and the number of the last replacement of each when it was damaged.
     files: BTreeMap<Place, u64>,

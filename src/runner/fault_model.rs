@@ -60,7 +60,7 @@ pub(super) const NEEDS_DISKS: [Property; 24] = [
 
 /// The properties that depend on clocks within `clock_drift_max` if reads use leases (thesis §6.4.1): a leader that trusts an
 /// expired lease serves stale reads. Nothing else can go wrong.
-const NEEDS_LEASES: [Property; 2] = [Property::ReadSafety, Property::Linearizability];
+pub(super) const NEEDS_LEASES: [Property; 2] = [Property::ReadSafety, Property::Linearizability];
 
 /// Whether a clock change exceeds the drift that the leases of the scenario allow.
 fn breaks_leases(scenario: &Scenario, clock: ClockChange) -> bool {

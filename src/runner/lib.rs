@@ -38,6 +38,8 @@ pub mod build;
 mod damage;
 mod drills;
 mod dyn_observer;
+#[doc(hidden)]
+pub mod explore;
 mod fault_model;
 mod fit;
 mod inspector;

@@ -5,6 +5,7 @@
 use crate::adapter::{LOG, SNAPSHOT, TAIL};
 use crate::build::clients::Clients;
 use crate::damage::Damages;
+use crate::explore::Begun;
 use crate::predicates::Memo;
 use crate::run_stats::LinkTraffic;
 use crate::schedule::Log;
@@ -120,6 +121,8 @@ pub(crate) struct Runner<'s> {
     pub(crate) ending: Option<Stamp>,
     /// The executed steps, if the caller wants them.
     pub(crate) log: Option<Log>,
+    /// The steps that have begun, if a search needs them to return to a moment of the run.
+    pub(crate) begun: Option<Vec<Begun>>,
     /// When to switch to another seed.
     pub(crate) reseed: Option<Reseed>,
     pub(crate) inspector: Option<Inspector<'s>>,
@@ -152,6 +155,7 @@ impl<'s> Runner<'s> {
             skipped_drills: Vec::new(),
             ending: None,
             log: None,
+            begun: None,
             reseed: None,
             inspector: None,
         }
@@ -172,8 +176,8 @@ impl Runner<'_> {
         (self.outcome(halted.err()), done)
     }
 
-    /// Executes all steps and the end of the scenario.
-    pub(crate) fn play(&mut self) -> Result<(), Halt> {
+    /// Starts the processes.
+    pub(crate) fn boot(&mut self) -> Result<(), Halt> {
         let down = &self.scenario.down;
         let begins = |process: &ProcessId| !down.contains(&process.0);
         if down.is_empty() {
@@ -186,6 +190,12 @@ impl Runner<'_> {
         self.check()?;
         self.waive_for_uneven_leases();
         self.waive_for_initial_clocks();
+        Ok(())
+    }
+
+    /// Executes all steps and the end of the scenario.
+    pub(crate) fn play(&mut self) -> Result<(), Halt> {
+        self.boot()?;
         let scenario = self.scenario;
         match self.all(&scenario.steps, "steps") {
             Err(Halt::Stopped) => {}
@@ -212,10 +222,10 @@ impl Runner<'_> {
         for (index, step) in steps.iter().enumerate() {
             self.place.push(format!("{list}[{index}]"));
             self.step_begins()?;
-            match self.in_this_round(step) {
-                Some(step) => self.step(&step)?,
-                None => self.step(step)?,
-            }
+            let numbered = self.in_this_round(step);
+            let step = numbered.as_ref().unwrap_or(step);
+            self.note_begun(step);
+            self.step(step)?;
             self.step_ends()?;
             self.check()?;
             self.place.pop();

@@ -1,0 +1,226 @@
+//! The moments of a run, and for each of them a scenario that ends there.
+
+use super::danger::{Danger, Dangers};
+use crate::targets::is_random;
+use crate::{DynObserver, Halt, Limits, Runner, Unavailable, build};
+use seaworthy_checker::violation::Violation;
+use seaworthy_scenario::{Call, End, Expect, If, Read, ReadAnswer, Scenario, Seed, Sleep, Step, document};
+use sim_core::{ProcessId, RandomStream, Span, Stamp, VirtualTime};
+
+/// A step that has begun.
+pub(crate) struct Begun {
+    /// The last record before the step, and the time of the step.
+    after: Stamp,
+    is_outermost: bool,
+    /// `None` for a step that only contains others.
+    step: Option<Step>,
+}
+
+impl Runner<'_> {
+    /// Notes that a step begins, if the steps are wanted.
+    pub(crate) fn note_begun(&mut self, step: &Step) {
+        let (after, is_outermost) = (self.now(), self.place.len() == 1);
+        if let Some(begun) = &mut self.begun {
+            begun.push(Begun { after, is_outermost, step: step.blocks().is_empty().then(|| step.clone()) });
+        }
+    }
+}
+
+/// A moment of a run from which a search can start.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Start {
+    /// The step that is next or in progress, as an index into the steps that have begun.
+    place: usize,
+    /// The time.
+    pub at: VirtualTime,
+    /// What the moment is, in words.
+    pub what: String,
+}
+
+/// What happened during the steps of a run. The liveness check has no moments, because no step can follow it.
+pub struct Course<'s> {
+    pub(super) scenario: &'s Scenario,
+    seed: u64,
+    /// Never empty. If all steps were done, the last one stands for their end.
+    begun: Vec<Begun>,
+    ended: VirtualTime,
+    dangers: Dangers,
+    /// The violation that the steps themselves lead to.
+    pub violation: Option<Violation>,
+}
+
+impl<'s> Course<'s> {
+    /// Runs the steps of a scenario.
+    ///
+    /// # Errors
+    ///
+    /// If the scenario names a node or an injected bug that this build does not have.
+    pub fn of(scenario: &'s Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
+        let mut dangers = Dangers::default();
+        let sim = build::cluster(scenario, seed, DynObserver::new(&mut dangers), false)?;
+        let mut runner = Runner::new(scenario, seed, limits, sim);
+        runner.begun = Some(Vec::new());
+        let played = runner.boot().and_then(|()| runner.all(&scenario.steps, "steps"));
+        let (mut begun, end) = (runner.begun.take().unwrap_or_default(), runner.now());
+        if played.is_ok() || begun.is_empty() {
+            begun.push(Begun { after: end, is_outermost: true, step: None });
+        }
+        runner.sim.observer_mut().judge.conclude(end);
+        let violation = match played {
+            Err(Halt::Failed(violation)) => Some(violation),
+            _ => runner.sim.observer().judge.violations().first().cloned(),
+        };
+        drop(runner);
+        Ok(Self { scenario, seed, begun, ended: end.at, dangers, violation })
+    }
+
+    /// Returns when the steps ended.
+    #[must_use]
+    pub const fn ended(&self) -> VirtualTime {
+        self.ended
+    }
+
+    /// Returns the moment before `steps[index]`, if the run gets there. The number of steps stands for their end.
+    #[must_use]
+    pub fn before_step(&self, index: usize) -> Option<Start> {
+        let (place, _) = self.begun.iter().enumerate().filter(|(_, begun)| begun.is_outermost).nth(index)?;
+        let what = match self.scenario.steps.get(index) {
+            Some(step) => format!("before steps[{index}], `{}`", step.verb()),
+            None => "after the last step".to_string(),
+        };
+        Some(self.before(place, what))
+    }
+
+    /// Returns the moment at which the run first sets a mark, if it does.
+    #[must_use]
+    pub fn at_mark(&self, name: &str) -> Option<Start> {
+        let is_it = |begun: &Begun| matches!(&begun.step, Some(Step::Mark(mark)) if mark.as_str() == name);
+        Some(self.before(self.begun.iter().position(is_it)?, format!("at the mark `{name}`")))
+    }
+
+    /// Returns the last moment up to a time, if the steps last that long.
+    #[must_use]
+    pub fn at_time(&self, at: VirtualTime) -> Option<Start> {
+        let place = self.begun.partition_point(|begun| begun.after.at <= at).checked_sub(1)?;
+        (at <= self.ended).then(|| self.within(place, at, format!("the last moment up to t={at}")))
+    }
+
+    /// Returns at most `count` dangerous moments in the order of the run, or the last moment if there is none. The kinds of
+    /// danger take turns, and the seed of the run picks among the moments of a kind.
+    #[must_use]
+    pub fn dangerous(&self, count: usize) -> Vec<Start> {
+        let mut stream = RandomStream::new(self.seed, "dangers", 0);
+        let mut kinds: Vec<_> = self.dangers.0.clone().into_iter().collect();
+        stream.shuffle(&mut kinds);
+        let mut starts: Vec<Start> = Vec::new();
+        while starts.len() < count && !kinds.is_empty() {
+            let (danger, sightings) = &mut kinds[0];
+            let start = self.near(*danger, sightings.swap_remove(stream.index(sightings.len())));
+            starts.extend(start.filter(|new| starts.iter().all(|old| !old.is_same_moment(new))));
+            kinds.rotate_left(1);
+            kinds.retain(|(_, sightings)| !sightings.is_empty());
+        }
+        if starts.is_empty() {
+            starts.push(self.before(self.begun.len() - 1, "the steps have no dangerous moment".to_string()));
+        }
+        starts.sort();
+        starts
+    }
+
+    /// Returns the moment just before an election, or just after another dangerous record.
+    fn near(&self, danger: Danger, (stamp, node): (Stamp, ProcessId)) -> Option<Start> {
+        let place = self.begun.partition_point(|begun| begun.after.number < stamp.number).checked_sub(1)?;
+        let what = danger.describe(node);
+        if danger == Danger::Election {
+            return Some(self.within(
+                place,
+                VirtualTime::from_nanos(stamp.at.nanos().saturating_sub(1)),
+                what,
+            ));
+        }
+        let next = self.begun.get(place + 1);
+        // A step can be cut only after some time has passed in it.
+        let at = stamp.at.max(self.begun[place].after.at.after(Span::from_nanos(1)));
+        if at < next.map_or(self.ended, |next| next.after.at) && self.cut(place, at).is_some() {
+            return Some(Start { place, at, what });
+        }
+        next.map(|_| self.before(place + 1, what))
+    }
+
+    fn before(&self, place: usize, what: String) -> Start {
+        Start { place, at: self.begun[place].after.at, what }
+    }
+
+    /// Returns a moment within a step, or the one before it if the step cannot be cut there.
+    fn within(&self, place: usize, at: VirtualTime, what: String) -> Start {
+        if self.cut(place, at).is_some() { Start { place, at, what } } else { self.before(place, what) }
+    }
+
+    /// Returns steps that do what a step has done until a time after its beginning.
+    fn cut(&self, place: usize, at: VirtualTime) -> Option<Vec<Step>> {
+        let Begun { after, step, .. } = &self.begun[place];
+        let past = (at > after.at).then(|| at.since(after.at))?;
+        let sleep = Step::Sleep(Sleep::For(past));
+        match step.as_ref()? {
+            Step::Sleep(_) | Step::Until(_) | Step::Always(_) | Step::AwaitClients(_) => Some(vec![sleep]),
+            // A random target depends on the text of its step.
+            Step::Call(call) if !call.to.as_ref().is_some_and(is_random) => {
+                Some(vec![Step::Call(Call { wait: false, expect: None, bind: None, ..call.clone() }), sleep])
+            }
+            Step::Read(read) if !is_random(&read.at) => {
+                let expect = ReadAnswer::Any;
+                Some(vec![Step::Read(Read {
+                    within: past,
+                    expect,
+                    at_least_index: None,
+                    bind: None,
+                    ..read.clone()
+                })])
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns a scenario that repeats the run until a moment. Loops and branches in progress are written out.
+    pub(super) fn until(&self, start: &Start) -> Scenario {
+        let (whole, begun) = (self.scenario, &self.begun[..=start.place]);
+        let done = begun.iter().filter(|begun| begun.is_outermost).count() - 1;
+        let outermost =
+            begun.iter().rposition(|begun| begun.is_outermost).expect("the first step is outermost");
+        let mut scenario = Scenario {
+            schema: None,
+            shows: String::new(),
+            seed: Seed(self.seed),
+            end: End::Stop("the search checks only safety".to_string()),
+            expect: Expect::Pass,
+            // A tight limit of the run would leave no room for further events.
+            events_max: whole.events_max.filter(|max| *max > Limits::default().events_max),
+            ..whole.clone()
+        };
+        scenario.steps.truncate(done);
+        scenario.steps.extend(begun[outermost..start.place].iter().filter_map(|begun| begun.step.clone()));
+        scenario.steps.extend(self.cut(start.place, start.at).unwrap_or_default());
+        if !keeps_names(&scenario, whole) {
+            // Clients and keys are numbered as they appear in the steps, also in steps that never run.
+            let that = document(r#"{ "all": ["single_leader", { "not": "single_leader" }] }"#)
+                .expect("it is a predicate");
+            scenario.steps.insert(0, Step::If(If { that, then: whole.steps.clone(), otherwise: Vec::new() }));
+        }
+        scenario
+    }
+}
+
+impl Start {
+    /// Whether both are one moment, perhaps in other words.
+    #[must_use]
+    pub fn is_same_moment(&self, other: &Self) -> bool {
+        (self.place, self.at) == (other.place, other.at)
+    }
+}
+
+/// Whether the clients and keys that a part of a scenario names exist in it, with the numbers that they have in the whole.
+fn keeps_names(part: &Scenario, whole: &Scenario) -> bool {
+    let (keys, callers, own) = (build::keys::numbers(whole), whole.callers(), part.callers());
+    build::keys::numbers(part).iter().all(|(key, number)| keys.get(key) == Some(number))
+        && (own == callers || (callers.starts_with(&own) && part.check().is_ok()))
+}

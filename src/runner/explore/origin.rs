@@ -1,0 +1,194 @@
+//! A start state in which nothing happens by itself, and the scenario that leads through it to a violation.
+
+use super::Bounds;
+use super::state::{Parts, State};
+use crate::adapter::AnyProcess;
+use crate::damage::Damages;
+use crate::fault_model::NEEDS_LEASES;
+use crate::steps::clients::OpenCalls;
+use crate::{
+    Cluster, DynObserver, Halt, Limits, Observers, Outcome, RequestTracker, Run, Runner, StatsCollector,
+    Unavailable, all_nodes, build,
+};
+use seaworthy_checker::oracles::Judge;
+use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_scenario::{Held, Hold, Nodes, Partition, Scenario, SlowDisk, Step, Target};
+use sim_core::{InFlight, Latency, ProcessId, Simulation, Span};
+use std::collections::BTreeSet;
+
+/// A violation that a search found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    /// The index of the start state.
+    pub start: usize,
+    /// The events after it, in words.
+    pub events: Vec<String>,
+    /// The violation that the search saw.
+    pub violation: Violation,
+    /// The run until the start state, and then the events. It has the seed of the run.
+    pub scenario: Scenario,
+    /// The result of running that scenario.
+    pub outcome: Outcome,
+}
+
+impl Finding {
+    /// Whether the scenario has the violation too. It does not if a node is not deterministic, or if a check that the search
+    /// leaves out ends the run earlier.
+    #[must_use]
+    pub fn is_reproduced(&self) -> bool {
+        let Violation { property, record, .. } = self.violation;
+        self.outcome.violations.iter().any(|found| (found.property, found.record) == (property, record))
+    }
+}
+
+/// A start state in a form that threads can share.
+pub(super) struct Origin {
+    /// The scenario that ends in this state.
+    pub(super) scenario: Scenario,
+    sim: Simulation<AnyProcess>,
+    observers: (Judge, RequestTracker, StatsCollector),
+    damages: Damages,
+    held_applies: BTreeSet<ProcessId>,
+    pub(super) waived: Vec<(Property, String)>,
+    /// A violation on the way to this state.
+    pub(super) violation: Option<Violation>,
+}
+
+impl Origin {
+    /// Runs a scenario to the end of its steps, and holds everything there.
+    pub(super) fn at_end_of(mut scenario: Scenario) -> Result<Self, Unavailable> {
+        let sim = build::cluster(&scenario, scenario.seed.0, DynObserver::new(()), true)?;
+        let mut runner = Runner::new(&scenario, scenario.seed.0, Limits::of(&scenario), sim);
+        let mut steps = Vec::new();
+        let played = runner.boot().and_then(|()| runner.all(&scenario.steps, "steps"));
+        let played = played.and_then(|()| runner.hold_everything(&mut steps));
+        let violation = runner.verdict(played, true).err();
+        let Observers { judge, requests, stats, .. } = runner.sim.observer();
+        let (sim, observers) = (runner.sim.unwatched(), (judge.clone(), requests.clone(), stats.clone()));
+        let Runner { damages, held_applies, waived, .. } = { runner };
+        scenario.steps.extend(steps);
+        Ok(Self { scenario, sim, observers, damages, held_applies, waived, violation })
+    }
+
+    fn cluster(&self) -> Cluster<'_> {
+        let (judge, requests, stats) = self.observers.clone();
+        self.sim.watched_by(Observers { judge, requests, stats, caller: DynObserver::new(()) })
+    }
+
+    /// Returns the start state.
+    pub(super) fn state(&self) -> State<'_> {
+        let sim = self.cluster();
+        State {
+            parts: Parts::of(&sim),
+            sim,
+            damages: self.damages.clone(),
+            waived: self.waived.clone(),
+            interventions: 0,
+        }
+    }
+
+    /// Returns a runner for the events of any state that comes from this one.
+    pub(super) fn runner(&self) -> Runner<'_> {
+        let scenario = &self.scenario;
+        let mut runner = Runner::new(scenario, scenario.seed.0, Limits::of(scenario), self.cluster());
+        runner.held_applies.clone_from(&self.held_applies);
+        runner
+    }
+
+    /// Writes the path to a violation as a scenario, and runs that. A path has the index of each event among those of its state.
+    pub(super) fn finding(
+        &self,
+        start: usize,
+        path: &[u32],
+        violation: Violation,
+        bounds: &Bounds,
+    ) -> Result<Finding, Unavailable> {
+        let (mut scenario, mut events) = (self.scenario.clone(), Vec::new());
+        if !path.is_empty() {
+            let (mut state, mut runner) = (self.state(), self.runner());
+            for choice in path {
+                let Some(&event) = state.events(bounds).get(*choice as usize) else { break };
+                events.push(event.describe(&runner));
+                if state.advance(event, bounds, &mut runner, &mut scenario.steps).is_err() {
+                    break;
+                }
+            }
+        }
+        let outcome = Run::new(&scenario).run()?;
+        let mut finding = Finding { start, events, violation, scenario, outcome };
+        if !finding.is_reproduced() {
+            // Only now, because the draws of a step depend on its text.
+            drop_expectations(&mut finding.scenario.steps);
+            finding.outcome = Run::new(&finding.scenario).run()?;
+        }
+        Ok(finding)
+    }
+}
+
+/// Lets calls that no step waits for return anything: their expected results belong to the original run.
+fn drop_expectations(steps: &mut [Step]) {
+    for step in steps {
+        match step {
+            Step::Call(call) if !call.wait => call.expect = None,
+            Step::Repeat(repeat) => drop_expectations(&mut repeat.steps),
+            Step::Choose(branches) => {
+                branches.iter_mut().for_each(|branch| drop_expectations(&mut branch.steps))
+            }
+            Step::If(condition) => {
+                drop_expectations(&mut condition.then);
+                drop_expectations(&mut condition.otherwise);
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Runner<'_> {
+    /// Opens and holds all links, holds disks and Raft timers, and resumes paused nodes. Appends the steps to `steps`.
+    fn hold_everything(&mut self, steps: &mut Vec<Step>) -> Result<(), Halt> {
+        self.end_checks_of_timing();
+        let sim = &self.sim;
+        let all = || Nodes { nodes: Target::All };
+        let mut wanted = vec![
+            Step::Hold(Hold { links: Held::Of(Target::All), capture: true }),
+            Step::HoldTimers(all()),
+            Step::HoldWrites(all()),
+        ];
+        let is_cut = |from| {
+            sim.messages_left(from).is_some() || ProcessId::all(sim.count()).any(|to| !sim.is_open(from, to))
+        };
+        if ProcessId::all(sim.count()).any(is_cut) {
+            // `heal` would release the held messages.
+            wanted.push(Step::Reconnect(all()));
+            wanted.push(Step::Partition(Partition { groups: vec![Target::All], in_flight: InFlight::Drop }));
+        }
+        if self.memory.clients.all().any(|client| sim.messages_left(client).is_some()) {
+            wanted.push(Step::StopDropping(Nodes { nodes: Target::Clients }));
+        }
+        let at_once = Latency::Constant(Span::ZERO);
+        if all_nodes(sim).any(|node| sim.disk_quality(node).notice != at_once) {
+            wanted.push(Step::SlowDisk(SlowDisk { nodes: Target::All, write: None, notice: Some(at_once) }));
+        }
+        if all_nodes(sim).any(|node| sim.is_paused(node)) {
+            wanted.push(Step::Resume(all()));
+        }
+        wanted.into_iter().try_for_each(|step| self.add_step(step, steps))?;
+        self.run_due_events(steps)
+    }
+
+    /// Ends the checks that a correct node can fail if its timers fire early or late.
+    fn end_checks_of_timing(&mut self) {
+        self.open_calls = OpenCalls::default();
+        self.sim.observer_mut().judge.check_flow_control(Vec::new());
+        let scenario = self.scenario;
+        // The built-in node measures its leases with its clock.
+        if scenario.implementation.is_some()
+            && (0..scenario.nodes).any(|node| scenario.options_of(node).lease_reads)
+        {
+            for property in NEEDS_LEASES {
+                self.sim.observer_mut().judge.disable(property);
+                self.waived.push((property, "the node may measure its leases with timers".to_string()));
+            }
+        }
+    }
+}
