@@ -138,9 +138,11 @@ impl Watcher {
 
 fn judge(nodes: u16) -> Judge {
     let raft = Options::default();
+    // In the options, 0 means no limit.
+    let limit = |max: u64| if max == 0 { u64::MAX } else { max };
     let limits = || SendLimits {
-        messages: raft.in_flight_messages_max.into(),
-        bytes: raft.in_flight_bytes_max,
+        messages: limit(raft.in_flight_messages_max.into()),
+        bytes: limit(raft.in_flight_bytes_max),
         overdue: Span::from_nanos(raft.election_timeout_ns.1),
     };
     let mut judge = Judge::new(nodes);
