@@ -72,6 +72,15 @@ impl Encode for ClockChange {
 
 const MILLION: u128 = 1_000_000;
 
+/// Returns the quotient and the remainder. The ticks of five hours fit into 64 bits, where division is much faster.
+#[inline]
+fn divide(dividend: u128, divisor: u128) -> (u128, u128) {
+    match (u64::try_from(dividend), u64::try_from(divisor)) {
+        (Ok(dividend), Ok(divisor)) => ((dividend / divisor).into(), (dividend % divisor).into()),
+        _ => (dividend / divisor, dividend % divisor),
+    }
+}
+
 /// The rate of a clock in ticks per nanosecond of virtual time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Rate {
@@ -82,11 +91,11 @@ enum Rate {
 
 impl Rate {
     /// Returns the ticks in `elapsed` nanoseconds.
-    fn ticks_in(self, elapsed: u128) -> u128 {
-        match self {
+    fn ticks_in(&self, elapsed: u128) -> u128 {
+        match *self {
             Self::Steady(rate) => elapsed * rate,
             Self::Alternating([(first, length), (second, rest)]) => {
-                let (periods, within) = (elapsed / (length + rest), elapsed % (length + rest));
+                let (periods, within) = divide(elapsed, length + rest);
                 let whole = periods * (length * first + rest * second);
                 whole + within.min(length) * first + within.saturating_sub(length) * second
             }
@@ -96,10 +105,13 @@ impl Rate {
     /// Returns the smallest number of nanoseconds that contains `ticks`.
     fn nanos_for(self, ticks: u128) -> u128 {
         match self {
-            Self::Steady(rate) => ticks.div_ceil(rate),
+            Self::Steady(rate) => {
+                let (nanos, rest) = divide(ticks, rate);
+                nanos + u128::from(rest > 0)
+            }
             Self::Alternating([(first, length), (second, rest)]) => {
                 let period = length * first + rest * second;
-                let (periods, within) = (ticks / period, ticks % period);
+                let (periods, within) = divide(ticks, period);
                 let part = if within <= length * first {
                     within.div_ceil(first)
                 } else {
@@ -135,13 +147,21 @@ impl Clock {
         Self { rate, since, base: 0, offset: 0, targets: vec![0; timers] }
     }
 
+    #[inline]
     fn ticks(&self, now: VirtualTime) -> u128 {
-        self.base + self.rate.ticks_in(u128::from(now.since(self.since).nanos()))
+        let elapsed = u128::from(now.since(self.since).nanos());
+        self.base + if self.has_right_rate() { elapsed * MILLION } else { self.rate.ticks_in(elapsed) }
+    }
+
+    /// Returns whether the clock neither drifts nor wanders, as is usual.
+    #[inline]
+    fn has_right_rate(&self) -> bool {
+        matches!(self.rate, Rate::Steady(MILLION))
     }
 
     fn reading(&self, now: VirtualTime) -> LocalTime {
         let shown = self.ticks(now).saturating_add_signed(self.offset);
-        LocalTime(u64::try_from(shown / MILLION).unwrap_or(u64::MAX))
+        LocalTime(u64::try_from(divide(shown, MILLION).0).unwrap_or(u64::MAX))
     }
 
     fn time_of(&self, target: u128) -> VirtualTime {
@@ -208,7 +228,7 @@ impl Clocks {
             Some(clock) => {
                 let target = clock.ticks(now) + u128::from(delay.nanos()) * MILLION;
                 clock.targets[usize::from(timer)] = target;
-                clock.time_of(target)
+                if clock.has_right_rate() { now.after(delay) } else { clock.time_of(target) }
             }
         }
     }

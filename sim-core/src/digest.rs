@@ -82,10 +82,10 @@ impl Digest {
     /// Hashes the length of `bytes`, and then the bytes in little-endian words.
     #[inline]
     pub fn bytes(&mut self, bytes: &[u8]) {
-        let word = |bytes: &[u8]| {
-            let mut word = [0; 8];
-            word[..bytes.len()].copy_from_slice(bytes);
-            u64::from_le_bytes(word)
+        // Copying the last bytes into a word would call `memcpy`.
+        let word = |bytes: &[u8]| match bytes.first_chunk() {
+            Some(word) => u64::from_le_bytes(*word),
+            None => bytes.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte)),
         };
         self.word(bytes.len() as u64);
         let (pairs, rest) = bytes.as_chunks::<16>();

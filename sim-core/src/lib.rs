@@ -51,6 +51,7 @@ mod timer_control;
 mod timers;
 #[cfg(feature = "serde")]
 pub mod trace;
+mod transmit;
 mod world;
 
 pub use digest::{Digest, Encode};

@@ -111,7 +111,7 @@ pub(crate) struct Network {
 impl Network {
     /// Creates the network for `count` processes, of which the last `bystanders` are bystanders.
     pub(crate) fn new((count, bystanders): (u16, u16), kinds: usize, quality: LinkQuality) -> Self {
-        let link = Link {
+        let link = |_| Link {
             quality,
             cut: false,
             open: true,
@@ -126,8 +126,8 @@ impl Network {
         let mut network = Self {
             count,
             kinds,
-            links: vec![link; links],
-            ordinals: Vec::new(),
+            links: (0..links).map(link).collect(),
+            ordinals: Vec::with_capacity(links.min(64) * kinds),
             isolated: vec![false; usize::from(count)],
             group: vec![0; usize::from(count)],
             bystanders,
@@ -242,7 +242,10 @@ impl Network {
 
     pub(crate) fn set_isolated(&mut self, process: ProcessId, isolated: bool) {
         self.isolated[process.index()] = isolated;
-        self.refresh();
+        for other in ProcessId::all(self.count) {
+            self.refresh_link(process, other);
+            self.refresh_link(other, process);
+        }
     }
 
     /// Ends the isolation of a process, the cuts of its links, and the limit on its messages.

@@ -54,20 +54,18 @@ impl Queue {
 
     #[inline]
     pub(crate) fn push(&mut self, key: Key) {
-        // Most new keys come either after most of the pending ones or before all of them.
-        if self.near.last().is_none_or(|next| key < *next) {
-            self.near.push(key);
-        } else if self.far.is_empty() || self.near.first().is_some_and(|latest| key < *latest) {
-            // Search by time first, which compiles to a branch-free comparison, and then compare whole keys.
-            let due = key.due();
-            let mut later = self.near.partition_point(|other| due < other.due());
-            while self.near.get(later).is_some_and(|other| key < *other) {
-                later += 1;
-            }
-            self.near.insert(later, key);
-        } else {
+        if !self.far.is_empty() && self.near.first().is_some_and(|latest| key >= *latest) {
             return self.far.push(key);
         }
+        // Most new keys are due soon, so few others must move.
+        self.near.push(key);
+        let near = &mut self.near[..];
+        let mut place = near.len() - 1;
+        while place > 0 && near[place - 1] < key {
+            near[place] = near[place - 1];
+            place -= 1;
+        }
+        near[place] = key;
         if self.near.len() > NEAR_MAX {
             self.spill();
         }

@@ -5,7 +5,7 @@ use crate::panics::{PanicReport, catch};
 use crate::queue::Key;
 use crate::simulation::Simulation;
 use crate::world::{Condition, Halt, SLAB, Scheduled, Stage, Status, TAG, TIMER, WRITE, World};
-use crate::{DiskView, DropReason, Effects, MessageId, Observer, Process, ProcessId, Record, TimerId};
+use crate::{DiskView, DropReason, Effects, Observer, Process, ProcessId, Record, TimerId};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(crate) fn handle_panic(&mut self, report: PanicReport) {
@@ -30,24 +30,16 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.acting = Some(process);
         let mut fx = Effects { world: &mut self.world, observer: &mut self.observer, process };
         body(state, &mut fx);
+        self.end_handler(process);
+    }
+
+    /// Crashes a process if it stopped during its handler.
+    #[inline(always)]
+    fn end_handler(&mut self, process: ProcessId) {
         self.world.acting = None;
         if let Some(halt) = self.world.halted {
             self.world.halted = None;
             self.crash_process(process, halt);
-        }
-    }
-
-    /// Runs the message handler of a process. [`Self::run_handler`] would copy the message into its closure.
-    #[inline(always)]
-    fn run_on_message(&mut self, id: MessageId, message: P::Message) {
-        let Some(state) = &mut self.processes[id.to.index()] else { return };
-        self.world.acting = Some(id.to);
-        let mut fx = Effects { world: &mut self.world, observer: &mut self.observer, process: id.to };
-        state.on_message(id.from, message, &mut fx);
-        self.world.acting = None;
-        if let Some(halt) = self.world.halted {
-            self.world.halted = None;
-            self.crash_process(id.to, halt);
         }
     }
 
@@ -184,7 +176,15 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 // Computing the facts can panic, and this is the receiver's code.
                 world.acting = Some(to);
                 world.emit_delivered(&mut self.observer, id, &message);
-                self.run_on_message(id, message);
+                // `run_handler` would copy the message into its closure.
+                if let Some(state) = &mut self.processes[to.index()] {
+                    state.on_message(
+                        id.from,
+                        message,
+                        &mut Effects { world, observer: &mut self.observer, process: to },
+                    );
+                }
+                self.end_handler(to);
                 return true;
             }
         }

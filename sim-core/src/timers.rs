@@ -75,7 +75,7 @@ impl<P: Process> World<P> {
     }
 
     /// Arms a timer with its previous delay.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn rearm_timer(&mut self, process: ProcessId, timer: TimerId) {
         let delay = self.timers[Self::timer_index(process, timer)].delay;
         let due = self.clocks.arm(process, timer.0, self.now, delay);

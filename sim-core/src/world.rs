@@ -1,18 +1,18 @@
 //! The state of a simulation without its processes: time, event queue, network, disks, timers and digest.
 
-use crate::chance::{Block, Chance, Domain, lower, upper};
+use crate::chance::Chance;
 use crate::clock::Clocks;
 use crate::disk::Disk;
-use crate::latency::{between, multiply_high};
-use crate::network::{Fate, Network};
-use crate::queue::{Key, Queue};
+use crate::latency::multiply_high;
+use crate::network::Network;
+use crate::queue::Queue;
 use crate::record::{encode_message_record, encode_noted, encode_sent};
 use crate::simulation::Settings;
 use crate::stats::Stats;
 use crate::timers::Timer;
 use crate::{
-    Checkpoint, Checkpoints, Digest, DiskError, DropReason, Encode, Interest, LinkQuality, MessageId,
-    Observer, Process, ProcessId, Record, RecordKind, Span, Stamp, VirtualTime, WriteId,
+    Checkpoint, Checkpoints, Digest, DiskError, Encode, Interest, MessageId, Observer, Process, ProcessId,
+    Record, RecordKind, Stamp, VirtualTime, WriteId,
 };
 
 /// The observer of processes of type `P`. It is a trait object so that the simulator is compiled only once.
@@ -128,13 +128,13 @@ impl<P: Process> World<P> {
             count,
             now: VirtualTime::ZERO,
             queue: Queue::default(),
-            slab: Vec::new(),
-            free: Vec::new(),
+            slab: Vec::with_capacity(32),
+            free: Vec::with_capacity(32),
             chance: Chance::new(seed),
             network: Network::new((count, settings.bystanders), P::KINDS.len(), settings.link),
-            disks: vec![Disk::new(P::FILES.len(), settings.disk, settings.crash); processes],
+            disks: (0..count).map(|_| Disk::new(P::FILES.len(), settings.disk, settings.crash)).collect(),
             clocks: Clocks::default(),
-            timers: vec![Timer::default(); processes * P::TIMERS.len()],
+            timers: (0..processes * P::TIMERS.len()).map(|_| Timer::default()).collect(),
             status: vec![status; processes],
             acting: None,
             halted: None,
@@ -174,7 +174,13 @@ impl<P: Process> World<P> {
 
     /// Emits the record of a message that is sent. Its contents are hashed early for the same reason.
     #[inline(always)]
-    fn emit_sent(&mut self, observer: DynObserver<'_, P>, id: MessageId, facts: P::Facts, bytes: u32) {
+    pub(crate) fn emit_sent(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        id: MessageId,
+        facts: P::Facts,
+        bytes: u32,
+    ) {
         let owns_nothing = facts.owns_nothing();
         let stamp = self.begin_record();
         if self.digest_on {
@@ -255,7 +261,7 @@ impl<P: Process> World<P> {
 
     /// Returns a free place in the slab, which the caller must fill.
     #[inline(always)]
-    fn allocate(&mut self) -> u32 {
+    pub(crate) fn allocate(&mut self) -> u32 {
         self.free.pop().unwrap_or_else(|| {
             let place = u32::try_from(self.slab.len()).ok().filter(|place| place & TAG == 0);
             self.slab.push(Scheduled::Vacant);
@@ -276,175 +282,6 @@ impl<P: Process> World<P> {
             unreachable!("the entry is not a message")
         };
         (id, message, condition)
-    }
-
-    /// Sends a message.
-    #[inline(always)]
-    pub(crate) fn send(
-        &mut self,
-        observer: DynObserver<'_, P>,
-        from: ProcessId,
-        to: ProcessId,
-        message: P::Message,
-    ) {
-        assert!(to.0 < self.count, "process {from} sends to process {to}, but there are only {}", self.count);
-        assert!(to != from, "process {from} sends to itself");
-        if self.halted.is_some() {
-            return;
-        }
-        let label = P::label(&message);
-        assert!(usize::from(label.kind) < P::KINDS.len(), "message kind {} has no name", label.kind);
-        let ordinal = self.network.ordinal(from, to, label.kind, label.epoch);
-        let id = MessageId { from, to, kind: label.kind, copy: 0, ordinal, epoch: label.epoch };
-        self.stats.sent(&id, label.bytes);
-        self.emit_sent(observer, id, P::facts(&message), label.bytes);
-        if !self.network.may_send(from) {
-            return self.drop_message(observer, id, DropReason::Ordered);
-        }
-        self.transmit_inline(observer, id, message);
-    }
-
-    /// Puts a message on its link, which drops, holds or schedules it.
-    pub(crate) fn transmit(&mut self, observer: DynObserver<'_, P>, id: MessageId, message: P::Message) {
-        self.transmit_inline(observer, id, message);
-    }
-
-    /// The inlined version of [`Self::transmit`], for senders. Messages can be large, and each call would copy them.
-    #[inline(always)]
-    fn transmit_inline(&mut self, observer: DynObserver<'_, P>, id: MessageId, message: P::Message) {
-        let link = self.network.link(id.from, id.to);
-        if !link.open {
-            return self.drop_message(observer, id, DropReason::Cut);
-        }
-        if link.held {
-            return self.hold_message(observer, (id, message, Condition::Undecided), None);
-        }
-        let fate = self.network.pinned(&id);
-        let block = self.chance.message(Domain::Message, &id);
-        let LinkQuality { fifo, corrupt, duplicate, reorder, .. } = link.quality;
-        let (drawn, lost) = (link.quality.latency.sample(block.0), link.quality.loss.happens(upper(block.1)));
-        let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);
-        if (duplicate.ppm() | reorder.ppm() | corrupt.ppm()) != 0 && fate.is_none() {
-            (extra, condition) = self.apply_rare_faults(observer, id, &message);
-        }
-        let latency = match fate {
-            Some(Fate::Drop) => return self.drop_message(observer, id, DropReason::Ordered),
-            Some(Fate::Latency(latency)) => latency,
-            None if lost => return self.drop_message(observer, id, DropReason::Loss),
-            None => drawn.plus(extra),
-        };
-        self.schedule((id, message, condition), latency, lower(block.1), fifo);
-    }
-
-    /// Applies the properties that few links have: duplication, reordering and corruption. Returns the additional
-    /// latency.
-    #[cold]
-    fn apply_rare_faults(
-        &mut self,
-        observer: DynObserver<'_, P>,
-        id: MessageId,
-        message: &P::Message,
-    ) -> (Span, Condition) {
-        let quality = self.network.link(id.from, id.to).quality;
-        let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);
-        if quality.duplicate.ppm() | quality.reorder.ppm() != 0 {
-            let Block(coins, delay) = self.chance.message(Domain::MessageTwist, &id);
-            if id.copy == 0 && quality.duplicate.happens(upper(coins)) {
-                let copy = MessageId { copy: 1, ..id };
-                self.emit(observer, Record::Duplicated { id: copy });
-                self.stats.duplicated += 1;
-                self.transmit(observer, copy, message.clone());
-            }
-            if quality.reorder.happens(lower(coins)) {
-                extra = between(Span::ZERO, quality.reorder_by, delay);
-            }
-        }
-        if quality.corrupt.ppm() != 0 {
-            let coin = self.chance.message(Domain::Corruption, &id).0;
-            condition = if quality.corrupt.happens(upper(coin)) { Condition::Corrupt } else { condition };
-        }
-        (extra, condition)
-    }
-
-    /// Holds a message back, behind all others on its link. `since` is given for a message that was already in
-    /// flight, so that it keeps its age.
-    pub(crate) fn hold_message(
-        &mut self,
-        observer: DynObserver<'_, P>,
-        (id, message, condition): (MessageId, P::Message, Condition),
-        since: Option<u64>,
-    ) {
-        self.emit(observer, Record::Held { id });
-        let (since, stage) = (since.unwrap_or(self.records), Stage::Held);
-        let place = self.store(Scheduled::Message { id, message, stage, since, condition });
-        self.network.link_mut(id.from, id.to).waiting.push_back(place);
-    }
-
-    #[inline(always)]
-    fn schedule(
-        &mut self,
-        (id, message, condition): (MessageId, P::Message, Condition),
-        latency: Span,
-        tie: u32,
-        fifo: bool,
-    ) -> u32 {
-        let now = self.now;
-        let link = self.network.link_mut(id.from, id.to);
-        let mut due = now.max(link.clogged_until).after(latency);
-        if fifo {
-            due = due.max(link.last_due.after(Span::from_nanos(1)));
-            link.last_due = due;
-        }
-        self.schedule_at(due, (id, message, condition), tie)
-    }
-
-    #[inline(always)]
-    fn schedule_at(
-        &mut self,
-        due: VirtualTime,
-        (id, message, condition): (MessageId, P::Message, Condition),
-        tie: u32,
-    ) -> u32 {
-        let (since, stage) = (self.records, Stage::InFlight);
-        let place = self.allocate();
-        self.slab[place as usize] = Scheduled::Message { id, message, stage, since, condition };
-        self.queue.push(Key::new(due, tie, SLAB | place));
-        place
-    }
-
-    /// Returns the tie-break of a message.
-    pub(crate) fn message_tie(&self, id: &MessageId) -> u32 {
-        lower(self.chance.message(Domain::Message, id).1)
-    }
-
-    /// Delivers a held message now, whatever the state of its link is.
-    pub(crate) fn deliver_now(&mut self, id: MessageId, message: P::Message, tie: u32) {
-        self.schedule_at(self.now, (id, message, Condition::Intact), tie);
-    }
-
-    /// Releases a message that was captured in flight. It gets a new latency, but nothing else is decided again.
-    pub(crate) fn resume_captured(
-        &mut self,
-        observer: DynObserver<'_, P>,
-        (id, message, condition): (MessageId, P::Message, Condition),
-    ) {
-        if self.network.link(id.from, id.to).open {
-            self.reschedule((id, message, condition));
-        } else {
-            self.drop_message(observer, id, DropReason::Cut);
-        }
-    }
-
-    /// Schedules a message that needs only a new latency, even if its link is cut. Returns its place in the slab.
-    pub(crate) fn reschedule(&mut self, (id, message, condition): (MessageId, P::Message, Condition)) -> u32 {
-        let quality = self.network.link(id.from, id.to).quality;
-        let block = self.chance.message(Domain::Message, &id);
-        self.schedule((id, message, condition), quality.latency.sample(block.0), lower(block.1), quality.fifo)
-    }
-
-    pub(crate) fn drop_message(&mut self, observer: DynObserver<'_, P>, id: MessageId, reason: DropReason) {
-        self.stats.dropped += 1;
-        self.emit(observer, Record::Dropped { id, reason });
     }
 
     /// Adds an event to the backlog of a paused process.

@@ -14,6 +14,9 @@ use crate::queue::Key;
 use crate::{FileId, Span, VirtualTime, WriteId};
 use std::collections::VecDeque;
 
+/// The memory that a file gets with its first append, so that it need not grow in a short run.
+const APPEND_CAPACITY: usize = 2048;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Kind {
     Append,
@@ -257,6 +260,7 @@ impl Disk {
         let number = self.operations;
         let buffer = &mut self.files[file.index()];
         let (offset, length) = (buffer.len(), bytes.len());
+        buffer.reserve(APPEND_CAPACITY.saturating_sub(offset));
         buffer.extend_from_slice(bytes);
         self.volatile.push_back(Operation {
             number,

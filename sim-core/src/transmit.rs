@@ -1,0 +1,211 @@
+//! The way of a message from its sender into the event queue: loss, latency, duplication and holding.
+
+use crate::chance::{Block, Domain, lower, upper};
+use crate::latency::between;
+use crate::network::Fate;
+use crate::queue::Key;
+use crate::world::{Condition, DynObserver, SLAB, Scheduled, Stage, World};
+use crate::{DropReason, LinkQuality, MessageId, Process, ProcessId, Record, Span, VirtualTime};
+
+/// Fills a vacant entry. An assignment would first check what it must drop, and copy the event once more.
+#[inline(always)]
+fn fill<P: Process>(vacant: &mut Scheduled<P>, event: Scheduled<P>) {
+    core::mem::forget(core::mem::replace(vacant, event));
+}
+
+/// Where a link puts a message.
+struct Route {
+    place: u32,
+    stage: Stage,
+    condition: Condition,
+}
+
+impl<P: Process> World<P> {
+    /// Sends a message.
+    #[inline(always)]
+    pub(crate) fn send(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        from: ProcessId,
+        to: ProcessId,
+        message: P::Message,
+    ) {
+        assert!(to.0 < self.count, "process {from} sends to process {to}, but there are only {}", self.count);
+        assert!(to != from, "process {from} sends to itself");
+        if self.halted.is_some() {
+            return;
+        }
+        let label = P::label(&message);
+        assert!(usize::from(label.kind) < P::KINDS.len(), "message kind {} has no name", label.kind);
+        let ordinal = self.network.ordinal(from, to, label.kind, label.epoch);
+        let id = MessageId { from, to, kind: label.kind, copy: 0, ordinal, epoch: label.epoch };
+        self.stats.sent(&id, label.bytes);
+        self.emit_sent(observer, id, P::facts(&message), label.bytes);
+        if !self.network.may_send(from) {
+            return self.drop_message(observer, id, DropReason::Ordered);
+        }
+        if let Some(Route { place, stage, condition }) = self.route(observer, id, &message) {
+            fill(
+                &mut self.slab[place as usize],
+                Scheduled::Message { id, message, stage, since: self.records, condition },
+            );
+        }
+    }
+
+    /// Puts a message on its link, which drops, holds or schedules it.
+    pub(crate) fn transmit(&mut self, observer: DynObserver<'_, P>, id: MessageId, message: P::Message) {
+        if let Some(Route { place, stage, condition }) = self.route(observer, id, &message) {
+            fill(
+                &mut self.slab[place as usize],
+                Scheduled::Message { id, message, stage, since: self.records, condition },
+            );
+        }
+    }
+
+    /// Decides what a link does with a message. Unless it is dropped, the caller must put it into the slab: messages can
+    /// be large, and each call that took one would copy it.
+    #[inline(always)]
+    fn route(&mut self, observer: DynObserver<'_, P>, id: MessageId, message: &P::Message) -> Option<Route> {
+        let link = self.network.link(id.from, id.to);
+        if !link.open {
+            self.drop_message(observer, id, DropReason::Cut);
+            return None;
+        }
+        if link.held {
+            let place = self.hold_place(observer, id);
+            return Some(Route { place, stage: Stage::Held, condition: Condition::Undecided });
+        }
+        let fate = self.network.pinned(&id);
+        let block = self.chance.message(Domain::Message, &id);
+        let LinkQuality { fifo, corrupt, duplicate, reorder, .. } = link.quality;
+        let (drawn, lost) = (link.quality.latency.sample(block.0), link.quality.loss.happens(upper(block.1)));
+        let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);
+        if (duplicate.ppm() | reorder.ppm() | corrupt.ppm()) != 0 && fate.is_none() {
+            (extra, condition) = self.apply_rare_faults(observer, id, message);
+        }
+        let latency = match fate {
+            Some(Fate::Latency(latency)) => latency,
+            None if !lost => drawn.plus(extra),
+            Some(Fate::Drop) | None => {
+                self.drop_message(observer, id, fate.map_or(DropReason::Loss, |_| DropReason::Ordered));
+                return None;
+            }
+        };
+        let (due, place) = (self.arrival(&id, latency, fifo), self.allocate());
+        self.queue.push(Key::new(due, lower(block.1), SLAB | place));
+        Some(Route { place, stage: Stage::InFlight, condition })
+    }
+
+    /// Applies the properties that few links have: duplication, reordering and corruption. Returns the additional
+    /// latency.
+    #[inline(never)]
+    fn apply_rare_faults(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        id: MessageId,
+        message: &P::Message,
+    ) -> (Span, Condition) {
+        let quality = self.network.link(id.from, id.to).quality;
+        let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);
+        if quality.duplicate.ppm() | quality.reorder.ppm() != 0 {
+            let Block(coins, delay) = self.chance.message(Domain::MessageTwist, &id);
+            if id.copy == 0 && quality.duplicate.happens(upper(coins)) {
+                let copy = MessageId { copy: 1, ..id };
+                self.emit(observer, Record::Duplicated { id: copy });
+                self.stats.duplicated += 1;
+                self.transmit(observer, copy, message.clone());
+            }
+            if quality.reorder.happens(lower(coins)) {
+                extra = between(Span::ZERO, quality.reorder_by, delay);
+            }
+        }
+        if quality.corrupt.ppm() != 0 {
+            let coin = self.chance.message(Domain::Corruption, &id).0;
+            condition = if quality.corrupt.happens(upper(coin)) { Condition::Corrupt } else { condition };
+        }
+        (extra, condition)
+    }
+
+    /// Holds a message back, behind all others on its link. `since` is given for a message that was already in
+    /// flight, so that it keeps its age.
+    pub(crate) fn hold_message(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        (id, message, condition): (MessageId, P::Message, Condition),
+        since: Option<u64>,
+    ) {
+        let place = self.hold_place(observer, id);
+        let (since, stage) = (since.unwrap_or(self.records), Stage::Held);
+        self.slab[place as usize] = Scheduled::Message { id, message, stage, since, condition };
+    }
+
+    /// Records that a message is held, and returns its place in the slab, which the caller must fill.
+    fn hold_place(&mut self, observer: DynObserver<'_, P>, id: MessageId) -> u32 {
+        self.emit(observer, Record::Held { id });
+        let place = self.allocate();
+        self.network.link_mut(id.from, id.to).waiting.push_back(place);
+        place
+    }
+
+    /// Returns when a message arrives that enters its link now.
+    #[inline(always)]
+    fn arrival(&mut self, id: &MessageId, latency: Span, fifo: bool) -> VirtualTime {
+        let now = self.now;
+        let link = self.network.link_mut(id.from, id.to);
+        let mut due = now.max(link.clogged_until).after(latency);
+        if fifo {
+            due = due.max(link.last_due.after(Span::from_nanos(1)));
+            link.last_due = due;
+        }
+        due
+    }
+
+    fn schedule_at(
+        &mut self,
+        due: VirtualTime,
+        (id, message, condition): (MessageId, P::Message, Condition),
+        tie: u32,
+    ) -> u32 {
+        let (since, stage) = (self.records, Stage::InFlight);
+        let place = self.allocate();
+        self.slab[place as usize] = Scheduled::Message { id, message, stage, since, condition };
+        self.queue.push(Key::new(due, tie, SLAB | place));
+        place
+    }
+
+    /// Returns the tie-break of a message.
+    pub(crate) fn message_tie(&self, id: &MessageId) -> u32 {
+        lower(self.chance.message(Domain::Message, id).1)
+    }
+
+    /// Delivers a held message now, whatever the state of its link is.
+    pub(crate) fn deliver_now(&mut self, id: MessageId, message: P::Message, tie: u32) {
+        self.schedule_at(self.now, (id, message, Condition::Intact), tie);
+    }
+
+    /// Releases a message that was captured in flight. It gets a new latency, but nothing else is decided again.
+    pub(crate) fn resume_captured(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        (id, message, condition): (MessageId, P::Message, Condition),
+    ) {
+        if self.network.link(id.from, id.to).open {
+            self.reschedule((id, message, condition));
+        } else {
+            self.drop_message(observer, id, DropReason::Cut);
+        }
+    }
+
+    /// Schedules a message that needs only a new latency, even if its link is cut. Returns its place in the slab.
+    pub(crate) fn reschedule(&mut self, (id, message, condition): (MessageId, P::Message, Condition)) -> u32 {
+        let quality = self.network.link(id.from, id.to).quality;
+        let block = self.chance.message(Domain::Message, &id);
+        let due = self.arrival(&id, quality.latency.sample(block.0), quality.fifo);
+        self.schedule_at(due, (id, message, condition), lower(block.1))
+    }
+
+    pub(crate) fn drop_message(&mut self, observer: DynObserver<'_, P>, id: MessageId, reason: DropReason) {
+        self.stats.dropped += 1;
+        self.emit(observer, Record::Dropped { id, reason });
+    }
+}
