@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::entry::Entries;
 use crate::log::Log;
 use crate::message::Message;
-use crate::step::{Output, Outputs};
+use crate::step::{Output, Outputs, make_room};
 use crate::storage::{HardState, LogWrite, Snapshot, Write};
 use crate::types::{LogIndex, NodeId, PersistId, Term};
 
@@ -194,6 +194,7 @@ impl Durability {
         let compact = core::mem::take(&mut self.compacted);
         self.requested = self.requested.next();
         self.in_progress.push_back(WriteInProgress { last_index, done: false });
+        make_room(out);
         out.push(Output::Persist {
             id: self.requested,
             write: Write { hard, snapshot, log: change, compact },

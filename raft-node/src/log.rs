@@ -16,7 +16,8 @@ pub(crate) struct Log {
 }
 
 impl Log {
-    pub(crate) fn new((base, base_term): (LogIndex, Term), entries: Vec<Entry>) -> Self {
+    pub(crate) fn new((base, base_term): (LogIndex, Term), mut entries: Vec<Entry>) -> Self {
+        entries.reserve(32);
         Self { base, base_term, entries }
     }
 

@@ -318,6 +318,15 @@ pub struct TimeoutRange {
 /// The list to which steps append their outputs. The host empties it.
 pub type Outputs = Vec<Output>;
 
+/// Makes room for one output. The compiler then builds the next one in place, instead of copying it from the stack.
+#[inline(always)]
+pub(crate) fn make_room(out: &mut Outputs) {
+    // A loop, because its condition is what the compiler must know.
+    while out.len() == out.capacity() {
+        out.reserve(1);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::{Input, Output, Timer};

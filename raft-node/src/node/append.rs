@@ -4,7 +4,7 @@ use super::RaftNode;
 use crate::entry::Entries;
 use crate::message::{AppendResult, Conflict, Message, NO_ROUND, WITHOUT_QUORUM};
 use crate::role::Role;
-use crate::step::Outputs;
+use crate::step::{Output, Outputs, make_room};
 use crate::types::{LogIndex, NodeId, Term};
 
 /// An AppendEntries without its term.
@@ -155,12 +155,14 @@ impl RaftNode {
     #[inline]
     pub(crate) fn respond(&mut self, to: NodeId, round: u64, result: AppendResult, out: &mut Outputs) {
         let (term, holds) = (self.hard_state.term, self.options.lease_reads && round != NO_ROUND);
-        let response = Message::AppendEntriesResponse { term, round, holds, result };
+        let response = || Message::AppendEntriesResponse { term, round, holds, result };
         if matches!(result, AppendResult::Accepted { match_index } if match_index > self.durability.durable_index())
+            || !self.is_term_durable()
         {
-            self.send_when_durable(to, response, out);
+            self.send_when_durable(to, response(), out);
         } else {
-            self.send_in_term(to, response, out);
+            make_room(out);
+            out.push(Output::Send { to, message: response() });
         }
     }
 }

@@ -31,7 +31,7 @@ use crate::log::Log;
 use crate::membership::{ConfigurationHistory, MemberIndex};
 use crate::message::Message;
 use crate::role::{Follower, Role};
-use crate::step::{Event, Input, Output, Outputs, TimeoutRange, Timer};
+use crate::step::{Event, Input, Output, Outputs, TimeoutRange, Timer, make_room};
 use crate::storage::{HardState, Snapshot};
 use crate::types::{LocalTime, LogIndex, NodeId, PersistId, ReadId, RoleKind, Term};
 use snapshot::{Chunk, IncomingSnapshot};
@@ -129,7 +129,7 @@ impl RaftNode {
     }
 
     /// Handles the inputs that do not come with every message, outside the hot path.
-    #[cold]
+    #[inline(never)]
     fn on_rare_input(&mut self, input: Input, out: &mut Outputs) {
         bug_hook!(self.on_rare_input(&input, out));
         match input {
@@ -247,6 +247,7 @@ impl RaftNode {
             if self.timers.term_changed {
                 self.set_timers(out);
             } else {
+                make_room(out);
                 out.push(Output::RearmTimer(Timer::Election));
             }
         }
@@ -328,6 +329,7 @@ impl RaftNode {
     pub(crate) fn append(&mut self, entries: Entries, out: &mut Outputs) {
         let first = self.log.last_index().next();
         self.log.append(entries.as_slice());
+        make_room(out);
         out.push(Output::Event(Event::Appended { first, entries: entries.clone() }));
         let changes = entries.as_slice().iter().any(|entry| matches!(entry.kind, EntryKind::Change(_)));
         let appended = if changes { entries.clone() } else { Entries::None };
@@ -362,6 +364,7 @@ impl RaftNode {
     #[inline]
     pub(crate) fn set_commit_index(&mut self, index: LogIndex, out: &mut Outputs) {
         self.commit_index = index;
+        make_room(out);
         out.push(Output::Event(Event::Committed(index)));
         self.apply_committed(out);
     }
@@ -380,6 +383,7 @@ impl RaftNode {
             // A committed entry is missing only after an injected bug or a forged message.
             let Some(entry) = self.log.get(self.applied_index.next()) else { return };
             self.applied_index = self.applied_index.next();
+            make_room(out);
             out.push(Output::Apply { index: self.applied_index, entry: entry.clone() });
         }
     }

@@ -11,7 +11,7 @@ use crate::message::{Message, WITHOUT_QUORUM};
 use crate::payload::Payload;
 use crate::progress::{InFlightMax, Progress, ProgressState};
 use crate::role::{Leader, Role};
-use crate::step::{Output, Outputs, Timer};
+use crate::step::{Output, Outputs, Timer, make_room};
 use crate::storage::Snapshot;
 use crate::types::{LogIndex, NodeId, Term};
 
@@ -175,6 +175,7 @@ impl Sender<'_> {
         entries: Entries,
         out: &mut Outputs,
     ) {
+        make_room(out);
         let (term, leader_commit, round) = (self.term, self.commit_index, self.round | self.round_mark);
         let message =
             Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, round };

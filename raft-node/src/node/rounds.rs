@@ -46,7 +46,8 @@ impl RaftNode {
         bug_hook!(self.renew_lease());
         let Role::Leader(Leader { progress, rounds, lease_start, .. }) = &mut self.role else { return };
         let supported = progress.iter().map(|progress| progress.lease_round);
-        let Some(confirmed) = self.members.quorum_value(supported, 0) else { return };
+        let Some((oldest, _)) = rounds.front() else { return };
+        let Some(confirmed) = self.members.quorum_value(supported, oldest.saturating_sub(1)) else { return };
         while let Some((round, start)) = rounds.front().copied()
             && round <= confirmed
         {

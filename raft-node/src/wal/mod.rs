@@ -49,7 +49,6 @@ mod tests;
 pub use recover::{Corrupt, Recovered, Repair};
 
 use std::collections::VecDeque;
-use std::sync::Arc;
 
 use crate::entry::Entry;
 use crate::node::NodeView;
@@ -124,6 +123,9 @@ impl Iterator for Persisted {
 /// The tail is replaced when it is longer than this and most of it no longer needs a second copy.
 const TAIL_MAX: usize = 1 << 16;
 
+/// The initial size of the buffer for a frame. Most frames fit.
+const FRAME_CAPACITY: usize = 256;
+
 /// The writer of a write-ahead log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Wal {
@@ -172,7 +174,7 @@ enum Step {
     /// Append a frame to the log and the tail.
     Append(EncodedFrame),
     /// Replace the snapshot.
-    Snapshot(Arc<[u8]>),
+    Snapshot(Vec<u8>),
     /// Replace the log by a file with one frame, which has this number.
     Rewrite { seq: u64, file: Vec<u8> },
 }
@@ -252,6 +254,7 @@ impl Wal {
         }
         let mut bytes = core::mem::take(&mut self.scratch);
         bytes.clear();
+        bytes.reserve(FRAME_CAPACITY);
         let body = Body::Change { hard: write.hard, snapshot, log: write.log.as_ref() };
         let position = self.log_len as u64;
         Frame { seq: self.seq, durable, position, body, metadata: &self.metadata }
@@ -260,11 +263,11 @@ impl Wal {
         let frame = EncodedFrame { seq: self.seq, durable, bytes };
         if self.waiting.is_empty() && !self.is_blocked() {
             self.issue(&frame, sink);
-            self.scratch = frame.bytes;
         } else {
-            self.waiting.push_back(Step::Append(frame));
+            self.waiting.push_back(Step::Append(frame.clone()));
             self.advance(sink);
         }
+        self.scratch = frame.bytes;
     }
 
     /// Handles the end of the oldest sync: issues what waited for it, and returns the writes that are durable
@@ -274,7 +277,9 @@ impl Wal {
         if let Some(PendingSync { seq, .. }) = self.in_progress.pop_front() {
             self.durable = seq;
         }
-        self.advance(sink);
+        if !self.waiting.is_empty() {
+            self.advance(sink);
+        }
         self.between(before, self.durable)
     }
 
@@ -329,14 +334,15 @@ impl Wal {
     fn replace_snapshot(&mut self, snapshot: &Snapshot) -> SnapshotRef {
         let (bytes, reference) = snapshot::encode(snapshot, self.hard);
         self.snapshot = Some(reference);
-        self.waiting.push_back(Step::Snapshot(bytes.into()));
+        self.waiting.push_back(Step::Snapshot(bytes));
         reference
     }
 
     /// Replaces the log by one frame with the complete state, when the operations before it allow that.
     fn rewrite(&mut self, durable: u64, base: (LogIndex, Term), log: &[Entry]) {
         let state = CompleteState { hard: self.hard, snapshot: self.snapshot, base, log };
-        let mut file = frame::header(File::Log, self.salt).to_vec();
+        let mut file = Vec::with_capacity(FRAME_CAPACITY);
+        file.extend(frame::header(File::Log, self.salt));
         let position = file.len() as u64;
         Frame { seq: self.seq, durable, position, body: Body::Complete(state), metadata: &self.metadata }
             .encode(self.salt, &mut file);
@@ -383,9 +389,7 @@ impl Wal {
             self.tail_is_stale || (self.tail.len() > TAIL_MAX && 2 * self.tail_obsolete.1 >= self.tail.len());
         if replaces {
             self.drop_obsolete();
-            let mut file = frame::header(File::Tail, self.salt).to_vec();
-            file.extend_from_slice(&self.tail);
-            sink.replace(File::Tail, &file);
+            sink.replace(File::Tail, &[&frame::header(File::Tail, self.salt)[..], &self.tail].concat());
             self.tail_is_stale = false;
         } else {
             sink.append(File::Tail, &frame.bytes);
@@ -395,6 +399,7 @@ impl Wal {
 
     /// Notes the frames that the newest frame records as durable. They need no second copy, because their
     /// loss would be detected.
+    #[inline]
     fn note_durable(&mut self, durable: u64) {
         let (frames, bytes) = &mut self.tail_obsolete;
         while let Some((_, len)) = self.tail_frames.get(*frames).filter(|(seq, _)| *seq <= durable) {

@@ -81,8 +81,9 @@ impl FrameNumbers {
 impl Scan {
     /// Reads the frames after the header. A frame of the log in the wrong place counts as damaged.
     fn of(file: File, salt: u32, bytes: &[u8]) -> Self {
-        let (mut frames, mut offsets) = (Vec::new(), vec![HEADER_BYTES.min(bytes.len())]);
-        let mut at = offsets[0];
+        let (mut frames, mut offsets) = (Vec::with_capacity(32), Vec::with_capacity(32));
+        let mut at = HEADER_BYTES.min(bytes.len());
+        offsets.push(at);
         while let Some((frame, len)) = DecodedFrame::decode(salt, &bytes[at..])
             && (file != File::Log || frame.position == at as u64)
         {
@@ -212,8 +213,8 @@ pub(super) fn recover(log: &[u8], tail: &[u8], snapshot: &[u8], new_salt: u32) -
     if is_clean {
         wal.log_len = log.len();
         let lengths = tail_scan.offsets.windows(2).map(|pair| pair[1] - pair[0]);
-        wal.tail = tail.get(HEADER_BYTES..).unwrap_or_default().to_vec();
-        wal.tail_frames = tail_scan.frames.iter().map(|frame| frame.seq).zip(lengths).collect();
+        wal.tail.extend_from_slice(tail.get(HEADER_BYTES..).unwrap_or_default());
+        wal.tail_frames.extend(tail_scan.frames.iter().map(|frame| frame.seq).zip(lengths));
         wal.tail_is_stale = tail.is_empty();
     } else {
         // Rewrite the log before anything else. The tail stays stale, because its frames have old numbers.
@@ -249,8 +250,8 @@ impl Wal {
             snapshot,
             in_progress: VecDeque::new(),
             waiting: VecDeque::new(),
-            tail: Vec::new(),
-            tail_frames: VecDeque::new(),
+            tail: Vec::with_capacity(2048),
+            tail_frames: VecDeque::with_capacity(32),
             tail_obsolete: (0, 0),
             tail_is_stale: true,
             scratch: Vec::new(),

@@ -16,6 +16,9 @@ use crate::membership::Configuration;
 use crate::storage::{HardState, Snapshot};
 use crate::types::{LogIndex, Term};
 
+/// The size of the file without the configuration and the data.
+const FIXED_BYTES: usize = HEADER_BYTES + 35;
+
 /// How a frame refers to a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct SnapshotRef {
@@ -33,7 +36,8 @@ impl SnapshotRef {
 /// Returns the content of the file, and the reference for frames.
 pub(super) fn encode(snapshot: &Snapshot, hard: HardState) -> (Vec<u8>, SnapshotRef) {
     let Snapshot { index, term, membership: configuration, data } = snapshot;
-    let mut bytes = header(File::Snapshot, 0).to_vec();
+    let mut bytes = Vec::with_capacity(FIXED_BYTES + configuration.encoded_len() + data.len());
+    bytes.extend(header(File::Snapshot, 0));
     bytes.extend_from_slice(&index.0.to_le_bytes());
     bytes.extend_from_slice(&term.0.to_le_bytes());
     put_hard(&mut bytes, hard);
