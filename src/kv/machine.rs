@@ -223,6 +223,7 @@ impl Machine {
     }
 
     /// Returns a hash of the whole state, the same for equal machines. Each change updates it, so reading it is cheap.
+    #[inline]
     #[must_use]
     pub const fn hash(&self) -> u64 {
         self.combine(self.store.hash(), self.sessions.hash())
@@ -234,6 +235,7 @@ impl Machine {
         self.combine(self.store.hash_from_scratch(), self.sessions.hash_from_scratch())
     }
 
+    #[inline]
     const fn combine(&self, store: u64, sessions: u64) -> u64 {
         let mut digest = Digest::new();
         digest.pair(self.applied, self.carried);

@@ -68,9 +68,10 @@ impl Sessions {
     }
 
     pub(crate) fn put(&mut self, id: SessionId, session: Session) {
-        self.take(id);
         self.hash = self.hash.wrapping_add(session.part(id));
-        self.open.insert(id, session);
+        if let Some(old) = self.open.insert(id, session) {
+            self.hash = self.hash.wrapping_sub(old.part(id));
+        }
     }
 
     /// Removes and returns the least recently active session if there are `most` sessions. All machines that applied the same

@@ -40,7 +40,8 @@ impl Machine {
     /// Encodes the machine. Equal machines have equal bytes, and different machines have different bytes.
     #[must_use]
     pub fn snapshot(&self) -> Vec<u8> {
-        let mut out = MAGIC.to_vec();
+        let mut out = Vec::with_capacity(256);
+        out.extend(MAGIC);
         put_number(&mut out, u64::from(self.config.sessions_max()));
         put_number(&mut out, self.applied);
         out.extend(self.carried.to_le_bytes());

@@ -75,6 +75,9 @@ impl Runner<'_> {
 
     /// Notes the damage that appeared or was overwritten since the last call.
     pub(super) fn follow_damage(&mut self) {
+        if self.damages.files.is_empty() && self.damages.expected.is_empty() {
+            return;
+        }
         let landed: Vec<Place> = self.damages.landed(&self.sim).collect();
         for (node, file) in landed {
             self.expect_damage(node, file);

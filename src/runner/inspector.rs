@@ -76,8 +76,8 @@ impl Runner<'_> {
         let Some(mut inspector) = self.inspector.take() else { return Ok(()) };
         let innermost = self.place.len().checked_sub(1);
         let inspection = Inspection {
-            asking: self.evaluator(),
-            place: &self.place,
+            asking: Evaluator { sim: &self.sim, memory: &self.memory },
+            place: self.place.texts(),
             began: innermost.and_then(|step| inspector.began.get(step).copied()).unwrap_or_default(),
             is_done: inspector.is_done,
             is_ending: self.ending.is_some(),

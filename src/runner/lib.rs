@@ -46,6 +46,7 @@ mod inspector;
 mod liveness;
 mod observers;
 mod outcome;
+mod place;
 mod predicates;
 mod request_tracker;
 mod run;

@@ -6,6 +6,7 @@ use crate::adapter::{LOG, SNAPSHOT, TAIL};
 use crate::build::clients::Clients;
 use crate::damage::Damages;
 use crate::explore::Begun;
+use crate::place::Place;
 use crate::predicates::Memo;
 use crate::run_stats::LinkTraffic;
 use crate::schedule::Log;
@@ -16,6 +17,7 @@ use seaworthy_checker::record::Hash64;
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_scenario::{Drill, End, Expect, If, Key, Name, Scenario, Step, document};
 use sim_core::{Digest, Fault, ProcessId, RandomStream, Stamp, Traffic, VirtualTime};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the hash of the text of a step, by which its draws are counted.
@@ -108,7 +110,7 @@ pub(crate) struct Runner<'s> {
     /// How often each step has drawn, by the hash of its text.
     pub(crate) drawn: BTreeMap<u64, u64>,
     /// The path of the current step in the scenario.
-    pub(crate) place: Vec<String>,
+    pub(crate) place: Place,
     /// Why the liveness check was skipped.
     pub(crate) excused: Option<String>,
     /// What was healed at the end instead of the requested core, and why.
@@ -148,7 +150,7 @@ impl<'s> Runner<'s> {
             damages: Damages::default(),
             round: 0,
             drawn: BTreeMap::new(),
-            place: Vec::new(),
+            place: Place::default(),
             excused: None,
             healed_instead: None,
             drills_over: 0,
@@ -213,14 +215,15 @@ impl Runner<'_> {
                 live.drills.iter().flat_map(Drill::expanded).skip(self.drills_over).copied().collect();
             self.skip_drills(&rest, "it needs the liveness check, and disks that kept their data");
         }
-        self.place = vec!["end".to_string()];
+        self.place = Place::named("end");
         self.finish_calls()
     }
 
     /// Executes a list of steps.
-    pub(crate) fn all(&mut self, steps: &[Step], list: &str) -> Result<(), Halt> {
+    pub(crate) fn all(&mut self, steps: &[Step], list: impl Into<Cow<'static, str>>) -> Result<(), Halt> {
+        let list = list.into();
         for (index, step) in steps.iter().enumerate() {
-            self.place.push(format!("{list}[{index}]"));
+            self.place.push(list.clone(), index);
             self.step_begins()?;
             let numbered = self.in_this_round(step);
             let step = numbered.as_ref().unwrap_or(step);
@@ -259,7 +262,7 @@ impl Runner<'_> {
         let outer = self.round;
         for round in 1..=times {
             self.round = round;
-            self.all(steps, &format!("repeat({round}).steps"))?;
+            self.all(steps, format!("repeat({round}).steps"))?;
         }
         self.round = outer;
         Ok(())
@@ -286,7 +289,7 @@ impl Runner<'_> {
         node: Option<ProcessId>,
         what: impl Into<String>,
     ) -> Halt {
-        self.failed_at(&self.place.join("."), property, node, what)
+        self.failed_at(&self.place.text(), property, node, what)
     }
 
     /// Returns a violation at `place` in the scenario.

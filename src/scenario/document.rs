@@ -188,7 +188,7 @@ fn callers<'a>(steps: &'a [Step], seen: &mut BTreeSet<&'a Name>, names: &mut Vec
         {
             names.push(call.client.clone());
         }
-        step.blocks().into_iter().for_each(|steps| callers(steps, seen, names));
+        step.for_each_block(|steps| callers(steps, seen, names));
     }
 }
 
@@ -197,7 +197,7 @@ fn gather_captions(steps: &[Step], captions: &mut Vec<String>) {
         if let Step::Note(text) = step {
             captions.push(text.clone());
         }
-        step.blocks().into_iter().for_each(|steps| gather_captions(steps, captions));
+        step.for_each_block(|steps| gather_captions(steps, captions));
     }
 }
 

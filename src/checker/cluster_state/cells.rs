@@ -103,6 +103,10 @@ impl Cells {
 
     #[inline]
     pub(super) fn push(&mut self, cell: LogCell) {
+        if self.tail.capacity() == 0 {
+            // Enough for most short runs.
+            self.tail.reserve(32);
+        }
         self.tail.push(cell);
         if self.last_index().is_multiple_of(CHUNK) {
             self.fill();

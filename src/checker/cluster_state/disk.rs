@@ -131,6 +131,7 @@ impl PendingWrites {
             let first = first.max(1);
             let before = self.cells.len();
             match memory.late_run(first, count) {
+                Some([cell]) => self.cells.push_back(*cell),
                 Some(run) => self.cells.extend(run),
                 None => self.cells.extend(memory.run(first, count)),
             }
@@ -190,8 +191,9 @@ impl PendingWrites {
             // Usually there is no other write.
             self.writes.pop_front();
             self.cells.clear();
+        } else {
+            self.drop_done();
         }
-        self.drop_done();
         true
     }
 

@@ -149,9 +149,12 @@ impl LogState {
     }
 
     /// Appends entries whose hashes continue a log with the hash `before`.
+    #[inline]
     pub(super) fn extend(&mut self, before: Option<Hash64>, cells: impl Iterator<Item = LogCell>) {
         if before == Some(self.last_prefix()) {
-            cells.for_each(|cell| self.cells.push(cell));
+            for cell in cells {
+                self.cells.push(cell);
+            }
         } else {
             // The entries come from a log with another beginning, because the node did not write what it had changed there. So
             // their hashes must be computed again.

@@ -48,6 +48,16 @@ impl Builtin {
         &self.raft
     }
 
+    /// Handles [`Event::Message`] without moving the message, and leaves it in an unspecified state.
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn receive(&mut self, from: NodeId, message: &mut Message, host: &mut impl Host<Message>) {
+        self.raft.step_message(host.now(), from, message, &mut self.outputs);
+        if !self.outputs.is_empty() {
+            self.perform(host);
+        }
+    }
+
     /// Passes the outputs on. In place: outputs are large, and moving one costs as much as handling it.
     fn perform(&mut self, host: &mut impl Host<Message>) {
         for output in &mut self.outputs {
@@ -87,7 +97,7 @@ impl Node for Builtin {
         let membership = if knows { start.configuration.clone() } else { Configuration::default() };
         let config = Config { id: start.id, membership, options: start.options.clone() };
         let begin = if settings.is_repairing { RaftNode::start_repairing } else { RaftNode::start };
-        let mut outputs = Outputs::new();
+        let mut outputs = Outputs::with_capacity(16);
         let raft = begin(config, &start.durable, host.now(), &mut outputs);
         // The state machine has the snapshot from the disk already.
         outputs.retain(|output| !matches!(output, Output::Install { .. }));
@@ -100,13 +110,7 @@ impl Node for Builtin {
     #[inline(always)]
     fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
         let input = match event {
-            Event::Message { from, mut message } => {
-                self.raft.step_message(host.now(), from, &mut message, &mut self.outputs);
-                if !self.outputs.is_empty() {
-                    self.perform(host);
-                }
-                return;
-            }
+            Event::Message { from, mut message } => return self.receive(from, &mut message, host),
             Event::Timer(timer) => Input::TimerFired(timer),
             Event::Durable(id) => Input::Persisted(id),
             Event::Propose(command) => Input::Propose(command),

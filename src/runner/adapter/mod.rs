@@ -39,6 +39,7 @@ pub use raft_node::{
 #[doc(hidden)]
 pub use {AnyProcess as Member, ProcessConfig as MemberConfig, raft_node::Configuration as Membership};
 
+use raft_node::{Entries, Message as Raft};
 pub use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, GIVE_UP, HEARTBEAT, THINK, TIMEOUT};
 use seaworthy_checker::record::{MESSAGE_KINDS, MessageFacts, Note};
 use seaworthy_kv as kv;
@@ -195,11 +196,17 @@ impl Process for AnyProcess {
     }
 
     #[inline]
-    fn on_message(&mut self, from: ProcessId, message: Message, fx: &mut Effects<'_, Self>) {
+    fn on_message(&mut self, from: ProcessId, mut message: Message, fx: &mut Effects<'_, Self>) {
         // Messages that mean nothing to the receiver are dropped. The frequent ones come first.
-        if let Message::Raft(message) = message {
+        if let Message::Raft(raft) = &mut message {
             if let Self::Node(node) = self {
-                node.on_message(from, message, fx);
+                node.receive(from, raft, fx);
+            }
+            // They own no memory by now, and dropping them would need two jump tables.
+            if let Raft::AppendEntries { entries: Entries::None, .. } | Raft::AppendEntriesResponse { .. } =
+                raft
+            {
+                core::mem::forget(message);
             }
             return;
         }

@@ -5,6 +5,7 @@ use super::server::{Server, ServerHost};
 use super::service::{Reader, ServiceOptions, answer_to};
 use super::{APPLY, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Reading, Request};
 use core::hash::{Hash, Hasher};
+use core::fmt::Write;
 use raft_node::{Config, RaftNode};
 use seaworthy_checker::record::{Hash64, Note, ReadKind};
 use seaworthy_kv as kv;
@@ -50,6 +51,20 @@ impl RaftProcess {
     #[must_use]
     pub const fn node(&self) -> &RaftNode {
         self.node.raft()
+    }
+
+    /// Does the same as `on_message`, without copying the message.
+    #[inline(always)]
+    pub(super) fn receive(
+        &mut self,
+        from: ProcessId,
+        message: &mut raft_node::Message,
+        fx: &mut Effects<'_, AnyProcess>,
+    ) {
+        self.node.receive(node_id(from), message, &mut ServerHost { server: &mut self.server, fx });
+        if self.server.got_entries {
+            self.follow_up(fx);
+        }
     }
 }
 
@@ -194,9 +209,10 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         let id = request.id;
         match request.body {
             Body::Log(command) => {
-                let (text, bytes) = (command.to_string(), command.encode());
+                let (mut text, bytes) = (String::with_capacity(64), command.encode());
+                write!(text, "{command}").expect("a string takes any text");
                 let hash = Hash64::of_command(&bytes);
-                match self.propose(Payload::new(&bytes), hash, Some(text.into()), fx) {
+                match self.propose(Payload::new(&bytes), hash, Some(text.as_str().into()), fx) {
                     None => self.server.service.wait(from, id, hash),
                     Some(Refusal::NotLeader { leader }) => {
                         self.answer(from, id, Answer::NotLeader { hint: leader.map(|node| node.0) }, fx);

@@ -49,7 +49,7 @@ pub fn command_hash(entry: &Entry) -> Hash64 {
 }
 
 /// Records a rare note. Out of line, to keep the hot code small.
-#[cold]
+#[inline(never)]
 pub(super) fn rare(fx: &mut Effects<'_, AnyProcess>, note: Note) {
     fx.note(note);
 }

@@ -265,9 +265,7 @@ fn arm(delay: Latency, index: LogIndex, fx: &mut Effects<'_, AnyProcess>) {
 /// Returns the bytes of a snapshot. `log` is the hash of the log that the state machine has applied.
 #[must_use]
 pub fn bytes(log: Hash64, machine: &Machine) -> Arc<[u8]> {
-    let mut bytes = log.0.to_le_bytes().to_vec();
-    bytes.extend_from_slice(&machine.snapshot());
-    bytes.into()
+    [&log.0.to_le_bytes()[..], &machine.snapshot()].concat().into()
 }
 
 pub(super) fn answer_to(client: ProcessId, answered: Answered, fx: &mut Effects<'_, AnyProcess>) {

@@ -97,6 +97,9 @@ impl Clients {
 
 /// Whether any step needs to know which node answered a call.
 pub(super) fn binds_an_answering_node(steps: &[Step]) -> bool {
-    let asks = |step: &Step| matches!(step, Step::Call(call) if call.bind.is_some());
-    steps.iter().any(|step| asks(step) || step.blocks().into_iter().any(binds_an_answering_node))
+    steps.iter().any(|step| {
+        let mut binds = matches!(step, Step::Call(call) if call.bind.is_some());
+        step.for_each_block(|steps| binds |= binds_an_answering_node(steps));
+        binds
+    })
 }

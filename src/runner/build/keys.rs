@@ -42,7 +42,7 @@ fn of_steps<'a>(steps: &'a [Step], keys: &mut Vec<&'a Key>) {
             // No other step names a key.
             _ => {}
         }
-        step.blocks().into_iter().for_each(|steps| of_steps(steps, keys));
+        step.for_each_block(|steps| of_steps(steps, keys));
     }
 }
 

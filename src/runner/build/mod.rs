@@ -133,10 +133,12 @@ pub(crate) fn cluster<'w>(
         may_be_cloned,
         is_repairing: false,
     });
+    let founders = first_membership(scenario);
     let nodes = ProcessId::all(scenario.nodes).map(|node| {
+        let knows_founders = guest.is_some() || founders.contains(node_id(node));
         let raft = Config {
             id: node_id(node),
-            membership: if guest.is_some() { first_membership(scenario) } else { membership(scenario, node) },
+            membership: if knows_founders { founders.clone() } else { Configuration::default() },
             options: node_options(&scenario.options_of(node.0), mutation),
         };
         let service = service_options(&scenario.options_of(node.0), mutation);

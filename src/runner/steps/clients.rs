@@ -113,7 +113,7 @@ impl Runner<'_> {
             within: call.within,
             expect: call.expect.clone(),
             to_one: to.is_some(),
-            place: self.place.join("."),
+            place: self.place.text(),
         };
         self.sim.observer_mut().requests.expect_call(client, open.number, call.within);
         let whom = to.map_or_else(String::new, |to| format!(" to {to}"));

@@ -161,7 +161,7 @@ impl Runner<'_> {
             return Ok(());
         }
         let chosen = self.draws(step).weighted(&weights);
-        self.all(&branches[chosen].steps, &format!("choose[{chosen}].steps"))
+        self.all(&branches[chosen].steps, format!("choose[{chosen}].steps"))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::steps::listed;
 use crate::{Halt, Runner};
+use core::fmt;
 use seaworthy_scenario::{Ends, Held, LinkRule, Partition, Step, Target};
 use sim_core::{Fault, InFlight, ProcessId};
 
@@ -20,12 +21,12 @@ impl Runner<'_> {
             }
             Step::Cut(cut) => {
                 let (pairs, in_flight) = (self.ends(step, &cut.ends)?, cut.in_flight);
-                self.annotate(format!("cut {}{}", arrows(&pairs), in_flight_note(in_flight)));
+                self.annotate_with(format_args!("cut {}{}", Arrows(&pairs), in_flight_note(in_flight)));
                 self.over(&pairs, |from, to| Fault::Cut { from, to, in_flight })
             }
             Step::Join(links) => {
                 let pairs = self.ends(step, &links.ends)?;
-                self.annotate(format!("join {}", arrows(&pairs)));
+                self.annotate_with(format_args!("join {}", Arrows(&pairs)));
                 self.over(&pairs, |from, to| Fault::Restore { from, to })
             }
             Step::Partition(partition) => self.partition(step, partition),
@@ -35,17 +36,17 @@ impl Runner<'_> {
             }
             Step::Hold(hold) => {
                 let (pairs, capture) = (self.held(step, &hold.links)?, hold.capture);
-                self.annotate(format!("hold {}", arrows(&pairs)));
+                self.annotate_with(format_args!("hold {}", Arrows(&pairs)));
                 self.over(&pairs, |from, to| Fault::Hold { from, to, capture })
             }
             Step::Release(held) => {
                 let pairs = self.held(step, &held.links)?;
-                self.annotate(format!("release {}", arrows(&pairs)));
+                self.annotate_with(format_args!("release {}", Arrows(&pairs)));
                 self.over(&pairs, |from, to| Fault::Release { from, to })
             }
             Step::Clog(clog) => {
                 let pairs = self.pairs(step, &clog.from, &clog.to)?;
-                self.annotate(format!("clog {} for {}", arrows(&pairs), clog.span));
+                self.annotate_with(format_args!("clog {} for {}", Arrows(&pairs), clog.span));
                 self.over(&pairs, |from, to| Fault::Clog { from, to, span: clog.span })
             }
             Step::SetLink(rule) => self.set_link(step, rule),
@@ -98,13 +99,13 @@ impl Runner<'_> {
         }
         let named: Vec<String> = groups.iter().map(|group| listed(group)).collect();
         let in_flight = partition.in_flight;
-        self.annotate(format!("partition {}{}", named.join(" | "), in_flight_note(in_flight)));
+        self.annotate_with(format_args!("partition {}{}", named.join(" | "), in_flight_note(in_flight)));
         self.inject(&Fault::Partition { groups, in_flight })
     }
 
     fn set_link(&mut self, step: &Step, rule: &LinkRule) -> Result<(), Halt> {
         let pairs = self.pairs(step, &rule.from, &rule.to)?;
-        self.annotate(format!("set link {}", arrows(&pairs)));
+        self.annotate_with(format_args!("set link {}", Arrows(&pairs)));
         for (from, to) in pairs {
             let quality = rule.over(self.sim.quality(from, to));
             self.inject(&Fault::SetQuality { from, to, quality })?;
@@ -127,9 +128,15 @@ fn in_flight_note(in_flight: InFlight) -> &'static str {
     }
 }
 
-/// Formats a list of links.
-fn arrows(pairs: &Pairs) -> String {
-    let shown: Vec<String> = pairs.iter().take(6).map(|(from, to)| format!("{from}→{to}")).collect();
-    let more = if pairs.len() > 6 { format!(" and {} more", pairs.len() - 6) } else { String::new() };
-    if shown.is_empty() { "no link".to_string() } else { format!("{}{more}", shown.join(" ")) }
+/// A list of links, to be formatted.
+struct Arrows<'a>(&'a Pairs);
+
+impl fmt::Display for Arrows<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Some(((from, to), rest)) = self.0.split_first() else { return f.write_str("no link") };
+        let (shown, more) = rest.split_at(rest.len().min(5));
+        write!(f, "{from}→{to}")?;
+        shown.iter().try_for_each(|(from, to)| write!(f, " {from}→{to}"))?;
+        if more.is_empty() { Ok(()) } else { write!(f, " and {} more", more.len()) }
+    }
 }

@@ -131,7 +131,7 @@ impl Runner<'_> {
         fault: impl Fn(Option<ProcessId>, Option<ProcessId>, Option<u8>) -> Fault,
     ) -> Result<(), Halt> {
         let matching = self.matching(step, which.from.as_ref(), which.to.as_ref(), which.kind)?;
-        self.annotate(format!("{} {matching}", step.verb().replace('_', " ")));
+        self.annotate_with(format_args!("{} {matching}", step.verb().replace('_', " ")));
         matching.ends().try_for_each(|(from, to)| self.inject(&fault(from, to, matching.kind)))
     }
 
@@ -141,7 +141,7 @@ impl Runner<'_> {
         let what = kind.map_or("message", |kind| MESSAGE_KINDS[usize::from(kind)]);
         let which = Which { term: one.term, nth: one.nth };
         let copy = if one.copy { "a copy of " } else { "" };
-        self.annotate(format!("deliver one {copy}{what}{which} {from}→{to}"));
+        self.annotate_with(format_args!("deliver one {copy}{what}{which} {from}→{to}"));
         let is_like_it = |id: &MessageId| kind.is_none_or(|kind| kind == id.kind);
         let Some(id) = self.message_to_deliver((from, to), |id| is_like_it(id) && which.has(id), is_like_it)
         else {
@@ -174,7 +174,7 @@ impl Runner<'_> {
                 (count, format!("{count} messages"))
             }
         };
-        self.annotate(format!("deliver {how} {matching}"));
+        self.annotate_with(format_args!("deliver {how} {matching}"));
         for _ in 0..count {
             let Some(id) = self.sim.oldest_held(|id| matching.has(id)) else { return Ok(()) };
             let MessageId { from, to, kind, .. } = id;

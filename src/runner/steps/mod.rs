@@ -19,6 +19,7 @@ pub(super) use reads::read_kind;
 use crate::adapter::Request;
 use crate::request_tracker::NodeReply;
 use crate::{Halt, Runner};
+use core::fmt::{self, Write};
 use seaworthy_checker::record::Refusal;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::Difference;
@@ -57,6 +58,13 @@ impl Runner<'_> {
         self.sim.mark(text);
     }
 
+    /// Adds the mark of a frequent step. `format!` would grow its text several times.
+    fn annotate_with(&mut self, parts: fmt::Arguments<'_>) {
+        let mut text = String::with_capacity(64);
+        text.write_fmt(parts).expect("a string takes any text");
+        self.annotate(text);
+    }
+
     pub(super) fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
         self.sim.inject(fault).map_err(|why| self.unmet(why.to_string()))
     }
@@ -69,12 +77,11 @@ impl Runner<'_> {
     /// Returns the nodes of a step, and marks the step in the record.
     fn annotate_step(&mut self, step: &Step, target: &Target, rest: &str) -> Result<Vec<ProcessId>, Halt> {
         let nodes = self.nodes(step, target)?;
-        let named = match target {
-            Target::Node(_) | Target::List(_) => String::new(),
-            target => format!(" ({target})"),
-        };
-        let verb = step.verb().replace('_', " ");
-        self.annotate(format!("{verb} {}{named}{rest}", listed(&nodes)));
+        let (verb, list) = (step.verb().replace('_', " "), Listed(&nodes));
+        match target {
+            Target::Node(_) | Target::List(_) => self.annotate_with(format_args!("{verb} {list}{rest}")),
+            target => self.annotate_with(format_args!("{verb} {list} ({target}){rest}")),
+        }
         Ok(nodes)
     }
 
@@ -146,7 +153,13 @@ impl Runner<'_> {
     }
 
     /// Fails unless the response of a node to `what` is the expected one.
-    fn expect(&self, node: ProcessId, what: &str, response: Response, expected: Answer) -> Result<(), Halt> {
+    fn expect(
+        &self,
+        node: ProcessId,
+        what: impl fmt::Display,
+        response: Response,
+        expected: Answer,
+    ) -> Result<(), Halt> {
         let is_met = match (expected, response) {
             (Answer::Any, _) | (Answer::Accepted, Response::Replied(NodeReply::Accepted)) => true,
             (Answer::Forwarded, Response::Replied(NodeReply::Forwarded)) => true,
@@ -199,8 +212,16 @@ const fn reason(why: Refusal) -> &'static str {
 
 /// Formats a list of nodes.
 pub(super) fn listed(nodes: &[ProcessId]) -> String {
-    match nodes {
-        [] => "none".to_string(),
-        nodes => nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(","),
+    Listed(nodes).to_string()
+}
+
+/// A list of nodes, to be formatted.
+struct Listed<'a>(&'a [ProcessId]);
+
+impl fmt::Display for Listed<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Some((first, rest)) = self.0.split_first() else { return f.write_str("none") };
+        first.fmt(f)?;
+        rest.iter().try_for_each(|node| write!(f, ",{node}"))
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::adapter::{Reading, Request};
 use crate::request_tracker::ReadResult;
-use crate::steps::listed;
+use crate::steps::Listed;
 use crate::{Cluster, Halt, Runner};
 use seaworthy_checker::record::{self};
 use seaworthy_checker::violation::Property;
@@ -26,7 +26,7 @@ impl Runner<'_> {
         if nodes.is_empty() && read.expect != ReadAnswer::Any {
             return Err(self.unmet(format!("no node matches `{}` now, so none answers", read.at)));
         }
-        self.annotate(format!("{} read at {}", kind.name(), listed(&nodes)));
+        self.annotate_with(format_args!("{} read at {}", kind.name(), Listed(&nodes)));
         let key = read.key.as_ref().and_then(|key| self.memory.keys.get(key).copied());
         self.sim.observer_mut().requests.track_reads(true);
         for node in &nodes {
@@ -61,7 +61,7 @@ impl Runner<'_> {
             None => (ReadAnswer::Unanswered, None, format!("not answered within {}", read.within)),
         };
         let what = self.evaluator().value_read(node, read.key.as_ref()).filter(|_| index.is_some());
-        self.annotate(format!("read at {node}: {words}{}", what.unwrap_or_default()));
+        self.annotate_with(format_args!("read at {node}: {words}{}", what.unwrap_or_default()));
         let unmet = |what: String| Err(self.failed(Property::Expectation, Some(node), what));
         if read.expect != ReadAnswer::Any && read.expect != came {
             return unmet(format!("the read at node {node} was {words}"));

@@ -341,11 +341,23 @@ impl Step {
     #[must_use]
     #[inline]
     pub fn blocks(&self) -> Vec<&[Self]> {
+        let mut blocks = Vec::new();
+        self.for_each_block(|steps| blocks.push(steps));
+        blocks
+    }
+
+    /// Calls `visit` with each of [`Step::blocks`], without allocating.
+    #[doc(hidden)]
+    #[inline]
+    pub fn for_each_block<'a>(&'a self, mut visit: impl FnMut(&'a [Self])) {
         match self {
-            Self::Repeat(repeat) => vec![&repeat.steps],
-            Self::Choose(branches) => branches.iter().map(|branch| branch.steps.as_slice()).collect(),
-            Self::If(condition) => vec![&condition.then, &condition.otherwise],
-            _ => Vec::new(),
+            Self::Repeat(repeat) => visit(&repeat.steps),
+            Self::Choose(branches) => branches.iter().for_each(|branch| visit(&branch.steps)),
+            Self::If(condition) => {
+                visit(&condition.then);
+                visit(&condition.otherwise);
+            }
+            _ => {}
         }
     }
 

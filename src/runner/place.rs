@@ -1,0 +1,70 @@
+//! The path of the current step in a scenario. Few runs ever show it, so it becomes a text only on demand.
+
+use std::borrow::Cow;
+
+/// A path such as `steps[3].then[0]`.
+#[derive(Default)]
+pub(crate) struct Place {
+    /// The name of each list and the index in it, the outermost first.
+    parts: Vec<Part>,
+    /// The texts of the first parts.
+    texts: Vec<String>,
+}
+
+type Part = (Cow<'static, str>, Option<usize>);
+
+fn text((name, index): &Part) -> String {
+    index.map_or_else(|| name.to_string(), |index| format!("{name}[{index}]"))
+}
+
+impl Place {
+    /// Returns a place outside the steps, such as `end`.
+    pub(crate) fn named(name: impl Into<Cow<'static, str>>) -> Self {
+        Self { parts: vec![(name.into(), None)], texts: Vec::new() }
+    }
+
+    /// Enters a step of a list.
+    pub(crate) fn push(&mut self, list: Cow<'static, str>, index: usize) {
+        self.parts.push((list, Some(index)));
+    }
+
+    /// Leaves the innermost step.
+    pub(crate) fn pop(&mut self) {
+        self.parts.pop();
+        self.texts.truncate(self.parts.len());
+    }
+
+    /// Returns the number of parts.
+    pub(crate) const fn len(&self) -> usize {
+        self.parts.len()
+    }
+
+    /// Returns the text of each part, and keeps them for the next call.
+    pub(crate) fn texts(&mut self) -> &[String] {
+        self.texts.extend(self.parts[self.texts.len()..].iter().map(text));
+        &self.texts
+    }
+
+    /// Returns the whole path.
+    pub(crate) fn text(&self) -> String {
+        self.parts.iter().map(text).collect::<Vec<_>>().join(".")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Place;
+
+    #[test]
+    fn the_texts_follow_the_steps() {
+        let mut place = Place::default();
+        place.push("steps".into(), 3);
+        place.push("then".into(), 0);
+        assert_eq!(place.texts(), ["steps[3]", "then[0]"]);
+        place.pop();
+        place.push("then".into(), 1);
+        assert_eq!(place.texts(), ["steps[3]", "then[1]"]);
+        assert_eq!(place.text(), "steps[3].then[1]");
+        assert_eq!(Place::named("end").text(), "end");
+    }
+}
