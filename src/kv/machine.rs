@@ -75,6 +75,9 @@ pub struct Machine {
     /// Whether it has the injected bug of [`Self::repeating`].
     #[cfg(feature = "mutations")]
     pub(crate) repeats: bool,
+    /// Whether it has the injected bug of [`Self::reopening`].
+    #[cfg(feature = "mutations")]
+    pub(crate) reopens: bool,
     /// Whether it has the injected bug of [`Self::executing_stale`].
     #[cfg(feature = "mutations")]
     pub(crate) executes_stale: bool,
@@ -87,6 +90,12 @@ impl Machine {
     #[must_use]
     pub fn repeating(self) -> Self {
         Self { repeats: true, ..self }
+    }
+
+    /// Returns the machine with an injected bug: it opens an expired session again.
+    #[must_use]
+    pub fn reopening(self) -> Self {
+        Self { reopens: true, ..self }
     }
 
     /// Returns the machine with an injected bug: it executes a command that is older than its session's last one.
@@ -152,6 +161,11 @@ impl Machine {
             return self.open(SessionId(index));
         }
         let Some(mut session) = self.sessions.take(id) else {
+            #[cfg(feature = "mutations")]
+            if self.reopens {
+                self.open(id);
+                return self.command(index, Command { session: id, number, operation });
+            }
             let effect = Effect::Expired { session: id, number };
             return Applied { effect, response: Response::SessionExpired };
         };

@@ -49,7 +49,7 @@ fn every_witness_fails_with_its_bug_and_passes_without_it() {
 
 #[test]
 fn fresh_bugs_parse_from_their_names_but_are_not_listed() {
-    assert_eq!((Mutation::FRESH.len(), Mutation::HELD_OUT.len()), (40, 0));
+    assert_eq!((Mutation::FRESH.len(), Mutation::HELD_OUT.len()), (40, 20));
     for bug in Mutation::FRESH.into_iter().chain(Mutation::HELD_OUT) {
         assert_eq!(bug.name().parse(), Ok(bug));
         assert!(Mutation::every().all(|listed| listed != bug), "{bug:?}");

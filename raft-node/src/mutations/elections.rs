@@ -11,7 +11,7 @@ use crate::types::{LogIndex, NodeId, Term};
 
 impl Mutation {
     #[cold]
-    pub(crate) fn finish_step(self, node: &RaftNode, out: &mut Outputs) -> Option<()> {
+    pub(crate) fn finish_step(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
         fresh_hook!(self.finish_step(node, out));
         if self == Self::VoteNotPersisted
             && let Some(Output::Persist { write, .. }) = out.last_mut()

@@ -29,6 +29,7 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn knows_commit_index(self, node: &RaftNode) -> Option<bool> {
+        fresh_hook!(self.knows_commit_index(node));
         (self == Self::ReadBeforeOwnCommit).then_some(matches!(node.role, Role::Leader(_)))
     }
 
@@ -40,6 +41,7 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn renew_lease(self, node: &mut RaftNode) -> Option<()> {
+        fresh_hook!(self.renew_lease(node));
         if self == Self::LeaseFromAnswer
             && let Role::Leader(leader) = &mut node.role
         {

@@ -75,6 +75,7 @@ impl Mutation {
         request: &AppendRequest,
         out: &mut Outputs,
     ) -> Option<()> {
+        fresh_hook!(self.accept_entries(node, request, out));
         let AppendRequest { from, round, prev: (prev, _), entries, leader_commit } = request;
         match self {
             Self::TruncateOnAnyAppend => {
@@ -150,7 +151,8 @@ impl Mutation {
     }
 
     #[cold]
-    pub(crate) fn may_commit_by_counting(self, _: &RaftNode) -> Option<bool> {
+    pub(crate) fn may_commit_by_counting(self, node: &RaftNode) -> Option<bool> {
+        fresh_hook!(self.may_commit_by_counting(node));
         (self == Self::PriorTermCommitByCounting).then_some(true)
     }
 

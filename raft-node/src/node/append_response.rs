@@ -140,7 +140,7 @@ impl RaftNode {
     /// term. Entries of earlier terms may still be overwritten, and are committed along with a later one
     /// (Raft §5.4.2).
     #[inline]
-    fn may_commit_by_counting(&self, index: LogIndex) -> bool {
+    pub(crate) fn may_commit_by_counting(&self, index: LogIndex) -> bool {
         bug_hook!(self.may_commit_by_counting());
         self.log.term_at(index) == Some(self.hard_state.term)
     }

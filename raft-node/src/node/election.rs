@@ -82,7 +82,7 @@ impl RaftNode {
         }
     }
 
-    pub(super) fn on_request_vote(
+    pub(crate) fn on_request_vote(
         &mut self,
         from: NodeId,
         term: Term,

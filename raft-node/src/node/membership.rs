@@ -12,7 +12,7 @@ use crate::step::{Event, Output, Outputs, Refusal};
 use crate::types::{LogIndex, NodeId};
 
 impl RaftNode {
-    pub(super) fn on_change(&mut self, request: &ChangeRequest, out: &mut Outputs) {
+    pub(crate) fn on_change(&mut self, request: &ChangeRequest, out: &mut Outputs) {
         let next = self
             .may_change_configuration()
             .and_then(|()| self.configurations.current().changed(request).map_err(Refusal::BadChange));
@@ -133,7 +133,7 @@ impl RaftNode {
     /// Takes the last steps of a change when the configuration in force is committed: notifies removed
     /// members, leaves a joint configuration, and hands over if this leader lost its vote.
     #[inline]
-    pub(super) fn finish_configuration_change(&mut self, out: &mut Outputs) {
+    pub(crate) fn finish_configuration_change(&mut self, out: &mut Outputs) {
         let Role::Leader(leader) = &self.role else { return };
         let is_finished = leader.removed.is_empty() && !self.members.is_joint() && self.is_voter();
         if is_finished || self.is_change_pending() {

@@ -66,7 +66,7 @@ pub struct RaftNode {
     /// the node may have heard from a leader before it.
     pub(crate) leader_heard_at: Option<LocalTime>,
     /// Reads of this node's host that were forwarded to the leader, oldest first, and when each was last sent.
-    forwarded_reads: Vec<(ReadId, LocalTime)>,
+    pub(crate) forwarded_reads: Vec<(ReadId, LocalTime)>,
 }
 
 /// What the current step has changed that affects timers. Reported at the end of the step, so that it sets
@@ -240,7 +240,7 @@ impl RaftNode {
 
     /// Sets the timers, then asks for the write that the messages of this step wait for.
     #[inline]
-    fn finish_step(&mut self, out: &mut Outputs) {
+    pub(crate) fn finish_step(&mut self, out: &mut Outputs) {
         if self.timers.role_changed {
             self.set_timers(out);
         } else if core::mem::take(&mut self.timers.rearm_election) {
@@ -402,7 +402,7 @@ impl RaftNode {
 
     /// Sends a message that rests only on the term, without waiting for writes of the log.
     #[inline]
-    fn send_in_term(&mut self, to: NodeId, message: Message, out: &mut Outputs) {
+    pub(crate) fn send_in_term(&mut self, to: NodeId, message: Message, out: &mut Outputs) {
         if self.is_term_durable() {
             out.push(Output::Send { to, message });
         } else {

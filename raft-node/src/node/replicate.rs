@@ -17,7 +17,7 @@ use crate::types::{LogIndex, NodeId, Term};
 
 impl RaftNode {
     /// Starts to lead, after a quorum has voted for this node.
-    pub(super) fn become_leader(&mut self, out: &mut Outputs) {
+    pub(crate) fn become_leader(&mut self, out: &mut Outputs) {
         let mut leader = Leader::new(self.members.len(), self.log.last_index(), self.now);
         if let Some(own) = self.position {
             leader.progress[own].matched = self.durability.durable_index();

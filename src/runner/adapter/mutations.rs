@@ -105,7 +105,12 @@ catalogue! {
             "a server numbers its reads from 1 again after a restart",
             "compare etcd #20418; antflydb/antfly #599";
     }
-    HELD_OUT {}
+    HELD_OUT {
+        /// A late copy of a command takes effect again.
+        ExpiredSessionReopened "expired_session_reopened" breaks "exactly_once":
+            "the state machine opens a session for a command whose session has expired",
+            "Ongaro's thesis, 6.3";
+    }
 }
 
 /// Returns the bugs of the node, then those of the server.

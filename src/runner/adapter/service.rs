@@ -36,6 +36,7 @@ impl ServiceOptions {
         match self.mutation {
             Some(HostMutation::RetryApplied) => machine.repeating(),
             Some(HostMutation::OlderCommandExecuted) => machine.executing_stale(),
+            Some(HostMutation::ExpiredSessionReopened) => machine.reopening(),
             _ => machine,
         }
     }

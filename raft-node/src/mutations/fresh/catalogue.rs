@@ -151,7 +151,84 @@ macro_rules! catalogue_with_fresh_bugs {
                     "a lease lasts a whole election timeout, without a margin for clock drift",
                     "Ongaro's thesis, 6.4.1; sofa-jraft #34";
             }
-            HELD_OUT {}
+            HELD_OUT {
+                /// Every candidate with an entry looks more up to date.
+                LastTermLostByCompaction "last_term_lost_by_compaction" breaks "leader_completeness":
+                    "a voter whose whole log is compacted takes its last term for zero",
+                    "Raft, section 7";
+                /// The flag of a transfer should override only the protection of a live leader.
+                ForcedRequestOverridesVote "forced_request_overrides_vote" breaks "durable_vote":
+                    "a voter grants the request of a chosen successor although it has voted in that term",
+                    "Ongaro's thesis, 3.10 and 4.2.3";
+                /// An entry of an earlier term is committed before one of this term reaches a quorum.
+                CommitChecksLastTerm "commit_checks_last_term" breaks "commit_legality":
+                    "a leader checks the term of its last entry, not of the entry that it commits",
+                    "Raft, section 5.4.2";
+                /// The first ones of them may be committed.
+                ConflictingTermRemoved "conflicting_term_removed" breaks "no_truncation_below_commit":
+                    "a follower that rejects a message removes all its entries of the conflicting term",
+                    "Raft, section 5.3";
+                /// If all those messages were lost, the follower gets no more entries.
+                FullWindowNeverFreed "full_window_never_freed" breaks "convergence":
+                    "a leader ignores rejections while its window of messages in flight is full",
+                    "etcd #14633";
+                /// Their write may not be durable yet.
+                RepeatedAppendAckedAtOnce "repeated_append_acked_at_once" breaks "message_sanity":
+                    "a follower acknowledges at once entries that are already in its log",
+                    "Raft, figure 2: persistent state is updated before responding";
+                /// It may vote for another candidate in the same term.
+                OwnVoteDroppedAtRestart "own_vote_dropped_at_restart" breaks "durable_vote":
+                    "a node that restarts gives up its candidacy along with its vote for itself",
+                    "Raft, figure 2: votedFor is persistent";
+                /// It loses later entries that it has acknowledged.
+                SnapshotDropsMatchingTail "snapshot_drops_matching_tail" breaks "leader_completeness":
+                    "a follower replaces its log by a snapshot although it has the snapshot's last entry",
+                    "etcd #1763";
+                /// A follower that restarts during the transfer never gets the first chunks again.
+                SnapshotOffsetNeverRewinds "snapshot_offset_never_rewinds" breaks "convergence":
+                    "a leader never goes back to an earlier chunk of a snapshot",
+                    "compare openraft 2eccb9e1";
+                /// A node that starts from it needs no majority of the old voters.
+                SnapshotOmitsOutgoingVoters "snapshot_omits_outgoing_voters" breaks "snapshot_consistency":
+                    "a snapshot of a joint configuration holds only the new voters",
+                    "Raft, sections 6 and 7";
+                /// It commits entries that no majority of the voters has.
+                RemovedLeaderCountsOwnLog "removed_leader_counts_own_log" breaks "commit_legality":
+                    "a leader that has lost its vote still counts its own log for commits",
+                    "RedisLabs/raft #5";
+                /// That need not be a majority of each half.
+                JointVotesPooled "joint_votes_pooled" breaks "election_safety":
+                    "a candidate in a joint configuration wins with a majority of all voters together",
+                    "Raft, section 6; compare redpanda #4187";
+                /// A lagging member inherits the index of its neighbour, and never gets the entries below it.
+                MatchIndexesNotMoved "match_indexes_not_moved" breaks "convergence":
+                    "a leader keeps the match indexes in their slots when the list of members changes",
+                    "Raft, figure 2: a matchIndex for each server";
+                /// The leader may have given up the transfer and committed more.
+                SuccessorLogTrusted "successor_log_trusted" breaks "leader_completeness":
+                    "a voter does not compare the logs in an election that a transfer started",
+                    "Ongaro's thesis, 3.10";
+                /// The old voters may have elected another leader.
+                NewVotersConfirmRead "new_voters_confirm_read" breaks "read_safety":
+                    "in a joint configuration the new voters alone confirm a read",
+                    "Raft, section 6; Ongaro's thesis, 6.4";
+                /// The later ones may have begun after the leader chose that index.
+                ReadIndexSharedByLaterReads "read_index_shared_by_later_reads" breaks "read_safety":
+                    "a follower uses one read index for all reads that it has forwarded",
+                    "Ongaro's thesis, 6.4";
+                /// Only its own reads wait until it knows the commit index.
+                FollowerReadBeforeOwnCommit "follower_read_before_own_commit" breaks "read_safety":
+                    "a new leader answers the reads of followers before it has committed an entry of its term",
+                    "tikv #9351";
+                /// The voters can elect another leader within that lease.
+                LearnerRenewsLease "learner_renews_lease" breaks "read_safety":
+                    "the responses of learners count towards the quorum that renews a lease",
+                    "Ongaro's thesis, 4.2.1 and 6.4.1";
+                /// Its vote for itself elects it within the lease.
+                CampaignEndsLeasePromise "campaign_ends_lease_promise" breaks "read_safety":
+                    "a node that is told to campaign does so although a lease may rest on it",
+                    "Ongaro's thesis, 6.4.1";
+            }
         }
     };
 }

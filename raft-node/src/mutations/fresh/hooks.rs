@@ -12,6 +12,10 @@ use crate::types::{LocalTime, LogIndex, NodeId, Term};
 
 /// The rules that a fresh bug can replace. Each method is named after its hook, and returns none to let the rule continue.
 pub(crate) trait Rules {
+    fn accept_entries(&self, _: &mut RaftNode, _: &AppendRequest, _: &mut Outputs) -> Option<()> {
+        None
+    }
+
     fn append_if_consistent(&self, _: &mut RaftNode, _: &AppendRequest, _: &mut Outputs) -> Option<()> {
         None
     }
@@ -40,7 +44,7 @@ pub(crate) trait Rules {
         None
     }
 
-    fn finish_step(&self, _: &RaftNode, _: &mut Outputs) -> Option<()> {
+    fn finish_step(&self, _: &mut RaftNode, _: &mut Outputs) -> Option<()> {
         None
     }
 
@@ -52,7 +56,15 @@ pub(crate) trait Rules {
         None
     }
 
+    fn knows_commit_index(&self, _: &RaftNode) -> Option<bool> {
+        None
+    }
+
     fn may_campaign(&self, _: &RaftNode) -> Option<bool> {
+        None
+    }
+
+    fn may_commit_by_counting(&self, _: &RaftNode) -> Option<bool> {
         None
     }
 
@@ -81,6 +93,10 @@ pub(crate) trait Rules {
     }
 
     fn on_rejected(&self, _: &mut RaftNode, _: usize, _: Conflict) -> Option<()> {
+        None
+    }
+
+    fn renew_lease(&self, _: &mut RaftNode) -> Option<()> {
         None
     }
 

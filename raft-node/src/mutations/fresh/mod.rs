@@ -7,6 +7,7 @@
 mod catalogue;
 mod configuration;
 mod elections;
+mod held_out;
 mod hooks;
 mod leases;
 mod persistence;
@@ -63,6 +64,25 @@ impl Mutation {
             Self::RestartEndsLeasePromise => &leases::RestartEndsLeasePromise,
             Self::LateTransferBreaksLease => &leases::LateTransferBreaksLease,
             Self::LeaseIgnoresDrift => &leases::LeaseIgnoresDrift,
+            Self::LastTermLostByCompaction => &held_out::LastTermLostByCompaction,
+            Self::ForcedRequestOverridesVote => &held_out::ForcedRequestOverridesVote,
+            Self::CommitChecksLastTerm => &held_out::CommitChecksLastTerm,
+            Self::ConflictingTermRemoved => &held_out::ConflictingTermRemoved,
+            Self::FullWindowNeverFreed => &held_out::FullWindowNeverFreed,
+            Self::RepeatedAppendAckedAtOnce => &held_out::RepeatedAppendAckedAtOnce,
+            Self::OwnVoteDroppedAtRestart => &held_out::OwnVoteDroppedAtRestart,
+            Self::SnapshotDropsMatchingTail => &held_out::SnapshotDropsMatchingTail,
+            Self::SnapshotOffsetNeverRewinds => &held_out::SnapshotOffsetNeverRewinds,
+            Self::SnapshotOmitsOutgoingVoters => &held_out::SnapshotOmitsOutgoingVoters,
+            Self::RemovedLeaderCountsOwnLog => &held_out::RemovedLeaderCountsOwnLog,
+            Self::JointVotesPooled => &held_out::JointVotesPooled,
+            Self::MatchIndexesNotMoved => &held_out::MatchIndexesNotMoved,
+            Self::SuccessorLogTrusted => &held_out::SuccessorLogTrusted,
+            Self::NewVotersConfirmRead => &held_out::NewVotersConfirmRead,
+            Self::ReadIndexSharedByLaterReads => &held_out::ReadIndexSharedByLaterReads,
+            Self::FollowerReadBeforeOwnCommit => &held_out::FollowerReadBeforeOwnCommit,
+            Self::LearnerRenewsLease => &held_out::LearnerRenewsLease,
+            Self::CampaignEndsLeasePromise => &held_out::CampaignEndsLeasePromise,
             _ => return None,
         })
     }

@@ -64,7 +64,7 @@ impl Rules for RepeatedVoteSentAtOnce {
 pub(super) struct SnapshotWriteOmitsTerm;
 
 impl Rules for SnapshotWriteOmitsTerm {
-    fn finish_step(&self, _: &RaftNode, out: &mut Outputs) -> Option<()> {
+    fn finish_step(&self, _: &mut RaftNode, out: &mut Outputs) -> Option<()> {
         if let Some(Output::Persist { write, .. }) = out.last_mut()
             && write.snapshot.is_some()
         {
