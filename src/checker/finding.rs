@@ -129,6 +129,7 @@ const fn cases(property: Property) -> &'static [Case] {
         Property::Convergence => &[
             ("did not elect", "The cluster cannot agree on a leader", ""),
             ("did not commit", "The cluster does not finish its work", ""),
+            ("did not take a command", "The leader accepts no command", ""),
             ("did not come to rest", "The cluster does not come to rest", ""),
         ],
         Property::Expectation => &[

@@ -32,7 +32,7 @@ impl Inevitable {
     fn doubt(&self) -> &'static str {
         match self.before {
             Some(Moment { failed, of, .. }) if u64::from(failed) * 20 >= u64::from(of) * 19 => {
-                " Such a small difference may be chance: look for the cause earlier."
+                " Such a small difference may be sampling noise: look for the cause earlier."
             }
             _ => "",
         }

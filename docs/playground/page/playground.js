@@ -108,7 +108,7 @@ function putCursor(line, column) {
 }
 
 function showVerdict(head, digest, text) {
-  const parts = [head.verdict, `seed ${head.seed}`, head.digest && `digest ${head.digest}`, `${head.records} events`];
+  const parts = [head.verdict, `seed ${head.seed}`, head.digest && `digest ${head.digest}`, `${head.records} records`];
   if (head.drawn < head.records) parts.push(`only the first ${head.drawn} are drawn`);
   if (!head.digest) parts.push("in a browser a panic ends the run; the command line continues and prints a digest");
   if (digest && digest !== head.digest) parts.push(`the link was made from a different run, with digest ${digest}`);

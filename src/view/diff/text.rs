@@ -3,7 +3,7 @@
 use super::{Difference, Row, Told};
 use seaworthy_checker::text::{inert, pad, width, wrap};
 
-/// Returns the comparison in lines of at most `columns` columns, or 40 if that is less.
+/// Returns the comparison in lines of at most `columns` columns (minimum 40).
 #[must_use]
 pub fn text(difference: &Difference, columns: usize, ascii: bool) -> String {
     let side = (columns.max(40) - 3) / 2;

@@ -44,7 +44,9 @@ pub(super) fn draw(about: &About, nodes: &[ProcessId], panels: &[Panel<'_>], lef
     };
     y += canvas.paragraph(if violation.is_some() { "head wrong" } else { "head" }, MARGIN, y, across, &title);
     if let Some(violation) = violation {
-        y += canvas.paragraph("", MARGIN, y, across, &format!("Rule: {}", violation.rule()));
+        let is_step = violation.property == seaworthy_checker::violation::Property::Expectation;
+        let text = if is_step { violation.first_line() } else { format!("Rule: {}", violation.rule()) };
+        y += canvas.paragraph("", MARGIN, y, across, &text);
     }
     let seed = if about.seed.is_empty() { String::new() } else { format!(", seed {}", about.seed) };
     let source = format!("{}{seed}: {}. {}", about.name, about.verdict, left_out.join(" "));

@@ -11,7 +11,7 @@ function drawEvent() {
     .map(({ property, what, headline }) => `Violation of ${property}: ${what.includes("\n") ? headline : what}`)
     .map((text) => element("span", { class: "note broken" }, text));
   if (sooner?.place === record) notes.push(element("span", { class: "note sooner" }, sooner.text));
-  if (conflicting.has(record)) notes.push(element("span", { class: "note broken" }, "No order explains the calls in red."));
+  if (conflicting.has(record)) notes.push(element("span", { class: "note broken" }, "The calls in red are not linearizable."));
   byId("sentence").replaceChildren(sentenceOf(record), ...notes);
   byId("readout").textContent = sentenceOf(record);
   const [message, call] = [messageOf(record), callAt(record)];

@@ -38,7 +38,7 @@ function describeViolation({ property, at, record, what, cause, rule }) {
     element("p", {}, name, isKept(record) ? link : `${moment}, which is not in this report`),
     what.includes("\n") ? element("pre", { class: "scrolls", tabindex: 0 }, what) : element("p", {}, asSentence(what)),
     cause ? element("p", {}, `Cause: ${cause}.`) : "",
-    element("p", { class: "aside" }, `Rule: ${rule}`),
+    property === "expectation" ? "" : element("p", { class: "aside" }, `Rule: ${rule}`),
   );
 }
 

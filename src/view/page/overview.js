@@ -11,7 +11,8 @@ for (let record = 0; record < count; record++) {
 }
 stretches.forEach((list) =>
   list.forEach((state, place) => {
-    if (standing(state) === "leader" && (place === 0 || standing(list[place - 1]) !== "leader"))
+    // A node that leads right after a pause has led before it.
+    if (standing(state) === "leader" && (place === 0 || !["leader", "paused"].includes(standing(list[place - 1]))))
       elections.push(state.record);
   }),
 );

@@ -11,6 +11,7 @@ function moved() {
 }
 
 picture.addEventListener("pointerdown", (event) => {
+  if (event.button !== 0) return;
   drag = { x: event.clientX, first: axis.first, last: axis.last, isMoved: false };
 });
 addEventListener("pointermove", (event) => {

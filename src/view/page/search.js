@@ -1,6 +1,14 @@
 // Finds events: by the words that the page shows for them, or by their time.
 const normalized = (text) => text.toLowerCase().replace(/[ :,·]+/g, " ").trim();
 
+/** Returns whether a text has a phrase. A number at its end must be whole: "t3" is not in "t30". */
+function mentions(text, phrase) {
+  for (let at = text.indexOf(phrase); at >= 0; at = text.indexOf(phrase, at + 1)) {
+    if (!/\d\d/.test(text.slice(at + phrase.length - 1, at + phrase.length + 1))) return true;
+  }
+  return false;
+}
+
 /** Returns for each record all texts that the page shows for it. */
 function indexRecords() {
   const all = Array.from({ length: count }, (_, record) => `${time(when[record])} ${sentenceOf(record)}`);
@@ -40,9 +48,11 @@ let searchIndex = null;
 function search(text) {
   const phrase = normalized(text.replace(/…$/, ""));
   if (!phrase) return [];
+  const numbered = Number(phrase.match(/^(?:record #?|#)(\d+)$/)?.[1]);
+  if (numbered && isKept(numbered)) return [recordOf(numbered)];
   searchIndex ??= indexRecords();
   const matching = (parts) =>
-    [...searchIndex.keys()].filter((record) => parts.every((part) => searchIndex[record].includes(part)));
+    [...searchIndex.keys()].filter((record) => parts.every((part) => mentions(searchIndex[record], part)));
   const exact = matching([phrase]);
   // A number belongs to the word before it: "node 2 lost" is not about every 2.
   return exact.length > 0 ? exact : matching(phrase.split(/ (?!\d)/));

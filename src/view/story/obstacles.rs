@@ -213,7 +213,7 @@ impl Link {
         if self.grants == 0 && refusals > 1 {
             let reason =
                 self.reason.as_ref().map(|reason| format!(", the last time {reason}")).unwrap_or_default();
-            found.push(format!("node {to} refuses node {from} its vote {refusals} times{reason}"));
+            found.push(format!("node {to} refuses {refusals} times to vote for node {from}{reason}"));
         } else if self.grants + refusals == 0 && requests > 1 {
             found.push(format!("node {to} answers none of {requests} requests of node {from} for a vote"));
         }
