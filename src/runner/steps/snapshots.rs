@@ -46,6 +46,7 @@ impl Runner<'_> {
 
     /// Holds or releases state machines. That of a node that is down is held when the node starts.
     fn hold_applies(&mut self, step: &Step, nodes: &Nodes, held: bool) -> Result<(), Halt> {
+        self.finish_holding_applies()?;
         for node in self.annotate_step(step, &nodes.nodes, "")? {
             if held {
                 self.held_applies.insert(node);
@@ -55,6 +56,11 @@ impl Runner<'_> {
             self.ask(node, Request::HoldApplies(held));
         }
         Ok(())
+    }
+
+    /// Lets nodes that have just resumed take a request to hold. A request to release would overtake it.
+    fn finish_holding_applies(&mut self) -> Result<(), Halt> {
+        if self.held_applies.is_empty() { Ok(()) } else { self.catch_up() }
     }
 
     fn complete_apply(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
@@ -73,6 +79,7 @@ impl Runner<'_> {
 
     /// Releases all held state machines, before the liveness check.
     pub(crate) fn release_applies(&mut self) -> Result<(), Halt> {
+        self.finish_holding_applies()?;
         for node in core::mem::take(&mut self.held_applies) {
             self.log_action(Step::ReleaseApplies(Nodes { nodes: Target::Node(node.0) }));
             self.ask(node, Request::HoldApplies(false));

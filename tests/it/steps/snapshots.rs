@@ -93,3 +93,12 @@ fn initial_logs_and_snapshots_may_overlap() {
         passes(&format!(r#"{covered} "2": {third} }}, {steps}"#));
     }
 }
+
+#[test]
+fn a_release_does_not_overtake_a_hold_that_waited_at_a_paused_node() {
+    for release in ["", r#", { "release_applies": 0 }"#] {
+        passes(&format!(
+            r#""steps": [{{ "pause": 0 }}, {{ "hold_applies": 0 }}, {{ "resume": 0 }}{release}]"#
+        ));
+    }
+}
