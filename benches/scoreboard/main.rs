@@ -9,6 +9,7 @@
 //! | `--runs N` | Runs of a campaign, at most (default 100,000) |
 //! | `--strategy S` | How scenarios are drawn (default: the portfolio) |
 //! | `--nodes N` | Only clusters of this size |
+//! | `--bugs B` | `known` (default), `fresh` or `held_out` |
 //! | `--mutation M` | Only this bug |
 //! | `--guided` | Splice half of the runs from earlier ones that reached new protocol states |
 //! | `--stories N` | Shrink what the first N campaigns find (default 3) |
@@ -59,7 +60,7 @@ mod scoreboard {
         field: Field,
         reproductions: u64,
         jobs: usize,
-        mutation: Option<Mutation>,
+        bugs: Vec<Mutation>,
         /// Whether to print the minimal reproductions.
         prints: bool,
     }
@@ -75,7 +76,7 @@ mod scoreboard {
             field: Field { runs: 100_000, nodes: None, strategy: Strategy::Portfolio, is_guided: false },
             reproductions: 3,
             jobs: 1,
-            mutation: None,
+            bugs: Mutation::ALL.to_vec(),
             prints: false,
         };
         let mut arguments = std::env::args().skip(1);
@@ -88,7 +89,15 @@ mod scoreboard {
                 "--jobs" => settings.jobs = value(&option, next())?,
                 "--nodes" => settings.field.nodes = Some(value(&option, next())?),
                 "--strategy" => settings.field.strategy = value(&option, next())?,
-                "--mutation" => settings.mutation = Some(value(&option, next())?),
+                "--mutation" => settings.bugs = vec![value(&option, next())?],
+                "--bugs" => {
+                    settings.bugs = match next().as_deref() {
+                        Some("known") => Mutation::ALL.to_vec(),
+                        Some("fresh") => Mutation::FRESH.to_vec(),
+                        Some("held_out") => Mutation::HELD_OUT.to_vec(),
+                        _ => return Err("--bugs: expected known, fresh or held_out".to_string()),
+                    };
+                }
                 "--tell" => settings.prints = true,
                 "--guided" => settings.field.is_guided = true,
                 // An argument that cargo adds.
@@ -171,9 +180,12 @@ mod scoreboard {
 
     /// Shrinks the example scenario for this bug.
     fn example(mutation: Mutation) -> Reproduction {
-        let name = format!("scenarios/mutations/{}.json", mutation.name());
-        let scenario = Scenario::read(Path::new(env!("CARGO_MANIFEST_DIR")).join(name))
-            .expect("every bug has an example");
+        let path =
+            |folder| Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("{folder}/{}.json", mutation.name()));
+        let paths =
+            ["scenarios/mutations", "benches/scoreboard/fresh", "benches/scoreboard/held_out"].map(path);
+        let scenario =
+            paths.iter().find_map(|path| Scenario::read(path).ok()).expect("every bug has an example");
         Reproduction::of(&scenario).expect("the example fails")
     }
 
@@ -206,8 +218,7 @@ mod scoreboard {
                 return ExitCode::FAILURE;
             }
         };
-        let bugs: Vec<Mutation> =
-            Mutation::ALL.into_iter().filter(|bug| settings.mutation.is_none_or(|one| one == *bug)).collect();
+        let bugs = &settings.bugs;
         let nodes =
             settings.field.nodes.map_or_else(|| "of every size".to_string(), |nodes| format!("of {nodes}"));
         println!(

@@ -3,7 +3,7 @@
 
 use seaworthy::adapter::Mutation;
 use seaworthy::execute::run;
-use seaworthy::fuzz::{Coverage, LIMITS, States, Strategy, draw_by, run_seed, splice};
+use seaworthy::fuzz::{Coverage, LIMITS, States, Strategy, draw_by, explored, run_seed, splice};
 use seaworthy::scenario::{Scenario, Seed};
 use sim_core::RandomStream;
 
@@ -87,6 +87,7 @@ impl Field {
                 scenario = guide.vary(seed, scenario);
             }
             scenario.mutation = Some(mutation.name().to_string());
+            scenario = explored(self.strategy, seed, scenario);
             let outcome = if let Some(guide) = &mut guide {
                 let coverage = Coverage::new(scenario.nodes);
                 let (outcome, coverage) =

@@ -145,6 +145,16 @@ pub enum Fault {
         /// Only messages of this kind, an index into [`Process::KINDS`](crate::Process::KINDS).
         kind: Option<u8>,
     },
+    /// Holds all matching messages that are in flight, but not their links: later messages overtake them, also on a
+    /// `fifo` link.
+    HoldPending {
+        /// Only messages from this process.
+        from: Option<ProcessId>,
+        /// Only messages to this process.
+        to: Option<ProcessId>,
+        /// Only messages of this kind, an index into [`Process::KINDS`](crate::Process::KINDS).
+        kind: Option<u8>,
+    },
     /// Shuffles matching messages: those in flight exchange their times of arrival, also across links, and those held
     /// on a link exchange their places in its queue. Messages on a `fifo` link keep their order.
     Shuffle {
@@ -435,6 +445,9 @@ impl Encode for Fault {
                 digest.pair(35 | some_kind(kind) << 8, matching(from, to));
             }
             Self::Shuffle { from, to, kind } => digest.pair(36 | some_kind(kind) << 8, matching(from, to)),
+            Self::HoldPending { from, to, kind } => {
+                digest.pair(40 | some_kind(kind) << 8, matching(from, to))
+            }
             Self::DropAfter { process, count } => {
                 digest.pair(37 | u64::from(*count) << 8, u64::from(process.0));
             }

@@ -140,6 +140,19 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         oldest.map(|(id, _)| id)
     }
 
+    /// Returns the held messages that match, oldest first.
+    pub fn all_held(&self, matches: impl Fn(&MessageId) -> bool) -> Vec<MessageId> {
+        let mut held = self.find_messages(&[Stage::Held], matches);
+        held.sort_by_key(|(_, place)| age(&self.world.slab, *place));
+        held.into_iter().map(|(id, _)| id).collect()
+    }
+
+    /// Returns the newest message in flight that matches.
+    pub fn newest_in_flight(&self, matches: impl Fn(&MessageId) -> bool) -> Option<MessageId> {
+        let found = self.find_messages(&[Stage::InFlight], matches).into_iter();
+        found.max_by_key(|(_, place)| age(&self.world.slab, *place)).map(|(id, _)| id)
+    }
+
     /// Returns the number of messages in flight that match; `None` matches all. Messages that wait for a paused
     /// receiver have arrived, so they do not count.
     pub fn messages_in_flight(

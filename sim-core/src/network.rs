@@ -282,9 +282,13 @@ impl Network {
         self.refresh();
     }
 
-    /// Returns the held links, ordered by sender and receiver.
+    /// Returns the links that are held or have held messages, ordered by sender and receiver.
     pub(crate) fn held(&self) -> Vec<(ProcessId, ProcessId)> {
-        all_ends(self.count).zip(&self.links).filter(|(_, link)| link.held).map(|(ends, _)| ends).collect()
+        all_ends(self.count)
+            .zip(&self.links)
+            .filter(|(_, link)| link.held || !link.waiting.is_empty())
+            .map(|(ends, _)| ends)
+            .collect()
     }
 
     fn refresh(&mut self) {

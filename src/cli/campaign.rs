@@ -44,7 +44,10 @@ pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) ->
     if campaign.mutation.is_some() {
         scenario.mutation.clone_from(&campaign.mutation);
     }
-    (scenario, limits)
+    (
+        if campaign.scenario.is_some() { scenario } else { crate::fuzz::explored(strategy, seed, scenario) },
+        limits,
+    )
 }
 
 /// How far a campaign came. Without a failure, this decides the verdict.
@@ -446,6 +449,7 @@ fn about(ledger: &Ledger, context: &Context<'_>, groups: &[Group<'_>]) -> Value 
         "holes": ledger.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": context.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
         "tally": ledger.tally(),
+        "situations": ledger.tally().estimate(),
         "coverage": context.states.map(|states| json!({
             "reached": states.reached.len(),
             "dangerous": states.dangerous.len(),

@@ -121,6 +121,11 @@ impl SubjectArgs {
     }
 
     fn read(&self, path: &Path, nodes: &Nodes, output: &Output) -> Result<Subject, Failure> {
+        if let Some(seed) =
+            path.to_str().and_then(|text| text.parse::<Seed>().ok()).filter(|_| !path.exists())
+        {
+            return Err(Failure::file(path, format!("there is no such file; for the seed, write {seed}")));
+        }
         let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
         if Capsule::is_meant_by(&text) {
             return Ok(Subject::of_capsule(path, capsules::parse(path, &text, nodes)?, self.whole));
@@ -166,7 +171,7 @@ impl Subject {
         let strategy = strategy.unwrap_or_default();
         let mut scenario = Scenario { mutation: mutation.cloned(), ..fuzz::draw_by(strategy, seed) };
         adapt(&mut scenario, nodes.declaration());
-        let drawn = Self::of_scenario(None, scenario, mutation, nodes);
+        let drawn = Self::of_scenario(None, fuzz::explored(strategy, seed, scenario), mutation, nodes);
         Ok(Self { seed, limits: fuzz::LIMITS, replay: Replay { strategy, ..drawn.replay }, ..drawn })
     }
 

@@ -132,10 +132,20 @@ impl Recording {
             Some([done, &self.scenario.steps].concat())
         } else {
             let now = self.lines()[self.end(event) - 1].0.at;
-            edit::at(&self.scenario.steps, &under.place, &mut |step| match is_done {
-                true => [core::slice::from_ref(step), done].concat(),
-                false => edit::parted(step, under, now, done),
-            })
+            let mut is_in_chain = false;
+            let steps = edit::at(&self.scenario.steps, &under.place, &mut |step| {
+                is_in_chain = !is_done && matches!(step, Step::Provoke(_));
+                if is_done {
+                    [core::slice::from_ref(step), done].concat()
+                } else {
+                    edit::parted(step, under, now, done)
+                }
+            });
+            if is_in_chain {
+                return Err("no step can be added in the middle of `provoke`: debug the minimal reproduction from `shrink`, \
+                            in which each fault is a step".to_string());
+            }
+            steps
         };
         let steps = steps.ok_or("the current step is not in the scenario")?;
         self.branch(Scenario { steps, ..self.scenario.clone() })

@@ -194,11 +194,12 @@ fn the_first_pending_event_happens_next() {
 fn splitting_a_step_changes_nothing_else() {
     let mut stream = Stream::new(2, "moments", 0);
     let mut parted = 0;
-    for recording in [nested()].into_iter().chain(drawn().take(5)) {
+    for recording in [nested()].into_iter().chain(drawn().take(9)) {
         for _ in 0..12 {
             let event = usize::try_from(stream.below(recording.count() as u64)).unwrap();
             let Ok(branch) = recording.with(event, &[Step::Note("nothing".to_string())]) else {
-                assert!(recording.under(event).0.is_ending, "event {event} of {}", recording.scenario.name);
+                let is_provoked = matches!(recording.scenario.steps[0], Step::Provoke(_));
+                assert!(is_provoked || recording.under(event).0.is_ending, "event {event}");
                 continue;
             };
             let parting = recording.parting(&branch.tape);

@@ -3,7 +3,7 @@
 //!
 //! Nothing else goes wrong, so the effects come from these faults alone.
 
-use crate::fuzz::swarm::{self, Features, MS, faults, interventions, leader_changes, work};
+use crate::fuzz::swarm::{self, Features, MS, faults, interventions, leads_again, work};
 use crate::fuzz::timeline::Timeline;
 use crate::fuzz::{random_node, stream_for};
 use crate::record::MESSAGE_KINDS;
@@ -13,8 +13,7 @@ use sim_core::{Latency, RandomStream, Ratio};
 /// Draws the scenario of a seed.
 #[must_use]
 pub(super) fn draw(seed: u64) -> Scenario {
-    let drawn = Features::draw(seed);
-    let features = drawn.without_faults();
+    let features = Features::draw(seed).without_faults();
     let mut scenario = swarm::cluster(seed, features);
     let mut stream = stream_for(seed, "aimed");
     let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
@@ -38,7 +37,7 @@ pub(super) fn draw(seed: u64) -> Scenario {
         interventions::reads(&mut timeline, &mut stream_for(seed, "reads"), nodes, horizon);
     }
     swarm::changes(&mut timeline, seed, features, nodes, horizon);
-    leader_changes::draw(&mut timeline, &mut stream_for(seed, "staged"), drawn, &scenario, horizon);
+    leads_again::draw(&mut timeline, &mut stream_for(seed, "staged"), &scenario, horizon);
     scenario.steps = timeline.steps(horizon);
     scenario
 }

@@ -5,10 +5,12 @@
 mod aimed;
 mod canary;
 mod coverage;
+mod explore;
 mod plan;
 mod portfolio;
 mod priority;
 mod race;
+mod reactive;
 mod splice;
 mod swarm;
 mod tally;
@@ -16,6 +18,7 @@ mod timeline;
 
 pub use canary::{CANARY, CANARY_RUNS, canary, has_canary};
 pub use coverage::{Coverage, States};
+pub use explore::explored;
 pub use plan::step_of;
 pub use portfolio::{Strategy, draw, draw_by};
 pub use splice::splice;

@@ -100,6 +100,7 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
             kind: kind(of),
             count: HowMany::All,
         }),
+        Fault::HoldPending { from, to, kind: of } => Step::HoldPending(pending(from, to, of)),
         Fault::DuplicatePending { from, to, kind: of } => Step::DuplicatePending(pending(from, to, of)),
         Fault::Shuffle { from, to, kind: of } => Step::Shuffle(pending(from, to, of)),
         Fault::DropAfter { process, count } => {

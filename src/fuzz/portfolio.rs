@@ -2,7 +2,7 @@
 //!
 //! Owns their names and shares. No strategy knows about injected bugs.
 
-use crate::fuzz::{aimed, priority, race, splice, stream_for, swarm};
+use crate::fuzz::{aimed, explore, priority, race, reactive, splice, stream_for, swarm};
 use crate::scenario::Scenario;
 use core::fmt;
 use core::str::FromStr;
@@ -23,17 +23,36 @@ pub enum Strategy {
     Aimed,
     /// Combines and varies two scenarios of other strategies.
     Splice,
+    /// Chains of faults that react to the state of the protocol.
+    Reactive,
+    /// Every order of the next few events at a dangerous moment. [`explored`](crate::fuzz::explored) does that search.
+    Explore,
 }
 
 impl Strategy {
     /// Every strategy, the portfolio first.
-    pub const ALL: [Self; 6] =
-        [Self::Portfolio, Self::Swarm, Self::Priority, Self::Race, Self::Aimed, Self::Splice];
+    pub const ALL: [Self; 8] = [
+        Self::Portfolio,
+        Self::Swarm,
+        Self::Priority,
+        Self::Race,
+        Self::Aimed,
+        Self::Splice,
+        Self::Reactive,
+        Self::Explore,
+    ];
 
-    /// The shares of the strategies in the portfolio, in percent. On the scoreboard, `swarm` and `aimed` find most bugs first,
-    /// and each of the others is the fastest for some.
-    pub const SHARES: [(Self, u32); 5] =
-        [(Self::Swarm, 40), (Self::Priority, 10), (Self::Race, 15), (Self::Aimed, 25), (Self::Splice, 10)];
+    /// The shares of the strategies in the portfolio, in percent. `reactive` finds the bugs that need several steps in order.
+    /// Only `swarm` has all faults of disks, and each of the others is the fastest for some bugs.
+    pub const SHARES: [(Self, u32); 7] = [
+        (Self::Swarm, 28),
+        (Self::Priority, 4),
+        (Self::Race, 10),
+        (Self::Aimed, 9),
+        (Self::Splice, 4),
+        (Self::Reactive, 44),
+        (Self::Explore, 1),
+    ];
 
     /// Returns the name on the command line.
     #[must_use]
@@ -45,6 +64,8 @@ impl Strategy {
             Self::Race => "race",
             Self::Aimed => "aimed",
             Self::Splice => "splice",
+            Self::Reactive => "reactive",
+            Self::Explore => "explore",
         }
     }
 
@@ -96,6 +117,8 @@ pub fn draw_by(strategy: Strategy, seed: u64) -> Scenario {
         Strategy::Race => race::draw(seed),
         Strategy::Aimed => aimed::draw(seed),
         Strategy::Splice => splice::draw(seed),
+        Strategy::Reactive => reactive::draw(seed),
+        Strategy::Explore => explore::draw(seed),
     };
     scenario.name = format!("fuzz_{strategy}");
     scenario

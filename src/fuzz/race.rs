@@ -3,7 +3,7 @@
 //! Faults slow a cluster down and hide races between healthy nodes.
 
 use crate::fuzz::stream_for;
-use crate::fuzz::swarm::{self, Features, MS, interventions, leader_changes, work};
+use crate::fuzz::swarm::{self, Features, MS, interventions, work};
 use crate::fuzz::timeline::Timeline;
 use crate::scenario::{Pin, Scenario, Step, TimeoutPin};
 use sim_core::{Latency, RandomStream, Ratio, Span};
@@ -38,8 +38,6 @@ pub(super) fn draw(seed: u64) -> Scenario {
         interventions::applies(&mut timeline, &mut stream_for(seed, "applies"), scenario.nodes, horizon);
     }
     swarm::changes(&mut timeline, seed, features, scenario.nodes, horizon);
-    // Without faults, only the sequence with late votes remains.
-    leader_changes::draw(&mut timeline, &mut stream_for(seed, "staged"), features, &scenario, horizon);
     scenario.steps = timeline.steps(horizon);
     scenario
 }

@@ -2,7 +2,7 @@
 //!
 //! Owns the sums and their text. The sums do not depend on the number of threads.
 
-use crate::execute::{DISK_FAULTS, Outcome};
+use crate::execute::{DISK_FAULTS, Estimate, Outcome, Situations};
 use crate::oracles::Judge;
 use crate::violation::Property;
 use serde::{Deserialize, Serialize};
@@ -49,6 +49,9 @@ pub struct Tally {
     /// How often each property was checked, by name. For linearizability: the number of operations. For convergence: the number
     /// of runs.
     pub judged: BTreeMap<String, u64>,
+    /// In how many runs each situation occurred.
+    #[serde(default, skip_serializing_if = "Situations::is_empty")]
+    pub situations: Situations,
     /// A hash of the digests of all runs, in order.
     #[serde(with = "hexadecimal")]
     pub digest: u64,
@@ -83,6 +86,27 @@ fn add_to(sums: &mut BTreeMap<String, u64>, name: &str, count: u64, is_first: bo
     }
 }
 
+/// The most situations that the text names as never reached.
+const NAMED_MAX: usize = 6;
+
+fn what_is_left(
+    Estimate { reached, once, twice, unseen, runs_per_new, never_reached, .. }: &Estimate,
+) -> Vec<String> {
+    let row = |name: &str, value: String| format!("    {name:<30}{value}");
+    let mut lines = vec![
+        "  situations".to_string(),
+        row("reached", format!("{reached} ({once} in only one run, {twice} in two)")),
+        row("left to reach, estimated", format!("{unseen} or more")),
+    ];
+    lines.extend(runs_per_new.map(|runs| row("runs until a new one", format!("about {runs}"))));
+    lines.extend((!never_reached.is_empty()).then(|| "  never reached (some may be impossible)".to_string()));
+    lines.extend(never_reached.iter().take(NAMED_MAX).map(|one| format!("    {one}")));
+    if never_reached.len() > NAMED_MAX {
+        lines.push(format!("    and {} more; --format json lists all", never_reached.len() - NAMED_MAX));
+    }
+    lines
+}
+
 impl Tally {
     /// Adds the next run. `is_live` says whether its scenario ends with a liveness check.
     pub fn add(&mut self, outcome: &Outcome, is_live: bool) {
@@ -105,6 +129,7 @@ impl Tally {
         self.client_answers += happened.answers;
         self.excused += one(outcome.excused.is_some());
         self.skipped_drill += one(!outcome.skipped_drills.is_empty());
+        self.situations.add(&happened.situations);
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
         let is_voided = outcome.voided.iter().any(|(property, _)| *property == Property::Convergence);
         let lives = is_live && outcome.excused.is_none() && !is_voided;
@@ -138,8 +163,10 @@ impl Tally {
             excused,
             skipped_drill,
             judged,
+            situations,
             digest,
         } = next;
+        self.situations.add(situations);
         for (sum, next) in [
             (&mut self.runs, runs),
             (&mut self.events, events),
@@ -188,6 +215,12 @@ impl Tally {
         of_runs.into_iter().all(|count| *count <= self.runs) && sums.into_iter().all(|sum| sum <= SUM_MAX)
     }
 
+    /// Returns an estimate of what more runs would reach. Results of early versions have none.
+    #[must_use]
+    pub fn estimate(&self) -> Option<Estimate> {
+        (!self.situations.is_empty()).then(|| self.situations.estimate(self.runs))
+    }
+
     /// Returns the statistics as text.
     #[must_use]
     pub fn text(&self) -> String {
@@ -215,6 +248,7 @@ impl Tally {
         lines.push("  checks".to_string());
         let judged = Property::ALL.iter().filter_map(|property| self.judged.get_key_value(property.name()));
         lines.extend(judged.map(|(name, count)| format!("    {name:<30}{count}")));
+        lines.extend(self.estimate().iter().flat_map(what_is_left));
         lines.push(format!("  {:<32}{:016x}", "digest of all runs", self.digest));
         lines.join("\n")
     }

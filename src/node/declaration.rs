@@ -80,6 +80,8 @@ table! {
         FollowerReads "follower_reads" "reads at followers";
         /// Follows [`Options::lease_reads`].
         LeaseReads "lease_reads" "lease reads";
+        /// Ends its lease when its clock goes back. Reads are then checked after such a jump too.
+        ClockGoesBack "clock_goes_back" "leases that end when the clock goes back";
         /// Handles an [`Event::Change`] that adds or removes one voter, and can start outside the configuration.
         ConfigurationChanges "configuration_changes" "configuration changes";
         /// Handles changes of several voters, through a joint configuration that the leader leaves by itself.

@@ -49,6 +49,7 @@ impl Runner<'_> {
     ) -> Result<bool, Halt> {
         let events_max = self.limits.events_max;
         let mut stopped = false;
+        self.waive_for_hidden_jumps(until);
         // What a step did before it lets time pass counts as an event, and so does a timer that it fired.
         self.reseed_if_due();
         self.inspect_if_due()?;

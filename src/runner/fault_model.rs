@@ -6,9 +6,9 @@ use crate::all_nodes;
 use crate::{Halt, Runner};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::violation::Property;
-use seaworthy_node::Difference;
+use seaworthy_node::{Difference, Feature};
 use seaworthy_scenario::Scenario;
-use sim_core::{ClockChange, ProcessId};
+use sim_core::{ClockChange, ProcessId, Span, VirtualTime};
 
 /// The properties that depend on disks that keep durable data (Raft §5: "persistent state"). A node that loses such data
 /// may break its promises although it follows the protocol:
@@ -143,9 +143,31 @@ impl Runner<'_> {
 
     /// Waives what depends on leases before a clock changes by more than they allow.
     pub(super) fn waive_for_clock(&mut self, node: ProcessId, clock: ClockChange) {
-        if breaks_leases(self.scenario, clock) {
+        if !breaks_leases(self.scenario, clock) {
+            return;
+        }
+        if let ClockChange::Back { by } = clock
+            && let Some(until) = self.noticed_until(node, by)
+        {
+            self.jumps_show_until = Some(self.jumps_show_until.map_or(until, |earlier| earlier.min(until)));
+        } else {
             let what = format!("the clock of node {node} exceeds the drift that leases allow");
             self.waive(&NEEDS_LEASES, &what);
+        }
+    }
+
+    /// Returns the time until which a node must notice that its clock is now set back. No clock runs at double speed. So
+    /// until the run has lasted half of `by`, the clock shows less than the node has ever seen.
+    pub(crate) fn noticed_until(&self, node: ProcessId, by: Span) -> Option<VirtualTime> {
+        let until = VirtualTime::from_nanos(by.nanos() / 2);
+        let shows = self.sim.now() < until && self.sim.clock(node).0 >= by.nanos();
+        (shows && crate::build::has(self.scenario, Feature::ClockGoesBack)).then_some(until)
+    }
+
+    /// Waives what depends on leases if a clock that was set back may catch up by `time`. A node can sleep through that.
+    pub(super) fn waive_for_hidden_jumps(&mut self, time: VirtualTime) {
+        if self.jumps_show_until.take_if(|until| time >= *until).is_some() {
+            self.waive(&NEEDS_LEASES, "a clock that was set back may catch up before its node notices");
         }
     }
 

@@ -48,6 +48,7 @@ mod observers;
 mod outcome;
 mod place;
 mod predicates;
+mod provoke;
 mod request_tracker;
 mod run;
 mod run_stats;
@@ -60,7 +61,7 @@ pub use build::{Unavailable, resolved, unknown_name};
 pub use fit::{adapt, adapt_written, skip_reason};
 pub use outcome::{Limits, Outcome, Verdict};
 pub use run::{Reseed, Run};
-pub use run_stats::{DISK_FAULTS, Latencies, RunStats, ServiceFigures};
+pub use run_stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations};
 pub use schedule::{Done, How, Manner, Nearest};
 
 // For the other crates of the workspace.

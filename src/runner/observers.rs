@@ -41,6 +41,9 @@ impl Observer<MessageFacts, Note> for Observers<'_> {
         if self.stats.interest().has(kind) {
             self.stats.observe(stamp, record);
         }
+        if let Record::Noted { process, note } = record {
+            self.stats.situations.observe(self.judge.cluster(), *process, note);
+        }
         if self.caller.interest().has(kind) {
             self.caller.observe(stamp, record);
         }

@@ -100,10 +100,14 @@ pub(crate) struct Runner<'s> {
     pub(crate) held_applies: BTreeSet<ProcessId>,
     /// The number of calls that steps requested, by client.
     pub(crate) calls_made: BTreeMap<ProcessId, u64>,
+    /// The number of commands that `provoke` has proposed.
+    pub(crate) provoked_commands: u64,
     /// Calls that no step waited for.
     pub(crate) open_calls: OpenCalls,
     /// The waived properties, each with its reason.
     pub(crate) waived: Vec<(Property, String)>,
+    /// Until when every node must notice that its clock was set back.
+    pub(crate) jumps_show_until: Option<VirtualTime>,
     pub(crate) damages: Damages,
     /// The round of the innermost `repeat`, from 1; 0 outside.
     pub(crate) round: u32,
@@ -145,8 +149,10 @@ impl<'s> Runner<'s> {
             },
             held_applies: BTreeSet::new(),
             calls_made: BTreeMap::new(),
+            provoked_commands: 0,
             open_calls: OpenCalls::default(),
             waived: Vec::new(),
+            jumps_show_until: None,
             damages: Damages::default(),
             round: 0,
             drawn: BTreeMap::new(),

@@ -40,6 +40,9 @@ pub struct Live {
     /// How long it may take. Default: derived from election timeouts and latencies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub within: Option<Span>,
+    /// How long the leader must stay. Default: ten times the shortest election timeout.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stable_for: Option<Span>,
     /// The drills that follow and check service, at most 100. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub drills: Vec<Drill>,

@@ -235,7 +235,7 @@ impl Cluster {
             | Fault::DeliverThis { .. }
             | Fault::DropPending { .. }
             | Fault::DeliverAll { .. }
-            | Fault::DuplicatePending { .. }
+            | Fault::DuplicatePending { .. } | Fault::HoldPending { .. }
             | Fault::Shuffle { .. }
             | Fault::DropAfter { .. }
             | Fault::StopDropping { .. }

@@ -43,6 +43,7 @@ impl Words {
             }
             Fault::DropPending { from, to, kind: k }
             | Fault::DeliverAll { from, to, kind: k }
+            | Fault::HoldPending { from, to, kind: k }
             | Fault::DuplicatePending { from, to, kind: k }
             | Fault::Shuffle { from, to, kind: k } => {
                 format!("{verb} {} {}{}{}", kind(k, "messages"), any(from), self.glyphs.to, any(to))
@@ -104,6 +105,7 @@ pub(super) const fn verb(fault: &Fault) -> &'static str {
         Fault::DropPending { .. } => "drop pending",
         Fault::DeliverAll { .. } => "deliver",
         Fault::DuplicatePending { .. } => "duplicate pending",
+        Fault::HoldPending { .. } => "hold pending",
         Fault::Shuffle { .. } => "shuffle",
         Fault::DropAfter { .. } => "drop after",
         Fault::StopDropping { .. } => "stop dropping",

@@ -37,10 +37,20 @@ fn expect(arguments: &[&str], code: i32, expected: &str) -> String {
 /// Runs a campaign that writes one capsule. Returns its path and the output.
 #[cfg(feature = "mutations")]
 fn find_capsule(name: &str, bug: &str, more: &[&str]) -> (PathBuf, String) {
+    capsule_of(name, &[&["--seed", "7", "--runs", "2000", "--mutation", bug], more].concat())
+}
+
+/// Does the same with the run of a saved scenario.
+#[cfg(feature = "mutations")]
+fn saved_capsule(name: &str, bug: &str) -> (PathBuf, String) {
+    let (path, scenario) = crate::support::saved_draw(bug);
+    capsule_of(name, &[as_text(&path), "--seeds", &format!("{}..{}", scenario.seed.0, scenario.seed.0 + 1)])
+}
+
+#[cfg(feature = "mutations")]
+fn capsule_of(name: &str, campaign: &[&str]) -> (PathBuf, String) {
     let directory = new_directory(name);
-    let mut arguments = vec!["fuzz", "--seed", "7", "--runs", "2000", "--mutation", bug];
-    arguments.extend(["--capsules", as_text(&directory)]);
-    arguments.extend(more);
+    let arguments = [&["fuzz", "--capsules", as_text(&directory)], campaign].concat();
     let out = expect(&arguments, 1, "capsule");
     let files: Vec<PathBuf> = std::fs::read_dir(&directory)
         .expect("the directory exists")
@@ -54,7 +64,7 @@ fn find_capsule(name: &str, bug: &str, more: &[&str]) -> (PathBuf, String) {
 #[cfg(feature = "mutations")]
 #[test]
 fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
-    let (path, out) = find_capsule("whole", "truncate_on_any_append", &[]);
+    let (path, out) = saved_capsule("whole", "truncate_on_any_append");
     assert!(out.contains(&format!("capsule: {}", as_text(&path))), "{out}");
     assert!(out.contains("minimal reproduction: ") && out.contains("1-minimal"), "{out}");
     let capsule = as_text(&path);
@@ -426,7 +436,7 @@ fn reproductions_of_capsules_from_a_pipe_are_printed() {
 #[cfg(feature = "mutations")]
 #[test]
 fn explanations_begin_with_the_initial_disks() {
-    let (path, _) = find_capsule("disks", "pre_vote_not_refused", &[]);
+    let (path, _) = saved_capsule("disks", "pre_vote_not_refused");
     let printed = expect(&["explain", as_text(&path)], 0, "searching for the point of no return");
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let first: Vec<String> =

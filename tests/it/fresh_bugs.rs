@@ -7,9 +7,6 @@ use seaworthy::scenario::{Expect, Scenario};
 
 const SEEDS: u64 = 3;
 
-/// The bugs that no check detects. Their witnesses fail an expectation instead.
-const UNCHECKED: [&str; 2] = ["learner_elected_during_change", "lease_survives_clock_going_back"];
-
 fn outcome(scenario: &Scenario, seed: u64) -> Outcome {
     run(scenario, seed, Limits::default(), ()).expect("the build has the bug").0
 }
@@ -21,18 +18,16 @@ fn check_witness(directory: &str, bug: Mutation) {
     assert_eq!(faulty.mutation.as_deref(), Some(name));
     let mut correct = faulty.clone();
     (correct.mutation, correct.expect) = (None, Expect::Pass);
-    let is_checked = !UNCHECKED.contains(&name);
-    let expected = if is_checked { bug.breaks() } else { "expectation" };
     for seed in 0..SEEDS {
         let failed = outcome(&faulty, seed);
         let is_expected =
-            matches!(failed.verdict, Verdict::FailedAsExpected(property) if property.name() == expected);
+            matches!(failed.verdict, Verdict::FailedAsExpected(property) if property.name() == bug.breaks());
         assert!(is_expected, "{name} with seed {seed}: {:?}", failed.violations);
         assert!(seed > 0 || failed == outcome(&faulty, seed), "{name} is not deterministic");
         let passed = outcome(&correct, seed);
         assert_eq!(passed.verdict, Verdict::Passed, "without {name}, seed {seed}: {:?}", passed.violations);
         assert_eq!(passed.excused, None, "{name} skips the liveness check");
-        assert!(!is_checked || passed.voided.is_empty(), "{name} leaves the fault model");
+        assert!(passed.voided.is_empty(), "{name} leaves the fault model");
     }
 }
 

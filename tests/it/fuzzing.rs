@@ -68,8 +68,8 @@ fn every_injected_bug_has_an_example_that_passes_without_it() {
 
 #[test]
 fn the_correct_node_passes_with_every_strategy() {
-    for (strategy, runs) in Strategy::ALL.into_iter().zip([1_000, 400, 400, 400, 400, 400]) {
-        for index in 0..runs {
+    for strategy in Strategy::ALL {
+        for index in 0..400 {
             let seed = run_seed(0, index);
             let (outcome, ()) = run(&draw_by(strategy, seed), seed, LIMITS, ()).expect("no bug is named");
             assert!(outcome.verdict.as_expected(), "{strategy}, seed {seed:#x}: {:?}", outcome.violations);

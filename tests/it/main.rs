@@ -38,6 +38,7 @@ mod node_command;
 mod nodes;
 mod output_files;
 mod point_of_no_return;
+mod provoke;
 mod scenario_semantics;
 mod score;
 #[cfg(feature = "mutations")]

@@ -78,8 +78,12 @@ fn branches_share_the_past_and_are_reproducible() {
         let (one, again, other) = (branch(half, 1), branch(half, 1), branch(half, 2));
         assert_eq!(one, again);
         assert!(one.digest != whole.digest || other.digest != whole.digest, "seed {seed:#x}");
-        let past = |checkpoint: &&sim_core::Checkpoint| checkpoint.records <= half;
         for outcome in [&one, &other] {
+            // The longer run has only a part of the other's checkpoints.
+            let interval = outcome.checkpoints[0].records.max(whole.checkpoints[0].records);
+            let past = |checkpoint: &&sim_core::Checkpoint| {
+                checkpoint.records <= half && checkpoint.records.is_multiple_of(interval)
+            };
             assert!(
                 outcome.checkpoints.iter().filter(past).eq(whole.checkpoints.iter().filter(past)),
                 "seed {seed:#x}"

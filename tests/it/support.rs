@@ -128,3 +128,11 @@ pub(crate) fn assert_current(path: &str, text: &str) {
     let found = std::fs::read_to_string(file).expect("the file is readable");
     assert!(found == text, "{path} is out of date. Regenerate it: SEAWORTHY_BLESS=1");
 }
+
+/// Returns a saved random scenario that fails with a bug, for tests whose figures depend on the exact run.
+#[cfg(feature = "mutations")]
+pub(crate) fn saved_draw(bug: &str) -> (PathBuf, Scenario) {
+    let path = root().join(format!("tests/it/drawn/{bug}.json"));
+    let scenario = Scenario::read(&path).expect("the scenario is valid");
+    (path, scenario)
+}

@@ -122,6 +122,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             }
             Fault::DropPending { from, to, kind }
             | Fault::DeliverAll { from, to, kind }
+            | Fault::HoldPending { from, to, kind }
             | Fault::DuplicatePending { from, to, kind }
             | Fault::Shuffle { from, to, kind } => {
                 from.map_or(Ok(()), known)?;

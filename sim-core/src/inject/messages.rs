@@ -118,12 +118,22 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     pub(super) fn hold(&mut self, from: ProcessId, to: ProcessId, capture: bool) {
         self.world.network.link_mut(from, to).held = true;
-        if !capture {
-            return;
+        if capture {
+            self.capture(from, to, |_| true);
         }
-        let found = self.find_messages(&[Stage::InFlight], |id| id.from == from && id.to == to);
-        let captured = self.take_in_flight(found);
-        for (since, id, message, condition) in captured {
+    }
+
+    pub(super) fn hold_pending(&mut self, matches: impl Fn(&MessageId) -> bool) {
+        let found = self.find_messages(&[Stage::InFlight], &matches);
+        let links: BTreeSet<_> = found.iter().map(|(id, _)| (id.from, id.to)).collect();
+        links.into_iter().for_each(|(from, to)| self.capture(from, to, &matches));
+    }
+
+    /// Holds the matching messages that are in flight on a link.
+    fn capture(&mut self, from: ProcessId, to: ProcessId, matches: impl Fn(&MessageId) -> bool) {
+        let found =
+            self.find_messages(&[Stage::InFlight], |id| id.from == from && id.to == to && matches(id));
+        for (since, id, message, condition) in self.take_in_flight(found) {
             self.world.hold_message(&mut self.observer, (id, message, condition), Some(since));
         }
         // They may be older than the messages that were already held.

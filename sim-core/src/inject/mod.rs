@@ -49,6 +49,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Fault::DuplicatePending { from, to, kind } => {
                 self.duplicate_pending(matching(*from, *to, *kind));
             }
+            Fault::HoldPending { from, to, kind } => self.hold_pending(matching(*from, *to, *kind)),
             Fault::Shuffle { from, to, kind } => self.shuffle(matching(*from, *to, *kind)),
             Fault::DropAfter { process, count } => self.world.network.limit_sends(*process, Some(*count)),
             Fault::StopDropping { process } => self.world.network.limit_sends(*process, None),

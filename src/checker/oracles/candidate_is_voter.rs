@@ -1,6 +1,6 @@
 //! **Candidate is voter**: a node that knows it has no vote does not start an election.
 //!
-//! A node knows it if the last configuration in its log is committed, as far as it knows, and does not list it as a voter. An
+//! A node knows it if neither the configuration at its commit index nor a later one in its log lists it as a voter. An
 //! elected learner may lack the log and the state that the voters hold, and the voters do not expect it to lead.
 //!
 //! Source: thesis §4.2.1 and §4.2.2; etcd-io/raft `promotable`.
@@ -40,11 +40,28 @@ impl Oracle for CandidateIsVoter {
         let Some(node) = seen.mirror.node(*process) else { return };
         violations.count_check(Self::PROPERTY);
         let index = node.members_index;
-        if !node.members.is_voter(*process) && index <= node.commit {
+        if node.members.is_voter(*process) {
+            return;
+        }
+        if index <= node.commit {
             violations.report(Self::PROPERTY, stamp, *process, || {
                 format!(
                     "{process} campaigns in term {term} without a vote: it is no voter in the configuration at {index}, \
                      which it knows to be committed"
+                )
+            });
+        } else if seen.canon.agrees(&node.log, node.commit)
+            && seen.canon.members_at(node.commit).is_some_and(|members| !members.is_voter(*process))
+            && seen
+                .canon
+                .configurations_in(&node.log, node.commit)
+                .all(|(_, members)| !members.is_voter(*process))
+        {
+            violations.report(Self::PROPERTY, stamp, *process, || {
+                format!(
+                    "{process} campaigns in term {term} without a vote: it is no voter in any configuration from its commit \
+                     index {} on",
+                    node.commit
                 )
             });
         }
@@ -69,6 +86,11 @@ mod tests {
             violation.what,
             "3 campaigns in term 2 without a vote: it is no voter in the configuration at 0, which it knows to be committed"
         );
+    }
+
+    #[test]
+    fn a_change_of_other_voters_does_not_let_a_learner_campaign() {
+        ready().configure(0, voters(&[0, 1])).receive(0, 3, 2).candidacy(3, 2).breaks_only(CandidateIsVoter);
     }
 
     #[test]

@@ -4,10 +4,10 @@ use super::{MS, work};
 use crate::fuzz::random_node;
 use crate::fuzz::timeline::Timeline;
 use crate::scenario::{
-    Answer, Bind, Change, Cut, Ends, InitialMembers, LeaveJoint, Links, MemberChange, MemberChanges, Name,
-    Nodes, Propose, Read, ReadKind, Sleep, Step, Target, Transfer, Transition,
+    Answer, Change, InitialMembers, LeaveJoint, MemberChange, MemberChanges, Nodes, Propose, Step, Target,
+    Transfer, Transition,
 };
-use sim_core::{InFlight, RandomStream, Span};
+use sim_core::{RandomStream, Span};
 
 /// Draws voters and learners. The other nodes can be added later. Returns `None` if all nodes are voters.
 pub(in crate::fuzz) fn initial(stream: &mut RandomStream, nodes: u16) -> Option<InitialMembers> {
@@ -65,37 +65,14 @@ pub(in crate::fuzz) fn transfers(
     nodes: u16,
     horizon: Span,
 ) {
-    for number in 1..=stream.between(1, 4) {
+    for _ in 0..stream.between(1, 4) {
         let at = stream.span(MS(150), horizon);
         let node = Target::node(random_node(stream, nodes));
         let transfer = Transfer { from: Target::Leader, to: node.clone(), expect: Answer::Any };
-        match stream.below(3) {
-            0 => work::on_follower(timeline, at, &node, Step::ForgetLeader(Nodes { nodes: node.clone() })),
-            1 => work::on_leader(timeline, at, Step::Transfer(transfer)),
-            _ => timeline.at(at, work::if_led(transfer_while_cut_off(stream, number, transfer))),
+        if stream.below(3) == 0 {
+            work::on_follower(timeline, at, &node, Step::ForgetLeader(Nodes { nodes: node.clone() }));
+        } else {
+            work::on_leader(timeline, at, Step::Transfer(transfer));
         }
     }
-}
-
-/// Transfers leadership while the old leader receives nothing. The new leader gets a command, and the old one a read that it
-/// must not answer with old data.
-fn transfer_while_cut_off(stream: &mut RandomStream, number: u64, transfer: Transfer) -> Vec<Step> {
-    let name: Name = format!("before{number}").parse().expect("letters and digits");
-    let old = Target::Named(name.clone());
-    let ends = Ends::OneWay { from: Target::all_but(old.clone()), to: old.clone() };
-    let in_flight = if stream.coin() { InFlight::Keep } else { InFlight::Drop };
-    let mut pause = |most: u64| Step::Sleep(Sleep::For(MS(stream.between(1, most))));
-    let (elected, committed, back) = (pause(40), pause(20), pause(100));
-    let kind = *stream.pick(&[ReadKind::ReadIndex, ReadKind::Lease, ReadKind::Lease]);
-    vec![
-        Step::Bind(Bind { name, to: Target::Leader }),
-        Step::Cut(Cut { ends: ends.clone(), in_flight }),
-        Step::Transfer(transfer),
-        elected,
-        work::if_led(vec![Step::Propose(Propose::to_leader(format!("after{number}")))]),
-        committed,
-        Step::Read(Read { at: old, within: MS(1), ..Read::at_leader(kind) }),
-        back,
-        Step::Join(Links { ends }),
-    ]
 }

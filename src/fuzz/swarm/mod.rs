@@ -11,7 +11,7 @@ mod disks;
 mod environment;
 pub(in crate::fuzz) mod faults;
 pub(in crate::fuzz) mod interventions;
-pub(in crate::fuzz) mod leader_changes;
+pub(in crate::fuzz) mod leads_again;
 mod members;
 mod options;
 mod service;
@@ -57,14 +57,6 @@ pub(in crate::fuzz) struct Features {
     pub(in crate::fuzz) rotting: bool,
     /// Disks that ignore syncs or are wiped, which breaks Raft's fault model.
     pub(in crate::fuzz) data_loss: bool,
-    /// Leaders that learn late that they are deposed.
-    pub(in crate::fuzz) deposed: bool,
-    /// Candidates that receive votes late.
-    pub(in crate::fuzz) late_votes: bool,
-    /// Logs with uncommitted entries that a snapshot replaces.
-    pub(in crate::fuzz) replaced: bool,
-    /// Nodes that lead again while their old messages are in flight.
-    pub(in crate::fuzz) leads_again: bool,
 }
 
 impl Features {
@@ -87,10 +79,6 @@ impl Features {
             failing: one_in(6),
             rotting: one_in(8),
             data_loss: one_in(50),
-            deposed: one_in(8),
-            late_votes: one_in(4),
-            replaced: one_in(8),
-            leads_again: one_in(20),
         }
     }
 
@@ -104,9 +92,6 @@ impl Features {
             failing: none,
             rotting: none,
             data_loss: none,
-            deposed: none,
-            replaced: none,
-            leads_again: none,
             ..self
         }
     }
@@ -129,7 +114,7 @@ pub(in crate::fuzz) fn cluster(seed: u64, features: Features) -> Scenario {
     if features.members {
         scenario.members = members::initial(&mut stream_for(seed, "initial"), nodes);
     }
-    scenario.end = end(&mut stream_for(seed, "end"));
+    scenario.end = end(&mut stream_for(seed, "end"), &scenario);
     service::draw(&mut stream_for(seed, "service"), &mut scenario);
     scenario
 }
@@ -166,7 +151,7 @@ pub(in crate::fuzz) fn draw(seed: u64) -> Scenario {
     }
     changes(&mut timeline, seed, features, nodes, horizon);
     intervene(&mut timeline, stream_for, features, &scenario, horizon);
-    leader_changes::draw(&mut timeline, &mut stream_for("staged"), features, &scenario, horizon);
+    leads_again::draw(&mut timeline, &mut stream_for("staged"), &scenario, horizon);
     scenario.steps = timeline.steps(horizon);
     scenario
 }
@@ -237,7 +222,7 @@ fn intervene(
     }
 }
 
-fn end(stream: &mut RandomStream) -> End {
+fn end(stream: &mut RandomStream, scenario: &Scenario) -> End {
     let connectivity = *stream.pick(&[
         Connectivity::Full,
         Connectivity::Bridge,
@@ -246,7 +231,10 @@ fn end(stream: &mut RandomStream) -> End {
         Connectivity::OneWayExtras,
     ]);
     let core = if stream.coin() { Core::All } else { Core::Quorum(Quorum { connectivity }) };
-    End::Live(Live { core, ..Live::default() })
+    // Within the longest election timeout every timer has fired. A few runs wait longer, for slower trouble.
+    let longest = (0..scenario.nodes).map(|node| scenario.options_of(node).election_timeout.1).max();
+    let stable_for = longest.filter(|_| stream.below(8) > 0);
+    End::Live(Live { core, stable_for, ..Live::default() })
 }
 
 #[cfg(test)]

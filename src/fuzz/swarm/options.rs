@@ -67,8 +67,8 @@ fn bounds(stream: &mut RandomStream, raft: &mut RaftOptions) {
     raft.uncommitted_bytes = some(stream, 200);
 }
 
-/// Draws different options for one node, as during a rolling upgrade. Options for leases and timeouts stay the same, because
-/// they must agree on all nodes.
+/// Draws different options for one node, as during a rolling upgrade. With leases, the shortest election timeout and
+/// `check_quorum` stay the same, because they must agree on all nodes.
 fn change(stream: &mut RandomStream, base: &RaftOptions) -> RaftChange {
     let mut change = RaftChange::default();
     let mut some = || stream.below(3) == 0;
@@ -83,6 +83,13 @@ fn change(stream: &mut RandomStream, base: &RaftOptions) -> RaftChange {
     if base.snapshot_after.is_some() && chunk {
         change.snapshot_after = Some(stream.between(1, 10));
         change.snapshot_chunk = Some(*stream.pick(&[100, 1_000]));
+    }
+    if stream.coin() {
+        // A node whose timeouts all came first could keep the only node with a complete log from campaigning.
+        let (min, max) = base.election_timeout;
+        let range = (max.nanos() - min.nanos()) / 1_000_000;
+        let later = if base.lease_reads { 0 } else { stream.below(range / 8) };
+        change.election_timeout = Some((min.plus(MS(later)), max.plus(MS(later + stream.below(range)))));
     }
     change
 }

@@ -20,7 +20,7 @@ pub(super) fn draw(stream: &mut RandomStream, scenario: &mut Scenario) {
     if stream.below(8) == 0 || drill == Some(Drill::SlowStateMachine) {
         raft.unapplied_entries = Some(stream.between(1, 6));
     }
-    if drill == Some(Drill::CatchUp) && stream.coin() {
+    if drill == Some(Drill::CatchUp) && stream.below(4) > 0 {
         // The hard case: a snapshot takes longer to send than to become outdated.
         (raft.snapshot_after, raft.snapshot_keep, raft.snapshot_chunk) = (Some(1), 0, 4);
     } else if raft.snapshot_after.is_some() && stream.below(4) == 0 {

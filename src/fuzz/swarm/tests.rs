@@ -25,7 +25,8 @@ fn each_step(steps: &[Step], see: &mut impl FnMut(&Step)) {
 }
 
 /// Verbs that are never drawn, and why.
-const NOT_DRAWN: [(&str, &[&str]); 7] = [
+const NOT_DRAWN: [(&str, &[&str]); 8] = [
+    ("belongs to the strategy `reactive`", &["provoke", "hold_pending"]),
     ("checks or waits for something, which may not happen", &["until", "assert", "always", "await_clients"]),
     ("only names or describes something", &["pick", "mark", "note"]),
     ("only selects other steps, or ends the run", &["repeat", "choose", "stop"]),

@@ -68,13 +68,6 @@ pub(in crate::fuzz) fn on_follower(timeline: &mut Timeline, at: Span, node: &Tar
     timeline.at(at, if_follows(node.clone(), vec![step]));
 }
 
-/// Returns steps that run if the node is up and not the leader.
-pub(in crate::fuzz) fn if_not_leading(of: Target, then: Vec<Step>) -> Step {
-    let is = |is| Predicate::Role(RoleIs { of: of.clone(), is, term: None });
-    let that = Predicate::Any(vec![is(Role::Follower), is(Role::Candidate), is(Role::PreCandidate)]);
-    Step::If(If { that, then, otherwise: Vec::new() })
-}
-
 pub(in crate::fuzz) fn proposals(
     timeline: &mut Timeline,
     stream: &mut RandomStream,

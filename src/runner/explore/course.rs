@@ -4,7 +4,9 @@ use super::danger::{Danger, Dangers};
 use crate::targets::is_random;
 use crate::{DynObserver, Halt, Limits, Runner, Unavailable, build};
 use seaworthy_checker::violation::Violation;
-use seaworthy_scenario::{Call, End, Expect, If, Read, ReadAnswer, Scenario, Seed, Sleep, Step, document};
+use seaworthy_scenario::{
+    Call, End, Expect, If, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step, document,
+};
 use sim_core::{ProcessId, RandomStream, Span, Stamp, VirtualTime};
 
 /// A step that has begun.
@@ -163,6 +165,9 @@ impl<'s> Course<'s> {
         let sleep = Step::Sleep(Sleep::For(past));
         match step.as_ref()? {
             Step::Sleep(_) | Step::Until(_) | Step::Always(_) | Step::AwaitClients(_) => Some(vec![sleep]),
+            Step::Provoke(provoke) => {
+                Some(vec![Step::Provoke(Provoke { stop_after: Some(past), ..provoke.clone() })])
+            }
             // A random target depends on the text of its step.
             Step::Call(call) if !call.to.as_ref().is_some_and(is_random) => {
                 Some(vec![Step::Call(Call { wait: false, expect: None, bind: None, ..call.clone() }), sleep])

@@ -3,6 +3,8 @@
 mod options;
 mod steps;
 
+pub(crate) use steps::lacking as lacking_for;
+
 use crate::{Run, build};
 use seaworthy_node::{BUILTIN, Declaration, Difference, Feature};
 use seaworthy_scenario::{End, Scenario};

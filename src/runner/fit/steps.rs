@@ -4,7 +4,7 @@ use seaworthy_node::{Declaration, Feature, Transition as NodeTransition};
 use seaworthy_scenario::{Call, Change, MemberChange, Read, ReadKind, Step, Transition};
 
 /// Returns a feature that the step itself needs and the node lacks.
-fn lacking(step: &Step, node: &Declaration) -> Option<Feature> {
+pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Feature> {
     let needed: &[Feature] = match step {
         Step::Transfer(_) => &[Feature::Transfer],
         Step::ForgetLeader(_) => &[Feature::ForgetLeader],

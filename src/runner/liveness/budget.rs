@@ -2,7 +2,7 @@
 
 use crate::adapter::SNAPSHOT;
 use crate::{Runner, all_nodes};
-use seaworthy_scenario::RaftOptions;
+use seaworthy_scenario::{End, Live, RaftOptions};
 use sim_core::Span;
 
 impl Runner<'_> {
@@ -75,8 +75,11 @@ impl Runner<'_> {
         parts.max().unwrap_or(0)
     }
 
-    /// Returns how long a leader must keep its leadership: ten times the shortest election timeout.
+    /// Returns how long a leader must keep its leadership.
     pub(super) fn leadership_min(&self) -> Span {
+        if let End::Live(Live { stable_for: Some(span), .. }) = self.scenario.end {
+            return span;
+        }
         let shortest =
             all_nodes(&self.sim).map(|node| self.scenario.options_of(node.0).election_timeout.0).min();
         shortest.unwrap_or_default().times(10)

@@ -219,12 +219,11 @@ impl Runner<'_> {
     /// committed entries. Within the fault model neither can happen, as the check `durability` makes sure, so nothing is
     /// excused there.
     fn excuse(&self, core: &Core, refused: &[ProcessId]) -> Option<String> {
-        let cluster = self.survey();
         let runs: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| !refused.contains(node)).collect();
         let refused: Vec<String> = refused.iter().map(ToString::to_string).collect();
-        if let Some(members) = cluster.without_quorum(&runs)
-            && !refused.is_empty()
+        if !refused.is_empty()
+            && let Some(members) = self.survey().without_quorum(&runs)
         {
             let voters: Vec<String> = members.voters.iter().map(ToString::to_string).collect();
             let (refused, voters) = (refused.join(","), voters.join(","));

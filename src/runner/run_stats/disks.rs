@@ -217,7 +217,7 @@ impl Disks {
             | Fault::DeliverThis { .. }
             | Fault::DropPending { .. }
             | Fault::DeliverAll { .. }
-            | Fault::DuplicatePending { .. }
+            | Fault::DuplicatePending { .. } | Fault::HoldPending { .. }
             | Fault::Shuffle { .. }
             | Fault::DropAfter { .. }
             | Fault::StopDropping { .. }

@@ -6,11 +6,13 @@ mod calls;
 mod disks;
 mod latencies;
 mod links;
+mod situations;
 
 pub use calls::{CallMeter, ServiceFigures};
 pub use disks::DISK_FAULTS;
 pub use latencies::Latencies;
 pub(crate) use links::{LinkTraffic, MessageGroup};
+pub use situations::{Estimate, Situations};
 
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
@@ -46,6 +48,8 @@ pub struct RunStats {
     pub committed_at_end: u64,
     /// How well clients were served in the whole run.
     pub service: ServiceFigures,
+    /// The situations that occurred.
+    pub situations: Situations,
 }
 
 /// Collects the statistics during a run.
@@ -54,6 +58,7 @@ pub struct StatsCollector {
     stats: RunStats,
     disks: Disks,
     pub(crate) calls: CallMeter,
+    pub(crate) situations: Situations,
     /// Traffic by link. It is counted only if a predicate can ask for it.
     pub(crate) links: Option<LinkTraffic>,
     /// By node: the indexes of configurations in its log that are not known to be committed.
@@ -106,6 +111,7 @@ impl StatsCollector {
     pub(crate) fn conclude(mut self, judge: &Judge, misdirected: u64, now: VirtualTime) -> RunStats {
         let mut stats = self.stats;
         stats.service = self.calls.take(now);
+        stats.situations = self.situations;
         stats.committed_at_end = self.committed;
         stats.disk_faults = self.disks.counts(misdirected);
         for (place, (_, count)) in stats.judged.iter_mut().zip(judge.counts()) {

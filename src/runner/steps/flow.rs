@@ -37,6 +37,7 @@ impl Runner<'_> {
                 Err(Halt::Stopped)
             }
             Step::Repeat(repeat) => self.repeat(repeat.times, &repeat.steps),
+            Step::Provoke(provoke) => self.provoke(provoke),
             Step::Choose(branches) => self.choose(step, branches),
             Step::If(condition) if self.evaluator().holds(&condition.that) => {
                 self.all(&condition.then, "then")

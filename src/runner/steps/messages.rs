@@ -67,6 +67,9 @@ impl Runner<'_> {
     pub(super) fn messages(&mut self, step: &Step) -> Result<(), Halt> {
         match step {
             Step::DeliverOne(one) => self.deliver_one(step, one),
+            Step::HoldPending(which) => {
+                self.pending(step, which, |from, to, kind| Fault::HoldPending { from, to, kind })
+            }
             Step::DropPending(which) => {
                 self.pending(step, which, |from, to, kind| Fault::DropPending { from, to, kind })
             }

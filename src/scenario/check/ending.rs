@@ -10,6 +10,7 @@ impl Checker {
         self.under("end", |c| match &scenario.end {
             End::Live(live) => c.under("live", |c| {
                 c.under("within", |c| c.some_time(live.within));
+                c.under("stable_for", |c| c.some_time(live.stable_for));
                 let count = live.drills.len();
                 c.under("drills", |c| {
                     c.wrong_if(count > 100, || format!("{count} drills: expected at most 100"))

@@ -12,6 +12,7 @@ mod members;
 mod messages;
 mod pins;
 mod processes;
+mod provoke;
 mod reads;
 mod sleep;
 mod snapshots;
@@ -25,6 +26,7 @@ pub use members::*;
 pub use messages::*;
 pub use pins::*;
 pub use processes::*;
+pub use provoke::*;
 pub use reads::*;
 pub use sleep::Sleep;
 pub use snapshots::*;
@@ -74,7 +76,7 @@ pub(crate) use on_nodes;
 /// What a step is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Family {
-    /// Time, expectations, names, and steps that contain steps. They do nothing to the cluster.
+    /// Time, expectations, names, and steps that run other steps. They do nothing to the cluster themselves.
     Flow,
     /// Commands and reads of a node.
     Requests,
@@ -216,6 +218,8 @@ steps! {
         "deliver" Deliver(Deliver);
         /// Delivers one held message now: the oldest that matches.
         "deliver_one" DeliverOne(DeliverOne);
+        /// Holds the messages in flight that match, until `deliver`, `release` or `heal`. Later messages overtake them.
+        "hold_pending" HoldPending(Pending);
         /// Drops all messages in flight or held that match.
         "drop_pending" DropPending(Pending);
         /// Duplicates all messages in flight or held that match.
@@ -322,6 +326,8 @@ steps! {
         "repeat" Repeat(Repeat);
         /// Runs one of several branches at random.
         "choose" Choose(Vec<Branch>);
+        /// Runs a random chain of faults that react to the protocol, as `fuzz` does.
+        "provoke" Provoke(Provoke);
         /// Runs steps depending on a predicate.
         "if" If(If);
         /// Ends the run here with success: skips the remaining steps and the liveness check.

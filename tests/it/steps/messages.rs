@@ -24,6 +24,15 @@ pub(crate) const EXAMPLES: &[Example] = &[
         { "assert": { "messages": { "from": "f", "since": "m", "at_least": 2 } } }]"#,
     ),
     (
+        "hold_pending",
+        r#""steps": [LED, { "propose": "x" }, { "hold_pending": { "from": "l", "to": "f" } }, { "sleep": "400ms" },
+        { "assert": "synced" }, { "deliver_one": { "from": "l", "to": "f", "kind": "AppendEntries" } }]"#,
+    ),
+    (
+        "provoke",
+        r#""steps": [LED, { "provoke": { "on": ["two_leaders"] } }, { "assert": { "leaders_elected": { "at_least": 2 } } }]"#,
+    ),
+    (
         "drop_pending",
         r#""steps": [LED, { "hold": { "from": "l", "to": "all" } }, { "propose": "x" }, "drop_pending",
         { "release": { "from": "l", "to": "all" } }, { "sleep": "30ms" }, { "assert": { "not_committed": "x" } }]"#,

@@ -395,7 +395,12 @@ impl Walk {
         let state = self.run.node(node);
         let has_vote =
             state.members.voters.iter().chain(&state.members.outgoing).any(|voter| voter.0 == node);
-        if !has_vote && state.members_index <= state.commit {
+        let voted_at = |index| {
+            self.run.members_in(node, index).is_some_and(|(_, members)| members.is_voter(ProcessId(node)))
+        };
+        let may_have_vote =
+            state.members_index > state.commit && (state.commit..state.members_index).any(voted_at);
+        if !has_vote && !may_have_vote {
             return;
         }
         let (last_term, last_index) = self.last(node);

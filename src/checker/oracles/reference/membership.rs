@@ -67,3 +67,16 @@ fn may_follow(before: &Members, after: &Members) -> bool {
         (false, false) => false,
     }
 }
+
+pub(super) fn knows_it_has_no_vote(world: &World, node: &Node, process: sim_core::ProcessId) -> bool {
+    let votes =
+        |members: &Members| members.voters.iter().chain(&members.outgoing).any(|voter| *voter == process);
+    let is_committed = node.reported.as_ref().is_none_or(|(index, _)| *index <= node.commit);
+    let mut later = world
+        .configurations
+        .iter()
+        .filter(|(index, hash, _)| *index > node.commit && node.log.hash_at(*index) == Some(*hash));
+    let had_none = world.agrees(&node.log, node.commit)
+        && world.members_at(node.commit).is_some_and(|members| !votes(&members));
+    !votes(&world.members(node)) && (is_committed || (had_none && !later.any(|(.., members)| votes(members))))
+}

@@ -252,10 +252,7 @@ impl Moment<'_> {
             (Property::MonotonicDurableTerm, Note::Recovered { .. }) => has_lost_term_or_vote(before, after),
             (Property::ConfigSafety, _) => membership::is_broken(self.before, before, note),
             (Property::CandidateIsVoter, Note::Role { role: Role::Candidate | Role::Leader, .. }) => {
-                let (members, index) =
-                    (self.before.members(before), before.reported.as_ref().map_or(0, |(index, _)| *index));
-                index <= before.commit
-                    && !members.voters.iter().chain(&members.outgoing).any(|voter| *voter == process)
+                membership::knows_it_has_no_vote(self.before, before, process)
             }
             (Property::SnapshotConsistency, Note::Snapshot(facts) | Note::Installed(facts)) => {
                 self.is_inconsistent(facts)

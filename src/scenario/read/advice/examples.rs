@@ -31,6 +31,7 @@ const STEPS: &[(&str, &str)] = &[
     ("release", "{ \"from\": 0, \"to\": 1 }"),
     ("deliver", "{ \"to\": 1, \"count\": 3 }"),
     ("deliver_one", "{ \"from\": 0, \"to\": 1, \"kind\": \"AppendEntries\" }"),
+    ("hold_pending", "{ \"to\": 0, \"kind\": \"AppendEntriesResponse\" }"),
     ("drop_pending", "{ \"from\": 0, \"kind\": \"AppendEntries\" }"),
     ("duplicate_pending", "{ \"from\": 0, \"kind\": \"AppendEntries\" }"),
     ("shuffle", "{ \"to\": 1 }"),
@@ -76,6 +77,7 @@ const STEPS: &[(&str, &str)] = &[
     ("wipe", "\"crashed\""),
     ("repeat", "{ \"times\": 3, \"steps\": [{ \"sleep\": \"100ms\" }] }"),
     ("choose", "[{ \"steps\": [{ \"crash\": \"leader\" }] }, { \"steps\": [] }]"),
+    ("provoke", "{ \"length\": 3 }"),
     ("if", "{ \"that\": \"no_leader\", \"then\": [{ \"campaign\": 0 }] }"),
     ("stop", "\"the reason\""),
 ];

@@ -1,0 +1,29 @@
+//! A short exhaustive search from a dangerous moment of a drawn run.
+
+use crate::execute::explore::probe;
+use crate::fuzz::{LIMITS, Strategy, reactive};
+use crate::scenario::Scenario;
+
+/// The states of a search in the portfolio, and with `--strategy explore`. Seven cost about as much as a run.
+const STATES: [u32; 2] = [40, 400];
+
+/// Draws a short run with few messages in flight, so that a small budget covers several events.
+pub(super) fn draw(seed: u64) -> Scenario {
+    let mut scenario = Scenario { workload: None, ..reactive::draw(seed) };
+    scenario.steps.truncate(1);
+    scenario
+}
+
+/// Finishes a drawn scenario that has its node and its injected bug. If the seed belongs to [`Strategy::Explore`], searches
+/// around its run, and returns the scenario of a failing branch if there is one.
+///
+/// The portfolio does not search around other nodes: most of them must be rebuilt for every event.
+#[must_use]
+pub fn explored(strategy: Strategy, seed: u64, scenario: Scenario) -> Scenario {
+    let is_asked = strategy == Strategy::Explore;
+    if !is_asked && (scenario.implementation.is_some() || strategy.of(seed) != Strategy::Explore) {
+        return scenario;
+    }
+    // The run itself reports a node that is not available.
+    probe(&scenario, seed, LIMITS, STATES[usize::from(is_asked)]).ok().flatten().unwrap_or(scenario)
+}

@@ -1,0 +1,71 @@
+//! Faults that react to the protocol: a few `provoke` steps on a cluster in which nothing else goes wrong.
+//!
+//! Each run uses a random part of the triggers and actions, so that the remaining ones meet more often.
+
+use crate::fuzz::stream_for;
+use crate::fuzz::swarm::{self, Features, MS};
+use crate::scenario::{
+    ClockOptions, Crash, End, NetworkOptions, NodeKey, Provoke, Reaction, Scenario, Step, Target, Trigger,
+};
+use sim_core::{Latency, RandomStream, Ratio, Span};
+
+/// Draws the scenario of a seed.
+#[must_use]
+pub(super) fn draw(seed: u64) -> Scenario {
+    let mut stream = stream_for(seed, "reactive");
+    let drawn = Features::draw(seed).without_faults();
+    let features = Features { uneven: false, members: stream.coin(), clients: stream.below(3) == 0, ..drawn };
+    let mut scenario = swarm::cluster(seed, features);
+    // Fast links let more happen within a lease or a timeout. Drills are harder on slow ones.
+    let has_drill = matches!(&scenario.end, End::Live(live) if !live.drills.is_empty());
+    let latency = Latency::Uniform(MS(1), MS(if has_drill { 10 } else { *stream.pick(&[1, 2, 5]) }));
+    let duplicate = if stream.below(4) == 0 { scenario.network.duplicate } else { Ratio::ZERO };
+    scenario.network = NetworkOptions { latency, duplicate, ..NetworkOptions::default() };
+    if let Some(workload) = &mut scenario.workload {
+        (workload.start, workload.timeout) = (Span::ZERO, MS(stream.between(20, 80)));
+        workload.think.1 = MS(*stream.pick(&[10, 40, 100]));
+    }
+    if !features.mixed && stream.below(5) == 0 {
+        (scenario.raft.check_quorum, scenario.raft.lease_reads) = (true, true);
+    }
+    if scenario.raft.lease_reads {
+        scenario.raft.clock_drift_max = Ratio::from_percent(*stream.pick(&[1, 10, 30]));
+        // Leaves room to set clocks back.
+        let late = || ClockOptions { offset: Some(Span::from_secs(86_400)), ..ClockOptions::default() };
+        scenario.clocks = (0..scenario.nodes).map(|node| (NodeKey(node), late())).collect();
+    }
+    let on = part(&mut stream, Trigger::ALL, &[Trigger::TwoLeaders, Trigger::OldMessage]);
+    let with = part(&mut stream, Reaction::ALL, &[Reaction::Deliver]);
+    // Options that matter only together with a trigger or an action.
+    if with.contains(&Reaction::HoldApplies) && stream.coin() {
+        scenario.raft.unapplied_entries = Some(stream.between(1, 3));
+    }
+    if on.contains(&Trigger::Snapshot) && !features.snapshots {
+        scenario.raft.snapshot_chunk = scenario.raft.snapshot_chunk.min(*stream.pick(&[65_536, 16]));
+    }
+    for later in (0..stream.between(2, 4)).rev() {
+        // Some liveness checks begin in the middle of a chain.
+        let stop_after = (later == 0 && stream.coin()).then(|| stream.span(MS(5), MS(400)));
+        let length = *stream.pick(&[1, 2, 3, 4, 5]);
+        scenario.steps.push(Step::Provoke(Provoke {
+            length,
+            on: on.clone(),
+            with: with.clone(),
+            stop_after,
+        }));
+    }
+    if stream.below(3) == 0 {
+        // The cluster must also recover from its disks alone.
+        scenario.steps.push(Step::Crash(Crash::of(Target::All)));
+    }
+    scenario
+}
+
+/// Draws a part of the choices. It mostly has those of `revealing`, which show what the others have done.
+fn part<T: Copy + PartialEq>(stream: &mut RandomStream, all: &[T], revealing: &[T]) -> Vec<T> {
+    let eighths = stream.between(2, 5);
+    all.iter()
+        .copied()
+        .filter(|one| stream.below(8) < if revealing.contains(one) { 6 } else { eighths })
+        .collect()
+}
