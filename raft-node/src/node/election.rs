@@ -51,7 +51,7 @@ impl RaftNode {
     ///
     /// If the entry that removed its vote is not committed, the others may need this node: its log may be the
     /// only one that can win (thesis §4.2.2). Its own vote does not count then.
-    fn may_campaign(&self) -> bool {
+    pub(super) fn may_campaign(&self) -> bool {
         bug_hook!(self.may_campaign());
         self.is_voter()
             || (self.configurations.index() > self.commit_index

@@ -80,8 +80,9 @@ impl RaftNode {
         let Role::PreCandidate(poll) = &mut self.role else { return };
         match poll.count(&self.members, position, granted) {
             VoteOutcome::Pending => {}
-            VoteOutcome::Won => self.become_candidate(false, out),
-            VoteOutcome::Lost => self.become_follower(None, out),
+            // Meanwhile, the answer to a read may have shown that the loss of its vote is committed.
+            VoteOutcome::Won if self.may_campaign() => self.become_candidate(false, out),
+            VoteOutcome::Won | VoteOutcome::Lost => self.become_follower(None, out),
         }
     }
 }
