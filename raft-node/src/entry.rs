@@ -94,6 +94,7 @@ impl Hash for Entries {
 
 impl Entries {
     /// Copies entries. Allocates if there are several.
+    #[inline(always)]
     #[must_use]
     pub fn from_slice(entries: &[Entry]) -> Self {
         match entries {

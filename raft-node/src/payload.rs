@@ -14,8 +14,18 @@ pub struct Payload(Bytes);
 
 #[derive(Clone)]
 enum Bytes {
-    Inline { len: u8, bytes: [u8; Payload::INLINE_MAX] },
+    Inline(Inline),
     Shared(Arc<[u8]>),
+}
+
+/// A short command, as three whole words. Unaligned pieces would stall the processor at each later move of an entry.
+#[derive(Clone, Copy)]
+#[repr(C, align(8))]
+struct Inline {
+    bytes: [u8; Payload::INLINE_MAX],
+    len: u8,
+    /// Its unused values hold the tags of the enums around it.
+    _tag: bool,
 }
 
 impl Payload {
@@ -28,7 +38,7 @@ impl Payload {
         if let (Some(len), true) = (u8::try_from(bytes.len()).ok(), bytes.len() <= Self::INLINE_MAX) {
             let mut inline = [0; Self::INLINE_MAX];
             inline[..bytes.len()].copy_from_slice(bytes);
-            Self(Bytes::Inline { len, bytes: inline })
+            Self(Bytes::Inline(Inline { bytes: inline, len, _tag: false }))
         } else {
             Self(Bytes::Shared(Arc::from(bytes)))
         }
@@ -39,7 +49,7 @@ impl Payload {
     #[must_use]
     pub fn as_slice(&self) -> &[u8] {
         match &self.0 {
-            Bytes::Inline { len, bytes } => &bytes[..usize::from(*len)],
+            Bytes::Inline(inline) => &inline.bytes[..usize::from(inline.len)],
             Bytes::Shared(bytes) => bytes,
         }
     }
@@ -49,7 +59,7 @@ impl Payload {
     #[must_use]
     pub fn len(&self) -> usize {
         match &self.0 {
-            Bytes::Inline { len, .. } => usize::from(*len),
+            Bytes::Inline(inline) => usize::from(inline.len),
             Bytes::Shared(bytes) => bytes.len(),
         }
     }

@@ -65,7 +65,7 @@ impl Mutation {
             Self::PrevTermNotCompared => prev <= node.log.last_index(),
             _ => false,
         };
-        (accepts && prev >= node.log.base().0).then(|| node.accept_entries(request.clone(), out))
+        (accepts && prev >= node.log.base().0).then(|| node.accept_entries(&mut request.clone(), out))
     }
 
     #[cold]

@@ -7,7 +7,7 @@ use crate::role::Role;
 use crate::step::{Output, Outputs, make_room};
 use crate::types::{LogIndex, NodeId, Term};
 
-/// An AppendEntries without its term.
+/// An AppendEntries without its term. The rules borrow it, because each move would copy it.
 #[derive(Clone)]
 pub(crate) struct AppendRequest {
     pub(crate) from: NodeId,
@@ -20,8 +20,8 @@ pub(crate) struct AppendRequest {
 
 impl RaftNode {
     #[inline]
-    pub(super) fn on_append_entries(&mut self, term: Term, mut request: AppendRequest, out: &mut Outputs) {
-        bug_hook!(self.on_append_entries(term, &request, out));
+    pub(super) fn on_append_entries(&mut self, term: Term, request: &mut AppendRequest, out: &mut Outputs) {
+        bug_hook!(self.on_append_entries(term, request, out));
         if term < self.hard_state.term {
             self.reject_earlier_term(request.from, request.prev.0, NO_ROUND, out);
         } else if self.follow(request.from, &mut request.round, out) {
@@ -73,8 +73,8 @@ impl RaftNode {
 
     /// Accepts the entries if this log has the entry before them, and rejects them otherwise.
     #[inline]
-    fn append_if_consistent(&mut self, request: AppendRequest, out: &mut Outputs) {
-        bug_hook!(self.append_if_consistent(&request, out));
+    fn append_if_consistent(&mut self, request: &mut AppendRequest, out: &mut Outputs) {
+        bug_hook!(self.append_if_consistent(request, out));
         let (prev, prev_term) = request.prev;
         if prev < self.log.base().0 {
             self.append_below_base(request, out);
@@ -89,27 +89,27 @@ impl RaftNode {
 
     /// Skips the entries that were compacted here. They are committed, so every leader has the same ones.
     #[cold]
-    fn append_below_base(&mut self, request: AppendRequest, out: &mut Outputs) {
+    fn append_below_base(&mut self, request: &mut AppendRequest, out: &mut Outputs) {
         let (base, prev) = (self.log.base(), request.prev.0);
         let compacted = usize::try_from(base.0.0 - prev.0).unwrap_or(usize::MAX);
         if compacted > request.entries.len() {
             let match_index = prev.advanced_by(request.entries.len());
             return self.acknowledge_now(request.from, request.round, match_index, out);
         }
-        let entries = request.entries.skip(compacted);
-        self.append_if_consistent(AppendRequest { prev: base, entries, ..request }, out);
+        (request.prev, request.entries) = (base, core::mem::take(&mut request.entries).skip(compacted));
+        self.append_if_consistent(request, out);
     }
 
     /// Stores the entries of a request, commits, and acknowledges them.
     #[inline]
-    pub(crate) fn accept_entries(&mut self, request: AppendRequest, out: &mut Outputs) {
-        bug_hook!(self.accept_entries(&request, out));
-        let AppendRequest { from, round, prev: (prev, _), entries, leader_commit } = request;
+    pub(crate) fn accept_entries(&mut self, request: &mut AppendRequest, out: &mut Outputs) {
+        bug_hook!(self.accept_entries(request, out));
+        let AppendRequest { from, round, prev: (prev, _), ref mut entries, leader_commit } = *request;
         // Beyond this index our log may differ from the leader's.
         let match_index = prev.advanced_by(entries.len());
         let is_heartbeat = entries.is_empty();
         if !is_heartbeat {
-            self.merge(prev, entries, out);
+            self.merge(prev, core::mem::take(entries), out);
         }
         self.commit_to(leader_commit.min(match_index), out);
         if is_heartbeat && match_index > self.durability.durable_index() {
@@ -152,7 +152,8 @@ impl RaftNode {
         }
     }
 
-    #[inline]
+    // Inlined, so that the kind of result is known and the response is built in its place.
+    #[inline(always)]
     pub(crate) fn respond(&mut self, to: NodeId, round: u64, result: AppendResult, out: &mut Outputs) {
         let (term, holds) = (self.hard_state.term, self.options.lease_reads && round != NO_ROUND);
         let response = || Message::AppendEntriesResponse { term, round, holds, result };

@@ -159,7 +159,7 @@ impl RaftNode {
         if let Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, round } =
             message
         {
-            let request = AppendRequest {
+            let mut request = AppendRequest {
                 from,
                 round: *round,
                 prev: (*prev_log_index, *prev_log_term),
@@ -170,7 +170,7 @@ impl RaftNode {
             if term > self.hard_state.term {
                 self.adopt_term(term, out);
             }
-            self.on_append_entries(term, request, out);
+            self.on_append_entries(term, &mut request, out);
         } else if let Message::AppendEntriesResponse { term, round, holds, result } = *message {
             if term > self.hard_state.term {
                 self.adopt_term(term, out);

@@ -137,11 +137,13 @@ impl Sender<'_> {
         let Some(prev_term) = self.term_at(prev, progress) else {
             return self.begin_snapshot(position, progress, out);
         };
-        let entries = if matches!(content, Content::Entries) {
-            self.entries_from(progress.next)
-        } else {
-            Entries::None
-        };
+        let to = self.members.ids()[position];
+        if !matches!(content, Content::Entries) {
+            // Room first: then the heartbeat is built in its place.
+            make_room(out);
+            return self.append(to, (prev, prev_term), Entries::None, out);
+        }
+        let entries = self.entries_from(progress.next);
         if !entries.is_empty() {
             progress.advance(entries.len());
             if self.in_flight_max().is_limited() {
@@ -149,7 +151,7 @@ impl Sender<'_> {
                 progress.sent(progress.last_sent(), bytes);
             }
         }
-        self.append(self.members.ids()[position], (prev, prev_term), entries, out);
+        self.append(to, (prev, prev_term), entries, out);
     }
 
     /// Sends everything that the follower lacks, as far as the limits allow. Without limits, sends one
@@ -168,6 +170,7 @@ impl Sender<'_> {
         }
     }
 
+    #[inline(always)]
     pub(super) fn append(
         &self,
         to: NodeId,

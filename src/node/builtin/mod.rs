@@ -3,9 +3,10 @@
 mod facts;
 
 use crate::{
-    Configuration, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node, NodeId, Start, Term,
+    Configuration, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node, NodeId, Report,
+    Start, Term,
 };
-use raft_node::{Config, Input, Message, Output, Outputs, RaftNode};
+use raft_node::{AppendResult, Config, Entries, EntryKind, Input, Message, Output, Outputs, RaftNode};
 
 /// The name of Seaworthy's own node.
 pub const BUILTIN: &str = "builtin";
@@ -29,6 +30,40 @@ pub struct BuiltinSettings {
 
 /// The placeholder for a message that was moved out of the outputs.
 const SENT: Message = Message::TimeoutNow { term: Term(0) };
+
+/// Sends a message of the outputs, and leaves one in its place that owns no memory.
+///
+/// The two most frequent messages are built again from their fields. So the host knows their kind at compile time, and the
+/// processor need not wait for fresh stores as it does to copy a whole message.
+#[inline(always)]
+fn send(to: NodeId, message: &mut Message, host: &mut impl Host<Message>) {
+    match *message {
+        Message::AppendEntriesResponse {
+            term,
+            round,
+            holds,
+            result: AppendResult::Accepted { match_index },
+        } => {
+            let result = AppendResult::Accepted { match_index };
+            host.send(to, Message::AppendEntriesResponse { term, round, holds, result });
+        }
+        Message::AppendEntries {
+            term,
+            prev_log_index,
+            prev_log_term,
+            entries: Entries::None,
+            leader_commit,
+            round,
+        } => {
+            let entries = Entries::None;
+            host.send(
+                to,
+                Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, round },
+            );
+        }
+        _ => host.send(to, core::mem::replace(message, SENT)),
+    }
+}
 
 impl Builtin {
     /// Returns it as an implementation like any other.
@@ -60,31 +95,48 @@ impl Builtin {
 
     /// Passes the outputs on. In place: outputs are large, and moving one costs as much as handling it.
     fn perform(&mut self, host: &mut impl Host<Message>) {
+        // The frequent outputs are emptied while their variant is known.
+        let mut owns_memory = false;
         for output in &mut self.outputs {
             match output {
-                Output::Send { to, message } => host.send(*to, core::mem::replace(message, SENT)),
+                Output::Send { to, message } => send(*to, message, host),
                 Output::Persist { write, .. } => {
                     let view = self.raft.view();
                     host.persist_from(write, (view.base, view.log));
+                    (write.log, write.snapshot) = (None, None);
                 }
                 Output::RearmTimer(timer) => host.rearm_timer(*timer),
-                Output::Event(report) => host.report(report),
-                Output::Apply { index, entry } => host.apply(*index, entry),
+                Output::Event(report) => {
+                    host.report(report);
+                    if let Report::Appended { entries, .. } = report {
+                        *entries = Entries::None;
+                    } else {
+                        owns_memory |= matches!(report, Report::Membership { .. });
+                    }
+                }
+                Output::Apply { index, entry } => {
+                    host.apply(*index, entry);
+                    entry.kind = EntryKind::Noop;
+                }
                 Output::SetTimer { timer, range } => host.set_timer(*timer, *range),
                 Output::CancelTimer(timer) => host.cancel_timer(*timer),
                 Output::Accepted { index, term } => host.accept(*index, *term),
                 Output::Refused { reason } => host.refuse(*reason),
                 Output::Forwarded { to } => host.forward(*to),
-                Output::Install { snapshot } => host.install(snapshot),
+                Output::Install { snapshot } => {
+                    host.install(snapshot);
+                    owns_memory = true;
+                }
                 Output::ReadReady { id, index } => host.serve_read(*id, *index),
                 Output::ReadRefused { id, .. } => host.refuse_read(*id),
             }
         }
-        // Most events end with outputs that own no memory by now. To drop them costs 2 % of an idle run.
-        while let Some(Output::Send { .. } | Output::RearmTimer(_)) = self.outputs.last() {
-            core::mem::forget(self.outputs.pop());
+        if owns_memory {
+            self.outputs.clear();
+        } else {
+            // To drop them would need a jump table for each.
+            self.outputs.drain(..).for_each(core::mem::forget);
         }
-        self.outputs.clear();
     }
 }
 

@@ -47,7 +47,7 @@ impl Rules for CompactedEntriesAppendedAgain {
     ) -> Option<()> {
         let base = node.log.base();
         (request.prev.0 < base.0 && !request.entries.is_empty())
-            .then(|| node.accept_entries(AppendRequest { prev: base, ..request.clone() }, out))
+            .then(|| node.accept_entries(&mut AppendRequest { prev: base, ..request.clone() }, out))
     }
 }
 
