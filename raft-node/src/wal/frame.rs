@@ -154,6 +154,11 @@ impl Frame<'_> {
     }
 }
 
+/// Returns the position in the log that the frame at the start of `bytes` claims. The frame may be damaged.
+pub(super) fn claimed_position(bytes: &[u8]) -> Option<usize> {
+    usize::try_from(Reader(bytes.get(PREFIX_BYTES + 16..)?).u64()?).ok()
+}
+
 fn checksum(salt: u32, len: u32, bytes: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c_append(salt, &len.to_le_bytes()), bytes)
 }
@@ -275,18 +280,25 @@ fn read_log(reader: &mut Reader<'_>) -> Option<LogWrite> {
     if count > reader.0.len() / ENTRY_BYTES_MIN {
         return None;
     }
+    if count == 1 {
+        return Some(LogWrite { first, entries: Entries::One(read_entry(reader)?) });
+    }
     let mut entries = Vec::with_capacity(count);
     for _ in 0..count {
-        let term = Term(reader.u64()?);
-        let kind = reader.u8()?;
-        let bytes = reader.counted()?;
-        let kind = match kind {
-            0 if bytes.is_empty() => EntryKind::Noop,
-            1 => EntryKind::Command(Payload::new(bytes)),
-            2 => EntryKind::Change(Arc::new(Configuration::decode(bytes)?)),
-            _ => return None,
-        };
-        entries.push(Entry { term, kind });
+        entries.push(read_entry(reader)?);
     }
     Some(LogWrite { first, entries: Entries::from(entries) })
+}
+
+fn read_entry(reader: &mut Reader<'_>) -> Option<Entry> {
+    let term = Term(reader.u64()?);
+    let kind = reader.u8()?;
+    let bytes = reader.counted()?;
+    let kind = match kind {
+        0 if bytes.is_empty() => EntryKind::Noop,
+        1 => EntryKind::Command(Payload::new(bytes)),
+        2 => EntryKind::Change(Arc::new(Configuration::decode(bytes)?)),
+        _ => return None,
+    };
+    Some(Entry { term, kind })
 }

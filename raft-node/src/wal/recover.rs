@@ -5,10 +5,10 @@
 //! wrong place: a crash does not do that, and other damage may exist.
 
 use core::fmt;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::frame::{DecodedFrame, HEADER_BYTES, SEQ_MAX, header, read_header};
+use super::frame::{DecodedFrame, HEADER_BYTES, SEQ_MAX, claimed_position, header, read_header};
 use super::snapshot::SnapshotRef;
 use super::{File, Wal, snapshot};
 use crate::storage::{Durable, HardState, Write};
@@ -58,7 +58,7 @@ pub struct Repair {
 /// The frames of a file.
 struct Scan {
     /// The frames up to the first damaged one.
-    frames: Vec<DecodedFrame>,
+    frames: Vec<FrameNumbers>,
     /// The position of each of these frames, and of the end of the last one.
     offsets: Vec<usize>,
     /// The intact frames after the first damaged one, and their positions. Their content is not used.
@@ -79,14 +79,37 @@ impl FrameNumbers {
 }
 
 impl Scan {
-    /// Reads the frames after the header. A frame of the log in the wrong place counts as damaged.
-    fn of(file: File, salt: u32, bytes: &[u8]) -> Self {
+    /// Reads the log, and returns the frames up to the first damaged one too. A frame in the wrong place counts as
+    /// damaged.
+    fn of_log(salt: u32, log: &[u8]) -> (Self, Vec<DecodedFrame>) {
+        let mut decoded = Vec::with_capacity(32);
+        let scan = Self::of(salt, log, |at| {
+            let (frame, len) = DecodedFrame::decode(salt, &log[at..])?;
+            let numbers = FrameNumbers::of(&frame);
+            (frame.position == at as u64).then(|| decoded.push(frame))?;
+            Some((numbers, len))
+        });
+        (scan, decoded)
+    }
+
+    /// Reads the tail. Most of its frames equal an intact frame of the log, and so need no decoding.
+    fn of_tail(salt: u32, tail: &[u8], log: &[u8], log_scan: &Self) -> Self {
+        let copy = |bytes: &[u8]| {
+            let place = log_scan.offsets.binary_search(&claimed_position(bytes)?).ok()?;
+            let original = &log[log_scan.offsets[place]..*log_scan.offsets.get(place + 1)?];
+            bytes.starts_with(original).then(|| (log_scan.frames[place], original.len()))
+        };
+        let decode =
+            |bytes| DecodedFrame::decode(salt, bytes).map(|(frame, len)| (FrameNumbers::of(&frame), len));
+        Self::of(salt, tail, |at| copy(&tail[at..]).or_else(|| decode(&tail[at..])))
+    }
+
+    /// Reads the frames after the header. `read` returns the frame at a position and its length.
+    fn of(salt: u32, bytes: &[u8], mut read: impl FnMut(usize) -> Option<(FrameNumbers, usize)>) -> Self {
         let (mut frames, mut offsets) = (Vec::with_capacity(32), Vec::with_capacity(32));
         let mut at = HEADER_BYTES.min(bytes.len());
         offsets.push(at);
-        while let Some((frame, len)) = DecodedFrame::decode(salt, &bytes[at..])
-            && (file != File::Log || frame.position == at as u64)
-        {
+        while let Some((frame, len)) = read(at) {
             at += len;
             frames.push(frame);
             offsets.push(at);
@@ -106,8 +129,7 @@ impl Scan {
 
     /// Returns the numbers of every intact frame, and its position.
     fn numbers(&self) -> impl Iterator<Item = (usize, FrameNumbers)> {
-        let frames = self.frames.iter().map(FrameNumbers::of);
-        self.offsets.iter().copied().zip(frames).chain(self.later.iter().copied())
+        self.offsets.iter().copied().zip(self.frames.iter().copied()).chain(self.later.iter().copied())
     }
 }
 
@@ -158,20 +180,27 @@ pub(super) fn recover(log: &[u8], tail: &[u8], snapshot: &[u8], new_salt: u32) -
         return first_start(tail, snapshot, new_salt);
     }
     let salt = read_header(File::Log, log).map_err(|what| Corrupt { file: File::Log, offset: 0, what })?;
-    let log_scan = Scan::of(File::Log, salt, log);
+    let (log_scan, log_frames) = Scan::of_log(salt, log);
     let repaired_tail = repair_tail_start(salt, tail, log, &log_scan);
     let is_tail_start_intact = repaired_tail.is_none();
     let tail = repaired_tail.as_deref().unwrap_or(tail);
     let has_tail = read_header(File::Tail, tail) == Ok(salt);
-    let tail_scan = Scan::of(File::Tail, salt, if has_tail { tail } else { &[] });
+    let tail_scan = Scan::of_tail(salt, if has_tail { tail } else { &[] }, log, &log_scan);
 
-    let mut state = State::begin(&log_scan)?;
-    let used_of_log = state.replay(log_scan.frames.iter(), |at| (File::Log, log_scan.offsets[at]))?;
-    let copies: BTreeMap<u64, usize> =
-        tail_scan.frames.iter().enumerate().map(|(at, frame)| (frame.seq, at)).collect();
+    let mut state = State::begin(&log_frames)?;
+    let used_of_log = state.replay(log_frames.iter(), |at| (File::Log, log_scan.offsets[at]))?;
+    let mut copies: Vec<(u64, usize)> =
+        tail_scan.frames.iter().zip(&tail_scan.offsets).map(|(frame, at)| (frame.seq, *at)).collect();
+    copies.sort_unstable();
+    // Of several copies, the last one counts.
+    let copy_of = |seq: u64| {
+        let (found, at) = copies[..copies.partition_point(|(other, _)| *other <= seq)].last()?;
+        (*found == seq).then_some(*at)
+    };
     let last_from_log = state.seq;
-    while let Some(at) = copies.get(&(state.seq + 1)) {
-        state.replay(core::iter::once(&tail_scan.frames[*at]), |_| (File::Tail, tail_scan.offsets[*at]))?;
+    while let Some(at) = copy_of(state.seq + 1) {
+        let (frame, _) = DecodedFrame::decode(salt, &tail[at..]).expect("the scan found it intact");
+        state.replay(core::iter::once(&frame), |_| (File::Tail, at))?;
     }
 
     let all = || log_scan.numbers().chain(tail_scan.numbers()).map(|(_, frame)| frame);
@@ -198,7 +227,7 @@ pub(super) fn recover(log: &[u8], tail: &[u8], snapshot: &[u8], new_salt: u32) -
         && used_of_log == log_scan.frames.len()
         && (has_tail || tail.is_empty())
         && tail_scan.end() == tail.len()
-        && (durable.max(state.first) + 1..=state.seq).all(|seq| copies.contains_key(&seq))
+        && (durable.max(state.first) + 1..=state.seq).all(|seq| copy_of(seq).is_some())
         && last == state.seq
         && last_from_log == state.seq;
     let repair = Repair {
@@ -276,9 +305,9 @@ struct State {
 impl State {
     /// Starts before the first frame of the log. That frame is never torn, because it is written together
     /// with its file.
-    fn begin(log: &Scan) -> Result<Self, Corrupt> {
+    fn begin(log: &[DecodedFrame]) -> Result<Self, Corrupt> {
         let corrupt = |what| Corrupt { file: File::Log, offset: HEADER_BYTES, what };
-        let first = log.frames.first().ok_or_else(|| corrupt("the first frame is damaged"))?;
+        let first = log.first().ok_or_else(|| corrupt("the first frame is damaged"))?;
         let base = first.base.ok_or_else(|| corrupt("the first frame lacks the complete state"))?;
         let durable = Durable { base, ..Durable::default() };
         Ok(Self {
