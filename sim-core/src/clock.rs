@@ -139,12 +139,14 @@ pub(crate) struct Clock {
     offset: i128,
     /// The ticks at which each timer is due.
     targets: Vec<u128>,
+    /// What it showed at `since`, if it has the right rate. Then a reading needs no division.
+    shown: Option<u64>,
 }
 
 impl Clock {
     fn new(timers: usize) -> Self {
         let (rate, since) = (Rate::Steady(MILLION), VirtualTime::ZERO);
-        Self { rate, since, base: 0, offset: 0, targets: vec![0; timers] }
+        Self { rate, since, base: 0, offset: 0, targets: vec![0; timers], shown: Some(0) }
     }
 
     #[inline]
@@ -159,7 +161,16 @@ impl Clock {
         matches!(self.rate, Rate::Steady(MILLION))
     }
 
+    #[inline]
     fn reading(&self, now: VirtualTime) -> LocalTime {
+        match self.shown {
+            Some(shown) => LocalTime(shown.saturating_add(now.since(self.since).nanos())),
+            None => self.computed_reading(now),
+        }
+    }
+
+    #[inline(never)]
+    fn computed_reading(&self, now: VirtualTime) -> LocalTime {
         let shown = self.ticks(now).saturating_add_signed(self.offset);
         LocalTime(u64::try_from(divide(shown, MILLION).0).unwrap_or(u64::MAX))
     }
@@ -169,7 +180,20 @@ impl Clock {
         self.since.after(Span::from_nanos(u64::try_from(nanos_for).unwrap_or(u64::MAX)))
     }
 
+    #[inline(never)]
+    fn arm(&mut self, timer: u8, now: VirtualTime, delay: Span) -> VirtualTime {
+        let target = self.ticks(now) + u128::from(delay.nanos()) * MILLION;
+        self.targets[usize::from(timer)] = target;
+        if self.has_right_rate() { now.after(delay) } else { self.time_of(target) }
+    }
+
     fn change(&mut self, change: ClockChange, now: VirtualTime) {
+        self.change_ticks(change, now);
+        let ticks = self.base.checked_add_signed(self.offset).filter(|_| self.has_right_rate());
+        self.shown = ticks.and_then(|ticks| u64::try_from(divide(ticks, MILLION).0).ok());
+    }
+
+    fn change_ticks(&mut self, change: ClockChange, now: VirtualTime) {
         let signed = |ticks: u128| i128::try_from(ticks).expect("292 years are fewer than 2^127 ticks");
         let rate = match change {
             ClockChange::Drift { ppm } => {
@@ -215,7 +239,7 @@ impl Clocks {
     }
 
     /// Arms a timer of a process with a delay that begins now, and returns when it ends.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn arm(
         &mut self,
         process: ProcessId,
@@ -225,11 +249,7 @@ impl Clocks {
     ) -> VirtualTime {
         match self.clocks.get_mut(process.index()) {
             None => now.after(delay),
-            Some(clock) => {
-                let target = clock.ticks(now) + u128::from(delay.nanos()) * MILLION;
-                clock.targets[usize::from(timer)] = target;
-                if clock.has_right_rate() { now.after(delay) } else { clock.time_of(target) }
-            }
+            Some(clock) => clock.arm(timer, now, delay),
         }
     }
 

@@ -14,6 +14,7 @@ impl ProcessId {
     pub const COUNT_MAX: u16 = 1_024;
 
     /// Returns the position of this process in a table with one entry for each process.
+    #[inline]
     #[must_use]
     pub fn index(self) -> usize {
         usize::from(self.0)
@@ -49,6 +50,10 @@ impl fmt::Display for ProcessId {
         let names = NAMES.take();
         let printed = match names.as_ref().and_then(|names| names.get(self.index())) {
             Some(name) => f.pad(name),
+            // The marks of a run name many processes, and formatting a number takes five times as long.
+            None if self.0 < 10 && f.width().is_none() && !f.sign_plus() => {
+                f.write_str(&"0123456789"[self.index()..=self.index()])
+            }
             None => self.0.fmt(f),
         };
         NAMES.set(names);

@@ -149,8 +149,15 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Returns the newest message in flight that matches.
     pub fn newest_in_flight(&self, matches: impl Fn(&MessageId) -> bool) -> Option<MessageId> {
-        let found = self.find_messages(&[Stage::InFlight], matches).into_iter();
-        found.max_by_key(|(_, place)| age(&self.world.slab, *place)).map(|(id, _)| id)
+        let mut newest = None;
+        for pending in &self.world.slab {
+            if let Scheduled::Message { id, stage: Stage::InFlight, since, .. } = pending
+                && matches(id)
+            {
+                newest = newest.max(Some((*since, *id)));
+            }
+        }
+        newest.map(|(_, id)| id)
     }
 
     /// Returns the number of messages in flight that match; `None` matches all. Messages that wait for a paused

@@ -28,6 +28,15 @@ impl Ordinals {
 
     #[cold]
     fn switch(&mut self, epoch: u64) {
+        // Usually both epochs are newer than all past ones, and nothing needs to be searched.
+        let is_newest = self.past.last().is_none_or(|(last, _)| *last < epoch.min(self.epoch));
+        if is_newest && self.past.len() < PAST_MAX {
+            if self.next > 0 {
+                self.past.push((self.epoch, self.next));
+            }
+            (self.epoch, self.next) = (epoch, 0);
+            return;
+        }
         let next = match self.place(epoch) {
             Ok(place) => self.past.remove(place).1,
             Err(_) => 0,

@@ -34,7 +34,7 @@ impl Key {
 }
 
 /// A priority queue of keys, smallest first.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Queue {
     /// The next keys, latest first. Empty only if the whole queue is empty.
     near: Vec<Key>,
@@ -45,6 +45,12 @@ pub(crate) struct Queue {
 /// The largest number of sorted keys. Inserting moves half of them on average, so with more keys a heap would be
 /// faster.
 const NEAR_MAX: usize = 64;
+
+impl Default for Queue {
+    fn default() -> Self {
+        Self { near: Vec::with_capacity(NEAR_MAX + 1), far: Heap::default() }
+    }
+}
 
 impl Queue {
     #[inline]

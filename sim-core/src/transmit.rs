@@ -39,12 +39,14 @@ impl<P: Process> World<P> {
         assert!(usize::from(label.kind) < P::KINDS.len(), "message kind {} has no name", label.kind);
         let ordinal = self.network.ordinal(from, to, label.kind, label.epoch);
         let id = MessageId { from, to, kind: label.kind, copy: 0, ordinal, epoch: label.epoch };
+        // Drawn first, so that the processor computes it while it hashes the record.
+        let block = self.chance.message(Domain::Message, &id);
         self.stats.sent(&id, label.bytes);
         self.emit_sent(observer, id, P::facts(&message), label.bytes);
         if !self.network.may_send(from) {
             return self.drop_message(observer, id, DropReason::Ordered);
         }
-        if let Some(Route { place, stage, condition }) = self.route(observer, id, &message) {
+        if let Some(Route { place, stage, condition }) = self.route(observer, id, &message, block) {
             fill(
                 &mut self.slab[place as usize],
                 Scheduled::Message { id, message, stage, since: self.records, condition },
@@ -54,7 +56,8 @@ impl<P: Process> World<P> {
 
     /// Puts a message on its link, which drops, holds or schedules it.
     pub(crate) fn transmit(&mut self, observer: DynObserver<'_, P>, id: MessageId, message: P::Message) {
-        if let Some(Route { place, stage, condition }) = self.route(observer, id, &message) {
+        let block = self.chance.message(Domain::Message, &id);
+        if let Some(Route { place, stage, condition }) = self.route(observer, id, &message, block) {
             fill(
                 &mut self.slab[place as usize],
                 Scheduled::Message { id, message, stage, since: self.records, condition },
@@ -65,7 +68,13 @@ impl<P: Process> World<P> {
     /// Decides what a link does with a message. Unless it is dropped, the caller must put it into the slab: messages can
     /// be large, and each call that took one would copy it.
     #[inline(always)]
-    fn route(&mut self, observer: DynObserver<'_, P>, id: MessageId, message: &P::Message) -> Option<Route> {
+    fn route(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        id: MessageId,
+        message: &P::Message,
+        block: Block,
+    ) -> Option<Route> {
         let link = self.network.link(id.from, id.to);
         if !link.open {
             self.drop_message(observer, id, DropReason::Cut);
@@ -76,7 +85,6 @@ impl<P: Process> World<P> {
             return Some(Route { place, stage: Stage::Held, condition: Condition::Undecided });
         }
         let fate = self.network.pinned(&id);
-        let block = self.chance.message(Domain::Message, &id);
         let LinkQuality { fifo, corrupt, duplicate, reorder, .. } = link.quality;
         let (drawn, lost) = (link.quality.latency.sample(block.0), link.quality.loss.happens(upper(block.1)));
         let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);

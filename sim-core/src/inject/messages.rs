@@ -85,15 +85,15 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         stages: &[Stage],
         matches: impl Fn(&MessageId) -> bool,
     ) -> Vec<(MessageId, u32)> {
-        let mut found: Vec<(MessageId, u32)> = (0..)
-            .zip(&self.world.slab)
-            .filter_map(|(place, pending)| match pending {
-                Scheduled::Message { id, stage, .. } if stages.contains(stage) && matches(id) => {
-                    Some((*id, place))
-                }
-                _ => None,
-            })
-            .collect();
+        let mut found = Vec::new();
+        for (pending, place) in self.world.slab.iter().zip(0..u32::MAX) {
+            if let Scheduled::Message { id, stage, .. } = pending
+                && matches(id)
+                && stages.contains(stage)
+            {
+                found.push((*id, place));
+            }
+        }
         found.sort_unstable();
         found
     }

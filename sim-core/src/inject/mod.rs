@@ -160,7 +160,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                     timer.deadline = deadline;
                     timer.queued = Some(key);
                 }
-                _ => debug_assert_eq!(what & TAG, SLAB, "only slab entries and timers wait"),
+                _ => assert_eq!(what & TAG, SLAB, "only slab entries and timers wait"),
             }
             self.world.queue.push(key);
         }

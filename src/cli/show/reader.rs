@@ -92,7 +92,7 @@ impl TraceReader {
         while whole.is_none() && !self.is_over {
             self.is_over = fill(&mut self.input, &mut self.rest, threads * PART)
                 .map_err(|error| Failure::file(&self.path, error))?;
-            whole = self.rest.iter().rposition(|byte| *byte == b'\n').map(|end| end + 1);
+            whole = memchr::memrchr(b'\n', &self.rest).map(|end| end + 1);
         }
         let end = if self.is_over { self.rest.len() } else { whole.unwrap_or_default() };
         let later = self.rest.split_off(end);

@@ -275,8 +275,12 @@ impl Core {
 
     /// Returns `node` and its neighbours: the nodes of the core that are linked with it in both directions.
     pub(super) fn neighbours(&self, node: ProcessId) -> impl Iterator<Item = ProcessId> + use<'_> {
+        let count = self.nodes.len();
+        let has_all_links = self.connectivity == Connectivity::Full
+            && self.links.len() + count == count * count
+            && self.contains(node);
         self.nodes.iter().copied().filter(move |other| {
-            let linked = |from, to| self.links.contains(&(from, to));
+            let linked = |from, to| has_all_links || self.links.contains(&(from, to));
             *other == node || (linked(node, *other) && linked(*other, node))
         })
     }

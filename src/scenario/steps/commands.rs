@@ -56,6 +56,7 @@ impl Propose {
     }
 
     /// Returns the text of each command, before padding.
+    #[inline]
     #[must_use]
     pub fn commands(&self) -> Vec<String> {
         match self.count {

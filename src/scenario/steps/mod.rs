@@ -119,6 +119,7 @@ macro_rules! steps {
         impl Step {
             /// Returns its verb in scenario files.
             #[must_use]
+            #[inline]
             pub const fn verb(&self) -> &'static str {
                 match self {
                     $($(Self::$name { .. } => $verb,)+)+
