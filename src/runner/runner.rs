@@ -15,7 +15,7 @@ use crate::{Cluster, Done, Evaluator, Inspector, Limits, Observers, Outcome, Res
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Hash64;
 use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_scenario::{Drill, End, Expect, If, Key, Name, Scenario, Step, document};
+use seaworthy_scenario::{Drill, End, Expect, If, Key, Name, Predicate, Scenario, Step};
 use sim_core::{Digest, Fault, ProcessId, RandomStream, Stamp, Traffic, VirtualTime};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -244,6 +244,7 @@ impl Runner<'_> {
 
     /// Returns the step with `{round}` replaced by the number of the round, if it contains that.
     fn in_this_round(&self, step: &Step) -> Option<Step> {
+        const STILL_VALID: &str = "a text with a number in it is still a text";
         if self.round == 0 {
             return None;
         }
@@ -251,17 +252,17 @@ impl Runner<'_> {
             // Their inner steps get here one by one, and those of a `repeat` have rounds of their own.
             Step::Repeat(_) | Step::Choose(_) => None,
             Step::If(condition) => {
-                let that = self.numbered(&condition.that)?;
+                let that = Predicate::from_json(&self.numbered(&condition.that)?).expect(STILL_VALID);
                 Some(Step::If(If { that, ..condition.clone() }))
             }
-            step => self.numbered(step),
+            step => Some(Step::from_json(&self.numbered(step)?).expect(STILL_VALID)),
         }
     }
 
-    fn numbered<V: serde::Serialize + serde::de::DeserializeOwned>(&self, value: &V) -> Option<V> {
+    /// Returns the value as JSON with the number of the round, if it contains `{round}`.
+    fn numbered(&self, value: &impl serde::Serialize) -> Option<String> {
         let text = serde_json::to_string(value).ok().filter(|text| text.contains("{round}"))?;
-        let text = text.replace("{round}", &self.round.to_string());
-        Some(document(&text).expect("a text with a number in it is still a text"))
+        Some(text.replace("{round}", &self.round.to_string()))
     }
 
     pub(crate) fn repeat(&mut self, times: u32, steps: &[Step]) -> Result<(), Halt> {

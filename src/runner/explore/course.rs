@@ -5,7 +5,7 @@ use crate::targets::is_random;
 use crate::{DynObserver, Halt, Limits, Runner, Unavailable, build};
 use seaworthy_checker::violation::Violation;
 use seaworthy_scenario::{
-    Call, End, Expect, If, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step, document,
+    Call, End, Expect, If, Predicate, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step,
 };
 use sim_core::{ProcessId, RandomStream, Span, Stamp, VirtualTime};
 
@@ -207,8 +207,7 @@ impl<'s> Course<'s> {
         scenario.steps.extend(self.cut(start.place, start.at).unwrap_or_default());
         if !keeps_names(&scenario, whole) {
             // Clients and keys are numbered as they appear in the steps, also in steps that never run.
-            let that = document(r#"{ "all": ["single_leader", { "not": "single_leader" }] }"#)
-                .expect("it is a predicate");
+            let that = Predicate::All(vec![Predicate::single_leader(), Predicate::single_leader().negated()]);
             scenario.steps.insert(0, Step::If(If { that, then: whole.steps.clone(), otherwise: Vec::new() }));
         }
         scenario

@@ -9,6 +9,7 @@ mod syntax;
 use crate::check;
 use crate::document::Scenario;
 use crate::read::advice::{Advisor, Respelt};
+use crate::{Predicate, Step};
 use core::ops::Range;
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;
@@ -234,6 +235,23 @@ pub fn document<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     match flaws.first() {
         Some(flaw) => Err(told(flaw)),
         None => typed(&tree).map_err(|flaw| told(&flaw)),
+    }
+}
+
+// An optimised crate that called `document` itself would compile the readers of all types again.
+impl Step {
+    /// Does the same as [`document`].
+    #[doc(hidden)]
+    pub fn from_json(text: &str) -> Result<Self, String> {
+        document(text)
+    }
+}
+
+impl Predicate {
+    /// Does the same as [`document`].
+    #[doc(hidden)]
+    pub fn from_json(text: &str) -> Result<Self, String> {
+        document(text)
     }
 }
 
