@@ -42,8 +42,6 @@ mod cost;
 pub mod debug;
 #[doc(hidden)]
 pub mod fingerprint;
-#[doc(hidden)]
-pub mod fuzz;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod parallel;
@@ -69,6 +67,8 @@ pub use seaworthy_scenario::{self as scenario, Scenario};
 // For the program, and for programs that build their own simulation or views.
 #[doc(hidden)]
 pub use seaworthy_checker::{cluster_state, oracles, text};
+#[doc(hidden)]
+pub use seaworthy_fuzz as fuzz;
 #[doc(hidden)]
 pub use seaworthy_kv as kv;
 #[doc(hidden)]

@@ -3,11 +3,11 @@
 //!
 //! Nothing else goes wrong, so the effects come from these faults alone.
 
-use crate::fuzz::swarm::{self, Features, MS, faults, interventions, leads_again, work};
-use crate::fuzz::timeline::Timeline;
-use crate::fuzz::{random_node, stream_for};
-use crate::record::MESSAGE_KINDS;
-use crate::scenario::{Fate, MessageKind, MessagePin, Pin, Scenario, Target};
+use crate::swarm::{self, Features, MS, faults, interventions, leads_again, work};
+use crate::timeline::Timeline;
+use crate::{random_node, stream_for};
+use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_scenario::{Fate, MessageKind, MessagePin, Pin, Scenario, Target};
 use sim_core::{Latency, RandomStream, Ratio};
 
 /// Draws the scenario of a seed.

@@ -1,7 +1,7 @@
 //! An injected bug that every strategy must find. A search that misses it is broken.
 
-use crate::execute::run;
-use crate::fuzz::{LIMITS, Strategy, draw_by, run_seed};
+use crate::{LIMITS, Strategy, draw_by, run_seed};
+use seaworthy_runner::run;
 
 /// The injected bug: a node does not persist its vote, a common mistake in Raft implementations.
 pub const CANARY: &str = "vote_not_persisted";

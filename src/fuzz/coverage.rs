@@ -3,8 +3,8 @@
 //! Owns the definition of a state. It ignores node numbers, the absolute values of terms and indexes, and everything except
 //! elections and logs. It only reads records, so measuring coverage does not change a run.
 
-use crate::cluster_state::{ClusterState, LogState, NodeState};
-use crate::record::{MessageFacts, Note, Record};
+use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
+use seaworthy_checker::record::{MessageFacts, Note, Record};
 use sim_core::{Digest, Interest, MessageId, Observer, RecordKind, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -162,9 +162,9 @@ impl Observer<MessageFacts, Note> for Coverage {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::execute::run;
-    use crate::fuzz::{LIMITS, draw, run_seed};
-    use crate::oracles::testing::story;
+    use crate::{LIMITS, draw, run_seed};
+    use seaworthy_checker::oracles::testing::story;
+    use seaworthy_runner::run;
 
     fn of(history: &[(Stamp, Record)], nodes: u16) -> States {
         let mut coverage = Coverage::new(nodes);

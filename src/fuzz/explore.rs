@@ -1,8 +1,8 @@
 //! A short exhaustive search from a dangerous moment of a drawn run.
 
-use crate::execute::explore::probe;
-use crate::fuzz::{LIMITS, Strategy, reactive};
-use crate::scenario::Scenario;
+use crate::{LIMITS, Strategy, reactive};
+use seaworthy_runner::explore::probe;
+use seaworthy_scenario::Scenario;
 
 /// The states of a search in the portfolio, and with `--strategy explore`. Seven cost about as much as a run.
 const STATES: [u32; 2] = [40, 400];

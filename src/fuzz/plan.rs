@@ -1,6 +1,6 @@
 //! Converts drawn faults to steps of a scenario.
 
-use crate::scenario::{
+use seaworthy_scenario::{
     Clog, Crash, CrashAt, CrashPoint, Cut, Deliver, DeliverOne, Drift, DropAfter, Ends, Held, HeldLinks,
     Hold, HowMany, Isolate, Jump, Keep, LinkRule, Links, MessageKind, Nodes, OperationRef, Partition,
     Pending, Periodic, SetClock, SetCrashMode, SlowDisk, Step, Target,

@@ -2,10 +2,10 @@
 //!
 //! Owns their names and shares. No strategy knows about injected bugs.
 
-use crate::fuzz::{aimed, explore, priority, race, reactive, splice, stream_for, swarm};
-use crate::scenario::Scenario;
+use crate::{aimed, explore, priority, race, reactive, splice, stream_for, swarm};
 use core::fmt;
 use core::str::FromStr;
+use seaworthy_scenario::Scenario;
 
 /// How scenarios are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,7 +25,7 @@ pub enum Strategy {
     Splice,
     /// Chains of faults that react to the state of the protocol.
     Reactive,
-    /// Every order of the next few events at a dangerous moment. [`explored`](crate::fuzz::explored) does that search.
+    /// Every order of the next few events at a dangerous moment. [`explored`](crate::explored) does that search.
     Explore,
 }
 
@@ -127,8 +127,8 @@ pub fn draw_by(strategy: Strategy, seed: u64) -> Scenario {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::execute::run;
-    use crate::fuzz::{LIMITS, run_seed};
+    use crate::{LIMITS, run_seed};
+    use seaworthy_runner::run;
 
     #[test]
     fn a_strategy_is_parsed_by_its_name() {

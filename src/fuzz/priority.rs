@@ -5,10 +5,10 @@
 //! fast link arrive before those on a slow one. Each of the d - 1 change points moves one link, or all links from or to a node,
 //! to another class. This is enough for bugs that need d messages in a certain order.
 
-use crate::fuzz::swarm::{self, Features, MS, faults, interventions, work};
-use crate::fuzz::timeline::Timeline;
-use crate::fuzz::{random_node, stream_for};
-use crate::scenario::{LinkRule, Scenario, Step, Target};
+use crate::swarm::{self, Features, MS, faults, interventions, work};
+use crate::timeline::Timeline;
+use crate::{random_node, stream_for};
+use seaworthy_scenario::{LinkRule, Scenario, Step, Target};
 use sim_core::{Latency, RandomStream, Ratio, Span};
 
 /// Draws the scenario of a seed.

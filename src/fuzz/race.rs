@@ -2,18 +2,18 @@
 //!
 //! Faults slow a cluster down and hide races between healthy nodes.
 
-use crate::fuzz::stream_for;
-use crate::fuzz::swarm::{self, Features, MS, interventions, work};
-use crate::fuzz::timeline::Timeline;
-use crate::scenario::{Pin, Scenario, Step, TimeoutPin};
+use crate::stream_for;
+use crate::swarm::{self, Features, MS, interventions, work};
+use crate::timeline::Timeline;
+use seaworthy_scenario::{Pin, Scenario, Step, TimeoutPin};
 use sim_core::{Latency, RandomStream, Ratio, Span};
 
 /// Draws the scenario of a seed.
 #[must_use]
 pub(super) fn draw(seed: u64) -> Scenario {
+    let mut stream = stream_for(seed, "race");
     let features = Features::draw(seed).without_faults();
     let mut scenario = swarm::cluster(seed, features);
-    let mut stream = stream_for(seed, "race");
     let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
     let percent = |stream: &mut RandomStream, least, most| {
         Ratio::from_percent(u32::try_from(stream.between(least, most)).unwrap_or(0))

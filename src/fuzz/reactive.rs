@@ -2,9 +2,9 @@
 //!
 //! Each run uses a random part of the triggers and actions, so that the remaining ones meet more often.
 
-use crate::fuzz::stream_for;
-use crate::fuzz::swarm::{self, Features, MS};
-use crate::scenario::{
+use crate::stream_for;
+use crate::swarm::{self, Features, MS};
+use seaworthy_scenario::{
     ClockOptions, Crash, End, NetworkOptions, NodeKey, Provoke, Reaction, Scenario, Step, Target, Trigger,
 };
 use sim_core::{Latency, RandomStream, Ratio, Span};

@@ -4,10 +4,10 @@
 //! This changes the scenario, not the random draws behind it, so the remaining steps keep their meaning. Steps that damage
 //! disks or break Raft's fault model are removed, because only their own strategy knows which of them may be combined.
 
-use crate::fuzz::portfolio::{Strategy, draw_by};
-use crate::fuzz::swarm::MS;
-use crate::fuzz::{random_node, stream_for};
-use crate::scenario::{NodeKey, Predicate, Scenario, Sleep, Step, Target};
+use crate::portfolio::{Strategy, draw_by};
+use crate::swarm::MS;
+use crate::{random_node, stream_for};
+use seaworthy_scenario::{NodeKey, Predicate, Scenario, Sleep, Step, Target};
 use sim_core::{Latency, RandomStream, Ratio, Span};
 
 /// The strategies that draw the scenarios to combine.
@@ -36,7 +36,7 @@ fn combine(seed: u64, stream: &mut RandomStream, mut scenario: Scenario, mut oth
         // The larger cluster has all nodes that either scenario names.
         core::mem::swap(&mut scenario, &mut other);
     }
-    scenario.seed = crate::scenario::Seed(seed);
+    scenario.seed = seaworthy_scenario::Seed(seed);
     let mut steps = core::mem::take(&mut scenario.steps);
     let mut tail = other.steps;
     if stream.below(4) > 0 {
@@ -180,7 +180,7 @@ fn switch(stream: &mut RandomStream, scenario: &mut Scenario) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fuzz::run_seed;
+    use crate::run_seed;
 
     /// Even after many combinations, a scenario stays valid and does not grow without limit.
     #[test]

@@ -2,9 +2,9 @@
 //!
 //! Owns the sums and their text. The sums do not depend on the number of threads.
 
-use crate::execute::{DISK_FAULTS, Estimate, Outcome, Situations};
-use crate::oracles::Judge;
-use crate::violation::Property;
+use seaworthy_checker::oracles::Judge;
+use seaworthy_checker::violation::Property;
+use seaworthy_runner::{DISK_FAULTS, Estimate, Outcome, Situations};
 use serde::{Deserialize, Serialize};
 use sim_core::Digest;
 use std::collections::BTreeMap;
@@ -257,8 +257,8 @@ impl Tally {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::execute::{Happened, run};
-    use crate::fuzz::{LIMITS, draw, run_seed};
+    use crate::{LIMITS, draw, run_seed};
+    use seaworthy_runner::{Happened, run};
 
     fn tally(runs: core::ops::Range<u64>, mut from: Tally) -> Tally {
         for index in runs {
@@ -298,7 +298,7 @@ mod tests {
             "steps": [{{ "until": {{ "that": "single_leader" }} }}, {{ "propose": "x" }}, {{ "crash": 0 }},
             {{ "restart": 0 }}, {{ "assert": {{ "last_index": {{ "of": 0, "equals": 0 }} }} }}] }}"#
         );
-        let scenario = crate::scenario::Scenario::parse("lost.json", &text).expect("it reads");
+        let scenario = seaworthy_scenario::Scenario::parse("lost.json", &text).expect("it reads");
         let (mut tally, mut gone) = (Tally::default(), 0);
         for seed in 0..20 {
             let outcome = run(&scenario, seed, LIMITS, ()).unwrap().0;

@@ -1,22 +1,23 @@
 //! Steps and their times.
 
-use crate::scenario::{Sleep, Step};
+use seaworthy_scenario::{Sleep, Step};
 use sim_core::Span;
 
 /// Collects steps in any order, and turns them into a list with sleeps between them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Timeline {
+pub struct Timeline {
     steps: Vec<(Span, Step)>,
 }
 
 impl Timeline {
     /// Adds a step that runs `at` after the beginning.
-    pub(crate) fn at(&mut self, at: Span, step: Step) {
+    pub fn at(&mut self, at: Span, step: Step) {
         self.steps.push((at, step));
     }
 
     /// Returns the steps in order, with sleeps between them and up to `horizon`.
-    pub(crate) fn steps(mut self, horizon: Span) -> Vec<Step> {
+    #[must_use]
+    pub fn steps(mut self, horizon: Span) -> Vec<Step> {
         // The sort is stable: steps with equal times stay in the order in which they were added. It moves each step only once.
         self.steps.sort_by_cached_key(|(at, _)| *at);
         let mut steps = Vec::with_capacity(2 * self.steps.len() + 1);

@@ -102,6 +102,10 @@ const LAYERS: &[(&str, &[&str])] = &[
             "seaworthy-scenario",
         ],
     ),
+    (
+        "src/fuzz",
+        &["sim-core", "seaworthy-checker", "seaworthy-kv", "seaworthy-runner", "seaworthy-scenario"],
+    ),
     ("src/runtime", &[]),
     ("src/view", &["sim-core", "seaworthy-checker"]),
 ];

@@ -5,10 +5,10 @@
 //! Raft's fault model and waive some properties, so few runs have them.
 
 use super::MS;
-use crate::fuzz::random_node;
-use crate::fuzz::timeline::Timeline;
-use crate::record::Role;
-use crate::scenario::{
+use crate::random_node;
+use crate::timeline::Timeline;
+use seaworthy_checker::record::Role;
+use seaworthy_scenario::{
     Crash, DiskBytes, DiskOperation, FailWrite, File, FilePlace, FillDisk, If, IndexIs, LieAboutFsync,
     MisdirectWrite, Nodes, Of, Predicate, RoleIs, Rot, Step, Target,
 };
@@ -23,12 +23,7 @@ const fn all_of(nodes: Target) -> Nodes {
 }
 
 /// Makes writes and syncs fail, and disks full for a while.
-pub(in crate::fuzz) fn failing(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn failing(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for _ in 0..stream.between(1, 3) {
         let at = stream.span(MS(100), horizon);
         let back = at.plus(MS(stream.between(20, 500)));
@@ -49,12 +44,7 @@ pub(in crate::fuzz) fn failing(
 
 /// Corrupts a byte, or misdirects an append, on a minority of the disks. The node then restarts from that disk, after a clean
 /// shutdown or a crash. After a crash, data that the node had not acknowledged may exist in one copy only.
-pub(in crate::fuzz) fn rotting(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn rotting(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for node in minority(stream, nodes) {
         let at = stream.span(MS(200), horizon);
         let down = at.plus(MS(stream.between(0, 400)));
@@ -92,12 +82,7 @@ pub(in crate::fuzz) fn rotting(
 }
 
 /// Makes a disk ignore syncs until its node crashes, or wipes it after a crash.
-pub(in crate::fuzz) fn data_loss(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn data_loss(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for node in minority(stream, nodes) {
         let at = stream.span(MS(100), horizon);
         let down = at.plus(MS(stream.between(0, 400)));
@@ -117,12 +102,7 @@ pub(in crate::fuzz) fn data_loss(
 }
 
 /// Shuts nodes down cleanly. Releases held writes first: the shutdown would never finish.
-pub(in crate::fuzz) fn shutdowns(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn shutdowns(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for _ in 0..stream.between(1, 3) {
         let at = stream.span(MS(100), horizon);
         let node = random_target(stream, nodes);

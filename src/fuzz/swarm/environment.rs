@@ -1,15 +1,15 @@
 //! Draws the settings of links, disks and clocks.
 
 use super::{Features, MS};
-use crate::fuzz::random_node;
-use crate::scenario::{
+use crate::random_node;
+use seaworthy_scenario::{
     ClockOptions, DiskOptions, Drift, Keep, LinkRule, NetworkOptions, NodeKey, Periodic, Scenario,
     StorageOptions, Target,
 };
 use sim_core::{Latency, RandomStream, Ratio, Span};
 use std::collections::BTreeMap;
 
-pub(in crate::fuzz) fn draw(stream: &mut RandomStream, features: Features, scenario: &mut Scenario) {
+pub(crate) fn draw(stream: &mut RandomStream, features: Features, scenario: &mut Scenario) {
     scenario.network = network(stream);
     scenario.storage = storage(stream, features);
     if features.clocks {
@@ -18,7 +18,7 @@ pub(in crate::fuzz) fn draw(stream: &mut RandomStream, features: Features, scena
 }
 
 /// Gives some links and disks other settings, and limits the size of some disks.
-pub(in crate::fuzz) fn uneven(stream: &mut RandomStream, features: Features, scenario: &mut Scenario) {
+pub(crate) fn uneven(stream: &mut RandomStream, features: Features, scenario: &mut Scenario) {
     let nodes = scenario.nodes;
     for _ in 0..stream.between(0, 3) {
         let from = random_node(stream, nodes);

@@ -1,10 +1,10 @@
 //! Faults at random times, and at times when they are likely to matter.
 
 use super::{Features, MS, work};
-use crate::execute::build::disks;
-use crate::fuzz::timeline::Timeline;
-use crate::fuzz::{random_node, step_of};
-use crate::scenario::{
+use crate::timeline::Timeline;
+use crate::{random_node, step_of};
+use seaworthy_runner::build::disks;
+use seaworthy_scenario::{
     Crash, CrashAt, CrashPoint, DiskOptions, Isolate, LinkRule, Nodes, OperationRef, Propose, Scenario, Step,
     StorageOptions, Target,
 };
@@ -14,7 +14,7 @@ use sim_core::{
 use std::collections::BTreeSet;
 
 /// Adds a random fault plan of the simulator.
-pub(in crate::fuzz) fn plan(
+pub(crate) fn plan(
     timeline: &mut Timeline,
     stream: &mut RandomStream,
     features: Features,
@@ -107,7 +107,7 @@ fn own(fault: Fault, scenario: &Scenario, odd_modes: &mut BTreeSet<ProcessId>) -
 }
 
 /// Gives each new leader a command and removes the leader shortly after. The nodes return later.
-pub(in crate::fuzz) fn storm(
+pub(crate) fn storm(
     timeline: &mut Timeline,
     stream: &mut RandomStream,
     features: Features,
@@ -147,12 +147,7 @@ pub(in crate::fuzz) fn storm(
 
 /// Crashes a node at one of its next storage operations, just before a command makes it write. The node is the leader or a
 /// follower.
-pub(in crate::fuzz) fn in_writes(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn in_writes(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for number in 1..=stream.between(1, 4) {
         let at = stream.span(MS(150), horizon);
         let coming = stream.between(1, 8);

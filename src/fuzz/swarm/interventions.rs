@@ -2,10 +2,10 @@
 //! clock jumps.
 
 use super::{MS, work};
-use crate::fuzz::random_node;
-use crate::fuzz::timeline::Timeline;
-use crate::record::MESSAGE_KINDS;
-use crate::scenario::{
+use crate::random_node;
+use crate::timeline::Timeline;
+use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_scenario::{
     ClientSet, Compact, Deliver, DropAfter, Held, HeldLinks, Hold, HowMany, Jump, MessageKind, Nodes,
     Pending, Pin, Propose, Read, ReadKind, ReportUnreachable, Scenario, SetClock, Step, Target, Tick,
     TimeoutPin, TimerKind, Unpin,
@@ -13,12 +13,7 @@ use crate::scenario::{
 use sim_core::{RandomStream, Span};
 
 /// Changes messages in flight and the next ones from a node.
-pub(in crate::fuzz) fn messages(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn messages(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for _ in 0..stream.between(1, 6) {
         let at = stream.span(MS(50), horizon);
         let until = at.plus(MS(stream.between(10, 400)));
@@ -57,7 +52,7 @@ pub(in crate::fuzz) fn messages(
 }
 
 /// Reads without a client, which may fail.
-pub(in crate::fuzz) fn reads(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
+pub(crate) fn reads(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for _ in 0..stream.between(1, 5) {
         let at = stream.span(MS(150), horizon);
         let kind = *stream.pick(&[ReadKind::ReadIndex, ReadKind::Lease, ReadKind::Follower, ReadKind::Local]);
@@ -72,12 +67,7 @@ pub(in crate::fuzz) fn reads(timeline: &mut Timeline, stream: &mut RandomStream,
 }
 
 /// Fires timers early, gives several nodes the same timeouts, and reports nodes as unreachable to the leader.
-pub(in crate::fuzz) fn timers(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    scenario: &Scenario,
-    horizon: Span,
-) {
+pub(crate) fn timers(timeline: &mut Timeline, stream: &mut RandomStream, scenario: &Scenario, horizon: Span) {
     let nodes = scenario.nodes;
     let (min, max) = scenario.raft.election_timeout;
     for _ in 0..stream.between(1, 6) {
@@ -105,12 +95,7 @@ pub(in crate::fuzz) fn timers(
 }
 
 /// Pauses state machines for a while.
-pub(in crate::fuzz) fn applies(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn applies(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for number in 1..=stream.between(1, 3) {
         let at = stream.span(MS(100), horizon);
         let nodes = Nodes { nodes: Target::node(random_node(stream, nodes)) };
@@ -121,12 +106,7 @@ pub(in crate::fuzz) fn applies(
 }
 
 /// Compacts logs as far as snapshots allow.
-pub(in crate::fuzz) fn compactions(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn compactions(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for _ in 0..stream.between(1, 3) {
         let at = stream.span(MS(200), horizon);
         let keep = stream.between(0, 4);
@@ -140,7 +120,7 @@ pub(in crate::fuzz) fn compactions(
 }
 
 /// Pauses clients for a while.
-pub(in crate::fuzz) fn breaks(timeline: &mut Timeline, stream: &mut RandomStream, horizon: Span) {
+pub(crate) fn breaks(timeline: &mut Timeline, stream: &mut RandomStream, horizon: Span) {
     let at = stream.span(MS(100), horizon);
     let all = || ClientSet { clients: None };
     timeline.at(at, Step::StopClients(all()));
@@ -148,7 +128,7 @@ pub(in crate::fuzz) fn breaks(timeline: &mut Timeline, stream: &mut RandomStream
 }
 
 /// Makes clocks jump. Lease reads would not survive that.
-pub(in crate::fuzz) fn jumps(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
+pub(crate) fn jumps(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for _ in 0..stream.between(1, 3) {
         let at = stream.span(MS(50), horizon);
         let nodes = Target::node(random_node(stream, nodes));

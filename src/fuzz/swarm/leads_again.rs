@@ -3,20 +3,15 @@
 //! It needs three changes of leader and two delays in order. `reactive` gets there too, but takes several times as many runs.
 
 use super::{MS, work};
-use crate::fuzz::timeline::Timeline;
-use crate::scenario::{
+use crate::timeline::Timeline;
+use seaworthy_scenario::{
     Answer, Bind, Cut, Deliver, Ends, Held, HeldLinks, Hold, HowMany, Links, MessageKind, Name, Propose,
     Read, ReadKind, Scenario, Sleep, Step, Target, Transfer,
 };
 use sim_core::{InFlight, RandomStream, Span};
 
 /// Adds the sequence to one scenario in eight, once or twice.
-pub(in crate::fuzz) fn draw(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    scenario: &Scenario,
-    horizon: Span,
-) {
+pub(crate) fn draw(timeline: &mut Timeline, stream: &mut RandomStream, scenario: &Scenario, horizon: Span) {
     // It needs a quorum without the old leader.
     if scenario.nodes < 3 || stream.below(8) > 0 {
         return;

@@ -1,16 +1,16 @@
 //! Draws the initial configuration, configuration changes and leadership transfers.
 
 use super::{MS, work};
-use crate::fuzz::random_node;
-use crate::fuzz::timeline::Timeline;
-use crate::scenario::{
+use crate::random_node;
+use crate::timeline::Timeline;
+use seaworthy_scenario::{
     Answer, Change, InitialMembers, LeaveJoint, MemberChange, MemberChanges, Nodes, Propose, Step, Target,
     Transfer, Transition,
 };
 use sim_core::{RandomStream, Span};
 
 /// Draws voters and learners. The other nodes can be added later. Returns `None` if all nodes are voters.
-pub(in crate::fuzz) fn initial(stream: &mut RandomStream, nodes: u16) -> Option<InitialMembers> {
+pub(crate) fn initial(stream: &mut RandomStream, nodes: u16) -> Option<InitialMembers> {
     if nodes < 2 || stream.coin() {
         return None;
     }
@@ -25,12 +25,7 @@ pub(in crate::fuzz) fn initial(stream: &mut RandomStream, nodes: u16) -> Option<
 }
 
 /// Adds configuration changes, each after a command, because a leader that has committed nothing rejects them.
-pub(in crate::fuzz) fn changes(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn changes(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for number in 1..=stream.between(1, 6) {
         let before = stream.span(MS(150), horizon);
         let at = before.plus(MS(stream.between(0, 60)));
@@ -59,12 +54,7 @@ pub(in crate::fuzz) fn changes(
 }
 
 /// Adds leadership transfers, and makes followers forget their leader.
-pub(in crate::fuzz) fn transfers(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn transfers(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for _ in 0..stream.between(1, 4) {
         let at = stream.span(MS(150), horizon);
         let node = Target::node(random_node(stream, nodes));

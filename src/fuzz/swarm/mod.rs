@@ -9,58 +9,58 @@
 
 mod disks;
 mod environment;
-pub(in crate::fuzz) mod faults;
-pub(in crate::fuzz) mod interventions;
-pub(in crate::fuzz) mod leads_again;
+pub(crate) mod faults;
+pub(crate) mod interventions;
+pub(crate) mod leads_again;
 mod members;
 mod options;
 mod service;
-pub(in crate::fuzz) mod work;
+pub(crate) mod work;
 
-use crate::fuzz::stream_for;
-use crate::fuzz::timeline::Timeline;
-use crate::scenario::{Connectivity, Core, End, Live, Quorum, Scenario};
+use crate::stream_for;
+use crate::timeline::Timeline;
+use seaworthy_scenario::{Connectivity, Core, End, Live, Quorum, Scenario};
 use sim_core::{RandomStream, Span};
 
-pub(in crate::fuzz) const MS: fn(u64) -> Span = Span::from_millis;
+pub(crate) const MS: fn(u64) -> Span = Span::from_millis;
 
 /// The features of a run.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::fuzz) struct Features {
+pub(crate) struct Features {
     /// Clients with a workload.
-    pub(in crate::fuzz) clients: bool,
+    pub(crate) clients: bool,
     /// Configuration changes.
-    pub(in crate::fuzz) members: bool,
+    pub(crate) members: bool,
     /// Snapshots and short logs.
-    pub(in crate::fuzz) snapshots: bool,
+    pub(crate) snapshots: bool,
     /// Options that differ between nodes.
-    pub(in crate::fuzz) mixed: bool,
+    pub(crate) mixed: bool,
     /// Leadership transfers, and followers that forget their leader.
-    pub(in crate::fuzz) transfers: bool,
+    pub(crate) transfers: bool,
     /// Disks that are slow, stall, report late, or keep part of unsynced writes after a crash.
-    pub(in crate::fuzz) disks: bool,
+    pub(crate) disks: bool,
     /// Clocks that drift or jump.
-    pub(in crate::fuzz) clocks: bool,
+    pub(crate) clocks: bool,
     /// Held, lost, duplicated and reordered messages.
-    pub(in crate::fuzz) messages: bool,
+    pub(crate) messages: bool,
     /// Reads without a client.
-    pub(in crate::fuzz) reads: bool,
+    pub(crate) reads: bool,
     /// Timers that fire early or have fixed timeouts.
-    pub(in crate::fuzz) timers: bool,
+    pub(crate) timers: bool,
     /// State machines that pause.
-    pub(in crate::fuzz) applies: bool,
+    pub(crate) applies: bool,
     /// Links and disks that differ from the others.
-    pub(in crate::fuzz) uneven: bool,
+    pub(crate) uneven: bool,
     /// Failed writes and full disks.
-    pub(in crate::fuzz) failing: bool,
+    pub(crate) failing: bool,
     /// Corruption on a minority of the disks.
-    pub(in crate::fuzz) rotting: bool,
+    pub(crate) rotting: bool,
     /// Disks that ignore syncs or are wiped, which breaks Raft's fault model.
-    pub(in crate::fuzz) data_loss: bool,
+    pub(crate) data_loss: bool,
 }
 
 impl Features {
-    pub(in crate::fuzz) fn draw(seed: u64) -> Self {
+    pub(crate) fn draw(seed: u64) -> Self {
         let mut stream = stream_for(seed, "features");
         let mut one_in = |count: u64| stream.below(count) == 0;
         Self {
@@ -83,7 +83,7 @@ impl Features {
     }
 
     /// Returns the features without disk and clock faults and without interventions.
-    pub(in crate::fuzz) const fn without_faults(self) -> Self {
+    pub(crate) const fn without_faults(self) -> Self {
         let none = false;
         Self {
             clocks: none,
@@ -98,11 +98,11 @@ impl Features {
 }
 
 /// Draws a cluster with its options, links, disks, clocks, clients and configuration. Nothing happens in it yet.
-pub(in crate::fuzz) fn cluster(seed: u64, features: Features) -> Scenario {
+pub(crate) fn cluster(seed: u64, features: Features) -> Scenario {
     let mut size = stream_for(seed, "size");
     let nodes = [1, 2, 3, 4, 5, 7][size.weighted(&[1, 3, 44, 6, 42, 4])];
     let mut scenario = Scenario::new("fuzz", nodes);
-    scenario.seed = crate::scenario::Seed(seed);
+    scenario.seed = seaworthy_scenario::Seed(seed);
     options::draw(&mut stream_for(seed, "options"), features, &mut scenario);
     environment::draw(&mut stream_for(seed, "world"), features, &mut scenario);
     if features.uneven {
@@ -120,7 +120,7 @@ pub(in crate::fuzz) fn cluster(seed: u64, features: Features) -> Scenario {
 }
 
 /// Draws the length of the run: mostly short, sometimes long.
-pub(in crate::fuzz) fn horizon(stream: &mut RandomStream, scenario: &Scenario, short: (u64, u64)) -> Span {
+pub(crate) fn horizon(stream: &mut RandomStream, scenario: &Scenario, short: (u64, u64)) -> Span {
     let storm = MS(if stream.below(50) == 0 { 8_000 } else { stream.between(short.0, short.1) });
     // With long election timeouts, the first election must fit in.
     storm.plus(scenario.raft.election_timeout.1)
@@ -128,7 +128,7 @@ pub(in crate::fuzz) fn horizon(stream: &mut RandomStream, scenario: &Scenario, s
 
 /// Draws the scenario of a seed.
 #[must_use]
-pub(in crate::fuzz) fn draw(seed: u64) -> Scenario {
+pub(crate) fn draw(seed: u64) -> Scenario {
     let features = Features::draw(seed);
     let stream_for = |name: &str| stream_for(seed, name);
     let mut stream = stream_for("swarm");
@@ -157,13 +157,7 @@ pub(in crate::fuzz) fn draw(seed: u64) -> Scenario {
 }
 
 /// Adds changes of configuration and leader, and snapshots. None of them is a fault.
-pub(in crate::fuzz) fn changes(
-    timeline: &mut Timeline,
-    seed: u64,
-    features: Features,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn changes(timeline: &mut Timeline, seed: u64, features: Features, nodes: u16, horizon: Span) {
     if features.members {
         members::changes(timeline, &mut stream_for(seed, "changes"), nodes, horizon);
     }

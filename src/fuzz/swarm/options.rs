@@ -1,10 +1,10 @@
 //! Draws the options of nodes.
 
 use super::{Features, MS};
-use crate::scenario::{NodeKey, RaftChange, RaftOptions, Scenario};
+use seaworthy_scenario::{NodeKey, RaftChange, RaftOptions, Scenario};
 use sim_core::{Latency, RandomStream, Ratio, Span};
 
-pub(in crate::fuzz) fn draw(stream: &mut RandomStream, features: Features, scenario: &mut Scenario) {
+pub(crate) fn draw(stream: &mut RandomStream, features: Features, scenario: &mut Scenario) {
     scenario.raft = base(stream, features);
     if features.mixed {
         for node in 0..scenario.nodes {

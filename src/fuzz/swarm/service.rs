@@ -1,6 +1,6 @@
 //! Draws the options about service, and a drill for the calm period at the end.
 
-use crate::scenario::{Core, Drill, End, Scenario};
+use seaworthy_scenario::{Core, Drill, End, Scenario};
 use sim_core::RandomStream;
 
 /// One in this many runs that heal all nodes has a drill. With one in every run, fewer runs would search for safety bugs.

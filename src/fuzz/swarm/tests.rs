@@ -1,13 +1,13 @@
 //! Tests that drawn scenarios are valid, cover everything, and pass on a correct node.
 
 use super::*;
-use crate::execute::build::disks::{crash_mode, quality};
-use crate::execute::run;
-use crate::fuzz::{LIMITS, Tally, run_seed, step_of};
-use crate::scenario::{
+use crate::{LIMITS, Tally, run_seed, step_of};
+use schemars::{JsonSchema, schema_for};
+use seaworthy_runner::build::disks::{crash_mode, quality};
+use seaworthy_runner::run;
+use seaworthy_scenario::{
     ClockOptions, DiskOptions, LinkRule, NetworkOptions, RaftOptions, Step, StorageOptions, Target,
 };
-use schemars::{JsonSchema, schema_for};
 use serde::Serialize;
 use sim_core::{Fault, ProcessId};
 use std::collections::BTreeSet;
@@ -69,7 +69,8 @@ fn varied<T: Serialize + JsonSchema>(drawn: &[T], usual: &T) -> (BTreeSet<String
 fn every_option_is_drawn() {
     let scenarios: Vec<Scenario> = four_hundred().collect();
     let each = || scenarios.iter();
-    let own = |scenario: &Scenario, node| match scenario.node_options.get(&crate::scenario::NodeKey(node)) {
+    let own = |scenario: &Scenario, node| match scenario.node_options.get(&seaworthy_scenario::NodeKey(node))
+    {
         Some(change) => scenario.raft.with(change),
         None => scenario.raft.clone(),
     };

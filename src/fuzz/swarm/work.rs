@@ -1,15 +1,15 @@
 //! Draws client workloads, proposals and elections.
 
 use super::{Features, MS};
-use crate::fuzz::random_node;
-use crate::fuzz::timeline::Timeline;
-use crate::kv::{Mix, ReadMix, Workload};
-use crate::record::Role;
-use crate::scenario::{CountOf, If, Nodes, Predicate, Propose, RoleIs, Scenario, Step, Target};
+use crate::random_node;
+use crate::timeline::Timeline;
+use seaworthy_checker::record::Role;
+use seaworthy_kv::{Mix, ReadMix, Workload};
+use seaworthy_scenario::{CountOf, If, Nodes, Predicate, Propose, RoleIs, Scenario, Step, Target};
 use sim_core::{RandomStream, Span};
 
 /// Draws few clients with few operations on few keys.
-pub(in crate::fuzz) fn workload(stream: &mut RandomStream, scenario: &Scenario) -> Workload {
+pub(crate) fn workload(stream: &mut RandomStream, scenario: &Scenario) -> Workload {
     let small = |stream: &mut RandomStream, most: u64| u32::try_from(stream.between(0, most)).unwrap_or(0);
     let mut mix = Mix {
         get: small(stream, 3),
@@ -42,33 +42,33 @@ pub(in crate::fuzz) fn workload(stream: &mut RandomStream, scenario: &Scenario) 
 }
 
 /// Adds a step that runs if there is a leader.
-pub(in crate::fuzz) fn on_leader(timeline: &mut Timeline, at: Span, step: Step) {
+pub(crate) fn on_leader(timeline: &mut Timeline, at: Span, step: Step) {
     timeline.at(at, if_led(vec![step]));
 }
 
 /// Returns steps that run if there is a leader.
-pub(in crate::fuzz) fn if_led(then: Vec<Step>) -> Step {
+pub(crate) fn if_led(then: Vec<Step>) -> Step {
     if_any(Target::Leader, 1, then)
 }
 
 /// Returns steps that run if the target has at least `at_least` nodes.
-pub(in crate::fuzz) fn if_any(of: Target, at_least: u64, then: Vec<Step>) -> Step {
+pub(crate) fn if_any(of: Target, at_least: u64, then: Vec<Step>) -> Step {
     let count = CountOf { of, at_least: Some(at_least), at_most: None, equals: None };
     Step::If(If { that: Predicate::Count(count), then, otherwise: Vec::new() })
 }
 
 /// Returns steps that run if the node is a follower.
-pub(in crate::fuzz) fn if_follows(of: Target, then: Vec<Step>) -> Step {
+pub(crate) fn if_follows(of: Target, then: Vec<Step>) -> Step {
     let that = Predicate::Role(RoleIs { of, is: Role::Follower, term: None });
     Step::If(If { that, then, otherwise: Vec::new() })
 }
 
 /// Adds a step that runs if the node is a follower.
-pub(in crate::fuzz) fn on_follower(timeline: &mut Timeline, at: Span, node: &Target, step: Step) {
+pub(crate) fn on_follower(timeline: &mut Timeline, at: Span, node: &Target, step: Step) {
     timeline.at(at, if_follows(node.clone(), vec![step]));
 }
 
-pub(in crate::fuzz) fn proposals(
+pub(crate) fn proposals(
     timeline: &mut Timeline,
     stream: &mut RandomStream,
     features: Features,
@@ -90,12 +90,7 @@ pub(in crate::fuzz) fn proposals(
 }
 
 /// Adds early elections, some of them two at a time, so that rivals compete in one term.
-pub(in crate::fuzz) fn campaigns(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn campaigns(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for _ in 0..stream.between(1, 8) {
         let at = stream.span(Span::ZERO, horizon);
         for _ in 0..stream.between(1, 2) {
@@ -106,12 +101,7 @@ pub(in crate::fuzz) fn campaigns(
 }
 
 /// Adds snapshots, and enough commands at once that slow nodes need one.
-pub(in crate::fuzz) fn snapshots(
-    timeline: &mut Timeline,
-    stream: &mut RandomStream,
-    nodes: u16,
-    horizon: Span,
-) {
+pub(crate) fn snapshots(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for number in 1..=stream.between(1, 3) {
         let at = stream.span(MS(150), horizon);
         let count = u32::try_from(stream.between(2, 12)).unwrap_or(2);

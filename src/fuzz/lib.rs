@@ -1,6 +1,23 @@
-//! Draws scenarios from seeds.
+//! Draws random Raft scenarios from seeds.
 //!
 //! A drawn scenario is an ordinary one: it can be saved to a file, and the same runner executes it.
+//!
+//! ```
+//! use seaworthy_fuzz::{LIMITS, Tally, draw, run_seed};
+//! use seaworthy_runner::Run;
+//!
+//! let mut tally = Tally::default();
+//! for index in 0..20 {
+//!     let seed = run_seed(1, index);
+//!     let scenario = draw(seed);
+//!     let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().expect("the scenario names no injected bug");
+//!     assert!(outcome.verdict.as_expected(), "seed {seed:#x}: {:?}", outcome.violation());
+//!     tally.add(&outcome, true);
+//! }
+//! println!("{}", tally.text());
+//! ```
+//!
+//! [`draw`] mixes all strategies, and [`draw_by`] uses one [`Strategy`]. [`Tally`] counts what the runs have covered.
 
 mod aimed;
 mod canary;
@@ -23,9 +40,10 @@ pub use plan::step_of;
 pub use portfolio::{Strategy, draw, draw_by};
 pub use splice::splice;
 pub use tally::Tally;
-pub(crate) use timeline::Timeline;
+#[doc(hidden)]
+pub use timeline::Timeline;
 
-use crate::execute::Limits;
+use seaworthy_runner::Limits;
 use sim_core::{Digest, RandomStream};
 
 /// The limits of a drawn run, which is meant to be short.
