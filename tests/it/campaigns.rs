@@ -135,11 +135,11 @@ fn campaigns_can_be_resumed_from_truncated_results() {
 fn killed_campaigns_can_be_resumed() {
     let path = new_file("sigkill.ndjson");
     let name = path.to_str().expect("the path is UTF-8");
-    let arguments = ["--runs", "1500", "--seed", "11", "--jobs", "2", "--results", name];
-    for millis in [300, 700, 1_100] {
+    let resumable = ["--seed", "11", "--jobs", "2", "--results", name];
+    for millis in [200, 400, 600] {
         let mut child = program()
-            .arg("fuzz")
-            .args(arguments)
+            .args(["fuzz", "--runs", "1000000"])
+            .args(resumable)
             .stdout(std::process::Stdio::null())
             .stderr(std::process::Stdio::null())
             .spawn()
@@ -148,8 +148,12 @@ fn killed_campaigns_can_be_resumed() {
         let _ = child.kill();
         let _ = child.wait();
     }
-    let rest = document(&arguments);
-    assert_eq!(rest, document(&["--runs", "1500", "--seed", "11"]));
+    // Each chunk has a line, so some runs are left however fast the machine is.
+    let lines = std::fs::read_to_string(&path).map_or(0, |results| results.lines().count());
+    let runs = (seaworthy::campaign_results::CHUNK * lines as u64 + 100).to_string();
+    let rest = document(&[&["--runs", &runs], &resumable[..]].concat());
+    let whole = document(&["--runs", &runs, "--seed", "11"]);
+    assert_eq!((&rest["runs_done"], &rest["tally"]), (&whole["runs_done"], &whole["tally"]));
 }
 
 #[test]

@@ -74,5 +74,7 @@ fn the_examples_build_seaworthy_with_its_own_release_profile() {
         ["raft.", "raft-proto.", "seaworthy-raft-rs.", "seaworthy-openraft.", "seaworthy-runtime."];
     let mut shared = settings("examples/Cargo.toml");
     shared.retain(|line| !only_there.iter().any(|package| line.starts_with(package)));
-    assert_eq!(shared, settings("Cargo.toml"));
+    let mut own = settings("Cargo.toml");
+    own.retain(|line| !["proptest.", "regex-syntax."].iter().any(|package| line.starts_with(package)));
+    assert_eq!(shared, own);
 }

@@ -3,7 +3,7 @@
 use super::random_history::plans;
 use super::testing::SAFETY;
 use super::{Judge, reference};
-use crate::record::Record;
+use crate::record::{Note, Record, Role};
 use crate::violation::Property;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree as _;
@@ -78,9 +78,11 @@ fn random_histories_violate_each_property_often_enough() {
         }
         legal += usize::from(plan.is_legal());
         intact += usize::from(judged == [None; SAFETY.len()]);
-        let text = |what: &str| history.iter().any(|(_, record)| format!("{record:?}").contains(what));
-        commits += usize::from(text("Commit {"));
-        leaders += usize::from(text("Leader"));
+        let has = |is_it: fn(&Note) -> bool| {
+            history.iter().any(|(_, record)| matches!(record, Record::Noted { note, .. } if is_it(note)))
+        };
+        commits += usize::from(has(|note| matches!(note, Note::Commit { .. })));
+        leaders += usize::from(has(|note| matches!(note, Note::Role { role: Role::Leader, .. })));
     }
     let counts: Vec<String> =
         SAFETY.iter().zip(broken).map(|(property, count)| format!("{property} {count}")).collect();
