@@ -42,7 +42,8 @@ export function scenario(name, value) {
   return path;
 }
 
-const paths = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
+// The headless shell is the same engine without a window, and needs a third less time.
+const paths = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"].map((name) => `/usr/bin/${name}`);
 export const browserPath = process.env.SEAWORTHY_BROWSER ?? paths.find(existsSync);
 
 let browser = null;
