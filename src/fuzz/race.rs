@@ -12,7 +12,9 @@ use sim_core::{Latency, RandomStream, Ratio, Span};
 #[must_use]
 pub(super) fn draw(seed: u64) -> Scenario {
     let mut stream = stream_for(seed, "race");
-    let features = Features::draw(seed).without_faults();
+    let mut features = Features::draw(seed).without_faults();
+    // A snapshot that is overtaken by entries is a race too.
+    features.snapshots |= stream.coin();
     let mut scenario = swarm::cluster(seed, features);
     let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
     let percent = |stream: &mut RandomStream, least, most| {

@@ -42,6 +42,10 @@ pub(super) fn draw(seed: u64) -> Scenario {
     }
     if on.contains(&Trigger::Snapshot) && !features.snapshots {
         scenario.raft.snapshot_chunk = scenario.raft.snapshot_chunk.min(*stream.pick(&[65_536, 16]));
+        if stream.coin() {
+            // Followers then compact their logs while a snapshot may still be on its way.
+            (scenario.raft.snapshot_after, scenario.raft.snapshot_keep) = (Some(stream.between(1, 2)), 0);
+        }
     }
     for later in (0..stream.between(2, 4)).rev() {
         // Some liveness checks begin in the middle of a chain.

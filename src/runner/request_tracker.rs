@@ -3,6 +3,7 @@
 //! It observes the records next to the checks. Must not depend on steps, nor check anything. It keeps counts, open requests
 //! and the requests of steps, so that its size does not grow with the run.
 
+use crate::adapter::INVALID_SNAPSHOT;
 use seaworthy_checker::record::{Action, Hash64, MessageFacts, Note, Outcome, ReadKind, Record, Refusal};
 use seaworthy_scenario::{CallOutcome, OperationKind, ReadOutcome};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
@@ -125,6 +126,8 @@ pub struct RequestTracker {
     servers: BTreeMap<ProcessId, ProcessId>,
     /// The nodes that lost data which their disk had reported as durable, and the number of lost operations.
     pub(crate) lost: Vec<(ProcessId, u32)>,
+    /// When the first node stopped because of an invalid snapshot.
+    pub(crate) invalid_snapshot: Option<(Stamp, ProcessId)>,
 }
 
 impl RequestTracker {
@@ -150,6 +153,7 @@ impl RequestTracker {
             tracks_servers,
             servers: BTreeMap::new(),
             lost: Vec::new(),
+            invalid_snapshot: None,
         }
     }
 
@@ -243,6 +247,10 @@ impl RequestTracker {
             Note::Accepted { .. } => self.set_reply(process, NodeReply::Accepted),
             Note::Forwarded { .. } => self.set_reply(process, NodeReply::Forwarded),
             Note::Refused { why, .. } => self.set_reply(process, NodeReply::Refused(*why)),
+            Note::StorageFailed { what } if what.starts_with(INVALID_SNAPSHOT) => {
+                self.halted[node] = true;
+                self.invalid_snapshot.get_or_insert((stamp, process));
+            }
             Note::StorageFailed { .. } | Note::StorageCorrupt { .. } => self.halted[node] = true,
             Note::Recovered { snapshot: Some(facts), .. } | Note::Installed(facts) => {
                 self.applied[node] = facts.index;

@@ -222,7 +222,21 @@ impl Runner<'_> {
             self.skip_drills(&rest, "it needs the liveness check, and disks that kept their data");
         }
         self.place = Place::named("end");
-        self.finish_calls()
+        self.finish_calls()?;
+        self.check_received_snapshots()
+    }
+
+    /// Fails if a node has stopped because of an invalid snapshot, also if a restart has repaired that. No fault damages a
+    /// message unnoticed, so the nodes have made it invalid. A node that stays stopped has failed the liveness check before.
+    fn check_received_snapshots(&self) -> Result<(), Halt> {
+        let property = Property::SnapshotConsistency;
+        match self.sim.observer().requests.invalid_snapshot {
+            Some((stamp, node)) if !self.is_waived(property) => {
+                let what = format!("{node} received a snapshot that no state machine wrote");
+                Err(Halt::Failed(Violation::new(property, stamp, Some(node), what)))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Executes a list of steps.

@@ -52,8 +52,8 @@ fn base(stream: &mut RandomStream, features: Features) -> RaftOptions {
         raft.sessions_max = u32::try_from(stream.between(1, 3)).unwrap_or(1);
     }
     if features.snapshots {
-        raft.snapshot_after = Some(*stream.pick(&[1, 2, 3, 5, 10, 30]));
-        raft.snapshot_keep = *stream.pick(&[0, 0, 1, 5]);
+        raft.snapshot_after = Some(*stream.pick(&[1, 1, 2, 3, 5, 10]));
+        raft.snapshot_keep = *stream.pick(&[0, 0, 0, 1, 1, 5]);
         raft.snapshot_chunk = *stream.pick(&[65_536, 256, 48, 16]);
     }
     raft

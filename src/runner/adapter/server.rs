@@ -15,6 +15,9 @@ use seaworthy_node::{
 use sim_core::{DiskView, Effects, Span, TimerId};
 use std::sync::Arc;
 
+/// How the reason begins if a node stops because it has received a snapshot that no state machine wrote.
+pub(crate) const INVALID_SNAPSHOT: &str = "it received an invalid snapshot: ";
+
 /// A server without its Raft node.
 #[derive(Clone, Debug, Hash)]
 pub(crate) struct Server {
@@ -238,7 +241,10 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
                 panic!("invalid action: the node installs a snapshot that no state machine wrote: {what}")
             }
             Err(what) => {
-                notes::rare(self.fx, Note::StorageFailed { what: what.into() });
+                notes::rare(
+                    self.fx,
+                    Note::StorageFailed { what: format!("{INVALID_SNAPSHOT}{what}").into() },
+                );
                 self.fx.stop();
             }
         }

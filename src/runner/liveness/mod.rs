@@ -19,7 +19,7 @@ use seaworthy_checker::record::Members;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::Difference;
 use seaworthy_scenario::{Connectivity, Core as Asked, End, Live};
-use sim_core::{Fault, ProcessId};
+use sim_core::{Fault, ProcessId, Span};
 use std::sync::Arc;
 
 /// Describes the links that are healed.
@@ -63,7 +63,10 @@ impl Runner<'_> {
                 if self.is_excused(&core, &refused) {
                     return Ok(());
                 }
-                let budget = live.within.unwrap_or_else(|| self.budget().plus(stragglers));
+                // If liveness is waived, the run goes on only for the checks that remain.
+                let share = if self.is_waived(Property::Convergence) { 16 } else { 1 };
+                let usual = || Span::from_nanos(self.budget().nanos() / share).plus(stragglers);
+                let budget = live.within.unwrap_or_else(usual);
                 match self.check_progress(&core, &refused, budget) {
                     // Input that waited at a paused node may have contained a configuration that needs a node whose disk is
                     // corrupt. Nodes that stopped later are no excuse.

@@ -53,15 +53,15 @@ fn livelocks_caused_by_disks_get_the_lowest_event_limit() {
 /// If the disks alone cause the livelock, the minimal reproduction has initial disks and no steps.
 #[test]
 fn livelocks_caused_by_disks_have_no_steps() {
-    let shrink_first = |bug: &str| {
-        let (scenario, outcome) = first_failure_in(bug, 7, 3..);
+    let shrink_failure = |bug: &str, (scenario, outcome): (Scenario, seaworthy::Outcome)| {
         assert_eq!(outcome.violation().map(|found| found.property), Some(Property::Convergence), "{bug}");
         let result = shrunk(&scenario, outcome.seed);
         assert_eq!(shrunk(&scenario, outcome.seed), result, "{bug}: shrinking is deterministic");
         assert!(fails_like(&result.scenario, &result) && result.is_minimal, "{bug}");
         result
     };
-    let Shrunk { scenario, size, .. } = shrink_first("pre_vote_not_refused");
+    let Shrunk { scenario, size, .. } =
+        shrink_failure("pre_vote_not_refused", saved_failure("pre_vote_not_refused"));
     assert_eq!((scenario.steps.len(), scenario.nodes), (0, 2));
     let entries: usize = scenario.initial.values().map(|state| state.log.len()).sum();
     assert_eq!((size.deliveries, size.externals), (0, entries as u64));
@@ -86,7 +86,8 @@ fn livelocks_caused_by_disks_have_no_steps() {
     let result = shrunk(&example, example.seed.0).scenario;
     assert!(result.steps.is_empty() && !result.initial.is_empty(), "{result:?}");
     // Snapshots and logs are shortened too.
-    let Shrunk { scenario, size, .. } = shrink_first("snapshot_not_sent");
+    let Shrunk { scenario, size, .. } =
+        shrink_failure("snapshot_not_sent", first_failure_in("snapshot_not_sent", 7, 3..));
     assert!(scenario.steps.is_empty() && size.events() <= 4, "{:?}", scenario.initial);
     // With little time for the liveness check, some seeds fail even without the bug.
     let log: Vec<&str> = vec![r#"{ "term": 1, "command": "a" }"#; 4];
