@@ -24,7 +24,7 @@ enum Bytes {
 struct Inline {
     bytes: [u8; Payload::INLINE_MAX],
     len: u8,
-    /// Its unused values hold the tags of the enums around it.
+    /// Provides a niche for the enclosing enums.
     _tag: bool,
 }
 

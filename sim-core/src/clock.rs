@@ -139,7 +139,8 @@ pub(crate) struct Clock {
     offset: i128,
     /// The ticks at which each timer is due.
     targets: Vec<u128>,
-    /// What it showed at `since`, if it has the right rate. Then a reading needs no division.
+    /// The reading at `since` plus later jumps, so that a reading needs no division. `None` if the rate is wrong or the
+    /// value is out of range.
     shown: Option<u64>,
 }
 

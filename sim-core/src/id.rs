@@ -50,7 +50,7 @@ impl fmt::Display for ProcessId {
         let names = NAMES.take();
         let printed = match names.as_ref().and_then(|names| names.get(self.index())) {
             Some(name) => f.pad(name),
-            // The marks of a run name many processes, and formatting a number takes five times as long.
+            // Fast path: the marks of a run name many processes, and integer formatting is slow.
             None if self.0 < 10 && f.width().is_none() && !f.sign_plus() => {
                 f.write_str(&"0123456789"[self.index()..=self.index()])
             }

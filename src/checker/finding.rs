@@ -104,6 +104,8 @@ const fn cases(property: Property) -> &'static [Case] {
                 "A snapshot covers only committed entries (Raft §7)."),
             ("another configuration", "has a snapshot with the wrong configuration",
                 "A snapshot holds the configuration that is in force at its index (Raft §7)."),
+            ("no state machine wrote", "received an invalid snapshot",
+                "A follower assembles the chunks of a snapshot exactly as the leader sent them (Raft Figure 13)."),
             ("a snapshot", "has a snapshot that differs from the committed log", ""),
         ],
         Property::StateOrder => &[

@@ -3,7 +3,6 @@
 //! It observes the records next to the checks. Must not depend on steps, nor check anything. It keeps counts, open requests
 //! and the requests of steps, so that its size does not grow with the run.
 
-use crate::adapter::INVALID_SNAPSHOT;
 use seaworthy_checker::record::{Action, Hash64, MessageFacts, Note, Outcome, ReadKind, Record, Refusal};
 use seaworthy_scenario::{CallOutcome, OperationKind, ReadOutcome};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
@@ -247,7 +246,7 @@ impl RequestTracker {
             Note::Accepted { .. } => self.set_reply(process, NodeReply::Accepted),
             Note::Forwarded { .. } => self.set_reply(process, NodeReply::Forwarded),
             Note::Refused { why, .. } => self.set_reply(process, NodeReply::Refused(*why)),
-            Note::StorageFailed { what } if what.starts_with(INVALID_SNAPSHOT) => {
+            Note::StorageFailed { what } if what.starts_with(Note::INVALID_SNAPSHOT) => {
                 self.halted[node] = true;
                 self.invalid_snapshot.get_or_insert((stamp, process));
             }

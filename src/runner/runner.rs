@@ -226,8 +226,8 @@ impl Runner<'_> {
         self.check_received_snapshots()
     }
 
-    /// Fails if a node has stopped because of an invalid snapshot, also if a restart has repaired that. No fault damages a
-    /// message unnoticed, so the nodes have made it invalid. A node that stays stopped has failed the liveness check before.
+    /// Fails if a node stopped on an invalid snapshot, even if it restarted later. Corrupt messages are dropped, so only a bug
+    /// can cause this. It runs last, so that scenarios and capsules in which the node stays down still fail as they did.
     fn check_received_snapshots(&self) -> Result<(), Halt> {
         let property = Property::SnapshotConsistency;
         match self.sim.observer().requests.invalid_snapshot {

@@ -68,6 +68,9 @@ impl Words {
             Note::ReadAsked { read, kind } => format!("takes {} read {read}", kind.name()),
             Note::ReadReady { read, index } => format!("serves read {read} at {index}"),
             Note::ReadRefused { read } => format!("refuses read {read}"),
+            Note::StorageFailed { what } if what.starts_with(Note::INVALID_SNAPSHOT) => {
+                format!("stops: {}", inert(what, self.ascii))
+            }
             Note::StorageFailed { what } => format!("stops, disk: {}", inert(what, self.ascii)),
             Note::StorageCorrupt { what } => format!("does not start, disk: {}", inert(what, self.ascii)),
             Note::Mending { write, cut_bytes, repaired_frames } => {

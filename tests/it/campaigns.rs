@@ -151,9 +151,10 @@ fn killed_campaigns_can_be_resumed() {
     // Each chunk has a line, so some runs are left however fast the machine is.
     let lines = std::fs::read_to_string(&path).map_or(0, |results| results.lines().count());
     let runs = (seaworthy::campaign_results::CHUNK * lines as u64 + 100).to_string();
-    let rest = document(&[&["--runs", &runs], &resumable[..]].concat());
-    let whole = document(&["--runs", &runs, "--seed", "11"]);
-    assert_eq!((&rest["runs_done"], &rest["tally"]), (&whole["runs_done"], &whole["tally"]));
+    let mut rest = document(&[&["--runs", &runs], &resumable[..]].concat());
+    // The results remember that a million runs were planned.
+    assert_eq!(rest["holes"].as_array_mut().map(|holes| core::mem::take(holes).len()), Some(1));
+    assert_eq!(rest, document(&["--runs", &runs, "--seed", "11"]));
 }
 
 #[test]

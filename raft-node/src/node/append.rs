@@ -152,7 +152,7 @@ impl RaftNode {
         }
     }
 
-    // Inlined, so that the kind of result is known and the response is built in its place.
+    // Inlined, so that the kind of result is known and the response is built in place.
     #[inline(always)]
     pub(crate) fn respond(&mut self, to: NodeId, round: u64, result: AppendResult, out: &mut Outputs) {
         let (term, holds) = (self.hard_state.term, self.options.lease_reads && round != NO_ROUND);

@@ -139,7 +139,7 @@ impl Sender<'_> {
         };
         let to = self.members.ids()[position];
         if !matches!(content, Content::Entries) {
-            // Room first: then the heartbeat is built in its place.
+            // Reserve first, so that the heartbeat is built in place.
             make_room(out);
             return self.append(to, (prev, prev_term), Entries::None, out);
         }

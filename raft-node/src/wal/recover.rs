@@ -79,7 +79,7 @@ impl FrameNumbers {
 }
 
 impl Scan {
-    /// Reads the log, and returns the frames up to the first damaged one too. A frame in the wrong place counts as
+    /// Scans the log and decodes its frames up to the first damaged one. A frame in the wrong place counts as
     /// damaged.
     fn of_log(salt: u32, log: &[u8]) -> (Self, Vec<DecodedFrame>) {
         let mut decoded = Vec::with_capacity(32);

@@ -160,7 +160,7 @@ pub enum Note {
         /// The node's name for the read.
         read: u64,
     },
-    /// The node's disk failed, and the node has stopped.
+    /// The node has stopped, because its disk failed or it received an invalid snapshot ([`Note::INVALID_SNAPSHOT`]).
     StorageFailed {
         /// What failed, in a sentence.
         what: Box<str>,
@@ -333,6 +333,9 @@ const _: fn(&Note) = |note| {
 };
 
 impl Note {
+    /// The prefix of the reason in [`Note::StorageFailed`] when a node stops on an invalid snapshot.
+    pub const INVALID_SNAPSHOT: &str = "it received an invalid snapshot: ";
+
     /// Encodes the rare notes outside the hot path. The numbers continue those of `encode`.
     #[cold]
     #[inline(never)]

@@ -6,7 +6,7 @@ use crate::{
     Configuration, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node, NodeId, Report,
     Start, Term,
 };
-use raft_node::{AppendResult, Config, Entries, EntryKind, Input, Message, Output, Outputs, RaftNode};
+use raft_node::{AppendResult, Config, Entries, EntryKind, Input, Message, Output, Outputs, RaftNode, Write};
 
 /// The name of Seaworthy's own node.
 pub const BUILTIN: &str = "builtin";
@@ -33,8 +33,8 @@ const SENT: Message = Message::TimeoutNow { term: Term(0) };
 
 /// Sends a message of the outputs, and leaves one in its place that owns no memory.
 ///
-/// The two most frequent messages are built again from their fields. So the host knows their kind at compile time, and the
-/// processor need not wait for fresh stores as it does to copy a whole message.
+/// Rebuilds the two most frequent messages from their fields: the host then knows the variant at compile time, and no copy
+/// stalls on recent stores.
 #[inline(always)]
 fn send(to: NodeId, message: &mut Message, host: &mut impl Host<Message>) {
     match *message {
@@ -96,22 +96,23 @@ impl Builtin {
     /// Passes the outputs on. In place: outputs are large, and moving one costs as much as handling it.
     fn perform(&mut self, host: &mut impl Host<Message>) {
         // The frequent outputs are emptied while their variant is known.
-        let mut owns_memory = false;
+        let mut may_own_memory = false;
         for output in &mut self.outputs {
             match output {
                 Output::Send { to, message } => send(*to, message, host),
                 Output::Persist { write, .. } => {
                     let view = self.raft.view();
                     host.persist_from(write, (view.base, view.log));
-                    (write.log, write.snapshot) = (None, None);
+                    let Write { hard: _, snapshot, log, compact: _ } = write;
+                    (*snapshot, *log) = (None, None);
                 }
                 Output::RearmTimer(timer) => host.rearm_timer(*timer),
                 Output::Event(report) => {
                     host.report(report);
-                    if let Report::Appended { entries, .. } = report {
-                        *entries = Entries::None;
-                    } else {
-                        owns_memory |= matches!(report, Report::Membership { .. });
+                    match report {
+                        Report::Appended { first: _, entries } => *entries = Entries::None,
+                        Report::Committed(_) => {}
+                        _ => may_own_memory = true,
                     }
                 }
                 Output::Apply { index, entry } => {
@@ -125,16 +126,16 @@ impl Builtin {
                 Output::Forwarded { to } => host.forward(*to),
                 Output::Install { snapshot } => {
                     host.install(snapshot);
-                    owns_memory = true;
+                    may_own_memory = true;
                 }
                 Output::ReadReady { id, index } => host.serve_read(*id, *index),
                 Output::ReadRefused { id, .. } => host.refuse_read(*id),
             }
         }
-        if owns_memory {
+        if may_own_memory {
             self.outputs.clear();
         } else {
-            // To drop them would need a jump table for each.
+            // No output owns memory now, so skip the destructors.
             self.outputs.drain(..).for_each(core::mem::forget);
         }
     }

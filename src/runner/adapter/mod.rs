@@ -24,7 +24,6 @@ pub use recovered::{RecoveredState, recover_state};
 #[doc(hidden)]
 pub use recovered::{RecoveredState as Found, recover_state as found};
 pub use request::{Reading, Request};
-pub(crate) use server::INVALID_SNAPSHOT;
 pub use service::{ServiceOptions, bytes as snapshot_bytes, facts as snapshot_facts};
 pub use store::{LOG, SNAPSHOT, TAIL, files};
 

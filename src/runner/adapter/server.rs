@@ -15,9 +15,6 @@ use seaworthy_node::{
 use sim_core::{DiskView, Effects, Span, TimerId};
 use std::sync::Arc;
 
-/// How the reason begins if a node stops because it has received a snapshot that no state machine wrote.
-pub(crate) const INVALID_SNAPSHOT: &str = "it received an invalid snapshot: ";
-
 /// A server without its Raft node.
 #[derive(Clone, Debug, Hash)]
 pub(crate) struct Server {
@@ -243,7 +240,7 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
             Err(what) => {
                 notes::rare(
                     self.fx,
-                    Note::StorageFailed { what: format!("{INVALID_SNAPSHOT}{what}").into() },
+                    Note::StorageFailed { what: format!("{}{what}", Note::INVALID_SNAPSHOT).into() },
                 );
                 self.fx.stop();
             }

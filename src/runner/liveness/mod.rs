@@ -63,10 +63,11 @@ impl Runner<'_> {
                 if self.is_excused(&core, &refused) {
                     return Ok(());
                 }
-                // If liveness is waived, the run goes on only for the checks that remain.
-                let share = if self.is_waived(Property::Convergence) { 16 } else { 1 };
-                let usual = || Span::from_nanos(self.budget().nanos() / share).plus(stragglers);
-                let budget = live.within.unwrap_or_else(usual);
+                // If convergence is waived, the run goes on only for the remaining properties.
+                let divisor = if self.is_waived(Property::Convergence) { 16 } else { 1 };
+                let budget = live
+                    .within
+                    .unwrap_or_else(|| Span::from_nanos(self.budget().nanos() / divisor).plus(stragglers));
                 match self.check_progress(&core, &refused, budget) {
                     // Input that waited at a paused node may have contained a configuration that needs a node whose disk is
                     // corrupt. Nodes that stopped later are no excuse.
