@@ -75,6 +75,6 @@ fn the_examples_build_seaworthy_with_its_own_release_profile() {
     let mut shared = settings("examples/Cargo.toml");
     shared.retain(|line| !only_there.iter().any(|package| line.starts_with(package)));
     let mut own = settings("Cargo.toml");
-    own.retain(|line| !["proptest.", "regex-syntax."].iter().any(|package| line.starts_with(package)));
+    own.retain(|line| !line.starts_with("regex-syntax."));
     assert_eq!(shared, own);
 }
