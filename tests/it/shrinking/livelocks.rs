@@ -53,7 +53,7 @@ fn livelocks_caused_by_disks_get_the_lowest_event_limit() {
 /// If the disks alone cause the livelock, the minimal reproduction has initial disks and no steps.
 #[test]
 fn livelocks_caused_by_disks_have_no_steps() {
-    let shrink_failure = |bug: &str, (scenario, outcome): (Scenario, seaworthy::Outcome)| {
+    let shrink_failure = |bug: &str, (scenario, outcome): (Scenario, Outcome)| {
         assert_eq!(outcome.violation().map(|found| found.property), Some(Property::Convergence), "{bug}");
         let result = shrunk(&scenario, outcome.seed);
         assert_eq!(shrunk(&scenario, outcome.seed), result, "{bug}: shrinking is deterministic");
