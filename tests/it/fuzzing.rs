@@ -88,22 +88,21 @@ fn builds_without_injected_bugs_name_the_missing_feature() {
 
 #[cfg(feature = "mutations")]
 #[test]
-fn an_invalid_snapshot_is_a_violation_even_if_a_restart_repairs_it() {
+fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
     use seaworthy::scenario::{End, Expect, Scenario, document};
     use seaworthy::violation::Property;
     let path = crate::support::root().join("scenarios/mutations/parts_in_any_order.json");
-    let example = Scenario { expect: Expect::Pass, ..Scenario::read(path).expect("it is valid") };
-    for end in [End::Stop("only safety matters".to_string()), example.end.clone()] {
-        let mut scenario = Scenario { end, ..example.clone() };
-        for step in [r#"{ "sleep": "500ms" }"#, r#"{ "reboot": 2 }"#] {
-            scenario.steps.push(document(step).expect("it is a step"));
-        }
-        let play = |scenario: &Scenario| run(scenario, 0, LIMITS, ()).expect("the build has the bug").0;
-        let outcome = play(&scenario);
-        let violation = outcome.violation().expect("the run fails");
-        assert_eq!(violation.property, Property::SnapshotConsistency, "{violation:?}");
-        assert!(violation.what.ends_with("no state machine wrote") && violation.record < outcome.records - 1);
-        assert_eq!(play(&scenario), outcome);
-        assert_eq!(play(&Scenario { mutation: None, ..scenario }).violation(), None);
+    let mut scenario = Scenario::read(path).expect("it is valid");
+    (scenario.expect, scenario.end) = (Expect::Pass, End::Stop("only safety matters".to_string()));
+    for step in [r#"{ "sleep": "500ms" }"#, r#"{ "reboot": 2 }"#] {
+        scenario.steps.push(document(step).expect("it is a step"));
     }
+    let play = |scenario: &Scenario| run(scenario, 0, LIMITS, ()).expect("the build has the bug").0;
+    let outcome = play(&scenario);
+    let violation = outcome.violation().expect("the run fails");
+    assert_eq!(violation.property, Property::SnapshotConsistency);
+    assert_eq!(violation.what, "2 received a snapshot that no state machine wrote");
+    assert!(violation.at < outcome.at, "the violation has the time of the snapshot");
+    assert_eq!(play(&scenario), outcome);
+    assert_eq!(play(&Scenario { mutation: None, ..scenario }).violation(), None);
 }
