@@ -24,6 +24,8 @@ pub(crate) struct Server {
     pub(super) reads: Vec<(ReadId, Reader)>,
     pub(super) last_read: u64,
     last_write: PersistId,
+    /// The last index that was dropped from the log on disk when the server started.
+    pub(crate) base_at_start: u64,
     /// The term that the node reported last.
     pub(super) term: u64,
     pub(super) leads: bool,
@@ -94,6 +96,7 @@ impl Server {
             // Read ids are never reused after a restart: answers to old reads may still be on their way.
             last_read: u64::from(life - 1) << 32,
             last_write: PersistId(0),
+            base_at_start: durable.base.0.0,
             term: durable.hard.term.0,
             leads: false,
             is_guest: false,

@@ -3,6 +3,7 @@
 use super::calm::SPARE;
 use super::{Abort, Calm, require};
 use crate::{Cluster, state_of};
+use seaworthy_checker::cluster_state::LogState;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{RaftOptions, Step};
@@ -60,9 +61,11 @@ fn excess(
 ) -> Option<(&'static str, u64, u64)> {
     let (state, server) = (state_of(sim, node), sim.process(node)?.server()?);
     let keep = if compacts { options.snapshot_keep } else { u64::MAX };
+    // No record shows a compaction that reached the disk but was not confirmed before a crash.
+    let length = |log: &LogState| log.last_index().saturating_sub(log.base().max(server.base_at_start));
     let sizes = [
-        ("entries in memory after a snapshot", state.log.last_index() - state.log.base(), keep),
-        ("entries on disk after a snapshot", state.durable.log.last_index() - state.durable.log.base(), keep),
+        ("entries in memory after a snapshot", length(&state.log), keep),
+        ("entries on disk after a snapshot", length(&state.durable.log), keep),
         ("unanswered reads", server.waiting_reads() as u64, 0),
         ("sessions", server.machine().sessions() as u64, options.sessions_max.into()),
     ];

@@ -33,7 +33,7 @@ pub(super) struct NodeFacts {
     pub(super) priority: u32,
     /// Whether it has pre_vote and check_quorum.
     pub(super) is_guarded: bool,
-    /// Whether it is a leader.
+    /// Whether it is a leader, or a candidate, which may win with votes that it got before the healing.
     pub(super) leads: bool,
     /// Whether it can start from its disk.
     pub(super) boots: bool,

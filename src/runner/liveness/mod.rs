@@ -15,7 +15,7 @@ use crate::build::{differs, membership};
 use crate::place::Place;
 use crate::{Halt, Observers, Runner, all_nodes};
 use core::{Core, EVERY_NODE, NodeFacts, Survey};
-use seaworthy_checker::record::Members;
+use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::Property;
 use seaworthy_node::Difference;
 use seaworthy_scenario::{Connectivity, Core as Asked, End, Live};
@@ -169,7 +169,7 @@ impl Runner<'_> {
         let state = &self.sim.observer().judge.cluster().nodes[node.index()];
         let is_on_apply = differs(self.scenario, Difference::ConfigurationOnApply);
         if state.up {
-            facts.leads = state.leads();
+            facts.leads = state.leads() || state.role == Role::Candidate;
             facts.members = Arc::clone(&state.members);
             facts.members_index = state.members_index;
             facts.last = (state.log.last_term(), state.log.last_index());
