@@ -181,6 +181,12 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub fn mark(&mut self, text: impl Into<String>) {
         self.world.emit(&mut self.observer, Record::Marked { text: text.into() });
     }
+
+    /// Adds a [`Record::Marked`] whose text is only for readers. The digest includes the record but not its text, and the
+    /// text is formatted only if the observer is interested.
+    pub fn caption(&mut self, text: impl core::fmt::Display) {
+        self.world.emit_caption(&mut self.observer, &text);
+    }
 }
 
 /// # Reading results

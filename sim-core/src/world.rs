@@ -159,6 +159,18 @@ impl<P: Process> World<P> {
         self.notify(observer, stamp, record.owns_nothing(), record);
     }
 
+    /// Emits a mark whose text is not hashed.
+    pub(crate) fn emit_caption(&mut self, observer: DynObserver<'_, P>, text: &dyn core::fmt::Display) {
+        let stamp = self.begin_record();
+        if self.digest_on {
+            Record::<P::Facts, P::Note>::Marked { text: String::new() }.encode(&mut self.digest);
+            self.add_checkpoint(stamp);
+        }
+        if self.interest.has(RecordKind::Marked) {
+            self.notify(observer, stamp, false, Record::Marked { text: text.to_string() });
+        }
+    }
+
     /// Emits the record of a note. The note is hashed before it becomes part of the record, because here the compiler
     /// still knows its variant.
     #[inline(always)]

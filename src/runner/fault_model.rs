@@ -103,7 +103,7 @@ impl Runner<'_> {
                 self.waived.push((*property, because.to_string()));
             }
         }
-        self.annotate(format!("outside the fault model: {because}"));
+        self.annotate(format_args!("outside the fault model: {because}"));
     }
 
     fn waive_for_disks(&mut self, because: &str) {
@@ -194,7 +194,7 @@ impl Runner<'_> {
     pub(super) fn end_unless_waived(&mut self) -> Result<(), Halt> {
         match self.end() {
             Err(Halt::Failed(violation)) if self.is_waived(violation.property) => {
-                self.annotate(format!("waived: {}", violation.what));
+                self.annotate(format_args!("waived: {}", violation.what));
                 Ok(())
             }
             ended => ended,

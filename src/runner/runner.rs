@@ -177,8 +177,7 @@ impl Runner<'_> {
         if let Err(Halt::Failed(violation)) = &halted {
             // An expectation is not part of the cluster's records. Without this mark a run that fails by one would have the
             // digest of a run that passes.
-            let text = format!("{}: {}", violation.property, violation.what);
-            self.annotate(text);
+            self.sim.mark(format!("{}: {}", violation.property, violation.what));
         }
         let done = self.log.take().map(|log| log.done).unwrap_or_default();
         (self.outcome(halted.err()), done)

@@ -50,7 +50,7 @@ impl Runner<'_> {
         };
         for drill in drills.iter().flat_map(Drill::expanded) {
             calm.run.place = Place::named(format!("drill {drill}"));
-            calm.run.annotate(format!("drill: {drill}"));
+            calm.run.annotate(format_args!("drill: {drill}"));
             match calm.drill(*drill) {
                 Ok(()) => calm.run.drills_over += 1,
                 Err(Abort::Halt(halt)) => return Err(halt),
@@ -64,7 +64,7 @@ impl Runner<'_> {
     pub(crate) fn skip_drills(&mut self, drills: &[Drill], why: &str) {
         for drill in drills.iter().flat_map(Drill::expanded) {
             let text = format!("the drill `{drill}` was skipped: {why}");
-            self.annotate(text.clone());
+            self.annotate(&text);
             if !self.skipped_drills.contains(&text) {
                 self.skipped_drills.push(text);
             }

@@ -223,7 +223,7 @@ impl Runner<'_> {
             }
             self.stop_removed(core, &leadership, &mut stopped)?;
             if !is_calm {
-                self.annotate(format!(
+                self.annotate(format_args!(
                     "live: node {} leads term {}, all nodes agree",
                     leadership.leader, leadership.term
                 ));
@@ -231,7 +231,7 @@ impl Runner<'_> {
             }
             let until = since.after(long);
             if self.lasts_until(&leadership, until)? && self.become_quiet(&leadership, rest, rested)? {
-                self.annotate(format!(
+                self.annotate(format_args!(
                     "live: node {} leads term {}, all nodes agree and are quiet",
                     leadership.leader, leadership.term
                 ));
@@ -346,7 +346,7 @@ impl Runner<'_> {
         let gone: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| self.sim.is_up(*node)).filter(disturbs).collect();
         for process in gone.into_iter().filter(|_| !undisturbed) {
-            self.annotate(format!("end: stop node {process}, which was removed and does not know it"));
+            self.annotate(format_args!("end: stop node {process}, which was removed and does not know it"));
             self.inject(&Fault::Crash { process })?;
             stopped.push(process);
         }
@@ -356,7 +356,7 @@ impl Runner<'_> {
     /// Restarts a node that is in the configuration again.
     fn restart_needed(&mut self, process: ProcessId, stopped: &mut Vec<ProcessId>) -> Result<(), Halt> {
         stopped.retain(|node| *node != process);
-        self.annotate(format!("end: restart node {process}, which is in the configuration again"));
+        self.annotate(format_args!("end: restart node {process}, which is in the configuration again"));
         self.inject(&Fault::Restart { process })
     }
 

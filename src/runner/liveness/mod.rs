@@ -105,7 +105,7 @@ impl Runner<'_> {
     fn core(&mut self, live: &Live) -> Result<Core, Halt> {
         match live.core {
             Asked::All => {
-                self.annotate("end: heal everything, then check liveness".to_string());
+                self.annotate("end: heal everything, then check liveness");
                 Ok(self.survey().all_nodes())
             }
             Asked::Quorum(quorum) => {
@@ -118,7 +118,7 @@ impl Runner<'_> {
                 let shape = shape(core.connectivity);
                 self.healed_instead = healed_instead(&core, quorum.connectivity);
                 let instead = core.instead.map(|why| format!(" ({why})")).unwrap_or_default();
-                self.annotate(format!(
+                self.annotate(format_args!(
                     "end: heal {} over {shape}{instead}, then check liveness",
                     names.join(",")
                 ));
@@ -213,7 +213,7 @@ impl Runner<'_> {
     fn is_excused(&mut self, core: &Core, refused: &[ProcessId]) -> bool {
         let why = self.excuse(core, refused);
         if let Some(why) = &why {
-            self.annotate(format!("end: liveness is not checked: {why}"));
+            self.annotate(format_args!("end: liveness is not checked: {why}"));
         }
         self.excused = why;
         self.excused.is_some()

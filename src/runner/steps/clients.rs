@@ -84,7 +84,7 @@ impl Runner<'_> {
             processes.retain(|process| asked.contains(process));
         }
         let named = set.clients.as_ref().map_or_else(|| "all".to_string(), Target::to_string);
-        self.annotate(format!("{} {named}", step.verb().replace('_', " ")));
+        self.annotate(format_args!("{} {named}", super::verb(step)));
         for process in processes {
             self.sim.request(process, request());
         }
@@ -95,7 +95,7 @@ impl Runner<'_> {
         let done = Predicate::ClientsDone(ClientsDone { clients: awaited.clients.clone() });
         let deadline = self.sim.now().after(awaited.within);
         if self.advance_until(&done, deadline)? {
-            self.annotate("await clients: done".to_string());
+            self.annotate("await clients: done");
             return Ok(());
         }
         let why = self.evaluator().explain(&done).err().unwrap_or_default();
@@ -119,7 +119,7 @@ impl Runner<'_> {
         let whom = to.map_or_else(String::new, |to| format!(" to {to}"));
         let op = serde_json::to_string(&call.op).unwrap_or_default().replace('"', "");
         // Views know a client only by its number.
-        self.annotate(format!(
+        self.annotate(format_args!(
             "call by client {} ({}){whom}: {op}",
             client.0 - self.scenario.nodes,
             call.client

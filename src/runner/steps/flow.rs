@@ -28,12 +28,12 @@ impl Runner<'_> {
             Step::Pick(pick) => self.pick(step, pick),
             Step::Mark(name) => self.mark(name),
             Step::Note(text) => {
-                self.annotate(text.clone());
+                self.annotate(&text);
                 Ok(())
             }
             Step::Stop(stop) => {
                 let why = if stop.why.is_empty() { String::new() } else { format!(": {}", stop.why) };
-                self.annotate(format!("stop{why}"));
+                self.annotate(format_args!("stop{why}"));
                 Err(Halt::Stopped)
             }
             Step::Repeat(repeat) => self.repeat(repeat.times, &repeat.steps),
@@ -68,14 +68,14 @@ impl Runner<'_> {
                 return Err(self.unmet(format!("until {asked}: did not hold within {}: {why}", until.within)));
             }
         };
-        self.annotate(met("until", &text(&until.that), subject));
+        self.annotate(met("until", &until.that, subject));
         self.bind_result(until.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
     }
 
     fn assert(&mut self, assert: &Assert) -> Result<(), Halt> {
         match self.evaluator().explain(&assert.that) {
             Ok(subject) => {
-                self.annotate(met("assert", &text(&assert.that), subject));
+                self.annotate(met("assert", &assert.that, subject));
                 self.bind_result(assert.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
             }
             Err(why) => Err(self.unmet(format!("assert {}: {why}", text(&assert.that)))),
@@ -84,7 +84,7 @@ impl Runner<'_> {
 
     fn always(&mut self, always: &Always) -> Result<(), Halt> {
         let asked = text(&always.that);
-        self.annotate(format!("always {asked} for {}", always.during));
+        self.annotate(format_args!("always {asked} for {}", always.during));
         let broken = always.that.clone().negated();
         let deadline = self.sim.now().after(always.during);
         if self.advance_until(&broken, deadline)? {
@@ -128,7 +128,7 @@ impl Runner<'_> {
         self.draws(pick).shuffle(&mut nodes);
         nodes.truncate(count);
         nodes.sort_unstable();
-        self.annotate(format!("pick {}: {}", pick.name, listed(&nodes)));
+        self.annotate(format_args!("pick {}: {}", pick.name, listed(&nodes)));
         self.bind(&pick.name, nodes);
         Ok(())
     }
@@ -172,9 +172,9 @@ fn text(predicate: &Predicate) -> String {
     json.strip_prefix('{').and_then(|text| text.strip_suffix('}')).unwrap_or(&json).to_string()
 }
 
-fn met(verb: &str, asked: &str, subject: Option<ProcessId>) -> String {
-    match subject {
-        Some(node) => format!("{verb} {asked}: node {node}"),
-        None => format!("{verb} {asked}: yes"),
-    }
+fn met(verb: &str, asked: &Predicate, subject: Option<ProcessId>) -> impl core::fmt::Display {
+    super::Lazy(move || match subject {
+        Some(node) => format!("{verb} {}: node {node}", text(asked)),
+        None => format!("{verb} {}: yes", text(asked)),
+    })
 }

@@ -21,32 +21,32 @@ impl Runner<'_> {
             }
             Step::Cut(cut) => {
                 let (pairs, in_flight) = (self.ends(step, &cut.ends)?, cut.in_flight);
-                self.annotate_with(format_args!("cut {}{}", Arrows(&pairs), in_flight_note(in_flight)));
+                self.annotate(format_args!("cut {}{}", Arrows(&pairs), in_flight_note(in_flight)));
                 self.over(&pairs, |from, to| Fault::Cut { from, to, in_flight })
             }
             Step::Join(links) => {
                 let pairs = self.ends(step, &links.ends)?;
-                self.annotate_with(format_args!("join {}", Arrows(&pairs)));
+                self.annotate(format_args!("join {}", Arrows(&pairs)));
                 self.over(&pairs, |from, to| Fault::Restore { from, to })
             }
             Step::Partition(partition) => self.partition(step, partition),
             Step::Heal => {
-                self.annotate("heal".to_string());
+                self.annotate("heal");
                 self.inject(&Fault::Heal)
             }
             Step::Hold(hold) => {
                 let (pairs, capture) = (self.held(step, &hold.links)?, hold.capture);
-                self.annotate_with(format_args!("hold {}", Arrows(&pairs)));
+                self.annotate(format_args!("hold {}", Arrows(&pairs)));
                 self.over(&pairs, |from, to| Fault::Hold { from, to, capture })
             }
             Step::Release(held) => {
                 let pairs = self.held(step, &held.links)?;
-                self.annotate_with(format_args!("release {}", Arrows(&pairs)));
+                self.annotate(format_args!("release {}", Arrows(&pairs)));
                 self.over(&pairs, |from, to| Fault::Release { from, to })
             }
             Step::Clog(clog) => {
                 let pairs = self.pairs(step, &clog.from, &clog.to)?;
-                self.annotate_with(format_args!("clog {} for {}", Arrows(&pairs), clog.span));
+                self.annotate(format_args!("clog {} for {}", Arrows(&pairs), clog.span));
                 self.over(&pairs, |from, to| Fault::Clog { from, to, span: clog.span })
             }
             Step::SetLink(rule) => self.set_link(step, rule),
@@ -99,13 +99,13 @@ impl Runner<'_> {
         }
         let named: Vec<String> = groups.iter().map(|group| listed(group)).collect();
         let in_flight = partition.in_flight;
-        self.annotate_with(format_args!("partition {}{}", named.join(" | "), in_flight_note(in_flight)));
+        self.annotate(format_args!("partition {}{}", named.join(" | "), in_flight_note(in_flight)));
         self.inject(&Fault::Partition { groups, in_flight })
     }
 
     fn set_link(&mut self, step: &Step, rule: &LinkRule) -> Result<(), Halt> {
         let pairs = self.pairs(step, &rule.from, &rule.to)?;
-        self.annotate_with(format_args!("set link {}", Arrows(&pairs)));
+        self.annotate(format_args!("set link {}", Arrows(&pairs)));
         for (from, to) in pairs {
             let quality = rule.over(self.sim.quality(from, to));
             self.inject(&Fault::SetQuality { from, to, quality })?;

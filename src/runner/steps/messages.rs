@@ -89,7 +89,7 @@ impl Runner<'_> {
                 self.each(step, &nodes.nodes, "", |process| Fault::StopDropping { process })
             }
             Step::Pin(pin) => {
-                self.annotate(format!("pin {}", serde_json::to_string(pin).unwrap_or_default()));
+                self.annotate(format_args!("pin {}", serde_json::to_string(pin).unwrap_or_default()));
                 let links = match pin {
                     Pin::Message(message) => self.pairs(step, &message.from, &message.to)?,
                     Pin::ElectionTimeout(_) => Vec::new(),
@@ -99,7 +99,7 @@ impl Runner<'_> {
             }
             Step::Unpin(unpin) => match &unpin.of {
                 None => {
-                    self.annotate("unpin".to_string());
+                    self.annotate("unpin");
                     self.sim.unpin_all();
                     Ok(())
                 }
@@ -134,7 +134,7 @@ impl Runner<'_> {
         fault: impl Fn(Option<ProcessId>, Option<ProcessId>, Option<u8>) -> Fault,
     ) -> Result<(), Halt> {
         let matching = self.matching(step, which.from.as_ref(), which.to.as_ref(), which.kind)?;
-        self.annotate_with(format_args!("{} {matching}", step.verb().replace('_', " ")));
+        self.annotate(format_args!("{} {matching}", super::verb(step)));
         matching.ends().try_for_each(|(from, to)| self.inject(&fault(from, to, matching.kind)))
     }
 
@@ -144,7 +144,7 @@ impl Runner<'_> {
         let what = kind.map_or("message", |kind| MESSAGE_KINDS[usize::from(kind)]);
         let which = Which { term: one.term, nth: one.nth };
         let copy = if one.copy { "a copy of " } else { "" };
-        self.annotate_with(format_args!("deliver one {copy}{what}{which} {from}→{to}"));
+        self.annotate(format_args!("deliver one {copy}{what}{which} {from}→{to}"));
         let is_like_it = |id: &MessageId| kind.is_none_or(|kind| kind == id.kind);
         let Some(id) = self.message_to_deliver((from, to), |id| is_like_it(id) && which.has(id), is_like_it)
         else {
@@ -177,7 +177,7 @@ impl Runner<'_> {
                 (count, format!("{count} messages"))
             }
         };
-        self.annotate_with(format_args!("deliver {how} {matching}"));
+        self.annotate(format_args!("deliver {how} {matching}"));
         for _ in 0..count {
             let Some(id) = self.sim.oldest_held(|id| matching.has(id)) else { return Ok(()) };
             let MessageId { from, to, kind, .. } = id;

@@ -19,7 +19,7 @@ pub(super) use reads::read_kind;
 use crate::adapter::Request;
 use crate::request_tracker::NodeReply;
 use crate::{Halt, Runner};
-use core::fmt::{self, Write};
+use core::fmt;
 use seaworthy_checker::record::Refusal;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::Difference;
@@ -53,16 +53,9 @@ impl Runner<'_> {
         }
     }
 
-    /// Adds a mark to the record, for its readers.
-    pub(super) fn annotate(&mut self, text: String) {
-        self.sim.mark(text);
-    }
-
-    /// Adds the mark of a frequent step. `format!` would grow its text several times.
-    fn annotate_with(&mut self, parts: fmt::Arguments<'_>) {
-        let mut text = String::with_capacity(64);
-        text.write_fmt(parts).expect("a string takes any text");
-        self.annotate(text);
+    /// Adds a mark to the record, for its readers. Most runs have none, so pass a text that is not formatted yet.
+    pub(super) fn annotate(&mut self, text: impl fmt::Display) {
+        self.sim.caption(text);
     }
 
     pub(super) fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
@@ -77,10 +70,10 @@ impl Runner<'_> {
     /// Returns the nodes of a step, and marks the step in the record.
     fn annotate_step(&mut self, step: &Step, target: &Target, rest: &str) -> Result<Vec<ProcessId>, Halt> {
         let nodes = self.nodes(step, target)?;
-        let (verb, list) = (step.verb().replace('_', " "), Listed(&nodes));
+        let (verb, list) = (verb(step), Listed(&nodes));
         match target {
-            Target::Node(_) | Target::List(_) => self.annotate_with(format_args!("{verb} {list}{rest}")),
-            target => self.annotate_with(format_args!("{verb} {list} ({target}){rest}")),
+            Target::Node(_) | Target::List(_) => self.annotate(format_args!("{verb} {list}{rest}")),
+            target => self.annotate(format_args!("{verb} {list} ({target}){rest}")),
         }
         Ok(nodes)
     }
@@ -207,6 +200,20 @@ const fn reason(why: Refusal) -> &'static str {
         Refusal::NoCommitInTerm => "it has not committed an entry in its term",
         Refusal::BadChange => "the change is not possible",
         Refusal::Impossible => "the node or the snapshot that it needs does not exist",
+    }
+}
+
+/// Formats the verb of a step as words.
+fn verb(step: &Step) -> impl fmt::Display {
+    Lazy(|| step.verb().replace('_', " "))
+}
+
+/// A text that is built only when it is formatted.
+struct Lazy<F: Fn() -> String>(F);
+
+impl<F: Fn() -> String> fmt::Display for Lazy<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0())
     }
 }
 

@@ -85,11 +85,11 @@ impl Runner<'_> {
         };
         match crash.operation {
             OperationRef::Number(operation) => {
-                self.annotate(format!("crash at {process}, storage operation {operation}"));
+                self.annotate(format_args!("crash at {process}, storage operation {operation}"));
                 self.inject(&Fault::CrashAt { process, operation, when })
             }
             OperationRef::Coming(coming) => {
-                self.annotate(format!("crash at {process}, storage operation {coming} from now"));
+                self.annotate(format_args!("crash at {process}, storage operation {coming} from now"));
                 self.inject(&Fault::CrashAtComing { process, coming, when })
             }
         }

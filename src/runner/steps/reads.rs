@@ -26,7 +26,7 @@ impl Runner<'_> {
         if nodes.is_empty() && read.expect != ReadAnswer::Any {
             return Err(self.unmet(format!("no node matches `{}` now, so none answers", read.at)));
         }
-        self.annotate_with(format_args!("{} read at {}", kind.name(), Listed(&nodes)));
+        self.annotate(format_args!("{} read at {}", kind.name(), Listed(&nodes)));
         let key = read.key.as_ref().and_then(|key| self.memory.keys.get(key).copied());
         self.sim.observer_mut().requests.track_reads(true);
         for node in &nodes {
@@ -53,15 +53,18 @@ impl Runner<'_> {
     fn read_result(&mut self, node: ProcessId, read: &Read) -> Result<bool, Halt> {
         let followed = self.sim.observer().requests.tracked_reads();
         let end = followed.iter().find(|followed| followed.node == node).and_then(|followed| followed.end);
-        let (came, index, words) = match end {
-            Some(ReadResult::Served(index)) => {
-                (ReadAnswer::Served, Some(index), format!("served at index {index}"))
-            }
-            Some(ReadResult::Refused) => (ReadAnswer::Refused, None, "refused".to_string()),
-            None => (ReadAnswer::Unanswered, None, format!("not answered within {}", read.within)),
+        let (came, index) = match end {
+            Some(ReadResult::Served(index)) => (ReadAnswer::Served, Some(index)),
+            Some(ReadResult::Refused) => (ReadAnswer::Refused, None),
+            None => (ReadAnswer::Unanswered, None),
         };
+        let words = super::Lazy(|| match end {
+            Some(ReadResult::Served(index)) => format!("served at index {index}"),
+            Some(ReadResult::Refused) => "refused".to_string(),
+            None => format!("not answered within {}", read.within),
+        });
         let what = self.evaluator().value_read(node, read.key.as_ref()).filter(|_| index.is_some());
-        self.annotate_with(format_args!("read at {node}: {words}{}", what.unwrap_or_default()));
+        self.annotate(format_args!("read at {node}: {words}{}", what.unwrap_or_default()));
         let unmet = |what: String| Err(self.failed(Property::Expectation, Some(node), what));
         if read.expect != ReadAnswer::Any && read.expect != came {
             return unmet(format!("the read at node {node} was {words}"));
