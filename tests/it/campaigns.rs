@@ -136,7 +136,11 @@ fn killed_campaigns_can_be_resumed() {
     let path = new_file("sigkill.ndjson");
     let name = path.to_str().expect("the path is UTF-8");
     let resumable = ["--seed", "11", "--jobs", "2", "--results", name];
-    for millis in [200, 400, 600] {
+    let lines = || std::fs::read_to_string(&path).map_or(0, |results| results.lines().count());
+    let sleep = |millis| std::thread::sleep(core::time::Duration::from_millis(millis));
+    for millis in [0, 50, 150] {
+        // The first two lines are no chunks.
+        let before = lines().max(2);
         let mut child = program()
             .args(["fuzz", "--runs", "1000000"])
             .args(resumable)
@@ -144,13 +148,17 @@ fn killed_campaigns_can_be_resumed() {
             .stderr(std::process::Stdio::null())
             .spawn()
             .expect("the program starts");
-        std::thread::sleep(core::time::Duration::from_millis(millis));
+        let has_written = (0..6_000).any(|_| {
+            sleep(10);
+            lines() > before
+        });
+        sleep(millis);
         let _ = child.kill();
         let _ = child.wait();
+        assert!(has_written, "there is no new chunk after a minute");
     }
     // Each chunk has a line, so some runs are left however fast the machine is.
-    let lines = std::fs::read_to_string(&path).map_or(0, |results| results.lines().count());
-    let runs = (seaworthy::campaign_results::CHUNK * lines as u64 + 100).to_string();
+    let runs = (seaworthy::campaign_results::CHUNK * lines() as u64 + 100).to_string();
     let mut rest = document(&[&["--runs", &runs], &resumable[..]].concat());
     // The results remember that a million runs were planned.
     assert_eq!(rest["holes"].as_array_mut().map(|holes| core::mem::take(holes).len()), Some(1));
