@@ -134,3 +134,16 @@ fn misdirected_writes_that_leave_no_trace_waive_most_properties() {
         assert_eq!((outcome.verdict, outcome.voided), (Verdict::Passed, vec![]), "one copy is intact: {one}");
     }
 }
+
+#[cfg(feature = "mutations")]
+#[test]
+fn a_run_waits_much_less_for_convergence_that_is_waived() {
+    let leaderless = |steps: &str| {
+        play(&format!(r#""mutation": "equal_log_refused", "steps": [{{ "sleep": "1s" }}{steps}]"#))
+    };
+    let (checked, waived) = (leaderless(""), leaderless(r#", { "crash": 0 }, { "wipe": 0 }"#));
+    assert_eq!(checked.violation().map(|found| found.property), Some(Property::Convergence));
+    assert_eq!(waived.violation(), None);
+    let share = checked.at.nanos() / waived.at.nanos();
+    assert!((12..=16).contains(&share), "{} against {}", waived.at, checked.at);
+}
