@@ -158,3 +158,15 @@ fn a_probe_finds_a_failure_next_to_a_run_that_passes() {
     assert_eq!((property(&scenario), property(&found)), (None, Some(Property::Durability)));
     assert_eq!(probed(seed).as_ref(), Some(&found));
 }
+
+#[cfg(feature = "mutations")]
+#[test]
+fn an_invalid_snapshot_is_found_although_its_node_only_stops() {
+    let here = directory("snapshot");
+    std::fs::copy(root().join("scenarios/mutations/parts_in_any_order.json"), here.join("chunks.json"))
+        .unwrap();
+    let command =
+        "explore chunks.json --at-step 11 --depth 6 --interventions 1 --vary duplicates --save found.json";
+    let printed = seaworthy(&here, command, 1);
+    assert!(printed.contains("FAIL snapshot_consistency"), "{printed}");
+}

@@ -177,7 +177,7 @@ impl Runner<'_> {
         played: Result<(), Halt>,
         reaches_client: bool,
     ) -> Result<(), Violation> {
-        if let Err(Halt::Failed(violation)) = played {
+        if let Err(Halt::Failed(violation)) = played.and_then(|()| self.check_received_snapshots()) {
             return Err(violation);
         }
         let now = self.now();
