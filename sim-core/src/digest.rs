@@ -74,6 +74,14 @@ impl Digest {
         self.b = b.rotate_left(32) ^ self.a;
     }
 
+    /// Adds two words to the next [`Self::pair`], which must follow. This is faster than a pair of their own, because the
+    /// multiplications do not wait for the state. They spread the words, so that no small change of that pair cancels them.
+    #[inline]
+    pub(crate) const fn before_pair(&mut self, first: u64, second: u64) {
+        self.a = self.a.wrapping_add(first.wrapping_mul(LANE_B));
+        self.b = self.b.wrapping_add(second.wrapping_mul(LANE_A));
+    }
+
     /// Hashes a text like [`Self::bytes`].
     pub fn text(&mut self, text: &str) {
         self.bytes(text.as_bytes());
@@ -216,6 +224,18 @@ mod tests {
                 assert!(seen.insert(of(&words)), "word {place} bit {bit}");
             }
         }
+    }
+
+    #[test]
+    fn small_words_before_a_pair_do_not_cancel_those_of_the_pair() {
+        let hash = |number: u64| {
+            let [first, second, third, fourth] = [0, 4, 8, 12].map(|shift| number >> shift & 15);
+            let mut digest = Digest::new();
+            digest.before_pair(first, second);
+            digest.pair(third, fourth);
+            digest.value()
+        };
+        assert_eq!((0..1 << 16).map(hash).collect::<std::collections::BTreeSet<u64>>().len(), 1 << 16);
     }
 
     #[test]

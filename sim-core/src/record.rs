@@ -404,14 +404,14 @@ impl Encode for MessageId {
 /// Hashes a record that has only the ID of a message.
 #[inline]
 pub(crate) fn encode_message_record(kind: RecordKind, id: &MessageId, digest: &mut Digest) {
-    digest.word(kind as u64);
+    digest.before_pair(kind as u64, 0);
     id.encode(digest);
 }
 
 /// Hashes the record of a message that is sent.
 #[inline(always)]
 pub(crate) fn encode_sent(id: &MessageId, facts: &impl Encode, bytes: u32, digest: &mut Digest) {
-    digest.word(RecordKind::Sent as u64 | u64::from(bytes) << 8);
+    digest.before_pair(RecordKind::Sent as u64 | u64::from(bytes) << 8, 0);
     id.encode(digest);
     facts.encode(digest);
 }

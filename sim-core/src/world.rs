@@ -230,7 +230,7 @@ impl<P: Process> World<P> {
         self.records += 1;
         let stamp = Stamp { number: self.records, at: self.now };
         if self.digest_on {
-            self.digest.word(stamp.at.nanos());
+            self.digest.before_pair(0, stamp.at.nanos());
         }
         stamp
     }

@@ -5,7 +5,7 @@ use seaworthy_runner::explore::probe;
 use seaworthy_scenario::Scenario;
 
 /// The states of a search in the portfolio, and with `--strategy explore`. Seven cost about as much as a run.
-const STATES: [u32; 2] = [40, 400];
+const STATES: [u32; 2] = [25, 400];
 
 /// Draws a short run with few messages in flight, so that a small budget covers several events.
 pub(super) fn draw(seed: u64) -> Scenario {

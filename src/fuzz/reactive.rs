@@ -50,7 +50,7 @@ pub(super) fn draw(seed: u64) -> Scenario {
     for later in (0..stream.between(2, 4)).rev() {
         // Some liveness checks begin in the middle of a chain.
         let stop_after = (later == 0 && stream.coin()).then(|| stream.span(MS(5), MS(400)));
-        let length = *stream.pick(&[1, 2, 3, 4, 5]);
+        let length = [1, 2, 3, 4, 5][stream.weighted(&[3, 3, 2, 1, 1])];
         scenario.steps.push(Step::Provoke(Provoke {
             length,
             on: on.clone(),

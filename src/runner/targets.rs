@@ -30,10 +30,13 @@ impl Evaluator<'_> {
         Ok(match target {
             Target::Node(number) => vec![ProcessId(*number)],
             Target::List(items) => {
-                let mut nodes = Vec::new();
+                let mut nodes = Vec::with_capacity(items.len());
                 let mut draws = draws;
                 for item in items {
-                    nodes.extend(self.collect(item, draws.as_deref_mut())?);
+                    match item {
+                        Target::Node(number) => nodes.push(ProcessId(*number)),
+                        item => nodes.extend(self.collect(item, draws.as_deref_mut())?),
+                    }
                 }
                 nodes
             }

@@ -63,7 +63,7 @@ fn saved_branches_end_as_in_the_debugger() {
 #[test]
 fn capsules_open_at_the_minimal_reproduction_or_the_whole_run() {
     // A capsule of this version, so that the numbers of its records still hold.
-    let name = "tests/capsules/durable_vote-ffa04e7a7898d217.json";
+    let name = "tests/capsules/durable_vote-c1cc70e08730525c.json";
     let capsule = std::fs::read_to_string(root().join(name)).expect("the file exists");
     let capsule: serde_json::Value = serde_json::from_str(&capsule).expect("it is JSON");
     for (args, violation) in

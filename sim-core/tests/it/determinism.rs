@@ -35,6 +35,24 @@ fn play(sim: &mut Sim, plan: &FaultPlan) {
     sim.run_until(at(4_000));
 }
 
+#[test]
+fn a_caption_counts_in_the_digest_but_its_text_is_only_for_observers() {
+    struct Unread;
+    impl core::fmt::Display for Unread {
+        fn fmt(&self, _: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+            panic!("no observer reads this")
+        }
+    }
+    let mut watched = crate::common::start(&rough(), &config(), 1);
+    let mut unwatched: Simulation<Beater> = Simulation::new(&rough(), config(), 1, ());
+    unwatched.boot_all();
+    watched.caption(format_args!("step {}", 1));
+    assert_ne!(watched.digest(), unwatched.digest());
+    unwatched.caption(Unread);
+    assert_eq!((watched.digest(), watched.records()), (unwatched.digest(), unwatched.records()));
+    assert!(matches!(watched.observer().last(), Some((_, Record::Marked { text })) if text == "step 1"));
+}
+
 fn stormy(seed: u64) -> Sim {
     let mut sim = crate::common::start(&rough(), &config(), seed);
     play(&mut sim, &plan(seed));

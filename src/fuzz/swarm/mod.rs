@@ -100,7 +100,7 @@ impl Features {
 /// Draws a cluster with its options, links, disks, clocks, clients and configuration. Nothing happens in it yet.
 pub(crate) fn cluster(seed: u64, features: Features) -> Scenario {
     let mut size = stream_for(seed, "size");
-    let nodes = [1, 2, 3, 4, 5, 7][size.weighted(&[1, 3, 44, 6, 42, 4])];
+    let nodes = [1, 2, 3, 4, 5, 7][size.weighted(&[1, 3, 54, 6, 33, 3])];
     let mut scenario = Scenario::new("fuzz", nodes);
     scenario.seed = seaworthy_scenario::Seed(seed);
     options::draw(&mut stream_for(seed, "options"), features, &mut scenario);

@@ -18,30 +18,20 @@ impl Chain<'_, '_> {
     /// Holds back messages of an operation while other things happen to their receiver. Then it may repeat the
     /// operation, and usually delivers the old messages.
     pub(super) fn old_message(&mut self) -> Triggered {
-        let among = |fits: &dyn Fn(&Trigger) -> bool, otherwise| {
-            let fitting: Vec<Trigger> = self.triggers.iter().copied().filter(fits).collect();
-            if fitting.is_empty() { vec![otherwise] } else { fitting }
-        };
-        let exchanges = among(&|one| EXCHANGES.contains(one), Trigger::Write);
-        let others = among(
-            &|one| ![Trigger::OldMessage, Trigger::Write, Trigger::Read].contains(one),
-            Trigger::NewLeader,
-        );
+        let exchanges = self.triggers_among(|one| EXCHANGES.contains(one), Trigger::Write);
         let operation = *self.draws.pick(&exchanges);
         let Some(involved @ Involved { node, .. }) = self.trigger(operation)? else { return Ok(None) };
         let newest = self.newest_of(node).filter(|id| id.to.0 < self.run.scenario.nodes);
         let (Some(id), has_led) = (newest, self.state(node).leads()) else { return Ok(Some(involved)) };
-        let reaction = if self.one_in(4) { Reaction::Duplicate } else { Reaction::Delay };
-        self.react(reaction, node)?;
+        // Most operations end the term, and the receiver then ignores the old message without looking at its contents.
+        let keeps_term = self.one_in(3);
+        let duplicates = self.draws.below(4) < if keeps_term { 3 } else { 1 };
+        self.react(if duplicates { Reaction::Duplicate } else { Reaction::Delay }, node)?;
         self.focus = id.to;
-        for _ in 0..=self.draws.weighted(&[3, 1]) {
-            let other = *self.draws.pick(&others);
-            self.trigger(other)?;
-            self.sleep(self.round_trip)?;
-            if let Some(leader) = self.leader().filter(|_| !self.one_in(3)) {
-                self.write(leader, 1)?;
-                self.sleep(self.round_trip)?;
-            }
+        if keeps_term {
+            self.advance_log(id.to)?;
+        } else {
+            self.other_operations()?;
         }
         if self.draws.coin() {
             self.focus = node;
@@ -56,6 +46,42 @@ impl Chain<'_, '_> {
             self.react(Reaction::Deliver, id.to)?;
         }
         Ok(Some(Involved { node, peer: id.to }))
+    }
+
+    /// Returns the triggers of this chain that fit, or else `otherwise`.
+    fn triggers_among(&self, fits: impl Fn(&Trigger) -> bool, otherwise: Trigger) -> Vec<Trigger> {
+        let fitting: Vec<Trigger> = self.triggers.iter().copied().filter(fits).collect();
+        if fitting.is_empty() { vec![otherwise] } else { fitting }
+    }
+
+    /// Commits some commands, and compacts the log of `node` if this chain has snapshots.
+    fn advance_log(&mut self, node: ProcessId) -> Result<(), Halt> {
+        self.sleep(self.round_trip)?;
+        for _ in 0..self.draws.between(1, 2) {
+            let Some(leader) = self.leader() else { break };
+            self.write(leader, 3)?;
+            self.sleep(self.round_trip.times(2))?;
+        }
+        if self.triggers.contains(&Trigger::Snapshot) {
+            self.compact(&[node])?;
+        }
+        Ok(())
+    }
+
+    /// Runs one or two operations that are more than a write or a read, most of them with a write afterwards.
+    fn other_operations(&mut self) -> Result<(), Halt> {
+        let is_other = |one: &Trigger| ![Trigger::OldMessage, Trigger::Write, Trigger::Read].contains(one);
+        let others = self.triggers_among(is_other, Trigger::NewLeader);
+        for _ in 0..=self.draws.weighted(&[3, 1]) {
+            let other = *self.draws.pick(&others);
+            self.trigger(other)?;
+            self.sleep(self.round_trip)?;
+            if let Some(leader) = self.leader().filter(|_| !self.one_in(3)) {
+                self.write(leader, 1)?;
+                self.sleep(self.round_trip)?;
+            }
+        }
+        Ok(())
     }
 
     fn newest_of(&self, node: ProcessId) -> Option<MessageId> {

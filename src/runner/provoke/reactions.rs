@@ -105,12 +105,16 @@ impl Chain<'_, '_> {
                     Step::Release(HeldLinks { links }),
                 )?;
             } else {
-                let (ends, in_flight) =
-                    (Ends::OneWay { from, to }, if capture { InFlight::Drop } else { InFlight::Keep });
-                self.fault(&Step::Cut(Cut { ends: ends.clone(), in_flight }), Step::Join(Links { ends }))?;
+                self.cut(from, to, if capture { InFlight::Drop } else { InFlight::Keep })?;
             }
         }
         Ok(true)
+    }
+
+    /// Cuts links in one direction.
+    pub(super) fn cut(&mut self, from: Target, to: Target, in_flight: InFlight) -> Result<bool, Halt> {
+        let ends = Ends::OneWay { from, to };
+        self.fault(&Step::Cut(Cut { ends: ends.clone(), in_flight }), Step::Join(Links { ends }))
     }
 
     /// Makes nodes take a snapshot, and compact their logs once it is durable.

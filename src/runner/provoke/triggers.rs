@@ -10,7 +10,7 @@ use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_scenario::{
     Answer, Change, LeaveJoint, MemberChange, MemberChanges, Reaction, Step, Transfer, Transition, Trigger,
 };
-use sim_core::{MessageId, ProcessId, Span};
+use sim_core::{InFlight, MessageId, ProcessId, Span};
 
 /// A point in an operation.
 #[derive(Clone, Copy)]
@@ -57,7 +57,11 @@ impl Chain<'_, '_> {
 
     /// Waits for one of the stages of an operation of `node`, or until that seems not to come.
     fn reach(&mut self, node: ProcessId, stages: &[Stage]) -> Triggered {
-        let (limit, mut peer) = (self.round_trip.times(3), self.any_node());
+        self.reach_within(self.round_trip.times(3), node, stages)
+    }
+
+    fn reach_within(&mut self, limit: Span, node: ProcessId, stages: &[Stage]) -> Triggered {
+        let mut peer = self.any_node();
         let before = (committed(&self.run.sim), elections(&self.run.sim));
         match *self.draws.pick(stages) {
             Begun => false,
@@ -174,7 +178,12 @@ impl Chain<'_, '_> {
         let others = self.nodes(|node| node != leader && self.state(leader).members.contains(node));
         let Some(node) = self.one_of(&others) else { return Ok(None) };
         let faults = self.repairs.len();
-        self.separate(&[node], [true, false])?;
+        // Entries that are only held arrive in the end, and then the follower needs no snapshot.
+        if self.one_in(8) {
+            self.separate(&[node], [true, false])?;
+        } else {
+            self.cut(target(&self.nodes(|other| other != node)), target(&[node]), InFlight::Keep)?;
+        }
         self.write(leader, 3)?;
         let last = self.state(leader).log.last_index();
         self.wait(self.round_trip.times(3), &|sim| state_of(sim, leader).applied >= last)?;
@@ -188,7 +197,9 @@ impl Chain<'_, '_> {
             return Ok(None);
         }
         self.write(leader, 1)?;
-        self.reach(node, &[Sent("InstallSnapshot"), Sent("InstallSnapshotResponse")])
+        // The leader may notice only with its next heartbeat what the follower lacks.
+        let limit = self.round_trip.times(3).plus(self.run.scenario.raft.heartbeat);
+        self.reach_within(limit, node, &[Sent("InstallSnapshot"), Sent("InstallSnapshotResponse")])
     }
 
     /// Gives up to three nodes another part in the configuration, or leaves a joint one.
