@@ -152,7 +152,8 @@ pub enum Record<F, N> {
         /// The fault.
         fault: Fault,
     },
-    /// The caller added a mark ([`Simulation::mark`](crate::Simulation::mark)).
+    /// The caller added a mark ([`Simulation::mark`](crate::Simulation::mark) or
+    /// [`Simulation::caption`](crate::Simulation::caption)).
     Marked {
         /// The text of the mark.
         text: String,

@@ -226,7 +226,7 @@ impl Runner<'_> {
     }
 
     /// Fails if a node stopped on an invalid snapshot, even if it restarted later. Corrupt messages are dropped, so only a bug
-    /// can cause this. It runs last, so that scenarios and capsules in which the node stays down still fail as they did.
+    /// can cause this. A run checks it last, so that scenarios and capsules in which the node stays down fail as they did.
     pub(crate) fn check_received_snapshots(&self) -> Result<(), Halt> {
         let property = Property::SnapshotConsistency;
         match self.sim.observer().requests.invalid_snapshot {

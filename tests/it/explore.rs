@@ -169,4 +169,11 @@ fn an_invalid_snapshot_is_found_although_its_node_only_stops() {
         "explore chunks.json --at-step 11 --depth 6 --interventions 1 --vary duplicates --save found.json";
     let printed = seaworthy(&here, command, 1);
     assert!(printed.contains("FAIL snapshot_consistency"), "{printed}");
+    // The run goes on after such a violation, but its later moments are no start states.
+    let mut found = Scenario::read(here.join("found.json")).unwrap();
+    found.steps.push(seaworthy::scenario::document(r#"{ "mark": "late" }"#).unwrap());
+    let course = Course::of(&found, 0, fuzz::LIMITS).unwrap();
+    assert_eq!(course.violation.as_ref().map(|found| found.property), Some(Property::SnapshotConsistency));
+    assert_eq!(course.at_mark("late"), None);
+    assert!(course.dangerous(100).iter().all(|start| start.at <= course.ended()));
 }

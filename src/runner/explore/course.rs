@@ -72,8 +72,24 @@ impl<'s> Course<'s> {
             Err(Halt::Failed(violation)) => Some(violation),
             _ => runner.sim.observer().judge.violations().first().cloned(),
         };
+        let snapshots = runner.check_received_snapshots();
         drop(runner);
-        Ok(Self { scenario, seed, begun, ended: end.at, dangers, violation })
+        let mut course = Self { scenario, seed, begun, ended: end.at, dangers, violation };
+        if let Err(Halt::Failed(invalid)) = snapshots {
+            course.end_at(invalid);
+        }
+        Ok(course)
+    }
+
+    /// Forgets the moments after a violation that did not stop the run.
+    fn end_at(&mut self, violation: Violation) {
+        let before = self.begun.partition_point(|begun| begun.after.number < violation.record);
+        self.begun.truncate(before.max(1));
+        self.dangers.0.retain(|_, sightings| {
+            sightings.retain(|(stamp, _)| stamp.at < violation.at);
+            !sightings.is_empty()
+        });
+        (self.ended, self.violation) = (violation.at, Some(violation));
     }
 
     /// Returns when the steps ended.

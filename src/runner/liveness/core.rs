@@ -34,7 +34,7 @@ pub(super) struct NodeFacts {
     /// Whether it has pre_vote and check_quorum.
     pub(super) is_guarded: bool,
     /// Whether it is a leader, or a candidate, which may win with votes that it got before the healing.
-    pub(super) leads: bool,
+    pub(super) may_lead: bool,
     /// Whether it can start from its disk.
     pub(super) boots: bool,
 }
@@ -116,9 +116,9 @@ impl Survey {
     /// A current leader that could not be elected over these links steps down once check_quorum notices. Until then it
     /// replicates its entries, and a node that lacks them cannot win any more. So such a leader may be linked only with the
     /// node that is to win without it (the heir), and the heir must already have all of its entries, above all its
-    /// configuration. No other node may win an election and disrupt the heir.
+    /// configuration. No other node may win an election and disrupt the heir. A candidate counts as a leader here.
     fn can_progress_over_links(&self, core: &Core) -> bool {
-        let leaders = core.nodes.iter().copied().filter(|node| self.facts(*node).leads);
+        let leaders = core.nodes.iter().copied().filter(|node| self.facts(*node).may_lead);
         let deposed: Vec<ProcessId> = leaders.filter(|node| !self.can_lead(*node, core, &[])).collect();
         if core.nodes.iter().any(|node| !deposed.contains(node) && self.would_disrupt(*node, core)) {
             return false;
@@ -156,7 +156,7 @@ impl Survey {
     fn is_harmless(&self, node: ProcessId, core: &[ProcessId]) -> bool {
         let facts = self.facts(node);
         let mut later = facts.configurations().filter(|(index, _)| *index > self.committed);
-        !facts.leads || later.all(|(_, members)| members.is_quorum(|one| core.contains(&one)))
+        !facts.may_lead || later.all(|(_, members)| members.is_quorum(|one| core.contains(&one)))
     }
 
     /// Returns a core of all nodes with all links.

@@ -163,13 +163,13 @@ impl Runner<'_> {
             last: (0, 0),
             priority: raft.priority,
             is_guarded: raft.pre_vote && raft.check_quorum,
-            leads: false,
+            may_lead: false,
             boots: true,
         };
         let state = &self.sim.observer().judge.cluster().nodes[node.index()];
         let is_on_apply = differs(self.scenario, Difference::ConfigurationOnApply);
         if state.up {
-            facts.leads = state.leads() || state.role == Role::Candidate;
+            facts.may_lead = state.leads() || state.role == Role::Candidate;
             facts.members = Arc::clone(&state.members);
             facts.members_index = state.members_index;
             facts.last = (state.log.last_term(), state.log.last_index());

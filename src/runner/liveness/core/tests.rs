@@ -20,7 +20,7 @@ fn cluster(lasts: &[(u64, u64)]) -> Survey {
         last: *last,
         priority: 0,
         is_guarded: true,
-        leads: false,
+        may_lead: false,
         boots: true,
     };
     Survey { nodes: lasts.iter().map(facts).collect(), committed: 0, settled: vec![members.clone()] }
@@ -100,7 +100,7 @@ fn over_a_bridge_a_chain_or_a_ring_some_node_reaches_a_quorum() {
 #[test]
 fn a_current_leader_is_linked_with_a_quorum_or_with_all() {
     let mut led = cluster(&[(1, 5); 5]);
-    led.nodes[2].leads = true;
+    led.nodes[2].may_lead = true;
     for core in draws(&led, Connectivity::Chain).iter().filter(|core| core.contains(ProcessId(2))) {
         let reach = core.neighbours(ProcessId(2)).count();
         assert!(reach >= 3, "{core:?}");
@@ -110,7 +110,7 @@ fn a_current_leader_is_linked_with_a_quorum_or_with_all() {
 #[test]
 fn a_leader_at_the_end_of_a_bridge_is_allowed_if_the_middle_can_win_without_it() {
     let mut led = cluster(&[(1, 5); 5]);
-    led.nodes[2].leads = true;
+    led.nodes[2].may_lead = true;
     let at_an_end = |core: &&Core| core.contains(ProcessId(2)) && core.neighbours(ProcessId(2)).count() == 2;
     let cores = draws(&led, Connectivity::Bridge);
     assert!(cores.iter().filter(at_an_end).count() > 10);
@@ -209,7 +209,7 @@ fn a_leader_outside_sends_the_core_no_configuration_without_a_quorum_in_it() {
     };
     // A node that does not lead only sends vote requests.
     assert!(links_from_outside(&led) > 10);
-    led.nodes[2].leads = true;
+    led.nodes[2].may_lead = true;
     assert_eq!(links_from_outside(&led), 0);
     // A committed configuration does no harm, nor one of which the core has a quorum.
     led.nodes[2].members_index = 1;
