@@ -139,7 +139,7 @@ fn misdirected_writes_that_leave_no_trace_waive_most_properties() {
 #[test]
 fn a_run_waits_much_less_for_convergence_that_is_waived() {
     let leaderless = |steps: &str| {
-        play(&format!(r#""mutation": "equal_log_refused", "steps": [{{ "sleep": "1s" }}{steps}]"#))
+        play(&scenario(&format!(r#""mutation": "equal_log_refused", "steps": [{{ "sleep": "1s" }}{steps}]"#)))
     };
     let (checked, waived) = (leaderless(""), leaderless(r#", { "crash": 0 }, { "wipe": 0 }"#));
     assert_eq!(checked.violation().map(|found| found.property), Some(Property::Convergence));
