@@ -28,7 +28,7 @@ impl Runner<'_> {
             Step::Pick(pick) => self.pick(step, pick),
             Step::Mark(name) => self.mark(name),
             Step::Note(text) => {
-                self.annotate(&text);
+                self.annotate(text);
                 Ok(())
             }
             Step::Stop(stop) => {
