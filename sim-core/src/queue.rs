@@ -65,13 +65,14 @@ impl Queue {
         }
         // Most new keys are due soon, so few others must move.
         self.near.push(key);
-        let near = &mut self.near[..];
-        let mut place = near.len() - 1;
-        while place > 0 && near[place - 1] < key {
-            near[place] = near[place - 1];
-            place -= 1;
+        let mut keys = self.near.iter_mut().rev();
+        if let Some(mut gap) = keys.next() {
+            for earlier in keys.take_while(|other| **other < key) {
+                *gap = *earlier;
+                gap = earlier;
+            }
+            *gap = key;
         }
-        near[place] = key;
         if self.near.len() > NEAR_MAX {
             self.spill();
         }
