@@ -33,10 +33,7 @@ impl Evaluator<'_> {
                 let mut nodes = Vec::with_capacity(items.len());
                 let mut draws = draws;
                 for item in items {
-                    match item {
-                        Target::Node(number) => nodes.push(ProcessId(*number)),
-                        item => nodes.extend(self.collect(item, draws.as_deref_mut())?),
-                    }
+                    nodes.extend(self.collect(item, draws.as_deref_mut())?);
                 }
                 nodes
             }
