@@ -91,4 +91,4 @@ pub use seaworthy_checker::{foreign, mirror};
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and digests of other versions
 /// are recognized.
-pub const SIM_VERSION: u32 = 13;
+pub const SIM_VERSION: u32 = 14;

@@ -172,6 +172,7 @@ impl Cluster {
                 | Note::StorageFailed { .. }
                 | Note::StorageCorrupt { .. }
                 | Note::Mending { .. }
+                | Note::RecoveredBase { .. }
                 | Note::AwaitsSession { .. }
                 | Note::Submitted { .. }
                 | Note::Call(_)

@@ -118,6 +118,7 @@ const fn is_worth(note: &Note) -> bool {
         Note::Persist { .. }
         | Note::PersistSnapshot { .. }
         | Note::PersistCompacted { .. }
+        | Note::RecoveredBase { .. }
         | Note::Accepted { .. }
         | Note::AwaitsSession { .. }
         | Note::Submitted { .. } => false,

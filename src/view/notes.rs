@@ -65,6 +65,7 @@ impl Words {
             Note::PersistSnapshot { write, index } => format!("write {} holds snapshot {index}", write.0),
             Note::Compacted { base } => format!("compacts to {base}"),
             Note::PersistCompacted { write, base } => format!("write {} compacts to {base}", write.0),
+            Note::RecoveredBase { base } => format!("finds its log compacted to {base}"),
             Note::ReadAsked { read, kind } => format!("takes {} read {read}", kind.name()),
             Note::ReadReady { read, index } => format!("serves read {read} at {index}"),
             Note::ReadRefused { read } => format!("refuses read {read}"),

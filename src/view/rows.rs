@@ -238,6 +238,7 @@ impl<'a> Teller<'a> {
                     Note::Persist { .. }
                         | Note::PersistSnapshot { .. }
                         | Note::PersistCompacted { .. }
+                        | Note::RecoveredBase { .. }
                         | Note::Accepted { .. }
                 ),
                 // The new role explains the timer.

@@ -133,6 +133,7 @@ pub(crate) fn is_told(record: &Record, letter: Letter, before: Mark) -> bool {
             // The initial configuration is no change.
             Note::Members { index, .. } => *index > 0,
             Note::Recovered { .. }
+            | Note::RecoveredBase { .. }
             | Note::Persist { .. }
             | Note::Accepted { .. }
             | Note::PersistSnapshot { .. }

@@ -8,6 +8,7 @@ mod ci;
 #[cfg(all(unix, feature = "mutations"))]
 mod ci_guide;
 mod cli;
+mod cluster_state;
 mod debugger;
 mod documentation;
 mod drills;

@@ -46,6 +46,8 @@ impl Finding {
 pub(super) struct FoundState<'a> {
     pub(super) term: u64,
     pub(super) vote: Option<ProcessId>,
+    /// The base of its log, or 0 if the node does not report it.
+    pub(super) base: u64,
     pub(super) last_index: u64,
     pub(super) last_hash: Hash64,
     pub(super) snapshot: Option<&'a SnapshotFacts>,
@@ -260,18 +262,27 @@ impl PendingWrites {
         let mut disk = durable.clone();
         let mut others = Vec::new();
         let (mut kept, mut cells) = (0, 0);
-        while !found.is(&disk) && kept < self.writes.len() {
-            if !self.writes[kept].done {
+        let is_exact = |disk: &DiskState| found.is(disk) && disk.log.base() >= found.base;
+        // The shortest prefix that explains everything but the base.
+        let mut nearest = None;
+        while !is_exact(&disk) {
+            if nearest.is_none() && found.is(&disk) {
+                nearest = Some((disk.clone(), kept, cells));
+            }
+            let Some(pending) = self.writes.get(kept) else { break };
+            if !pending.done {
                 others.push(disk.clone());
                 self.store(kept, cells, &mut disk);
             }
-            cells += self.writes[kept].count;
+            cells += pending.count;
             kept += 1;
         }
         let mut finding = Finding::Expected;
-        if !found.is(&disk) {
-            finding = found.compare(others.iter().chain([&disk]));
-            disk = durable.clone();
+        if !is_exact(&disk) {
+            (disk, kept, cells) = nearest.unwrap_or_else(|| {
+                finding = found.compare(others.iter().chain([&disk]));
+                (durable.clone(), 0, 0)
+            });
         }
         self.repair = repair.filter(|_| finding == Finding::Expected).map(|write| (write, kept));
         let (kept, cells) = if self.repair.is_some() { (kept, cells) } else { (0, 0) };

@@ -48,6 +48,8 @@ pub struct NodeState {
     installed: bool,
     /// The write that repairs the state which the node is about to report.
     repairing_write: Option<WriteId>,
+    /// The base of the log which the node is about to report.
+    recovered_base: u64,
     pending: PendingWrites,
 }
 
@@ -73,6 +75,7 @@ impl NodeState {
             has_recovered: false,
             installed: false,
             repairing_write: None,
+            recovered_base: 0,
             pending: PendingWrites::default(),
         }
     }
@@ -108,6 +111,7 @@ impl NodeState {
         self.state = Hash64::default();
         self.snapshot = None;
         self.repairing_write = None;
+        self.recovered_base = 0;
     }
 
     /// Applies a note. Returns whether any readable state changed.
@@ -150,9 +154,13 @@ impl NodeState {
                 true
             }
             Note::Recovered { term, vote, last_index, last_hash, ref snapshot } => {
-                let snapshot = snapshot.as_deref();
-                self.recover(&FoundState { term, vote, last_index, last_hash, snapshot });
+                let (snapshot, base) = (snapshot.as_deref(), core::mem::take(&mut self.recovered_base));
+                self.recover(&FoundState { term, vote, base, last_index, last_hash, snapshot });
                 true
+            }
+            Note::RecoveredBase { base } => {
+                self.recovered_base = base;
+                false
             }
             Note::Mending { write, .. } => {
                 self.repairing_write = Some(write);

@@ -178,6 +178,18 @@ fn a_snapshot_write_takes_effect_when_it_is_durable_and_a_compaction_with_it() {
 }
 
 #[test]
+fn a_compaction_that_was_not_confirmed_counts_if_the_node_finds_it() {
+    let run = run(1).boot_all().elect(0, 1, &[]).lead(0, "a").lead(0, "b").commit(0, 2).cover(0);
+    let run = run.compacts(0, 1).save_compaction(0, 1).crash(0);
+    let bases = |run: &Run| (run.node(0).log.base(), run.node(0).durable.log.base());
+    assert_eq!(bases(&run.clone().boot_keeping(0, 0).holds()), (0, 0));
+    assert_eq!(bases(&run.clone().boot_keeping(0, 1).holds()), (1, 1));
+    let repairing = run.boot_mending(0, 1);
+    assert_eq!(bases(&repairing), (1, 0));
+    assert_eq!(bases(&repairing.durable(0).holds()), (1, 1));
+}
+
+#[test]
 fn an_installed_snapshot_replaces_the_log_on_disk_when_it_is_durable() {
     let facts =
         SnapshotFacts { index: 9, term: 2, log: Hash64(7), state: Hash64(8), ..SnapshotFacts::default() };

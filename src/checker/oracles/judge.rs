@@ -241,6 +241,7 @@ impl Judge {
             Note::StorageCorrupt { .. } => show!(self, stamp, record, StorageCorrupt),
             Note::Term { .. }
             | Note::Mending { .. }
+            | Note::RecoveredBase { .. }
             | Note::PersistSnapshot { .. }
             | Note::PersistCompacted { .. } => self.cluster.apply(stamp, record),
             Note::Role { .. } => {

@@ -8,7 +8,7 @@ use sim_core::{Digest, Encode, ProcessId, WriteId};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Note {
-    /// The node has started with this state from its disk. Comes right after `Booted`.
+    /// The node has started with this state from its disk. Follows `Booted`, and `Mending` and `RecoveredBase` if there are any.
     Recovered {
         /// The term.
         term: u64,
@@ -198,6 +198,12 @@ pub enum Note {
         /// Whether the wait begins.
         waits: bool,
     },
+    /// The log that the next `Recovered` reports begins after this index. Without this note, a compaction that reached the disk
+    /// but was not confirmed before the crash cannot be seen.
+    RecoveredBase {
+        /// The last index that was dropped from the log. Never 0.
+        base: u64,
+    },
 }
 
 /// The description of a snapshot.
@@ -310,6 +316,7 @@ impl Encode for Note {
             | Self::AwaitsSession { .. }
             | Self::Submitted { .. }
             | Self::Mending { .. }
+            | Self::RecoveredBase { .. }
             | Self::Return(_) => self.encode_rare(digest),
         }
     }
@@ -396,6 +403,7 @@ impl Note {
                 back.encode(digest);
             }
             Self::AwaitsSession { waits } => digest.pair(28, u64::from(*waits)),
+            Self::RecoveredBase { base } => digest.pair(29, *base),
             Self::Submitted { client, number, command } => {
                 digest.pair(25 | client << 8, *number);
                 digest.word(command.0);

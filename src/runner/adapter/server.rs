@@ -24,8 +24,6 @@ pub(crate) struct Server {
     pub(super) reads: Vec<(ReadId, Reader)>,
     pub(super) last_read: u64,
     last_write: PersistId,
-    /// The last index that was dropped from the log on disk when the server started.
-    pub(crate) base_at_start: u64,
     /// The term that the node reported last.
     pub(super) term: u64,
     pub(super) leads: bool,
@@ -73,6 +71,9 @@ impl Server {
             usize::try_from(from.0 - durable.base.0.0).expect("a log in memory has a length in memory");
         let after = durable.log.iter().skip(skip);
         let last_hash = after.fold(from.1, |hash, entry| hash.then(entry.term.0, command_hash(entry)));
+        if durable.base.0 > LogIndex::ZERO {
+            notes::rare(fx, Note::RecoveredBase { base: durable.base.0.0 });
+        }
         notes::rare(
             fx,
             Note::Recovered {
@@ -96,7 +97,6 @@ impl Server {
             // Read ids are never reused after a restart: answers to old reads may still be on their way.
             last_read: u64::from(life - 1) << 32,
             last_write: PersistId(0),
-            base_at_start: durable.base.0.0,
             term: durable.hard.term.0,
             leads: false,
             is_guest: false,

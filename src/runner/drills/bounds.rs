@@ -61,8 +61,7 @@ fn excess(
 ) -> Option<(&'static str, u64, u64)> {
     let (state, server) = (state_of(sim, node), sim.process(node)?.server()?);
     let keep = if compacts { options.snapshot_keep } else { u64::MAX };
-    // No record shows a compaction that reached the disk but was not confirmed before a crash.
-    let length = |log: &LogState| log.last_index().saturating_sub(log.base().max(server.base_at_start));
+    let length = |log: &LogState| log.last_index() - log.base();
     let sizes = [
         ("entries in memory after a snapshot", length(&state.log), keep),
         ("entries on disk after a snapshot", length(&state.durable.log), keep),

@@ -181,6 +181,7 @@ impl StatsCollector {
             | Note::StorageFailed { .. }
             | Note::StorageCorrupt { .. }
             | Note::Mending { .. }
+            | Note::RecoveredBase { .. }
             | Note::Submitted { .. } => {}
         }
     }

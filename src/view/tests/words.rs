@@ -37,6 +37,7 @@ fn notes_are_told_in_the_words_of_the_field() {
         (Note::Installed(Box::new(facts)), "installs snapshot 7/2"),
         (Note::PersistSnapshot { write: WriteId(3), index: 7 }, "write 3 holds snapshot 7"),
         (Note::Compacted { base: 6 }, "compacts to 6"),
+        (Note::RecoveredBase { base: 6 }, "finds its log compacted to 6"),
         (Note::ReadReady { read: 2, index: 7 }, "serves read 2 at 7"),
         (Note::StorageFailed { what: "a sync failed".into() }, "stops, disk: a sync failed"),
         (Note::StorageCorrupt { what: "bad checksum".into() }, "does not start, disk: bad checksum"),

@@ -83,6 +83,8 @@ pub(super) struct Node {
     failed: bool,
     /// The write that repairs what the node is about to report.
     repairing_write: Option<WriteId>,
+    /// The base of the log that the node is about to report.
+    recovered_base: u64,
     /// That write, and the part of the found state that becomes durable with it.
     repair: Option<(WriteId, Vec<Write>)>,
 }
@@ -122,7 +124,9 @@ impl Node {
             disks.push(disk);
         }
         let mut writes = core::mem::take(&mut self.writes);
-        let kept = disks.iter().position(|disk| disk.is(note));
+        let base = core::mem::take(&mut self.recovered_base);
+        let exact = disks.iter().position(|disk| disk.is(note) && disk.log.base.0 >= base);
+        let kept = exact.or_else(|| disks.iter().position(|disk| disk.is(note)));
         self.found_its_disk = kept.is_some();
         let found = &disks[kept.unwrap_or(0)];
         self.log = found.log.clone();
@@ -212,6 +216,7 @@ impl Node {
                 }
             }
             Note::Mending { write, .. } => self.repairing_write = Some(write),
+            Note::RecoveredBase { base } => self.recovered_base = base,
             Note::Proposed { .. }
             | Note::Accepted { .. }
             | Note::Refused { .. }

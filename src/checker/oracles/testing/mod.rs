@@ -136,7 +136,9 @@ impl Run {
         let disk = self.node(node).disk_after(kept);
         let (last, hash) = (disk.log.last_index(), disk.log.last_prefix());
         let snapshot = disk.snapshot.as_deref().cloned();
-        self.find(node, disk.term, disk.vote, (last, hash), snapshot).tell_members(node)
+        let base = disk.log.base();
+        let run = if base > 0 { self.note(node, Note::RecoveredBase { base }) } else { self };
+        run.find(node, disk.term, disk.vote, (last, hash), snapshot).tell_members(node)
     }
 
     pub fn boot_with(self, node: u16, last_index: u64, last_hash: Hash64) -> Self {

@@ -1,0 +1,57 @@
+//! What the checker derives from records is the state that the nodes really have.
+
+use crate::support::root;
+use seaworthy::cluster_state::Finding;
+use seaworthy::execute::{Cluster, Inspector, Run};
+use seaworthy::fuzz::{LIMITS, Strategy, draw_by, run_seed};
+use seaworthy::scenario::{End, Scenario};
+use sim_core::ProcessId;
+
+/// Compares each running node with the checker's state of it. Returns how many of them have restarted and have a compacted log.
+fn compare(sim: &Cluster<'_>, nodes: u16, seed: u64) -> usize {
+    let running = ProcessId::all(nodes).filter_map(|id| Some((id, sim.process(id)?.node()?.node().view())));
+    let mut compacted = 0;
+    for (id, view) in running {
+        let state = &sim.observer().judge.cluster().nodes[id.index()];
+        assert_eq!(
+            (state.term, state.log.base(), state.log.last_index(), state.commit),
+            (view.term.0, view.base.0.0, view.last_log_index.0, view.commit_index.0),
+            "term, base, last index and commit index of node {id} at {} with seed {seed:#x}",
+            sim.now(),
+        );
+        compacted += usize::from(state.life > 1 && state.log.base() > 0);
+    }
+    compacted
+}
+
+/// Runs a scenario and compares after every event. Returns whether a node restarted and had a compacted log.
+fn follow(scenario: &Scenario, seed: u64) -> bool {
+    let mut compacted = 0;
+    let after_each_event = Inspector::after(0, |inspection| {
+        let sim = inspection.asking.sim;
+        // The checker does not know the entries that a node finds after its disk has lost data.
+        if sim.observer().judge.cluster().nodes.iter().any(|node| node.found != Finding::Expected) {
+            return None;
+        }
+        compacted += compare(sim, scenario.nodes, seed);
+        Some(sim.records() + 1)
+    });
+    Run::new(scenario).seed(seed).limits(LIMITS).inspector(after_each_event).run().unwrap();
+    compacted > 0
+}
+
+#[test]
+fn the_checker_follows_every_node_through_random_runs() {
+    let seeds = (0..1_000).map(|index| run_seed(1, index));
+    let compacted = seeds.filter(|seed| follow(&draw_by(Strategy::Portfolio, *seed), *seed)).count();
+    assert!(compacted > 0, "no node restarted with a compacted log");
+}
+
+#[test]
+fn the_checker_knows_whether_a_compaction_survived_a_crash() {
+    let mut scenario =
+        Scenario::read(root().join("scenarios/found/compaction_survives_a_crash.json")).unwrap();
+    scenario.end = End::Stop("the drill would compact again".to_string());
+    let survived = (0..20).filter(|seed| follow(&scenario, *seed)).count();
+    assert!((1..20).contains(&survived), "it survived in {survived} of 20 runs");
+}
