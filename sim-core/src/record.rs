@@ -244,7 +244,7 @@ impl Interest {
 }
 
 /// The position of a record in its run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Stamp {
     /// The number of the record, from 1.
     pub number: u64,

@@ -125,8 +125,6 @@ pub struct RequestTracker {
     servers: BTreeMap<ProcessId, ProcessId>,
     /// The nodes that lost data which their disk had reported as durable, and the number of lost operations.
     pub(crate) lost: Vec<(ProcessId, u32)>,
-    /// When the first node stopped because of an invalid snapshot.
-    pub(crate) invalid_snapshot: Option<(Stamp, ProcessId)>,
 }
 
 impl RequestTracker {
@@ -152,7 +150,6 @@ impl RequestTracker {
             tracks_servers,
             servers: BTreeMap::new(),
             lost: Vec::new(),
-            invalid_snapshot: None,
         }
     }
 
@@ -246,10 +243,6 @@ impl RequestTracker {
             Note::Accepted { .. } => self.set_reply(process, NodeReply::Accepted),
             Note::Forwarded { .. } => self.set_reply(process, NodeReply::Forwarded),
             Note::Refused { why, .. } => self.set_reply(process, NodeReply::Refused(*why)),
-            Note::StorageFailed { what } if what.starts_with(Note::INVALID_SNAPSHOT) => {
-                self.halted[node] = true;
-                self.invalid_snapshot.get_or_insert((stamp, process));
-            }
             Note::StorageFailed { .. } | Note::StorageCorrupt { .. } => self.halted[node] = true,
             Note::Recovered { snapshot: Some(facts), .. } | Note::Installed(facts) => {
                 self.applied[node] = facts.index;

@@ -222,20 +222,7 @@ impl Runner<'_> {
         }
         self.place = Place::named("end");
         self.finish_calls()?;
-        self.check_received_snapshots()
-    }
-
-    /// Fails if a node stopped on an invalid snapshot, even if it restarted later. Corrupt messages are dropped, so only a bug
-    /// can cause this. A run checks it last, so that scenarios and capsules in which the node stays down fail as they did.
-    pub(crate) fn check_received_snapshots(&self) -> Result<(), Halt> {
-        let property = Property::SnapshotConsistency;
-        match self.sim.observer().requests.invalid_snapshot {
-            Some((stamp, node)) if !self.is_waived(property) => {
-                let what = format!("{node} received a snapshot that no state machine wrote");
-                Err(Halt::Failed(Violation::new(property, stamp, Some(node), what)))
-            }
-            _ => Ok(()),
-        }
+        self.sim.observer().judge.invalid_snapshot().map_or(Ok(()), |violation| Err(Halt::Failed(violation)))
     }
 
     /// Executes a list of steps.

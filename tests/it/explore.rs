@@ -171,9 +171,17 @@ fn an_invalid_snapshot_is_found_although_its_node_only_stops() {
     assert!(printed.contains("FAIL snapshot_consistency"), "{printed}");
     // The run goes on after such a violation, but its later moments are no start states.
     let mut found = Scenario::read(here.join("found.json")).unwrap();
-    found.steps.push(seaworthy::scenario::document(r#"{ "mark": "late" }"#).unwrap());
+    for step in
+        [r#"{ "sleep": "1ms" }"#, r#"{ "campaign": 1 }"#, r#"{ "sleep": "1s" }"#, r#"{ "mark": "late" }"#]
+    {
+        found.steps.push(seaworthy::scenario::document(step).unwrap());
+    }
     let course = Course::of(&found, 0, fuzz::LIMITS).unwrap();
     assert_eq!(course.violation.as_ref().map(|found| found.property), Some(Property::SnapshotConsistency));
     assert_eq!(course.at_mark("late"), None);
-    assert!(course.dangerous(100).iter().all(|start| start.at <= course.ended()));
+    let has_later_moments =
+        |other: &Course<'_>| other.dangerous(100).iter().any(|start| start.at > course.ended());
+    assert!(!has_later_moments(&course));
+    let fixed = Scenario { mutation: None, ..found.clone() };
+    assert!(has_later_moments(&Course::of(&fixed, 0, fuzz::LIMITS).unwrap()));
 }

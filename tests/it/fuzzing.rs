@@ -104,5 +104,10 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
     assert_eq!(violation.what, "2 received a snapshot that no state machine wrote");
     assert!(violation.at < outcome.at, "the violation has the time of the snapshot");
     assert_eq!(play(&scenario), outcome);
-    assert_eq!(play(&Scenario { mutation: None, ..scenario }).violation(), None);
+    assert_eq!(play(&Scenario { mutation: None, ..scenario.clone() }).violation(), None);
+    // A lost disk excuses only what happens after it.
+    for step in [r#"{ "crash": 1 }"#, r#"{ "wipe": 1 }"#] {
+        scenario.steps.push(document(step).expect("it is a step"));
+    }
+    assert_eq!(play(&scenario).violation(), Some(violation));
 }

@@ -24,6 +24,8 @@ pub struct Judge {
     damaged_disks: BTreeMap<ProcessId, UndetectableDamage>,
     /// Those that lost data because of it, since [`Judge::take_data_losses`] was last called.
     data_losses: Vec<ProcessId>,
+    /// When the first node stopped on an invalid snapshot, unless that was waived.
+    invalid_snapshot: Option<(Stamp, ProcessId)>,
 }
 
 /// Damage that a node may not be able to detect.
@@ -66,6 +68,7 @@ impl Judge {
             linearizability: Linearizability::default(),
             damaged_disks: BTreeMap::new(),
             data_losses: Vec::new(),
+            invalid_snapshot: None,
         }
     }
 
@@ -112,6 +115,18 @@ impl Judge {
     #[must_use]
     pub fn violations(&self) -> &[Violation] {
         self.violations.violations()
+    }
+
+    /// Returns a violation if a node stopped on an invalid snapshot, even if it restarted later. Corrupt messages are dropped, so
+    /// only a bug can cause this.
+    ///
+    /// It is not among [`Judge::violations`], so that the run goes on: stored scenarios and capsules in which the node stays down
+    /// expect a violation of `convergence`.
+    #[must_use]
+    pub fn invalid_snapshot(&self) -> Option<Violation> {
+        let (stamp, node) = self.invalid_snapshot?;
+        let what = format!("{node} received a snapshot that no state machine wrote");
+        Some(Violation::new(Property::SnapshotConsistency, stamp, Some(node), what))
     }
 
     /// Returns how often each property of [`Judge::SAFETY`] was checked. A count of 0 means that the run says nothing about it.
@@ -270,11 +285,14 @@ impl Judge {
             Note::ReadAsked { .. } | Note::ReadReady { .. } | Note::ReadRefused { .. } => {
                 show!(self, stamp, record, Read);
             }
-            Note::Proposed { .. }
-            | Note::Accepted { .. }
-            | Note::Refused { .. }
-            | Note::Forwarded { .. }
-            | Note::StorageFailed { .. } => {}
+            Note::StorageFailed { what } => {
+                let is_checked = !self.violations.is_closed(Property::SnapshotConsistency);
+                if is_checked && what.starts_with(Note::INVALID_SNAPSHOT) {
+                    self.invalid_snapshot.get_or_insert((stamp, process));
+                }
+            }
+            Note::Proposed { .. } | Note::Accepted { .. } | Note::Refused { .. } | Note::Forwarded { .. } => {
+            }
             Note::Append { .. } | Note::Apply { .. } | Note::Persist { .. } | Note::Commit { .. } => {
                 unreachable!("`note` handles frequent notes")
             }

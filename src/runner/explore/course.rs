@@ -72,11 +72,12 @@ impl<'s> Course<'s> {
             Err(Halt::Failed(violation)) => Some(violation),
             _ => runner.sim.observer().judge.violations().first().cloned(),
         };
-        let snapshots = runner.check_received_snapshots();
+        let invalid_snapshot = runner.sim.observer().judge.invalid_snapshot();
         drop(runner);
         let mut course = Self { scenario, seed, begun, ended: end.at, dangers, violation };
-        if let Err(Halt::Failed(invalid)) = snapshots {
-            course.end_at(invalid);
+        // Any other violation stops the run, so this one came first.
+        if let Some(violation) = invalid_snapshot {
+            course.end_at(violation);
         }
         Ok(course)
     }

@@ -177,11 +177,14 @@ impl Runner<'_> {
         played: Result<(), Halt>,
         reaches_client: bool,
     ) -> Result<(), Violation> {
-        if let Err(Halt::Failed(violation)) = played.and_then(|()| self.check_received_snapshots()) {
+        if let Err(Halt::Failed(violation)) = played {
             return Err(violation);
         }
         let now = self.now();
         let judge = &mut self.sim.observer_mut().judge;
+        if let Some(violation) = judge.invalid_snapshot() {
+            return Err(violation);
+        }
         if reaches_client {
             judge.conclude(now);
         }
