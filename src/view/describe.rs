@@ -272,7 +272,8 @@ fn crashed(writes_lost: u32, synced_lost: u32, operation: Option<u64>) -> String
         let _ = write!(text, " at storage operation {operation}");
     }
     if writes_lost > 0 {
-        let _ = write!(text, " ({} lost)", many(u64::from(writes_lost), "write"));
+        // Whether they reached the disk shows only at the restart.
+        let _ = write!(text, " ({} pending)", many(u64::from(writes_lost), "write"));
     }
     if synced_lost > 0 {
         let _ = write!(text, " ({synced_lost} lost that were reported as durable)");

@@ -238,7 +238,6 @@ impl<'a> Teller<'a> {
                     Note::Persist { .. }
                         | Note::PersistSnapshot { .. }
                         | Note::PersistCompacted { .. }
-                        | Note::RecoveredBase { .. }
                         | Note::Accepted { .. }
                 ),
                 // The new role explains the timer.

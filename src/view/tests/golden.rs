@@ -118,7 +118,8 @@ fn a_crash_and_a_restart_are_seen_in_the_lane() {
         &drawn[drawn.find("crash 1").expect("the mark is drawn")..],
         r#"
 crash 1 ────────────────────────────────────────────────────────────────┤
-│38           │F1                      │X  crash (2 writes lost)│F1                      │
+│38           │F1                      │X  crash (2 writes      │F1                      │
+│             │                        │    pending)            │                        │
 │39 +170.000ms├─ pause 2 ────────────────────────────────────────────────────────────────┤
 │40           │F1                      │X                       │Z1 paused               │
 │41 +180.000ms├─ restart 1 ──────────────────────────────────────────────────────────────┤
