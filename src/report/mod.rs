@@ -11,7 +11,7 @@ use crate::fuzz::Strategy;
 use crate::record::MESSAGE_KINDS;
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
-use crate::violation::Violation;
+use crate::violation::{Property, Violation};
 use indexmap::IndexMap;
 use serde_json::{Value, json};
 use sim_core::Span;
@@ -140,7 +140,10 @@ pub fn text(scenario: &Scenario, outcome: &Outcome, replay: &str) -> String {
 /// Returns a line for each reason to stop checking properties, such as a fault outside Raft's model.
 fn waived(outcome: &Outcome) -> Vec<String> {
     let mut reasons: IndexMap<&str, Vec<&str>> = IndexMap::new();
-    for (property, because) in &outcome.voided {
+    // A property can be violated before it is waived.
+    let is_violated =
+        |property: &Property| outcome.violations.iter().any(|found| found.property == *property);
+    for (property, because) in outcome.voided.iter().filter(|(property, _)| !is_violated(property)) {
         reasons.entry(because).or_default().push(property.name());
     }
     let line = |(because, names): (&str, Vec<&str>)| {

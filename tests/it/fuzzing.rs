@@ -106,8 +106,19 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
     assert_eq!(play(&scenario), outcome);
     assert_eq!(play(&Scenario { mutation: None, ..scenario.clone() }).violation(), None);
     // A lost disk excuses only what happens after it.
-    for step in [r#"{ "crash": 1 }"#, r#"{ "wipe": 1 }"#] {
-        scenario.steps.push(document(step).expect("it is a step"));
-    }
-    assert_eq!(play(&scenario).violation(), Some(violation));
+    let wiped_at = |place: usize| {
+        let wipe =
+            [r#"{ "crash": 1 }"#, r#"{ "wipe": 1 }"#].map(|step| document(step).expect("it is a step"));
+        let mut wiped = scenario.clone();
+        wiped.steps.splice(place..place, wipe);
+        play(&wiped)
+    };
+    let reconnect =
+        scenario.steps.iter().position(|step| step.verb() == "reconnect").expect("node 2 returns");
+    assert_eq!(wiped_at(reconnect).violation(), None);
+    let late = wiped_at(scenario.steps.len());
+    assert_eq!(late.violation(), Some(violation));
+    let report = seaworthy::report::text(&scenario, &late, "");
+    let not_checked = report.lines().find(|line| line.contains("not checked")).expect("the disk was wiped");
+    assert!(not_checked.contains("durability") && !not_checked.contains("snapshot_consistency"), "{report}");
 }
