@@ -253,6 +253,8 @@ impl PendingWrites {
     /// The node has started with the state that it `found`. The shortest prefix of the pending writes that explains this state
     /// has survived. If the node must repair the state first, these writes stay pending until the repair is durable, because
     /// another crash or a corrupt byte may still take them away. All other writes are lost.
+    ///
+    /// A base that no prefix explains is ignored: the node has the same entries after it.
     pub(super) fn survive(
         &mut self,
         durable: &DiskState,

@@ -190,6 +190,18 @@ fn a_compaction_that_was_not_confirmed_counts_if_the_node_finds_it() {
 }
 
 #[test]
+fn a_base_that_no_write_explains_is_ignored() {
+    let run = run(1).boot_all().elect(0, 1, &[]).lead(0, "a").commit(0, 1).cover(0);
+    let run = run.append(0, 1, "b").persist_log(0, 2);
+    let (last_hash, snapshot) = (run.node(0).log.last_prefix(), Some(Box::new(run.facts(0))));
+    let run = run.crash(0).record(Record::Booted { process: ProcessId(0), life: 2 });
+    let found = Note::Recovered { term: 1, vote: Some(ProcessId(0)), last_index: 2, last_hash, snapshot };
+    let run = run.note(0, Note::RecoveredBase { base: 1 }).note(0, found).holds();
+    let node = run.node(0);
+    assert_eq!((node.found, node.log.base(), node.durable.log.last_index()), (Finding::Expected, 0, 2));
+}
+
+#[test]
 fn an_installed_snapshot_replaces_the_log_on_disk_when_it_is_durable() {
     let facts =
         SnapshotFacts { index: 9, term: 2, log: Hash64(7), state: Hash64(8), ..SnapshotFacts::default() };

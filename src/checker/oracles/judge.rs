@@ -24,7 +24,7 @@ pub struct Judge {
     damaged_disks: BTreeMap<ProcessId, UndetectableDamage>,
     /// Those that lost data because of it, since [`Judge::take_data_losses`] was last called.
     data_losses: Vec<ProcessId>,
-    /// When the first node stopped on an invalid snapshot, unless that was waived.
+    /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
     invalid_snapshot: Option<(Stamp, ProcessId)>,
 }
 

@@ -8,7 +8,7 @@ use sim_core::{Digest, Encode, ProcessId, WriteId};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Note {
-    /// The node has started with this state from its disk. Follows `Booted`, and `Mending` and `RecoveredBase` if there are any.
+    /// The node has started with this state from its disk. Follows `Booted` and the optional notes `Mending` and `RecoveredBase`.
     Recovered {
         /// The term.
         term: u64,
