@@ -36,7 +36,12 @@ fn follow(scenario: &Scenario, seed: u64) -> bool {
         compacted += compare(sim, scenario.nodes, seed);
         Some(sim.records() + 1)
     });
-    Run::new(scenario).seed(seed).limits(LIMITS).inspector(after_each_event).run().unwrap();
+    Run::new(scenario)
+        .seed(seed)
+        .limits(LIMITS)
+        .inspector(after_each_event)
+        .run()
+        .expect("the node is built in");
     compacted > 0
 }
 
