@@ -182,8 +182,7 @@ mod scoreboard {
     fn example(mutation: Mutation) -> Reproduction {
         let path =
             |folder| Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("{folder}/{}.json", mutation.name()));
-        let paths =
-            ["scenarios/mutations", "benches/scoreboard/fresh", "benches/scoreboard/held_out"].map(path);
+        let paths = ["scenarios/mutations", "tests/bugs/fresh", "tests/bugs/held_out"].map(path);
         let scenario =
             paths.iter().find_map(|path| Scenario::read(path).ok()).expect("every bug has an example");
         Reproduction::of(&scenario).expect("the example fails")

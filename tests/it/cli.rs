@@ -69,7 +69,7 @@ fn replays_with_another_digest_end_with_5_and_the_first_difference() {
 #[test]
 fn errors_have_the_documented_exit_codes() {
     expect(&["run", "no_such_file.json"], 3, "error: no_such_file.json: No such file");
-    expect(&["run", "src/view"], 4, "no scenario files in src/view (*.json");
+    expect(&["run", "crates/view"], 4, "no scenario files in crates/view (*.json");
     expect(&["run"], 2, "required");
     expect(&["run", SCENARIO, "--seed", "x"], 2, "seed");
     expect(&["run", SCENARIO, "--seeds", "5..5"], 2, "is empty");

@@ -13,7 +13,7 @@ fn outcome(scenario: &Scenario, seed: u64) -> Outcome {
 
 fn check_witness(directory: &str, bug: Mutation) {
     let name = bug.name();
-    let path = root().join(format!("benches/scoreboard/{directory}/{name}.json"));
+    let path = root().join(format!("tests/bugs/{directory}/{name}.json"));
     let faulty = Scenario::read(&path).unwrap_or_else(|error| panic!("{}", error.render(false, 120)));
     assert_eq!(faulty.mutation.as_deref(), Some(name));
     let mut correct = faulty.clone();

@@ -86,13 +86,13 @@ fn every_file_begins_with_its_documentation() {
 const LAYERS: &[(&str, &[&str])] = &[
     ("sim-core", &[]),
     ("raft-node", &[]),
-    ("src/checker", &["sim-core"]),
-    ("src/kv", &["sim-core"]),
-    ("src/node", &["raft-node", "seaworthy-checker"]),
-    ("src/node/process", &["sim-core", "seaworthy-checker", "seaworthy-node"]),
-    ("src/scenario", &["sim-core", "seaworthy-checker", "seaworthy-kv"]),
+    ("crates/checker", &["sim-core"]),
+    ("crates/kv", &["sim-core"]),
+    ("crates/node", &["raft-node", "seaworthy-checker"]),
+    ("crates/process", &["sim-core", "seaworthy-checker", "seaworthy-node"]),
+    ("crates/scenario", &["sim-core", "seaworthy-checker", "seaworthy-kv"]),
     (
-        "src/runner",
+        "crates/runner",
         &[
             "sim-core",
             "raft-node",
@@ -103,11 +103,11 @@ const LAYERS: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "src/fuzz",
+        "crates/fuzz",
         &["sim-core", "seaworthy-checker", "seaworthy-kv", "seaworthy-runner", "seaworthy-scenario"],
     ),
-    ("src/runtime", &[]),
-    ("src/view", &["sim-core", "seaworthy-checker"]),
+    ("crates/runtime", &[]),
+    ("crates/view", &["sim-core", "seaworthy-checker"]),
 ];
 
 #[test]
@@ -139,7 +139,7 @@ fn only_the_adapter_uses_the_raft_node() {
         }
         let uses_node =
             text.lines().any(|line| !line.trim_start().starts_with("//") && line.contains("raft_node::"));
-        let may = ["src/node/", "src/runner/adapter/", "raft-node/", "tests/", "benches/"];
+        let may = ["crates/node/", "crates/runner/src/adapter/", "raft-node/", "tests/", "benches/"];
         assert!(!uses_node || may.iter().any(|place| path.starts_with(place)), "{path} uses raft-node");
     }
 }

@@ -5,7 +5,7 @@
 //! Owns the assembly of the page. The page itself is in `page/`, the simulator that runs in it in `module/`.
 
 // The HTML report of a run, which the playground shows.
-#[path = "../../../src/view/page/parts.rs"]
+#[path = "../../../crates/view/src/page/parts.rs"]
 mod run;
 
 use base64::Engine as _;

@@ -67,5 +67,5 @@ pub use workload::{Mix, ReadMix, Workload, Wrong};
 
 /// Compiles the program in the README.
 #[cfg(doctest)]
-#[doc = include_str!("README.md")]
+#[doc = include_str!("../README.md")]
 struct Readme;

@@ -202,7 +202,7 @@ mod tests {
 
     #[test]
     fn the_programs_in_the_documentation_do_what_they_say() {
-        let readme = example(include_str!("README.md"));
+        let readme = example(include_str!("../README.md"));
         assert_eq!(Run::new(&readme).seed(7).run().unwrap().verdict, Verdict::Passed);
         let scenario = example(include_str!("lib.rs"));
         let outcome = Run::new(&scenario).seed(7).run().unwrap();

@@ -88,5 +88,5 @@ use runner::{Bound, Halt, Marked, Memory, Runner, all_nodes, state_of};
 
 /// Compiles the program in the README.
 #[cfg(doctest)]
-#[doc = include_str!("README.md")]
+#[doc = include_str!("../README.md")]
 struct Readme;
