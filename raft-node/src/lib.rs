@@ -117,6 +117,7 @@
 #[macro_use]
 mod mutations;
 
+mod compat;
 mod config;
 mod durability;
 mod entry;
@@ -146,11 +147,8 @@ pub use step::{Event, Input, Output, Outputs, ReadMode, ReadRefusal, Refusal, Ti
 pub use storage::{Durable, HardState, LogWrite, Snapshot, SnapshotMeta, Write};
 pub use types::{LocalTime, LogIndex, NodeId, PersistId, ReadId, RoleKind, Term};
 
-// Names that earlier versions used.
 #[doc(hidden)]
-pub use membership::{BadConfiguration as BadMembership, Configuration as Membership};
-#[doc(hidden)]
-pub use message::NO_ROUND as ROUND_OVER;
+pub use compat::*;
 
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]

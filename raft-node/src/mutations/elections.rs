@@ -1,27 +1,15 @@
 //! Wrong versions of the rules for terms, votes and elections.
 
 use super::Mutation;
+use super::helpers::correctly;
 use crate::message::Message;
 use crate::node::RaftNode;
 use crate::quorum::VoterSet;
 use crate::role::Role;
 use crate::step::{Event, Output, Outputs};
-use crate::storage::HardState;
 use crate::types::{LogIndex, NodeId, Term};
 
 impl Mutation {
-    #[cold]
-    pub(crate) fn finish_step(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
-        fresh_hook!(self.finish_step(node, out));
-        if self == Self::VoteNotPersisted
-            && let Some(Output::Persist { write, .. }) = out.last_mut()
-            && let Some(HardState { vote, .. }) = &mut write.hard
-        {
-            *vote = vote.filter(|candidate| *candidate == node.id);
-        }
-        None
-    }
-
     #[cold]
     pub(crate) fn adopt_term(self, node: &mut RaftNode, term: Term, out: &mut Outputs) -> Option<()> {
         (self == Self::TermNotPersistedOnStepDown).then(|| {
@@ -48,8 +36,11 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn set_role(self, node: &mut RaftNode, role: &Role) -> Option<()> {
-        fresh_hook!(self.set_role(node, role));
-        if self == Self::VoteForgottenOnStepDown && matches!(role, Role::Follower(_)) {
+        if matches!(
+            (self, role),
+            (Self::VoteForgottenOnStepDown, Role::Follower(_))
+                | (Self::PreVoteClearsVote, Role::PreCandidate(_))
+        ) {
             node.hard_state.vote = None;
         }
         None
@@ -57,14 +48,20 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn become_candidate(self, node: &mut RaftNode, forced: bool, out: &mut Outputs) -> Option<()> {
-        fresh_hook!(self.become_candidate(node, forced, out));
-        let Role::PreCandidate(poll) = &mut node.role else { return None };
-        if self != Self::VotesOfPreVoteKept || poll.answered == VoterSet::default() {
-            return None;
-        }
-        // With an empty poll, this call follows the rule.
-        let poll = core::mem::take(poll);
-        node.become_candidate(forced, out);
+        let poll = match (self, &mut node.role) {
+            (Self::VotesOfPreVoteKept, Role::PreCandidate(poll)) if poll.answered != VoterSet::default() => {
+                // With an empty poll, this call follows the rule.
+                let poll = core::mem::take(poll);
+                node.become_candidate(forced, out);
+                poll
+            }
+            (Self::VotesKeptForNextElection, Role::Candidate(candidate)) => {
+                let poll = candidate.poll.clone();
+                correctly(node, |node| node.become_candidate(forced, out));
+                poll
+            }
+            _ => return None,
+        };
         if let Role::Candidate(candidate) = &mut node.role {
             candidate.poll = poll;
         }
@@ -73,8 +70,14 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn may_campaign(self, node: &RaftNode) -> Option<bool> {
-        fresh_hook!(self.may_campaign(node));
-        (self == Self::LearnerCampaigns).then_some(true)
+        match self {
+            Self::LearnerCampaigns => Some(true),
+            Self::LearnerElectedDuringChange if node.is_change_pending() && node.position.is_some() => {
+                Some(true)
+            }
+            Self::RemovedNodeNeverCampaigns => Some(node.is_voter()),
+            _ => None,
+        }
     }
 
     #[cold]
@@ -84,12 +87,20 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn may_lead(self, node: &RaftNode, last: (Term, LogIndex)) -> Option<bool> {
-        fresh_hook!(self.may_lead(node, last));
         let own = (node.log.last_term(), node.log.last_index());
         match self {
             Self::UpToDateByIndexOnly => Some(last.1 >= own.1),
             Self::LogsNotCompared => Some(true),
             Self::EqualLogRefused if last == own => Some(false),
+            Self::ShorterLogRefused if last.1 < own.1 => Some(false),
+            Self::VoteComparesCommittedLog
+                if last >= (node.log.term_at(node.commit_index)?, node.commit_index) =>
+            {
+                Some(true)
+            }
+            Self::LastTermLostByCompaction if node.log.entries().is_empty() && last.0 > Term::ZERO => {
+                Some(true)
+            }
             _ => None,
         }
     }

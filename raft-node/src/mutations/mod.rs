@@ -2,27 +2,77 @@
 //!
 //! `catalogue` lists them. The other modules hold the wrong version of each rule; a rule that has one calls
 //! it with `bug_hook!`. To add a bug, add a row to the catalogue and an arm to the hook of the rule that it
-//! breaks. `fresh` holds the bugs that are not in [`Mutation::ALL`].
+//! breaks.
+//!
+//! Do not read these modules while you tune the search: the bugs in [`Mutation::HELD_OUT`] measure it.
 
-/// Passes a hook on to the rules of a fresh bug, if the bug is one.
-#[cfg(feature = "mutations")]
-macro_rules! fresh_hook {
-    ($bug:ident.$rule:ident($($argument:expr),*)) => {
-        if let Some(rules) = $bug.rules() {
-            return rules.$rule($($argument),*);
+/// Defines [`Mutation`] from the rows of the catalogue.
+macro_rules! catalogue {
+    ($($set:ident {
+        $($(#[$doc:meta])+ $bug:ident $name:literal breaks $property:literal: $what:literal, $source:literal;)*
+    })*) => {
+        /// A published bug that a node can have, to test that a tester finds it. Chosen by
+        /// [`crate::Options`].
+        ///
+        /// Without the feature `mutations` this type has no values.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[cfg_attr(feature = "mutations", repr(u8))]
+        pub enum Mutation {
+            $($(
+                #[doc = concat!("Injected bug: ", $what, ". Breaks `", $property, "`. Source: ", $source, ".")]
+                #[doc = ""]
+                $(#[$doc])+
+                $bug,
+            )*)*
+        }
+
+        impl Mutation {
+            $(
+                /// A set of injected bugs, in the order of their numbers.
+                ///
+                /// `ALL` has those that a search must find. `FRESH` and `HELD_OUT` have others, which measure a
+                /// search; `HELD_OUT` must not be used to tune it.
+                pub const $set: [Self; <[&str]>::len(&[$($name),*])] = [$(Self::$bug),*];
+            )*
+
+            /// The name, in `snake_case`, as read by [`Mutation::from_str`](core::str::FromStr::from_str).
+            #[must_use]
+            pub const fn name(self) -> &'static str {
+                match self { $($(Self::$bug => $name,)*)* }
+            }
+
+            /// The name of a property that the bug breaks. It may break others too, or earlier.
+            #[must_use]
+            pub const fn breaks(self) -> &'static str {
+                match self { $($(Self::$bug => $property,)*)* }
+            }
+
+            /// What is wrong, as a sentence without a full stop.
+            #[must_use]
+            pub const fn what(self) -> &'static str {
+                match self { $($(Self::$bug => $what,)*)* }
+            }
+
+            /// Where the bug was reported, or the rule that it breaks.
+            #[must_use]
+            pub const fn source(self) -> &'static str {
+                match self { $($(Self::$bug => $source,)*)* }
+            }
         }
     };
 }
-
-#[cfg(feature = "mutations")]
-#[macro_use]
-mod fresh;
 
 mod catalogue;
 #[cfg(feature = "mutations")]
 mod configuration;
 #[cfg(feature = "mutations")]
 mod elections;
+#[cfg(feature = "mutations")]
+mod helpers;
+#[cfg(feature = "mutations")]
+mod inputs;
+#[cfg(feature = "mutations")]
+mod persistence;
 #[cfg(feature = "mutations")]
 mod reads;
 #[cfg(feature = "mutations")]

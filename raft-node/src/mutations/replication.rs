@@ -1,12 +1,15 @@
 //! Wrong versions of the rules for replicating and committing entries.
 
 use super::Mutation;
-use crate::entry::Entries;
-use crate::message::{AppendResult, Conflict};
+use super::helpers::correctly;
+use crate::entry::{Entries, EntryKind};
+use crate::message::{AppendResult, Conflict, Message};
 use crate::node::RaftNode;
 use crate::node::append::AppendRequest;
 use crate::node::replicate::Sender;
-use crate::step::Outputs;
+use crate::progress::{InFlightMax, ProgressState};
+use crate::role::Role;
+use crate::step::{Event, Output, Outputs};
 use crate::types::{LogIndex, NodeId, Term};
 
 impl Mutation {
@@ -18,19 +21,26 @@ impl Mutation {
         request: &AppendRequest,
         out: &mut Outputs,
     ) -> Option<()> {
-        fresh_hook!(self.on_append_entries(node, term, request, out));
-        if term >= node.hard_state.term {
-            return None;
-        }
+        let is_earlier = term < node.hard_state.term;
         match self {
-            Self::EarlierTermFollowed => {
+            Self::EarlierTermFollowed if is_earlier => {
                 node.adopt_term(term, out);
                 None
             }
-            Self::LaterTermNotTold => Some(()),
-            Self::EarlierRoundAnswered => {
+            Self::LaterTermNotTold if is_earlier => Some(()),
+            Self::EarlierRoundAnswered if is_earlier => {
                 node.reject_earlier_term(request.from, request.prev.0, request.round, out);
                 Some(())
+            }
+            Self::UnknownLeaderIgnored => {
+                (node.position.is_some() && node.members.position(request.from).is_none()).then_some(())
+            }
+            Self::BacklogAcksUncheckedLog if term == node.hard_state.term && node.is_backlogged() => {
+                let mut round = request.round;
+                node.follow(request.from, &mut round, out).then(|| {
+                    let match_index = node.durability.durable_index();
+                    node.respond(request.from, round, AppendResult::Accepted { match_index }, out);
+                })
             }
             _ => None,
         }
@@ -51,8 +61,7 @@ impl Mutation {
         request: &AppendRequest,
         out: &mut Outputs,
     ) -> Option<()> {
-        fresh_hook!(self.append_if_consistent(node, request, out));
-        let prev = request.prev.0;
+        let (prev, prev_term) = request.prev;
         let accepts = match self {
             Self::CommitNotCapped => {
                 // After the comparison of the logs this bug would be harmless. The leader's hints never go
@@ -63,6 +72,16 @@ impl Mutation {
             }
             Self::HeartbeatNotCompared => request.entries.is_empty(),
             Self::PrevTermNotCompared => prev <= node.log.last_index(),
+            Self::ConflictingTermRemoved if node.log.get(prev)?.term != prev_term => {
+                node.truncate(node.log.conflict(prev).index, out);
+                false
+            }
+            Self::CompactedEntriesAppendedAgain
+                if prev < node.log.base().0 && !request.entries.is_empty() =>
+            {
+                node.accept_entries(&mut AppendRequest { prev: node.log.base(), ..request.clone() }, out);
+                return Some(());
+            }
             _ => false,
         };
         (accepts && prev >= node.log.base().0).then(|| node.accept_entries(&mut request.clone(), out))
@@ -75,7 +94,6 @@ impl Mutation {
         request: &AppendRequest,
         out: &mut Outputs,
     ) -> Option<()> {
-        fresh_hook!(self.accept_entries(node, request, out));
         let AppendRequest { from, round, prev: (prev, _), entries, leader_commit } = request;
         match self {
             Self::TruncateOnAnyAppend => {
@@ -98,6 +116,18 @@ impl Mutation {
                 node.respond(*from, *round, AppendResult::Accepted { match_index }, out);
                 Some(())
             }
+            Self::RepeatedAppendAckedAtOnce
+                if !entries.is_empty() && node.log.shared(*prev, entries.as_slice()) == entries.len() =>
+            {
+                let result = AppendResult::Accepted { match_index: prev.advanced_by(entries.len()) };
+                let (term, holds) = (node.hard_state.term, node.options.lease_reads);
+                node.send_in_term(
+                    *from,
+                    Message::AppendEntriesResponse { term, round: *round, holds, result },
+                    out,
+                );
+                Some(())
+            }
             _ => None,
         }
     }
@@ -110,13 +140,30 @@ impl Mutation {
         entries: &Entries,
         out: &mut Outputs,
     ) -> Option<()> {
-        fresh_hook!(self.merge(node, prev, entries, out));
-        (self == Self::ConflictKept).then(|| {
-            let kept = usize::try_from(node.log.last_index().0 - prev.0).unwrap_or(usize::MAX);
-            if kept < entries.len() {
-                node.append(entries.clone().skip(kept), out);
+        match self {
+            Self::ConflictKept => {
+                let kept = usize::try_from(node.log.last_index().0 - prev.0).unwrap_or(usize::MAX);
+                if kept < entries.len() {
+                    node.append(entries.clone().skip(kept), out);
+                }
             }
-        })
+            Self::OldWriteConfirmsNewEntries => {
+                let writes = node.durability.in_progress.clone();
+                correctly(node, |node| node.merge(prev, entries.clone(), out));
+                node.durability.in_progress = writes;
+            }
+            Self::OneChangePerAppend => {
+                let shared = node.log.shared(prev, entries.as_slice());
+                let new = entries.as_slice().iter().enumerate().skip(shared);
+                let (second, _) =
+                    new.filter(|(_, entry)| matches!(entry.kind, EntryKind::Change(_))).nth(1)?;
+                correctly(node, |node| node.merge(prev, entries.clone(), out));
+                out.pop_if(|output| matches!(output, Output::Event(Event::Membership { .. })));
+                node.roll_back_configuration(prev.next().advanced_by(second), out);
+            }
+            _ => return None,
+        }
+        Some(())
     }
 
     #[cold]
@@ -126,17 +173,42 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn become_leader(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
-        fresh_hook!(self.become_leader(node, out));
-        if self == Self::LeaderDropsUncommitted {
-            node.truncate(node.commit_index.next(), out);
+        let configuration = node.configurations.current();
+        match self {
+            Self::LeaderDropsUncommitted => node.truncate(node.commit_index.next(), out),
+            Self::InheritedJointLeftEarly if configuration.auto_leave() && node.is_change_pending() => {
+                node.append_configuration(configuration.left(), out);
+            }
+            _ => {}
         }
         None
     }
 
     #[cold]
     pub(crate) fn on_rejected(self, node: &mut RaftNode, position: usize, conflict: Conflict) -> Option<()> {
-        fresh_hook!(self.on_rejected(node, position, conflict));
-        (self == Self::RejectionsIgnored).then_some(())
+        match (self, &mut node.role) {
+            (Self::RejectionsIgnored, _) => Some(()),
+            (Self::RejectionSetsMatch, Role::Leader(leader)) if conflict.term.is_none() => {
+                let progress = &mut leader.progress[position];
+                progress.matched = progress.matched.max(conflict.index.min(progress.next).prev());
+                None
+            }
+            (Self::FullWindowNeverFreed, Role::Leader(leader)) => {
+                let progress = &leader.progress[position];
+                let max = InFlightMax {
+                    messages: node.options.in_flight_messages_max,
+                    bytes: node.options.in_flight_bytes_max,
+                };
+                (progress.state == ProgressState::Replicate && !progress.has_room(max)).then_some(())
+            }
+            _ => None,
+        }
+    }
+
+    #[cold]
+    pub(crate) fn discard_response(self, node: &RaftNode, from: NodeId) -> Option<Option<usize>> {
+        (self == Self::EarlierTermAckCounted && matches!(node.role, Role::Leader(_)))
+            .then(|| node.members.position(from))
     }
 
     #[cold]
@@ -152,8 +224,11 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn may_commit_by_counting(self, node: &RaftNode) -> Option<bool> {
-        fresh_hook!(self.may_commit_by_counting(node));
-        (self == Self::PriorTermCommitByCounting).then_some(true)
+        match self {
+            Self::PriorTermCommitByCounting => Some(true),
+            Self::CommitChecksLastTerm => Some(node.log.last_term() == node.hard_state.term),
+            _ => None,
+        }
     }
 
     #[cold]

@@ -1,9 +1,11 @@
 //! Versions of the rules that are safe, but stall or waste.
 
 use super::Mutation;
+use super::helpers::values;
 use crate::node::RaftNode;
 use crate::node::replicate::{Content, Sender};
 use crate::progress::{InFlightMax, ProgressState};
+use crate::quorum::majority;
 use crate::role::Role;
 use crate::step::Outputs;
 
@@ -36,17 +38,30 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn on_heartbeat_timeout(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
-        fresh_hook!(self.on_heartbeat_timeout(node, out));
-        if self == Self::ProbeWithEveryHeartbeat
-            && let Role::Leader(leader) = &mut node.role
-        {
-            let probed = leader.progress.iter_mut().filter(|progress| progress.state == ProgressState::Probe);
-            probed.for_each(|progress| progress.probe_at(progress.next));
-            node.broadcast(out, |progress| {
-                (progress.state == ProgressState::Probe).then_some(Content::Entries)
-            });
+        let longest = node.options.election_timeout_ns.1;
+        match (self, &mut node.role) {
+            (Self::ProbeWithEveryHeartbeat, Role::Leader(leader)) => {
+                let probed =
+                    leader.progress.iter_mut().filter(|progress| progress.state == ProgressState::Probe);
+                probed.for_each(|progress| progress.probe_at(progress.next));
+                node.broadcast(out, |progress| {
+                    (progress.state == ProgressState::Probe).then_some(Content::Entries)
+                });
+                None
+            }
+            (Self::TransferDeadlineRenewed, Role::Leader(leader)) => {
+                leader.transfer.as_mut()?.deadline = node.now.after(longest);
+                None
+            }
+            (Self::CheckQuorumNeedsLearners, _) => {
+                let heard =
+                    values(node, |id| id != node.id, |progress| node.now.since(progress.heard_at) <= longest);
+                let active = 1 + heard.into_iter().filter(|is_heard| *is_heard).count();
+                (node.options.check_quorum && active < majority(node.members.len()))
+                    .then(|| node.become_follower(None, out))
+            }
+            _ => None,
         }
-        None
     }
 
     #[cold]

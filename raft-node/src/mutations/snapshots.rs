@@ -38,8 +38,12 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn has_contents_of(self, node: &RaftNode, snapshot: &SnapshotMeta) -> Option<bool> {
-        fresh_hook!(self.has_contents_of(node, snapshot));
-        (self == Self::OldSnapshotInstalled).then(|| node.log.term_at(snapshot.index) == Some(snapshot.term))
+        match self {
+            Self::OldSnapshotInstalled => Some(node.log.term_at(snapshot.index) == Some(snapshot.term)),
+            Self::SnapshotMatchedByIndex => Some(snapshot.index <= node.log.last_index()),
+            Self::SnapshotDropsMatchingTail => Some(snapshot.index <= node.commit_index),
+            _ => None,
+        }
     }
 
     #[cold]

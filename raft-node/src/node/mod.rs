@@ -114,12 +114,6 @@ impl RaftNode {
         self.finish_step(out);
     }
 
-    #[doc(hidden)]
-    #[inline]
-    pub fn hear(&mut self, now: LocalTime, from: NodeId, message: &mut Message, out: &mut Outputs) {
-        self.step_message(now, from, message, out);
-    }
-
     #[inline]
     fn begin_step(&mut self, now: LocalTime) {
         if now < self.now {

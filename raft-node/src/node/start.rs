@@ -42,12 +42,6 @@ impl RaftNode {
         Self::boot(config, durable, Durability::repairing, now, out)
     }
 
-    #[doc(hidden)]
-    #[must_use]
-    pub fn start_mending(config: Config, durable: &Durable, now: LocalTime, out: &mut Outputs) -> Self {
-        Self::start_repairing(config, durable, now, out)
-    }
-
     fn boot(
         config: Config,
         durable: &Durable,

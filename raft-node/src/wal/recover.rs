@@ -95,9 +95,9 @@ impl Scan {
     /// Reads the tail. Most of its frames equal an intact frame of the log, and so need no decoding.
     fn of_tail(salt: u32, tail: &[u8], log: &[u8], log_scan: &Self) -> Self {
         let copy = |bytes: &[u8]| {
-            let place = log_scan.offsets.binary_search(&claimed_position(bytes)?).ok()?;
-            let original = &log[log_scan.offsets[place]..*log_scan.offsets.get(place + 1)?];
-            bytes.starts_with(original).then(|| (log_scan.frames[place], original.len()))
+            let index = log_scan.offsets.binary_search(&claimed_position(bytes)?).ok()?;
+            let original = &log[log_scan.offsets[index]..*log_scan.offsets.get(index + 1)?];
+            bytes.starts_with(original).then(|| (log_scan.frames[index], original.len()))
         };
         let decode =
             |bytes| DecodedFrame::decode(salt, bytes).map(|(frame, len)| (FrameNumbers::of(&frame), len));
@@ -324,14 +324,14 @@ impl State {
     fn replay<'a>(
         &mut self,
         frames: impl Iterator<Item = &'a DecodedFrame>,
-        place: impl Fn(usize) -> (File, usize),
+        locate: impl Fn(usize) -> (File, usize),
     ) -> Result<usize, Corrupt> {
         let mut done = 0;
         for (at, frame) in frames.enumerate() {
             if frame.seq != self.seq + 1 {
                 break;
             }
-            let (file, offset) = place(at);
+            let (file, offset) = locate(at);
             self.apply(frame).map_err(|what| Corrupt { file, offset, what })?;
             done += 1;
         }

@@ -112,7 +112,7 @@ impl Chaos {
                 return Some(format!("{id} is at {at}, has applied {applied}, and the leader is at {last}"));
             }
         }
-        let known = position(last).is_none_or(|place| place < self.applied.len());
+        let known = position(last).is_none_or(|slot| slot < self.applied.len());
         (!known).then(|| "the last entry is not applied".to_owned())
     }
 }

@@ -112,8 +112,8 @@ impl Chaos {
     }
 
     fn check_applied(&mut self, id: NodeId, at: LogIndex, entry: &Entry) {
-        let place = position(at).expect("an applied entry has an index");
-        match self.applied.get(place) {
+        let slot = position(at).expect("an applied entry has an index");
+        match self.applied.get(slot) {
             Some(first) if first == entry => {}
             Some(first) => {
                 let (ours, theirs) = (entry.term, first.term);
@@ -148,8 +148,8 @@ impl Chaos {
     /// Checks that the state machine equals those of the other nodes at the same index.
     pub(super) fn check_machine(&mut self, node: usize) {
         let machine = self.machines[node];
-        if let Some(place) = position(machine.index)
-            && self.machine_after.get(place) != Some(&machine)
+        if let Some(slot) = position(machine.index)
+            && self.machine_after.get(slot) != Some(&machine)
         {
             self.violate(format!("state_machine_safety: the machine of {node} differs at {}", machine.index));
         }

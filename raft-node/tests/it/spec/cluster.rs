@@ -1,6 +1,6 @@
 //! A cluster of nodes, each with its specification.
 
-use super::rules::{Role, Server, Stored, place};
+use super::rules::{Role, Server, Stored, position};
 use crate::host::{Host, voters};
 use raft_node::{
     Durable, Entry, Event, Input, LogIndex, Message, NodeId, Options, Output, Payload, PersistId, Refusal,
@@ -160,7 +160,9 @@ impl Cluster {
         let command = Payload::new(&self.proposals.to_le_bytes());
         self.step(node, Input::Propose(command.clone()), |server| {
             let answer = match server.propose(|term| Entry::command(term, command)) {
-                Ok(place) => Output::Accepted { index: LogIndex(place as u64), term: server.now.hard.term },
+                Ok(position) => {
+                    Output::Accepted { index: LogIndex(position as u64), term: server.now.hard.term }
+                }
                 Err(leader) => Output::Refused { reason: Refusal::NotLeader { leader } },
             };
             vec![answer]
@@ -242,7 +244,7 @@ impl Cluster {
         expect("role and leader", (view.role, view.leader), (kind, leader))?;
         expect("term and vote", (view.term, view.vote), (server.now.hard.term, server.now.hard.vote))?;
         expect("log", view.log, &server.now.log)?;
-        expect("commit index", place(view.commit_index), server.commit)?;
+        expect("commit index", position(view.commit_index), server.commit)?;
 
         let mut writes = 0;
         let mut answered = Vec::new();
@@ -254,7 +256,7 @@ impl Cluster {
                     writes += 1;
                     requested.apply(write.clone());
                 }
-                Output::Apply { index, entry } => newly_applied.push((place(*index), entry.clone())),
+                Output::Apply { index, entry } => newly_applied.push((position(*index), entry.clone())),
                 Output::SetTimer { timer: Timer::Election, .. } | Output::RearmTimer(Timer::Election) => {
                     election_timer = Some(true);
                 }

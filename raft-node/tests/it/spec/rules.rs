@@ -49,12 +49,12 @@ fn term_at(log: &[Entry], index: usize) -> Option<Term> {
     if index == 0 { Some(Term(0)) } else { log.get(index - 1).map(|entry| entry.term) }
 }
 
-pub(super) fn place(index: LogIndex) -> usize {
+pub(super) fn position(index: LogIndex) -> usize {
     usize::try_from(index.0).expect("a log in a test is short")
 }
 
-fn index(place: usize) -> LogIndex {
-    LogIndex(place as u64)
+fn index(position: usize) -> LogIndex {
+    LogIndex(position as u64)
 }
 
 /// Returns the length of the common prefix of two logs.
@@ -181,7 +181,7 @@ impl Server {
         }
         match message {
             Message::RequestVote { term, last_log_index, last_log_term, .. } => {
-                self.on_request_vote(from, *term, (*last_log_term, place(*last_log_index)));
+                self.on_request_vote(from, *term, (*last_log_term, position(*last_log_index)));
             }
             Message::RequestVoteResponse { term, granted } => self.on_vote(from, *term, *granted),
             Message::AppendEntries {
@@ -193,9 +193,9 @@ impl Server {
                 round,
                 ..
             } => {
-                let prev = (place(*prev_log_index), *prev_log_term);
+                let prev = (position(*prev_log_index), *prev_log_term);
                 let round = if *term < self.term() { NO_ROUND } else { *round };
-                let result = self.on_append(from, *term, prev, entries.as_slice(), place(*leader_commit));
+                let result = self.on_append(from, *term, prev, entries.as_slice(), position(*leader_commit));
                 if let Some(result) = result {
                     self.respond(from, round, result, entries.is_empty());
                 }
@@ -283,7 +283,7 @@ impl Server {
         entries: &[Entry],
         leader_commit: usize,
     ) -> Option<AppendResult> {
-        let conflict = |term, place| raft_node::Conflict { term, index: index(place) };
+        let conflict = |term, position| raft_node::Conflict { term, index: index(position) };
         let refusal = |conflict| Some(AppendResult::Rejected { prev_log_index: index(prev), conflict });
         let log = &mut self.now.log;
         if term < self.now.hard.term {
@@ -302,11 +302,11 @@ impl Server {
             Some(_) => {}
         }
         for (offset, entry) in entries.iter().enumerate() {
-            let place = prev + offset;
-            if log.get(place).is_some_and(|own| own.term != entry.term) {
-                log.truncate(place);
+            let position = prev + offset;
+            if log.get(position).is_some_and(|own| own.term != entry.term) {
+                log.truncate(position);
             }
-            if log.len() == place {
+            if log.len() == position {
                 log.push(entry.clone());
             }
         }
@@ -321,7 +321,7 @@ impl Server {
         }
         if let (Role::Leader { matched }, AppendResult::Accepted { match_index }) = (&mut self.role, result) {
             let known = matched.entry(from).or_default();
-            *known = (*known).max(place(match_index));
+            *known = (*known).max(position(match_index));
             self.advance_commit();
         }
     }
@@ -334,11 +334,11 @@ impl Server {
             matched.insert(self.id, safe);
         }
         let Role::Leader { matched } = &self.role else { return };
-        let stored = |place: usize| matched.values().filter(|matched| **matched >= place).count();
-        let is_own = |place: usize| term_at(&self.now.log, place) == Some(self.term());
+        let stored = |position: usize| matched.values().filter(|matched| **matched >= position).count();
+        let is_own = |position: usize| term_at(&self.now.log, position) == Some(self.term());
         let committed = (self.commit + 1..=self.now.log.len())
             .rev()
-            .find(|place| is_own(*place) && self.is_majority(stored(*place)));
+            .find(|position| is_own(*position) && self.is_majority(stored(*position)));
         self.commit = committed.unwrap_or(self.commit);
     }
 
@@ -354,7 +354,7 @@ impl Server {
             term, prev_log_index, prev_log_term, entries, leader_commit, ..
         } = message
         {
-            let prev = place(*prev_log_index);
+            let prev = position(*prev_log_index);
             let log = &self.now.log;
             let runs_on = log.get(prev..).is_some_and(|rest| rest.starts_with(entries.as_slice()));
             return if !matches!(self.role, Role::Leader { .. }) || *term != self.term() {
@@ -363,7 +363,7 @@ impl Server {
                 wrong("its term is not durable")
             } else if term_at(log, prev) != Some(*prev_log_term) || !runs_on {
                 wrong("the leader's log is different")
-            } else if !(committed_before..=self.commit).contains(&place(*leader_commit)) {
+            } else if !(committed_before..=self.commit).contains(&position(*leader_commit)) {
                 wrong("the commit index is wrong")
             } else {
                 self.must_send.remove(&to);
@@ -389,7 +389,7 @@ impl Server {
             Message::RequestVote { .. } => vote(self.id),
             Message::RequestVoteResponse { granted: true, .. } => vote(to),
             Message::AppendEntriesResponse { result: AppendResult::Accepted { match_index }, .. } => {
-                hard.term >= message.term() && self.safe() >= place(*match_index)
+                hard.term >= message.term() && self.safe() >= position(*match_index)
             }
             _ => hard.term >= message.term(),
         }
