@@ -9,16 +9,16 @@ use crate::adapter::{LOG, TAIL};
 use sim_core::{FileId, ProcessId};
 use std::collections::BTreeMap;
 
-type Place = (ProcessId, FileId);
+type NodeFile = (ProcessId, FileId);
 
 /// The damaged files.
 #[derive(Clone, Default, Hash)]
 pub(super) struct Damages {
     /// The damaged files, and the number of the last replacement of each when it was damaged.
-    files: BTreeMap<Place, u64>,
+    files: BTreeMap<NodeFile, u64>,
     /// The files whose next append will be misdirected, and the number of misdirected appends that had reached each at the
     /// last count.
-    expected: BTreeMap<Place, u64>,
+    expected: BTreeMap<NodeFile, u64>,
 }
 
 impl Damages {
@@ -27,17 +27,17 @@ impl Damages {
         [LOG, TAIL].iter().all(|copy| self.files.contains_key(&(node, *copy)))
     }
 
-    fn landed(&self, sim: &Cluster<'_>) -> impl Iterator<Item = Place> {
+    fn landed(&self, sim: &Cluster<'_>) -> impl Iterator<Item = NodeFile> {
         let landed = self
             .expected
             .iter()
             .filter(|((node, file), seen)| sim.misdirected_appends(*node, *file) > **seen);
-        landed.map(|(place, _)| *place)
+        landed.map(|(file, _)| *file)
     }
 
-    fn replaced(&self, sim: &Cluster<'_>) -> impl Iterator<Item = Place> {
+    fn replaced(&self, sim: &Cluster<'_>) -> impl Iterator<Item = NodeFile> {
         let is_replaced = |(node, file), replacement| sim.last_replacement(node, file) > replacement;
-        self.files.iter().filter(move |(place, of)| is_replaced(**place, **of)).map(|(place, _)| *place)
+        self.files.iter().filter(move |(file, of)| is_replaced(**file, **of)).map(|(file, _)| *file)
     }
 }
 
@@ -68,9 +68,9 @@ impl Runner<'_> {
 
     /// Forgets the damage to a disk that was wiped.
     pub(super) fn forget_damage(&mut self, node: ProcessId) {
-        let places: Vec<Place> =
+        let files: Vec<NodeFile> =
             self.damages.files.keys().filter(|(damaged, _)| *damaged == node).copied().collect();
-        places.into_iter().for_each(|place| self.note_repair(place));
+        files.into_iter().for_each(|file| self.note_repair(file));
     }
 
     /// Notes the damage that appeared or was overwritten since the last call.
@@ -78,18 +78,18 @@ impl Runner<'_> {
         if self.damages.files.is_empty() && self.damages.expected.is_empty() {
             return;
         }
-        let landed: Vec<Place> = self.damages.landed(&self.sim).collect();
+        let landed: Vec<NodeFile> = self.damages.landed(&self.sim).collect();
         for (node, file) in landed {
             self.expect_damage(node, file);
             self.note_damage_of(node, file, self.sim.last_misdirected(node, file));
         }
         // In this order, because new damage may be overwritten already.
-        let replaced: Vec<Place> = self.damages.replaced(&self.sim).collect();
-        replaced.into_iter().for_each(|place| self.note_repair(place));
+        let replaced: Vec<NodeFile> = self.damages.replaced(&self.sim).collect();
+        replaced.into_iter().for_each(|file| self.note_repair(file));
     }
 
     /// Notes that a damaged file was replaced.
-    fn note_repair(&mut self, (node, file): Place) {
+    fn note_repair(&mut self, (node, file): NodeFile) {
         self.damages.files.remove(&(node, file));
         let is_damaged = self.damages.files.keys().any(|(damaged, _)| *damaged == node);
         let both = self.damages.are_both_copies(node);

@@ -54,9 +54,9 @@ impl Runner<'_> {
         Ok(is_due)
     }
 
-    /// Notes that the step at the end of `place` begins.
+    /// Notes that the step at the end of `path` begins.
     pub(super) fn step_begins(&mut self) -> Result<(), Halt> {
-        let (now, outer) = (self.sim.now(), self.place.len() - 1);
+        let (now, outer) = (self.sim.now(), self.path.len() - 1);
         if let Some(inspector) = &mut self.inspector {
             inspector.began.truncate(outer);
             inspector.began.push(now);
@@ -74,10 +74,10 @@ impl Runner<'_> {
 
     fn inspect(&mut self) -> Result<(), Halt> {
         let Some(mut inspector) = self.inspector.take() else { return Ok(()) };
-        let innermost = self.place.len().checked_sub(1);
+        let innermost = self.path.len().checked_sub(1);
         let inspection = Inspection {
             asking: Evaluator { sim: &self.sim, memory: &self.memory },
-            place: self.place.texts(),
+            place: self.path.texts(),
             began: innermost.and_then(|step| inspector.began.get(step).copied()).unwrap_or_default(),
             is_done: inspector.is_done,
             is_ending: self.ending.is_some(),

@@ -35,6 +35,7 @@ pub mod adapter;
 mod advance;
 #[doc(hidden)]
 pub mod build;
+mod compat;
 mod damage;
 mod drills;
 mod dyn_observer;
@@ -46,7 +47,6 @@ mod inspector;
 mod liveness;
 mod observers;
 mod outcome;
-mod place;
 mod predicates;
 mod provoke;
 mod request_tracker;
@@ -54,6 +54,7 @@ mod run;
 mod run_stats;
 mod runner;
 mod schedule;
+mod step_path;
 mod steps;
 mod targets;
 
@@ -75,14 +76,8 @@ pub use {
     run_stats::{CallMeter, StatsCollector},
 };
 
-// Earlier names, for programs that use them.
 #[doc(hidden)]
-pub use {
-    Inspection as Sight, Inspector as Looking, Reseed as Turn, RunStats as Happened,
-    Unavailable as UnknownMutation,
-    run::{run, run_logged, run_looked_at, run_redrawn},
-    unknown_name as unknown_mutation,
-};
+pub use compat::root::*;
 
 use runner::{Bound, Halt, Marked, Memory, Runner, all_nodes, state_of};
 

@@ -155,8 +155,8 @@ impl RequestTracker {
 
     /// Returns the command applied at `index`, if it was applied recently.
     pub(crate) fn command_at(&self, index: u64) -> Option<Hash64> {
-        let place = self.recent.binary_search_by_key(&index, |(index, _)| *index).ok()?;
-        self.recent.get(place).map(|(_, command)| *command)
+        let position = self.recent.binary_search_by_key(&index, |(index, _)| *index).ok()?;
+        self.recent.get(position).map(|(_, command)| *command)
     }
 
     /// Returns the first and the last index of the recently applied commands.

@@ -125,68 +125,6 @@ impl<'a> Run<'a> {
     }
 }
 
-/// Use [`Run`].
-///
-/// # Errors
-///
-/// If the scenario names a node or an injected bug that this build does not have.
-pub fn run<T: Observer<MessageFacts, Note>>(
-    scenario: &Scenario,
-    seed: u64,
-    limits: Limits,
-    mut watcher: T,
-) -> Result<(Outcome, T), Unavailable> {
-    let outcome = Run::new(scenario).seed(seed).limits(limits).observer(&mut watcher).run()?;
-    Ok((outcome, watcher))
-}
-
-/// Use [`Run::reseed`].
-///
-/// # Errors
-///
-/// If the scenario names a node or an injected bug that this build does not have.
-pub fn run_redrawn(
-    scenario: &Scenario,
-    seed: u64,
-    limits: Limits,
-    turn: Reseed,
-) -> Result<Outcome, Unavailable> {
-    Run::new(scenario).seed(seed).limits(limits).reseed(turn).run()
-}
-
-/// Use [`Run::log`] and [`Run::manner`].
-///
-/// # Errors
-///
-/// If the scenario names a node or an injected bug that this build does not have.
-pub fn run_logged<T: Observer<MessageFacts, Note>>(
-    scenario: &Scenario,
-    seed: u64,
-    limits: Limits,
-    mut watcher: T,
-    manner: Manner,
-) -> Result<(Outcome, T, Vec<Done>), Unavailable> {
-    let mut steps = Vec::new();
-    let run = Run::new(scenario).seed(seed).limits(limits).manner(manner);
-    let outcome = run.log(&mut steps).observer(&mut watcher).run()?;
-    Ok((outcome, watcher, steps))
-}
-
-/// Use [`Run::inspector`].
-///
-/// # Errors
-///
-/// If the scenario names a node or an injected bug that this build does not have.
-pub fn run_looked_at<'w>(
-    scenario: &'w Scenario,
-    seed: u64,
-    limits: Limits,
-    watcher: impl Observer<MessageFacts, Note> + 'w,
-    looking: Inspector<'w>,
-) -> Result<Outcome, Unavailable> {
-    Run::new(scenario).seed(seed).limits(limits).observer(watcher).inspector(looking).run()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

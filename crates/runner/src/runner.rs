@@ -6,10 +6,10 @@ use crate::adapter::{LOG, SNAPSHOT, TAIL};
 use crate::build::clients::Clients;
 use crate::damage::Damages;
 use crate::explore::Begun;
-use crate::place::Place;
 use crate::predicates::Memo;
 use crate::run_stats::LinkTraffic;
 use crate::schedule::Log;
+use crate::step_path::StepPath;
 use crate::steps::clients::OpenCalls;
 use crate::{Cluster, Done, Evaluator, Inspector, Limits, Observers, Outcome, Reseed, Verdict, build};
 use seaworthy_checker::cluster_state::NodeState;
@@ -114,7 +114,7 @@ pub(crate) struct Runner<'s> {
     /// How often each step has drawn, by the hash of its text.
     pub(crate) drawn: BTreeMap<u64, u64>,
     /// The path of the current step in the scenario.
-    pub(crate) place: Place,
+    pub(crate) path: StepPath,
     /// Why the liveness check was skipped.
     pub(crate) excused: Option<String>,
     /// What was healed at the end instead of the requested core, and why.
@@ -156,7 +156,7 @@ impl<'s> Runner<'s> {
             damages: Damages::default(),
             round: 0,
             drawn: BTreeMap::new(),
-            place: Place::default(),
+            path: StepPath::default(),
             excused: None,
             healed_instead: None,
             drills_over: 0,
@@ -220,7 +220,7 @@ impl Runner<'_> {
                 live.drills.iter().flat_map(Drill::expanded).skip(self.drills_over).copied().collect();
             self.skip_drills(&rest, "it needs the liveness check, and disks that kept their data");
         }
-        self.place = Place::named("end");
+        self.path = StepPath::named("end");
         self.finish_calls()?;
         self.sim.observer().judge.invalid_snapshot().map_or(Ok(()), |violation| Err(Halt::Failed(violation)))
     }
@@ -229,7 +229,7 @@ impl Runner<'_> {
     pub(crate) fn all(&mut self, steps: &[Step], list: impl Into<Cow<'static, str>>) -> Result<(), Halt> {
         let list = list.into();
         for (index, step) in steps.iter().enumerate() {
-            self.place.push(list.clone(), index);
+            self.path.push(list.clone(), index);
             self.step_begins()?;
             let numbered = self.in_this_round(step);
             let step = numbered.as_ref().unwrap_or(step);
@@ -237,7 +237,7 @@ impl Runner<'_> {
             self.step(step)?;
             self.step_ends()?;
             self.check()?;
-            self.place.pop();
+            self.path.pop();
         }
         Ok(())
     }
@@ -296,19 +296,19 @@ impl Runner<'_> {
         node: Option<ProcessId>,
         what: impl Into<String>,
     ) -> Halt {
-        self.failed_at(&self.place.text(), property, node, what)
+        self.failed_at(&self.path.text(), property, node, what)
     }
 
-    /// Returns a violation at `place` in the scenario.
+    /// Returns a violation at `path` in the scenario.
     pub(crate) fn failed_at(
         &self,
-        place: &str,
+        path: &str,
         property: Property,
         node: Option<ProcessId>,
         what: impl Into<String>,
     ) -> Halt {
         let what = what.into();
-        let what = if place.is_empty() { what } else { format!("{place}: {what}") };
+        let what = if path.is_empty() { what } else { format!("{path}: {what}") };
         Halt::Failed(Violation::new(property, self.now(), node, what))
     }
 

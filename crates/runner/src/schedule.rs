@@ -16,7 +16,7 @@ use sim_core::{MessageId, ProcessId, Stamp};
 pub enum Manner {
     /// Fail the run.
     #[default]
-    ToTheLetter,
+    Strict,
     /// Skip the step. A delivery of a message that is not held delivers another message of the same kind on the same link.
     AsNear(Nearest),
 }
@@ -47,9 +47,9 @@ pub enum How {
     /// As written.
     Exactly,
     /// With another message of the same kind.
-    Nearly,
+    Approximately,
     /// Skipped, because it was not possible.
-    Not,
+    Skipped,
 }
 
 /// The log of the steps of a run.
@@ -71,32 +71,32 @@ impl Runner<'_> {
     pub(super) fn step(&mut self, step: &Step) -> Result<(), Halt> {
         match &self.log {
             Some(log) if !is_flow(step) => self.logged(log.manner, step),
-            _ => self.carry_out(step),
+            _ => self.execute(step),
         }
     }
 
     fn logged(&mut self, manner: Manner, step: &Step) -> Result<(), Halt> {
         let after = self.now();
-        let is_lenient = manner != Manner::ToTheLetter;
+        let is_lenient = manner != Manner::Strict;
         let concrete = match self.concrete(step) {
             Ok(concrete) => concrete,
             // This fails again, with the reason.
-            Err(_) if !is_lenient => return self.carry_out(step),
+            Err(_) if !is_lenient => return self.execute(step),
             Err(_) => {
-                self.log_step(after, step.clone(), How::Not);
+                self.log_step(after, step.clone(), How::Skipped);
                 return Ok(());
             }
         };
-        if concrete.is_about_nobody() {
+        if concrete.has_no_target() {
             // For example `restart: crashed` when no node is down. There is nothing to log.
-            return self.carry_out(step);
+            return self.execute(step);
         }
-        let result = self.carry_out(step);
+        let result = self.execute(step);
         let delivered = self.log.as_mut().and_then(|log| log.delivered.take());
         let is_impossible = matches!(&result,
             Err(Halt::Failed(violation)) if violation.property == Property::Expectation);
         if is_impossible && is_lenient {
-            self.log_step(after, concrete, How::Not);
+            self.log_step(after, concrete, How::Skipped);
             return Ok(());
         }
         let (step, how) = match (concrete, delivered) {
@@ -104,7 +104,7 @@ impl Runner<'_> {
                 let (term, nth) = (Some(id.epoch), Some(id.ordinal));
                 let kind = MessageKind::from_index(id.kind);
                 let one = seaworthy_scenario::DeliverOne { kind, term, nth, ..one };
-                (Step::DeliverOne(one), if is_exact { How::Exactly } else { How::Nearly })
+                (Step::DeliverOne(one), if is_exact { How::Exactly } else { How::Approximately })
             }
             (Step::Shutdown(Nodes { nodes }), _) => {
                 self.log_step(self.now(), Step::Crash(Crash::of(nodes)), How::Exactly);
@@ -176,7 +176,7 @@ impl Runner<'_> {
             (Some(id), _) => Some((id, true)),
             (None, Some(Manner::AsNear(Nearest::Oldest))) => held.find(is_like_it).zip(Some(false)),
             (None, Some(Manner::AsNear(Nearest::Newest))) => held.rfind(is_like_it).zip(Some(false)),
-            (None, Some(Manner::ToTheLetter) | None) => None,
+            (None, Some(Manner::Strict) | None) => None,
         };
         drop(held);
         if let Some(log) = &mut self.log {

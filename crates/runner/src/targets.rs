@@ -42,9 +42,9 @@ impl Evaluator<'_> {
                 let leads = |node: &ProcessId| self.node(*node).leader_of == Some(*term);
                 vec![all().find(leads).ok_or_else(|| format!("no node leads term {term} now"))?]
             }
-            Target::Follower(place) => {
+            Target::Follower(index) => {
                 let followers: Vec<ProcessId> = having(Role::Follower);
-                let found = followers.get(usize::from(*place)).copied();
+                let found = followers.get(usize::from(*index)).copied();
                 vec![found.ok_or_else(|| format!("there are only {} followers now", followers.len()))?]
             }
             Target::Followers => having(Role::Follower),

@@ -28,6 +28,7 @@ mod answer;
 mod bounds;
 mod check;
 mod clocks;
+mod compat;
 mod defaults;
 mod document;
 mod drill;

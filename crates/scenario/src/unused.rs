@@ -61,8 +61,10 @@ impl Scenario {
 
 /// Returns the number of steps after the first `stop` of a list, here or in a list inside it.
 fn after_stop(steps: &[Step]) -> Option<usize> {
-    let here =
-        steps.iter().position(|step| matches!(step, Step::Stop(_))).map(|place| steps.len() - place - 1);
+    let here = steps
+        .iter()
+        .position(|step| matches!(step, Step::Stop(_)))
+        .map(|position| steps.len() - position - 1);
     here.or_else(|| steps.iter().flat_map(Step::blocks).find_map(after_stop))
 }
 

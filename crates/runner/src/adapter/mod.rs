@@ -21,8 +21,6 @@ pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
 pub(crate) use recovered::recover_configurations;
 pub use recovered::{RecoveredState, recover_state};
-#[doc(hidden)]
-pub use recovered::{RecoveredState as Found, recover_state as found};
 pub use request::{Reading, Request};
 pub use service::{ServiceOptions, bytes as snapshot_bytes, facts as snapshot_facts};
 pub use store::{LOG, SNAPSHOT, TAIL, files};
@@ -35,9 +33,8 @@ pub use raft_node::{
     Options as NodeOptions, Payload, Snapshot, Term, Transition,
 };
 
-// Names that earlier versions used.
 #[doc(hidden)]
-pub use {AnyProcess as Member, ProcessConfig as MemberConfig, raft_node::Configuration as Membership};
+pub use crate::compat::adapter::*;
 
 use raft_node::{Entries, Message as Raft};
 pub use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, GIVE_UP, HEARTBEAT, THINK, TIMEOUT};

@@ -116,14 +116,14 @@ catalogue! {
 /// Returns the bugs of the node, then those of the server.
 const fn joined<const N: usize>(node: &[raft_node::Mutation], host: &[HostMutation]) -> [Mutation; N] {
     let mut all = [Mutation::Host(HostMutation::RetryApplied); N];
-    let mut place = 0;
-    while place < N {
-        all[place] = if place < node.len() {
-            Mutation::Node(node[place])
+    let mut index = 0;
+    while index < N {
+        all[index] = if index < node.len() {
+            Mutation::Node(node[index])
         } else {
-            Mutation::Host(host[place - node.len()])
+            Mutation::Host(host[index - node.len()])
         };
-        place += 1;
+        index += 1;
     }
     all
 }

@@ -129,8 +129,8 @@ impl Server {
     }
 
     fn take_reader(&mut self, id: ReadId) -> Option<Reader> {
-        let place = self.reads.iter().position(|(read, _)| *read == id)?;
-        Some(self.reads.swap_remove(place).1)
+        let index = self.reads.iter().position(|(read, _)| *read == id)?;
+        Some(self.reads.swap_remove(index).1)
     }
 
     /// Remembers what the server needs of a rare report.
@@ -186,7 +186,7 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
     }
 
     fn persist(&mut self, write: &Write) -> PersistId {
-        assert!(write.compact == LogIndex::ZERO, "a node that compacts its log lends the rest of it");
+        assert!(write.compact == LogIndex::ZERO, "compaction needs `persist_from`");
         Host::<M>::persist_from(self, write, Default::default())
     }
 

@@ -49,7 +49,7 @@ impl Clients {
         let first = self.first + self.workers;
         let callers = self.callers.iter();
         workers
-            .chain(callers.map(move |(name, place)| (Client::Name(name.clone()), ProcessId(first + place))))
+            .chain(callers.map(move |(name, index)| (Client::Name(name.clone()), ProcessId(first + index))))
     }
 
     /// Returns the target that names a process: a client or a node.
@@ -68,8 +68,8 @@ impl Clients {
 
     /// Returns the process of the client with this name in `call` steps.
     pub(crate) fn caller(&self, name: &Name) -> Option<ProcessId> {
-        let place = *self.callers.get(name)?;
-        Some(ProcessId(self.first + self.workers + place))
+        let index = *self.callers.get(name)?;
+        Some(ProcessId(self.first + self.workers + index))
     }
 
     /// Returns the configurations of the clients, in the order of their processes.

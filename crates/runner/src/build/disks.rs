@@ -114,8 +114,8 @@ fn entry(entry: &InitialEntry) -> Entry {
 /// as empty.
 fn history(scenario: &Scenario, end: InitialSnapshot, mut machine: Machine) -> (Hash64, Machine) {
     let at = |state: &InitialState| {
-        let place = usize::try_from(end.index.checked_sub(state.base() + 1)?).ok()?;
-        state.log.get(place).map(|entry| entry.term)
+        let offset = usize::try_from(end.index.checked_sub(state.base() + 1)?).ok()?;
+        state.log.get(offset).map(|entry| entry.term)
     };
     let contents = scenario.initial.values().filter(|state| at(state) == Some(end.term));
     let Some(state) = contents.min_by_key(|state| state.base()) else {

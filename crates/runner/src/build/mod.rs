@@ -7,9 +7,9 @@ pub(crate) mod keys;
 mod names;
 mod resolved;
 
-pub use names::{Unavailable, implementation, injected_bug, mutation, named_implementation, unknown_name};
 #[doc(hidden)]
-pub use names::{Unavailable as UnknownMutation, injected_bug as planted, unknown_name as unknown_mutation};
+pub use crate::compat::build::*;
+pub use names::{Unavailable, implementation, injected_bug, mutation, named_implementation, unknown_name};
 pub use resolved::resolved;
 
 use crate::adapter::{

@@ -9,7 +9,7 @@ mod followers;
 mod planned;
 mod requests;
 
-use crate::place::Place;
+use crate::step_path::StepPath;
 use crate::{Halt, Runner};
 use calm::Calm;
 use seaworthy_checker::violation::Property;
@@ -49,7 +49,7 @@ impl Runner<'_> {
             }
         };
         for drill in drills.iter().flat_map(Drill::expanded) {
-            calm.run.place = Place::named(format!("drill {drill}"));
+            calm.run.path = StepPath::named(format!("drill {drill}"));
             calm.run.annotate(format_args!("drill: {drill}"));
             match calm.drill(*drill) {
                 Ok(()) => calm.run.drills_over += 1,

@@ -21,7 +21,7 @@ pub(crate) struct Begun {
 impl Runner<'_> {
     /// Notes that a step begins, if the steps are wanted.
     pub(crate) fn note_begun(&mut self, step: &Step) {
-        let (after, is_outermost) = (self.now(), self.place.len() == 1);
+        let (after, is_outermost) = (self.now(), self.path.len() == 1);
         if let Some(begun) = &mut self.begun {
             begun.push(Begun { after, is_outermost, step: step.blocks().is_empty().then(|| step.clone()) });
         }
@@ -32,7 +32,7 @@ impl Runner<'_> {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Start {
     /// The step that is next or in progress, as an index into the steps that have begun.
-    place: usize,
+    step_index: usize,
     /// The time.
     pub at: VirtualTime,
     /// What the moment is, in words.
@@ -102,12 +102,13 @@ impl<'s> Course<'s> {
     /// Returns the moment before `steps[index]`, if the run gets there. The number of steps stands for their end.
     #[must_use]
     pub fn before_step(&self, index: usize) -> Option<Start> {
-        let (place, _) = self.begun.iter().enumerate().filter(|(_, begun)| begun.is_outermost).nth(index)?;
+        let (step_index, _) =
+            self.begun.iter().enumerate().filter(|(_, begun)| begun.is_outermost).nth(index)?;
         let what = match self.scenario.steps.get(index) {
             Some(step) => format!("before steps[{index}], `{}`", step.verb()),
             None => "after the last step".to_string(),
         };
-        Some(self.before(place, what))
+        Some(self.before(step_index, what))
     }
 
     /// Returns the moment at which the run first sets a mark, if it does.
@@ -120,8 +121,8 @@ impl<'s> Course<'s> {
     /// Returns the last moment up to a time, if the steps last that long.
     #[must_use]
     pub fn at_time(&self, at: VirtualTime) -> Option<Start> {
-        let place = self.begun.partition_point(|begun| begun.after.at <= at).checked_sub(1)?;
-        (at <= self.ended).then(|| self.within(place, at, format!("the last moment up to t={at}")))
+        let step_index = self.begun.partition_point(|begun| begun.after.at <= at).checked_sub(1)?;
+        (at <= self.ended).then(|| self.within(step_index, at, format!("the last moment up to t={at}")))
     }
 
     /// Returns at most `count` dangerous moments in the order of the run, or the last moment if there is none. The kinds of
@@ -148,36 +149,41 @@ impl<'s> Course<'s> {
 
     /// Returns the moment just before an election, or just after another dangerous record.
     fn near(&self, danger: Danger, (stamp, node): (Stamp, ProcessId)) -> Option<Start> {
-        let place = self.begun.partition_point(|begun| begun.after.number < stamp.number).checked_sub(1)?;
+        let step_index =
+            self.begun.partition_point(|begun| begun.after.number < stamp.number).checked_sub(1)?;
         let what = danger.describe(node);
         if danger == Danger::Election {
             return Some(self.within(
-                place,
+                step_index,
                 VirtualTime::from_nanos(stamp.at.nanos().saturating_sub(1)),
                 what,
             ));
         }
-        let next = self.begun.get(place + 1);
+        let next = self.begun.get(step_index + 1);
         // A step can be cut only after some time has passed in it.
-        let at = stamp.at.max(self.begun[place].after.at.after(Span::from_nanos(1)));
-        if at < next.map_or(self.ended, |next| next.after.at) && self.cut(place, at).is_some() {
-            return Some(Start { place, at, what });
+        let at = stamp.at.max(self.begun[step_index].after.at.after(Span::from_nanos(1)));
+        if at < next.map_or(self.ended, |next| next.after.at) && self.cut(step_index, at).is_some() {
+            return Some(Start { step_index, at, what });
         }
-        next.map(|_| self.before(place + 1, what))
+        next.map(|_| self.before(step_index + 1, what))
     }
 
-    fn before(&self, place: usize, what: String) -> Start {
-        Start { place, at: self.begun[place].after.at, what }
+    fn before(&self, step_index: usize, what: String) -> Start {
+        Start { step_index, at: self.begun[step_index].after.at, what }
     }
 
     /// Returns a moment within a step, or the one before it if the step cannot be cut there.
-    fn within(&self, place: usize, at: VirtualTime, what: String) -> Start {
-        if self.cut(place, at).is_some() { Start { place, at, what } } else { self.before(place, what) }
+    fn within(&self, step_index: usize, at: VirtualTime, what: String) -> Start {
+        if self.cut(step_index, at).is_some() {
+            Start { step_index, at, what }
+        } else {
+            self.before(step_index, what)
+        }
     }
 
     /// Returns steps that do what a step has done until a time after its beginning.
-    fn cut(&self, place: usize, at: VirtualTime) -> Option<Vec<Step>> {
-        let Begun { after, step, .. } = &self.begun[place];
+    fn cut(&self, step_index: usize, at: VirtualTime) -> Option<Vec<Step>> {
+        let Begun { after, step, .. } = &self.begun[step_index];
         let past = (at > after.at).then(|| at.since(after.at))?;
         let sleep = Step::Sleep(Sleep::For(past));
         match step.as_ref()? {
@@ -205,7 +211,7 @@ impl<'s> Course<'s> {
 
     /// Returns a scenario that repeats the run until a moment. Loops and branches in progress are written out.
     pub(super) fn until(&self, start: &Start) -> Scenario {
-        let (whole, begun) = (self.scenario, &self.begun[..=start.place]);
+        let (whole, begun) = (self.scenario, &self.begun[..=start.step_index]);
         let done = begun.iter().filter(|begun| begun.is_outermost).count() - 1;
         let outermost =
             begun.iter().rposition(|begun| begun.is_outermost).expect("the first step is outermost");
@@ -220,8 +226,10 @@ impl<'s> Course<'s> {
             ..whole.clone()
         };
         scenario.steps.truncate(done);
-        scenario.steps.extend(begun[outermost..start.place].iter().filter_map(|begun| begun.step.clone()));
-        scenario.steps.extend(self.cut(start.place, start.at).unwrap_or_default());
+        scenario
+            .steps
+            .extend(begun[outermost..start.step_index].iter().filter_map(|begun| begun.step.clone()));
+        scenario.steps.extend(self.cut(start.step_index, start.at).unwrap_or_default());
         if !keeps_names(&scenario, whole) {
             // Clients and keys are numbered as they appear in the steps, also in steps that never run.
             let that = Predicate::All(vec![Predicate::single_leader(), Predicate::single_leader().negated()]);
@@ -235,7 +243,7 @@ impl Start {
     /// Whether both are one moment, perhaps in other words.
     #[must_use]
     pub fn is_same_moment(&self, other: &Self) -> bool {
-        (self.place, self.at) == (other.place, other.at)
+        (self.step_index, self.at) == (other.step_index, other.at)
     }
 }
 

@@ -158,7 +158,7 @@ impl Runner<'_> {
 
     /// Executes a step as a run would, and appends it to `steps`.
     pub(super) fn add_step(&mut self, step: Step, steps: &mut Vec<Step>) -> Result<(), Halt> {
-        let played = self.carry_out(&step);
+        let played = self.execute(&step);
         steps.push(step);
         played.and_then(|()| self.check())
     }

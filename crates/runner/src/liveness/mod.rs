@@ -12,7 +12,7 @@ pub(crate) use heal::fast_enough;
 
 use crate::adapter::{self, LOG, SNAPSHOT, TAIL, recover_configurations, recover_state};
 use crate::build::{differs, membership};
-use crate::place::Place;
+use crate::step_path::StepPath;
 use crate::{Halt, Observers, Runner, all_nodes};
 use core::{Core, EVERY_NODE, NodeFacts, Survey};
 use seaworthy_checker::record::{Members, Role};
@@ -52,7 +52,7 @@ impl Runner<'_> {
         match &scenario.end {
             End::Stop(_) => Ok(()),
             End::Live(live) => {
-                self.place = Place::named("end");
+                self.path = StepPath::named("end");
                 self.crash_nodes_with_failed_syncs()?;
                 let core = self.core(live)?;
                 // Messages and writes that are slow now are still in progress after healing.

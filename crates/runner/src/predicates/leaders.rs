@@ -37,10 +37,10 @@ impl Evaluator<'_> {
     pub(super) fn single_leader(&self, asked: &SingleLeader, explain: bool) -> Evaluation {
         let among = self.among(asked.among.as_ref())?;
         let mut leader: Option<ProcessId> = None;
-        for (place, node) in among.iter().copied().enumerate().filter(|(_, node)| self.leads(*node)) {
+        for (index, node) in among.iter().copied().enumerate().filter(|(_, node)| self.leads(*node)) {
             let term = self.node(node).term;
             let same = |rival: &&ProcessId| self.leads(**rival) && self.node(**rival).term == term;
-            if let Some(rival) = among[..place].iter().find(same) {
+            if let Some(rival) = among[..index].iter().find(same) {
                 no!(explain, "nodes {rival} and {node} both lead term {term}");
             }
             if leader.is_none_or(|leader| self.node(leader).term < term) {

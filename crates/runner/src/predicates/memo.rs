@@ -21,7 +21,7 @@ struct LogIndex {
     to: u64,
     prefix: Hash64,
     /// The last index of each command.
-    places: BTreeMap<Hash64, u64>,
+    by_command: BTreeMap<Hash64, u64>,
 }
 
 impl LogIndex {
@@ -36,12 +36,12 @@ impl LogIndex {
             return;
         }
         let entries = (from + 1..=to).filter_map(|index| Some((log.get(index)?.command, index)));
-        self.places.extend(entries);
+        self.by_command.extend(entries);
         (self.to, self.prefix) = (to, log.prefix_at(to).unwrap_or_default());
         // Compacted entries are no longer found here.
         let length = usize::try_from(to - log.base()).unwrap_or(usize::MAX);
-        if self.places.len() > length.saturating_mul(2).saturating_add(SEARCHES_MAX) {
-            self.places.retain(|_, index| *index > log.base());
+        if self.by_command.len() > length.saturating_mul(2).saturating_add(SEARCHES_MAX) {
+            self.by_command.retain(|_, index| *index > log.base());
         }
     }
 }
@@ -67,7 +67,7 @@ impl Memo {
         let mut logs = self.logs.take();
         let index = logs.entry(node).or_default();
         index.extend(log, applied.min(log.last_index()));
-        let found = index.places.get(&command).copied().filter(|index| *index > log.base());
+        let found = index.by_command.get(&command).copied().filter(|index| *index > log.base());
         self.logs.set(logs);
         found
     }

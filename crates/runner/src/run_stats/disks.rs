@@ -139,8 +139,8 @@ impl Disks {
     /// Ends a sync. Returns whether it was a lie.
     fn take(&mut self, process: ProcessId, write: WriteId) -> bool {
         let Some(disk) = self.disks.get_mut(process.index()) else { return false };
-        let place = disk.syncs.iter().position(|(other, _)| *other == write);
-        place.and_then(|place| disk.syncs.remove(place)).is_some_and(|(_, is_lie)| is_lie)
+        let index = disk.syncs.iter().position(|(other, _)| *other == write);
+        index.and_then(|index| disk.syncs.remove(index)).is_some_and(|(_, is_lie)| is_lie)
     }
 
     fn crash(&mut self, process: ProcessId, is_at_operation: bool) {

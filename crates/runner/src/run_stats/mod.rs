@@ -114,8 +114,8 @@ impl StatsCollector {
         stats.situations = self.situations;
         stats.committed_at_end = self.committed;
         stats.disk_faults = self.disks.counts(misdirected);
-        for (place, (_, count)) in stats.judged.iter_mut().zip(judge.counts()) {
-            *place = count;
+        for (total, (_, count)) in stats.judged.iter_mut().zip(judge.counts()) {
+            *total = count;
         }
         stats.operations_judged = judge.clients().history().operations().len() as u64;
         stats

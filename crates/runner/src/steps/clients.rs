@@ -18,32 +18,30 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OpenCalls {
     calls: BTreeMap<u64, OpenCall>,
-    /// The place of each call in `calls`, by client and number.
-    places: BTreeMap<(ProcessId, u64), u64>,
+    /// The key of each call in `calls`, by client and number.
+    keys: BTreeMap<(ProcessId, u64), u64>,
     /// The number of calls so far.
     count: u64,
 }
 
 impl OpenCalls {
     fn push(&mut self, open: OpenCall) {
-        self.places.insert((open.client, open.number), self.count);
+        self.keys.insert((open.client, open.number), self.count);
         self.calls.insert(self.count, open);
         self.count += 1;
     }
 
     /// Removes the calls that have returned, and returns them in the order of their steps.
     fn take(&mut self, returned: Vec<(ProcessId, u64)>) -> Vec<OpenCall> {
-        let mut places: Vec<u64> = returned.iter().filter_map(|call| self.places.remove(call)).collect();
-        places.sort_unstable();
-        places.iter().filter_map(|place| self.calls.remove(place)).collect()
+        let mut keys: Vec<u64> = returned.iter().filter_map(|call| self.keys.remove(call)).collect();
+        keys.sort_unstable();
+        keys.iter().filter_map(|key| self.calls.remove(key)).collect()
     }
 
     /// Returns how long the open calls of a client can take.
     fn longest(&self, client: ProcessId) -> Span {
-        let places = self.places.range((client, 0)..=(client, u64::MAX));
-        places
-            .filter_map(|(_, place)| self.calls.get(place))
-            .fold(Span::ZERO, |sum, open| sum.plus(open.within))
+        let keys = self.keys.range((client, 0)..=(client, u64::MAX));
+        keys.filter_map(|(_, key)| self.calls.get(key)).fold(Span::ZERO, |sum, open| sum.plus(open.within))
     }
 }
 
@@ -57,21 +55,11 @@ pub(crate) struct OpenCall {
     /// Whether the call goes to one node only.
     to_one: bool,
     /// The path of the step in the scenario.
-    place: String,
+    path: String,
 }
 
 impl Runner<'_> {
-    pub(super) fn clients(&mut self, step: &Step) -> Result<(), Halt> {
-        match step {
-            Step::Call(call) => self.call(step, call),
-            Step::StartClients(set) => self.request_clients(step, set, || Request::Start),
-            Step::StopClients(set) => self.request_clients(step, set, || Request::Stop),
-            Step::AwaitClients(awaited) => self.await_clients(awaited),
-            other => self.requests(other),
-        }
-    }
-
-    fn request_clients(
+    pub(super) fn request_clients(
         &mut self,
         step: &Step,
         set: &ClientSet,
@@ -91,7 +79,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn await_clients(&mut self, awaited: &AwaitClients) -> Result<(), Halt> {
+    pub(super) fn await_clients(&mut self, awaited: &AwaitClients) -> Result<(), Halt> {
         let done = Predicate::ClientsDone(ClientsDone { clients: awaited.clients.clone() });
         let deadline = self.sim.now().after(awaited.within);
         if self.advance_until(&done, deadline)? {
@@ -102,7 +90,7 @@ impl Runner<'_> {
         Err(self.unmet(format!("await_clients: not done within {}: {why}", awaited.within)))
     }
 
-    fn call(&mut self, step: &Step, call: &Call) -> Result<(), Halt> {
+    pub(super) fn call(&mut self, step: &Step, call: &Call) -> Result<(), Halt> {
         let to = call.to.as_ref().map(|target| self.one(step, target)).transpose()?;
         let client = self.memory.clients.caller(&call.client).expect("every client of a `call` step exists");
         let calls_made = self.calls_made.entry(client).or_default();
@@ -113,7 +101,7 @@ impl Runner<'_> {
             within: call.within,
             expect: call.expect.clone(),
             to_one: to.is_some(),
-            place: self.place.text(),
+            path: self.path.text(),
         };
         self.sim.observer_mut().requests.expect_call(client, open.number, call.within);
         let whom = to.map_or_else(String::new, |to| format!(" to {to}"));
@@ -176,7 +164,7 @@ impl Runner<'_> {
 
     /// Returns the result of a call. Fails if it is not the expected one.
     fn checked_result(&self, open: &OpenCall) -> Result<CallResult, Halt> {
-        let unmet = |what: String| self.failed_at(&open.place, Property::Expectation, None, what);
+        let unmet = |what: String| self.failed_at(&open.path, Property::Expectation, None, what);
         let Some(result) = self.sim.observer().requests.call_result(open.client, open.number) else {
             return Err(unmet("the call has not returned".to_string()));
         };

@@ -2,7 +2,10 @@
 
 use crate::adapter::{LOG, SNAPSHOT, TAIL};
 use crate::{Halt, Runner};
-use seaworthy_scenario::{DiskOperation, FailWrite, File, FilePlace, Nodes, Rot, SlowDisk, Step};
+use seaworthy_scenario::{
+    DiskOperation, FailWrite, File, FilePlace, FillDisk, LieAboutFsync, MisdirectWrite, Nodes, Rot, SlowDisk,
+    Step,
+};
 use sim_core::{DiskQuality, Fault, FileId, FsyncMode, Unsynced};
 
 /// Returns the file of the simulator.
@@ -14,73 +17,59 @@ pub(crate) const fn file_id(file: File) -> FileId {
     }
 }
 
-const fn offset(place: FilePlace) -> Option<u64> {
-    match place {
+const fn offset(at: FilePlace) -> Option<u64> {
+    match at {
         FilePlace::Offset(offset) => Some(offset),
         FilePlace::Random => None,
     }
 }
 
 impl Runner<'_> {
-    pub(super) fn disks(&mut self, step: &Step) -> Result<(), Halt> {
-        match step {
-            Step::HoldWrites(nodes) => {
-                self.each(step, &nodes.nodes, "", |process| Fault::StallDisk { process })
-            }
-            Step::CompleteWrite(nodes) => self.complete_write(step, nodes),
-            Step::ReleaseWrites(nodes) => {
-                self.each(step, &nodes.nodes, "", |process| Fault::UnstallDisk { process })
-            }
-            Step::FailWrite(fail) => self.fail_write(step, fail),
-            Step::FillDisk(fill) => {
-                for process in self.annotate_step(step, &fill.nodes, "")? {
-                    let bytes = Some(self.sim.disk_bytes(process).saturating_add(fill.free));
-                    self.inject(&Fault::LimitDisk { process, bytes })?;
-                }
-                Ok(())
-            }
-            Step::FreeDisk(nodes) => {
-                let storage = &self.scenario.storage;
-                self.each(step, &nodes.nodes, "", |process| {
-                    let bytes = storage.of(process.0).capacity;
-                    Fault::LimitDisk { process, bytes }
-                })
-            }
-            Step::SlowDisk(slow) => self.slow_disk(step, slow),
-            Step::Rot(rot) => self.rot(step, rot),
-            Step::MisdirectWrite(misdirect) => {
-                let (file, offset) = (file_id(misdirect.file), offset(misdirect.at));
-                for process in self.annotate_step(step, &misdirect.nodes, "")? {
-                    self.expect_damage(process, file);
-                    self.inject(&Fault::Misdirect { process, file, offset })?;
-                }
-                Ok(())
-            }
-            Step::LieAboutFsync(lie) => {
-                let (honesty, rest) =
-                    if lie.on { (FsyncMode::LiesWhenDue, "") } else { (FsyncMode::Honest, ", off") };
-                for node in self.annotate_step(step, &lie.nodes, rest)? {
-                    self.inject(&Fault::SetHonesty { process: node, honesty })?;
-                }
-                Ok(())
-            }
-            Step::Wipe(nodes) => {
-                for process in self.annotate_step(step, &nodes.nodes, "")? {
-                    if self.sim.is_up(process) {
-                        let what = format!("the disk of node {process} cannot be wiped while the node is up");
-                        return Err(self.unmet(format!("{what}: `crash` it first")));
-                    }
-                    self.waive_for_wipe(process);
-                    self.inject(&Fault::WipeDisk { process })?;
-                    self.forget_damage(process);
-                }
-                Ok(())
-            }
-            other => self.members(other),
+    pub(super) fn fill_disk(&mut self, step: &Step, fill: &FillDisk) -> Result<(), Halt> {
+        for process in self.annotate_step(step, &fill.nodes, "")? {
+            let bytes = Some(self.sim.disk_bytes(process).saturating_add(fill.free));
+            self.inject(&Fault::LimitDisk { process, bytes })?;
         }
+        Ok(())
     }
 
-    fn complete_write(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+    pub(super) fn free_disk(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        let storage = &self.scenario.storage;
+        self.each(step, &nodes.nodes, "", |process| Fault::LimitDisk {
+            process,
+            bytes: storage.of(process.0).capacity,
+        })
+    }
+
+    pub(super) fn misdirect_write(&mut self, step: &Step, misdirect: &MisdirectWrite) -> Result<(), Halt> {
+        let (file, offset) = (file_id(misdirect.file), offset(misdirect.at));
+        for process in self.annotate_step(step, &misdirect.nodes, "")? {
+            self.expect_damage(process, file);
+            self.inject(&Fault::Misdirect { process, file, offset })?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn lie_about_fsync(&mut self, step: &Step, lie: &LieAboutFsync) -> Result<(), Halt> {
+        let (honesty, rest) =
+            if lie.on { (FsyncMode::LiesWhenDue, "") } else { (FsyncMode::Honest, ", off") };
+        self.each(step, &lie.nodes, rest, |process| Fault::SetHonesty { process, honesty })
+    }
+
+    pub(super) fn wipe(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        for process in self.annotate_step(step, &nodes.nodes, "")? {
+            if self.sim.is_up(process) {
+                let what = format!("the disk of node {process} cannot be wiped while the node is up");
+                return Err(self.unmet(format!("{what}: `crash` it first")));
+            }
+            self.waive_for_wipe(process);
+            self.inject(&Fault::WipeDisk { process })?;
+            self.forget_damage(process);
+        }
+        Ok(())
+    }
+
+    pub(super) fn complete_write(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
         if let Some(node) = nodes.iter().find(|node| self.sim.syncs_stalled(**node) == 0) {
             let what = format!("node {node} has no stalled write to complete");
@@ -90,7 +79,7 @@ impl Runner<'_> {
         self.catch_up()
     }
 
-    fn fail_write(&mut self, step: &Step, fail: &FailWrite) -> Result<(), Halt> {
+    pub(super) fn fail_write(&mut self, step: &Step, fail: &FailWrite) -> Result<(), Halt> {
         let nth = u32::try_from(fail.after.saturating_add(1)).unwrap_or(u32::MAX);
         match fail.what {
             DiskOperation::Append => {
@@ -103,7 +92,7 @@ impl Runner<'_> {
         }
     }
 
-    fn slow_disk(&mut self, step: &Step, slow: &SlowDisk) -> Result<(), Halt> {
+    pub(super) fn slow_disk(&mut self, step: &Step, slow: &SlowDisk) -> Result<(), Halt> {
         for process in self.annotate_step(step, &slow.nodes, "")? {
             let usual = self.sim.disk_quality(process);
             let quality = DiskQuality {
@@ -116,7 +105,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn rot(&mut self, step: &Step, rot: &Rot) -> Result<(), Halt> {
+    pub(super) fn rot(&mut self, step: &Step, rot: &Rot) -> Result<(), Halt> {
         let (file, offset) = (file_id(rot.file), offset(rot.at));
         let mut order = [1u8, 2, 4, 8, 16, 32, 64, 128];
         for process in self.annotate_step(step, &rot.nodes, "")? {
@@ -125,7 +114,7 @@ impl Runner<'_> {
             let bits = order[..count].iter().fold(0, |all, bit| all | bit);
             let fault = Fault::FlipBits { process, file: Some(file), offset, bits: Some(bits) };
             self.sim.inject(&fault).map_err(|why| {
-                self.unmet(format!("{why}: choose another file or place, or let the node write first"))
+                self.unmet(format!("{why}: choose another file or offset, or let the node write first"))
             })?;
             self.note_damage(process, file);
         }

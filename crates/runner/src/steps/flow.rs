@@ -4,7 +4,9 @@ use crate::predicates::index_of;
 use crate::steps::listed;
 use crate::{Bound, Halt, Marked, Runner, all_nodes};
 use seaworthy_checker::record::MESSAGE_KINDS;
-use seaworthy_scenario::{Always, Assert, Branch, Name, Pick, Predicate, Sleep, Step, Until, Which};
+use seaworthy_scenario::{
+    Always, Assert, Branch, If, Name, Pick, Predicate, Sleep, Step, Stop, Until, Which,
+};
 use sim_core::ProcessId;
 
 /// The kinds of indexes, in the order in which marks store them.
@@ -14,40 +16,21 @@ const INDEXES: [Which; 5] = [Which::Commit, Which::Applied, Which::Last, Which::
 const NOT_ABOUT_ONE: &str = "the predicate is not about one node";
 
 impl Runner<'_> {
-    pub(super) fn flow(&mut self, step: &Step) -> Result<(), Halt> {
-        match step {
-            Step::Sleep(sleep) => self.sleep(step, *sleep),
-            Step::Until(until) => self.until(until),
-            Step::Assert(assert) => self.assert(assert),
-            Step::Always(always) => self.always(always),
-            Step::Bind(bind) => {
-                let nodes = self.nodes(step, &bind.to)?;
-                self.bind(&bind.name, nodes);
-                Ok(())
-            }
-            Step::Pick(pick) => self.pick(step, pick),
-            Step::Mark(name) => self.mark(name),
-            Step::Note(text) => {
-                self.annotate(text);
-                Ok(())
-            }
-            Step::Stop(stop) => {
-                let why = if stop.why.is_empty() { String::new() } else { format!(": {}", stop.why) };
-                self.annotate(format_args!("stop{why}"));
-                Err(Halt::Stopped)
-            }
-            Step::Repeat(repeat) => self.repeat(repeat.times, &repeat.steps),
-            Step::Provoke(provoke) => self.provoke(provoke),
-            Step::Choose(branches) => self.choose(step, branches),
-            Step::If(condition) if self.evaluator().holds(&condition.that) => {
-                self.all(&condition.then, "then")
-            }
-            Step::If(condition) => self.all(&condition.otherwise, "else"),
-            other => self.links(other),
+    pub(super) fn branch(&mut self, condition: &If) -> Result<(), Halt> {
+        if self.evaluator().holds(&condition.that) {
+            self.all(&condition.then, "then")
+        } else {
+            self.all(&condition.otherwise, "else")
         }
     }
 
-    fn sleep(&mut self, step: &Step, sleep: Sleep) -> Result<(), Halt> {
+    pub(super) fn stop(&mut self, stop: &Stop) -> Result<(), Halt> {
+        let colon = if stop.why.is_empty() { "" } else { ": " };
+        self.annotate(format_args!("stop{colon}{}", stop.why));
+        Err(Halt::Stopped)
+    }
+
+    pub(super) fn sleep(&mut self, step: &Step, sleep: Sleep) -> Result<(), Halt> {
         match sleep {
             Sleep::For(span) => self.advance(span),
             Sleep::Between(min, max) => {
@@ -57,7 +40,7 @@ impl Runner<'_> {
         }
     }
 
-    fn until(&mut self, until: &Until) -> Result<(), Halt> {
+    pub(super) fn until(&mut self, until: &Until) -> Result<(), Halt> {
         let deadline = self.sim.now().after(until.within);
         let held = self.advance_until(&until.that, deadline)?;
         let subject = match self.evaluator().explain(&until.that) {
@@ -72,7 +55,7 @@ impl Runner<'_> {
         self.bind_result(until.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
     }
 
-    fn assert(&mut self, assert: &Assert) -> Result<(), Halt> {
+    pub(super) fn assert(&mut self, assert: &Assert) -> Result<(), Halt> {
         match self.evaluator().explain(&assert.that) {
             Ok(subject) => {
                 self.annotate(met("assert", &assert.that, subject));
@@ -82,7 +65,7 @@ impl Runner<'_> {
         }
     }
 
-    fn always(&mut self, always: &Always) -> Result<(), Halt> {
+    pub(super) fn always(&mut self, always: &Always) -> Result<(), Halt> {
         let asked = text(&always.that);
         self.annotate(format_args!("always {asked} for {}", always.during));
         let broken = always.that.clone().negated();
@@ -118,7 +101,7 @@ impl Runner<'_> {
         }
     }
 
-    fn pick(&mut self, step: &Step, pick: &Pick) -> Result<(), Halt> {
+    pub(super) fn pick(&mut self, step: &Step, pick: &Pick) -> Result<(), Halt> {
         let mut nodes = self.nodes(step, &pick.from)?;
         let count = usize::from(pick.count);
         if nodes.len() < count {
@@ -133,7 +116,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn mark(&mut self, name: &Name) -> Result<(), Halt> {
+    pub(super) fn mark(&mut self, name: &Name) -> Result<(), Halt> {
         let mut traffic = Vec::new();
         // Including the clients.
         for process in ProcessId::all(self.sim.count()) {
@@ -156,7 +139,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn choose(&mut self, step: &Step, branches: &[Branch]) -> Result<(), Halt> {
+    pub(super) fn choose(&mut self, step: &Step, branches: &[Branch]) -> Result<(), Halt> {
         let weights: Vec<u32> = branches.iter().map(|branch| branch.weight).collect();
         if weights.iter().all(|weight| *weight == 0) {
             return Ok(());

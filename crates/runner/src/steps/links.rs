@@ -3,55 +3,41 @@
 use crate::steps::listed;
 use crate::{Halt, Runner};
 use core::fmt;
-use seaworthy_scenario::{Ends, Held, LinkRule, Partition, Step, Target};
+use seaworthy_scenario::{Clog, Cut, Ends, Held, HeldLinks, Hold, LinkRule, Links, Partition, Step, Target};
 use sim_core::{Fault, InFlight, ProcessId};
 
 /// Links as pairs of sender and receiver.
 type Pairs = Vec<(ProcessId, ProcessId)>;
 
 impl Runner<'_> {
-    pub(super) fn links(&mut self, step: &Step) -> Result<(), Halt> {
-        match step {
-            Step::Isolate(isolate) => {
-                let in_flight = isolate.in_flight;
-                self.each(step, &isolate.nodes, "", |process| Fault::Isolate { process, in_flight })
-            }
-            Step::Reconnect(nodes) => {
-                self.each(step, &nodes.nodes, "", |process| Fault::Reconnect { process })
-            }
-            Step::Cut(cut) => {
-                let (pairs, in_flight) = (self.ends(step, &cut.ends)?, cut.in_flight);
-                self.annotate(format_args!("cut {}{}", Arrows(&pairs), in_flight_note(in_flight)));
-                self.over(&pairs, |from, to| Fault::Cut { from, to, in_flight })
-            }
-            Step::Join(links) => {
-                let pairs = self.ends(step, &links.ends)?;
-                self.annotate(format_args!("join {}", Arrows(&pairs)));
-                self.over(&pairs, |from, to| Fault::Restore { from, to })
-            }
-            Step::Partition(partition) => self.partition(step, partition),
-            Step::Heal => {
-                self.annotate("heal");
-                self.inject(&Fault::Heal)
-            }
-            Step::Hold(hold) => {
-                let (pairs, capture) = (self.held(step, &hold.links)?, hold.capture);
-                self.annotate(format_args!("hold {}", Arrows(&pairs)));
-                self.over(&pairs, |from, to| Fault::Hold { from, to, capture })
-            }
-            Step::Release(held) => {
-                let pairs = self.held(step, &held.links)?;
-                self.annotate(format_args!("release {}", Arrows(&pairs)));
-                self.over(&pairs, |from, to| Fault::Release { from, to })
-            }
-            Step::Clog(clog) => {
-                let pairs = self.pairs(step, &clog.from, &clog.to)?;
-                self.annotate(format_args!("clog {} for {}", Arrows(&pairs), clog.span));
-                self.over(&pairs, |from, to| Fault::Clog { from, to, span: clog.span })
-            }
-            Step::SetLink(rule) => self.set_link(step, rule),
-            other => self.messages(other),
-        }
+    pub(super) fn cut_links(&mut self, step: &Step, cut: &Cut) -> Result<(), Halt> {
+        let (pairs, in_flight) = (self.ends(step, &cut.ends)?, cut.in_flight);
+        self.annotate(format_args!("cut {}{}", Arrows(&pairs), in_flight_note(in_flight)));
+        self.over(&pairs, |from, to| Fault::Cut { from, to, in_flight })
+    }
+
+    pub(super) fn join(&mut self, step: &Step, links: &Links) -> Result<(), Halt> {
+        let pairs = self.ends(step, &links.ends)?;
+        self.annotate(format_args!("join {}", Arrows(&pairs)));
+        self.over(&pairs, |from, to| Fault::Restore { from, to })
+    }
+
+    pub(super) fn hold(&mut self, step: &Step, hold: &Hold) -> Result<(), Halt> {
+        let (pairs, capture) = (self.held(step, &hold.links)?, hold.capture);
+        self.annotate(format_args!("hold {}", Arrows(&pairs)));
+        self.over(&pairs, |from, to| Fault::Hold { from, to, capture })
+    }
+
+    pub(super) fn release(&mut self, step: &Step, held: &HeldLinks) -> Result<(), Halt> {
+        let pairs = self.held(step, &held.links)?;
+        self.annotate(format_args!("release {}", Arrows(&pairs)));
+        self.over(&pairs, |from, to| Fault::Release { from, to })
+    }
+
+    pub(super) fn clog(&mut self, step: &Step, clog: &Clog) -> Result<(), Halt> {
+        let pairs = self.pairs(step, &clog.from, &clog.to)?;
+        self.annotate(format_args!("clog {} for {}", Arrows(&pairs), clog.span));
+        self.over(&pairs, |from, to| Fault::Clog { from, to, span: clog.span })
     }
 
     /// Returns the links from some processes to others. No process has a link to itself.
@@ -87,7 +73,7 @@ impl Runner<'_> {
         pairs.iter().try_for_each(|(from, to)| self.inject(&fault(*from, *to)))
     }
 
-    fn partition(&mut self, step: &Step, partition: &Partition) -> Result<(), Halt> {
+    pub(super) fn partition(&mut self, step: &Step, partition: &Partition) -> Result<(), Halt> {
         let mut groups: Vec<Vec<ProcessId>> = Vec::new();
         for target in &partition.groups {
             let nodes = self.nodes(step, target)?;
@@ -103,7 +89,7 @@ impl Runner<'_> {
         self.inject(&Fault::Partition { groups, in_flight })
     }
 
-    fn set_link(&mut self, step: &Step, rule: &LinkRule) -> Result<(), Halt> {
+    pub(super) fn set_link(&mut self, step: &Step, rule: &LinkRule) -> Result<(), Halt> {
         let pairs = self.pairs(step, &rule.from, &rule.to)?;
         self.annotate(format_args!("set link {}", Arrows(&pairs)));
         for (from, to) in pairs {

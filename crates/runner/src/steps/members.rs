@@ -9,21 +9,7 @@ use seaworthy_scenario::{
 };
 
 impl Runner<'_> {
-    pub(super) fn members(&mut self, step: &Step) -> Result<(), Halt> {
-        match step {
-            Step::Change(change) => self.change(step, change),
-            Step::LeaveJoint(leave) => {
-                self.ask_for_change(step, &leave.to, &ChangeRequest::leave(), leave.expect)
-            }
-            Step::Transfer(transfer) => self.transfer(step, transfer),
-            Step::ForgetLeader(nodes) => self.request_each(step, &nodes.nodes, "", |_| Request::ForgetLeader),
-            Step::Campaign(target) => self.request_each(step, target, "", |_| Request::Campaign),
-            Step::ReportUnreachable(report) => self.report(step, report),
-            other => self.snapshots(other),
-        }
-    }
-
-    fn change(&mut self, step: &Step, change: &Change) -> Result<(), Halt> {
+    pub(super) fn change(&mut self, step: &Step, change: &Change) -> Result<(), Halt> {
         let mut changes = Vec::new();
         for one in &change.changes.0 {
             let nodes = self.nodes(step, one.nodes())?;
@@ -44,7 +30,7 @@ impl Runner<'_> {
         self.ask_for_change(step, &change.to, &ChangeRequest { changes, transition }, change.expect)
     }
 
-    fn ask_for_change(
+    pub(super) fn ask_for_change(
         &mut self,
         step: &Step,
         to: &Target,
@@ -68,7 +54,7 @@ impl Runner<'_> {
     }
 
     /// Transfers the leadership. A leader that accepts the request does not reply.
-    fn transfer(&mut self, step: &Step, transfer: &Transfer) -> Result<(), Halt> {
+    pub(super) fn transfer(&mut self, step: &Step, transfer: &Transfer) -> Result<(), Halt> {
         let to = self.one(step, &transfer.to)?;
         let nodes = self.annotate_step(step, &transfer.from, &format!(" to {to}"))?;
         self.require_node(&transfer.from, &nodes, transfer.expect)?;
@@ -82,7 +68,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn report(&mut self, step: &Step, report: &ReportUnreachable) -> Result<(), Halt> {
+    pub(super) fn report(&mut self, step: &Step, report: &ReportUnreachable) -> Result<(), Halt> {
         for node in self.nodes(step, &report.of)? {
             self.request_each(step, &report.at, &format!(": {node}"), |_| Request::Unreachable { node })?;
         }

@@ -5,7 +5,9 @@ use crate::steps::listed;
 use crate::{Halt, Runner};
 use core::fmt;
 use seaworthy_checker::record::MESSAGE_KINDS;
-use seaworthy_scenario::{Deliver, DeliverOne, HowMany, MessageKind, Pending, Pin, Step, Target};
+use seaworthy_scenario::{
+    Deliver, DeliverOne, DropAfter, HowMany, MessageKind, Pending, Pin, Step, Target, Unpin,
+};
 use sim_core::{Fault, MessageId, ProcessId};
 
 /// The maximum number of held messages that one step delivers.
@@ -64,53 +66,30 @@ impl fmt::Display for Matching {
 }
 
 impl Runner<'_> {
-    pub(super) fn messages(&mut self, step: &Step) -> Result<(), Halt> {
-        match step {
-            Step::DeliverOne(one) => self.deliver_one(step, one),
-            Step::HoldPending(which) => {
-                self.pending(step, which, |from, to, kind| Fault::HoldPending { from, to, kind })
-            }
-            Step::DropPending(which) => {
-                self.pending(step, which, |from, to, kind| Fault::DropPending { from, to, kind })
-            }
-            Step::DuplicatePending(which) => {
-                self.pending(step, which, |from, to, kind| Fault::DuplicatePending { from, to, kind })
-            }
-            Step::Shuffle(which) => {
-                self.pending(step, which, |from, to, kind| Fault::Shuffle { from, to, kind })
-            }
-            Step::Deliver(deliver) => self.deliver(step, deliver),
-            Step::DropAfter(drop) => {
-                let count = drop.count;
-                let rest = format!(", the next {count} messages");
-                self.each(step, &drop.from, &rest, |process| Fault::DropAfter { process, count })
-            }
-            Step::StopDropping(nodes) => {
-                self.each(step, &nodes.nodes, "", |process| Fault::StopDropping { process })
-            }
-            Step::Pin(pin) => {
-                self.annotate(format_args!("pin {}", serde_json::to_string(pin).unwrap_or_default()));
-                let links = match pin {
-                    Pin::Message(message) => self.pairs(step, &message.from, &message.to)?,
-                    Pin::ElectionTimeout(_) => Vec::new(),
-                };
-                set_pin(&mut self.sim, pin, &links);
-                Ok(())
-            }
-            Step::Unpin(unpin) => match &unpin.of {
-                None => {
-                    self.annotate("unpin");
-                    self.sim.unpin_all();
-                    Ok(())
-                }
-                Some(target) => {
-                    let nodes = self.annotate_step(step, target, "")?;
-                    nodes.into_iter().for_each(|node| self.sim.unpin(node));
-                    Ok(())
-                }
-            },
-            other => self.processes(other),
+    pub(super) fn drop_after(&mut self, step: &Step, drop: &DropAfter) -> Result<(), Halt> {
+        let count = drop.count;
+        let rest = format!(", the next {count} messages");
+        self.each(step, &drop.from, &rest, |process| Fault::DropAfter { process, count })
+    }
+
+    pub(super) fn pin(&mut self, step: &Step, pin: &Pin) -> Result<(), Halt> {
+        self.annotate(format_args!("pin {}", serde_json::to_string(pin).unwrap_or_default()));
+        let links = match pin {
+            Pin::Message(message) => self.pairs(step, &message.from, &message.to)?,
+            Pin::ElectionTimeout(_) => Vec::new(),
+        };
+        set_pin(&mut self.sim, pin, &links);
+        Ok(())
+    }
+
+    pub(super) fn unpin(&mut self, step: &Step, unpin: &Unpin) -> Result<(), Halt> {
+        if let Some(target) = &unpin.of {
+            self.annotate_step(step, target, "")?.into_iter().for_each(|node| self.sim.unpin(node));
+        } else {
+            self.annotate("unpin");
+            self.sim.unpin_all();
         }
+        Ok(())
     }
 
     fn matching(
@@ -127,7 +106,7 @@ impl Runner<'_> {
         Ok(Matching { from: ends(from)?, to: ends(to)?, kind: kind.map(|kind| kind.index()) })
     }
 
-    fn pending(
+    pub(super) fn pending(
         &mut self,
         step: &Step,
         which: &Pending,
@@ -138,7 +117,7 @@ impl Runner<'_> {
         matching.ends().try_for_each(|(from, to)| self.inject(&fault(from, to, matching.kind)))
     }
 
-    fn deliver_one(&mut self, step: &Step, one: &DeliverOne) -> Result<(), Halt> {
+    pub(super) fn deliver_one(&mut self, step: &Step, one: &DeliverOne) -> Result<(), Halt> {
         let (from, to) = (self.one(step, &one.from)?, self.one(step, &one.to)?);
         let kind = one.kind.map(|kind| kind.index());
         let what = kind.map_or("message", |kind| MESSAGE_KINDS[usize::from(kind)]);
@@ -160,7 +139,7 @@ impl Runner<'_> {
     }
 
     /// Delivers held messages one by one, and after each one executes the events that are due at once.
-    fn deliver(&mut self, step: &Step, deliver: &Deliver) -> Result<(), Halt> {
+    pub(super) fn deliver(&mut self, step: &Step, deliver: &Deliver) -> Result<(), Halt> {
         let matching = self.matching(step, deliver.from.as_ref(), deliver.to.as_ref(), deliver.kind)?;
         let held: usize =
             matching.ends().map(|(from, to)| self.sim.held_messages(from, to, matching.kind)).sum();

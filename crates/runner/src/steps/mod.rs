@@ -1,10 +1,11 @@
-//! Executes the steps of a scenario. Each family of steps has a module.
+//! Executes the steps of a scenario. `execute.rs` has one arm for each step, and each family of steps has a module.
 //!
 //! Owns what these modules share.
 
 pub(super) mod clients;
 mod commands;
 mod disks;
+mod execute;
 mod flow;
 mod links;
 mod members;
@@ -23,7 +24,7 @@ use core::fmt;
 use seaworthy_checker::record::Refusal;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::Difference;
-use seaworthy_scenario::{Answer, Step, Target};
+use seaworthy_scenario::{Answer, Nodes, Step, Target};
 use sim_core::{Fault, ProcessId, Span};
 
 /// The immediate response of a node to a request.
@@ -40,19 +41,6 @@ enum Response {
 }
 
 impl Runner<'_> {
-    /// Executes a step. Each module executes its own kind and passes the others on.
-    pub(super) fn carry_out(&mut self, step: &Step) -> Result<(), Halt> {
-        self.flow(step)
-    }
-
-    fn requests(&mut self, step: &Step) -> Result<(), Halt> {
-        match step {
-            Step::Propose(propose) => self.propose(step, propose),
-            Step::Read(read) => self.read(step, read),
-            other => unreachable!("no module executes `{}`", other.verb()),
-        }
-    }
-
     /// Adds a mark to the record, for its readers. Most runs have none, so pass a text that is not formatted yet.
     pub(super) fn annotate(&mut self, text: impl fmt::Display) {
         self.sim.caption(text);
@@ -88,6 +76,17 @@ impl Runner<'_> {
     ) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, target, rest)?;
         nodes.into_iter().try_for_each(|node| self.inject(&fault(node)))
+    }
+
+    /// Does something that cannot fail for each node of a step.
+    fn for_each_node(
+        &mut self,
+        step: &Step,
+        nodes: &Nodes,
+        action: fn(&mut Self, ProcessId),
+    ) -> Result<(), Halt> {
+        self.annotate_step(step, &nodes.nodes, "")?.into_iter().for_each(|node| action(self, node));
+        Ok(())
     }
 
     /// Sends a request to a node and returns its immediate response.

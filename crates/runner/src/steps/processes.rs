@@ -4,8 +4,8 @@ use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::build::{clocks, disks};
 use crate::{Halt, Runner, state_of};
 use seaworthy_scenario::{
-    Answer, Crash, CrashAt, CrashPoint, Keep, Nodes, OperationRef, SetClock, Step, Target, Tick, TimerKind,
-    Transfer,
+    Answer, Crash, CrashAt, CrashPoint, Keep, Nodes, OperationRef, SetClock, SetCrashMode, Step, Target,
+    Tick, TimerKind, Transfer,
 };
 use sim_core::{ClockChange, CrashMode, Fault, ProcessId, Span, TimerId, Unsynced};
 
@@ -16,52 +16,28 @@ const TIMERS: [TimerId; 2] = [ELECTION, HEARTBEAT];
 const SHUTDOWN_MAX: Span = Span::from_secs(1);
 
 impl Runner<'_> {
-    pub(super) fn processes(&mut self, step: &Step) -> Result<(), Halt> {
-        match step {
-            Step::Crash(crash) => self.crash(step, crash),
-            Step::CrashAt(crash) => self.crash_at(step, crash),
-            Step::Disarm(nodes) => self.disarm(step, nodes),
-            Step::SetCrashMode(set) => {
-                for process in self.annotate_step(step, &set.nodes, "")? {
-                    let mode = changed(self.sim.crash_mode(process), set.keep, set.torn);
-                    self.inject(&Fault::SetCrashMode { process, mode })?;
-                }
-                Ok(())
-            }
-            Step::Restart(nodes) => {
-                let nodes = self.annotate_step(step, &nodes.nodes, "")?;
-                nodes.into_iter().try_for_each(|process| self.restart(process))
-            }
-            Step::Reboot(nodes) => {
-                for process in self.annotate_step(step, &nodes.nodes, "")? {
-                    self.inject(&Fault::Crash { process })?;
-                    self.restart(process)?;
-                }
-                Ok(())
-            }
-            Step::Shutdown(nodes) => self.shutdown(step, nodes),
-            Step::Pause(nodes) => self.each(step, &nodes.nodes, "", |process| Fault::Pause { process }),
-            Step::Resume(nodes) => self.each(step, &nodes.nodes, "", |process| Fault::Resume { process }),
-            Step::SetClock(set) => self.set_clock(step, set),
-            Step::Tick(tick) => self.tick(step, tick),
-            Step::HoldTimers(nodes) => {
-                for node in self.annotate_step(step, &nodes.nodes, "")? {
-                    TIMERS.into_iter().for_each(|timer| self.sim.timer(node, timer).hold());
-                }
-                Ok(())
-            }
-            Step::ReleaseTimers(nodes) => {
-                for node in self.annotate_step(step, &nodes.nodes, "")? {
-                    self.release_timers(node);
-                }
-                Ok(())
-            }
-            other => self.disks(other),
+    pub(super) fn set_crash_mode(&mut self, step: &Step, set: &SetCrashMode) -> Result<(), Halt> {
+        for process in self.annotate_step(step, &set.nodes, "")? {
+            let mode = changed(self.sim.crash_mode(process), set.keep, set.torn);
+            self.inject(&Fault::SetCrashMode { process, mode })?;
         }
+        Ok(())
+    }
+
+    pub(super) fn restart_each(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        self.annotate_step(step, &nodes.nodes, "")?.into_iter().try_for_each(|process| self.restart(process))
+    }
+
+    pub(super) fn reboot(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        for process in self.annotate_step(step, &nodes.nodes, "")? {
+            self.inject(&Fault::Crash { process })?;
+            self.restart(process)?;
+        }
+        Ok(())
     }
 
     /// Crashes nodes. `keep` and `torn` apply to this crash only.
-    fn crash(&mut self, step: &Step, crash: &Crash) -> Result<(), Halt> {
+    pub(super) fn crash(&mut self, step: &Step, crash: &Crash) -> Result<(), Halt> {
         for process in self.annotate_step(step, &crash.nodes, "")? {
             let usual = self.sim.crash_mode(process);
             let mode = changed(usual, crash.keep, crash.torn);
@@ -76,7 +52,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn crash_at(&mut self, step: &Step, crash: &CrashAt) -> Result<(), Halt> {
+    pub(super) fn crash_at(&mut self, step: &Step, crash: &CrashAt) -> Result<(), Halt> {
         let process = self.one(step, &crash.node)?;
         let when = match crash.when {
             CrashPoint::Before => sim_core::CrashPoint::Before,
@@ -96,7 +72,7 @@ impl Runner<'_> {
     }
 
     /// Cancels crash points and write failures that have not happened yet.
-    fn disarm(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+    pub(super) fn disarm(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         for process in self.annotate_step(step, &nodes.nodes, "")? {
             self.inject(&Fault::DisarmCrash { process })?;
             self.inject(&Fault::FailOperation { process, nth: 0 })?;
@@ -116,7 +92,7 @@ impl Runner<'_> {
     }
 
     /// Pauses nodes, waits until their disks are done, and stops them.
-    fn shutdown(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+    pub(super) fn shutdown(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
         nodes.iter().try_for_each(|node| self.hand_over(*node, &nodes))?;
         for process in &nodes {
@@ -164,7 +140,7 @@ impl Runner<'_> {
             .map(drop)
     }
 
-    fn set_clock(&mut self, step: &Step, set: &SetClock) -> Result<(), Halt> {
+    pub(super) fn set_clock(&mut self, step: &Step, set: &SetClock) -> Result<(), Halt> {
         let rate = clocks::rate(set.drift, set.periodic);
         let jump = set.step.map(|jump| {
             let by = jump.span();
@@ -179,12 +155,16 @@ impl Runner<'_> {
         Ok(())
     }
 
+    pub(super) fn hold_timers(&mut self, node: ProcessId) {
+        TIMERS.into_iter().for_each(|timer| self.sim.timer(node, timer).hold());
+    }
+
     /// Lets the timers of a node run again.
     pub(crate) fn release_timers(&mut self, node: ProcessId) {
         TIMERS.into_iter().for_each(|timer| self.sim.timer(node, timer).release());
     }
 
-    fn tick(&mut self, step: &Step, tick: &Tick) -> Result<(), Halt> {
+    pub(super) fn tick(&mut self, step: &Step, tick: &Tick) -> Result<(), Halt> {
         let (timer, name) = match tick.timer {
             TimerKind::Election => (ELECTION, ", election"),
             TimerKind::Heartbeat => (HEARTBEAT, ", heartbeat"),

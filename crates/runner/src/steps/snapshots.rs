@@ -7,22 +7,7 @@ use crate::{Halt, Runner};
 use seaworthy_scenario::{Nodes, SendSnapshot, Step, Target};
 
 impl Runner<'_> {
-    pub(super) fn snapshots(&mut self, step: &Step) -> Result<(), Halt> {
-        match step {
-            Step::Snapshot(nodes) => self.request_each(step, &nodes.nodes, "", |_| Request::Snapshot),
-            Step::Compact(compact) => {
-                let keep = compact.keep;
-                self.request_each(step, &compact.nodes, "", |_| Request::Compact { keep })
-            }
-            Step::SendSnapshot(send) => self.send_snapshot(step, send),
-            Step::HoldApplies(nodes) => self.hold_applies(step, nodes, true),
-            Step::CompleteApply(nodes) => self.complete_apply(step, nodes),
-            Step::ReleaseApplies(nodes) => self.hold_applies(step, nodes, false),
-            other => self.clients(other),
-        }
-    }
-
-    fn send_snapshot(&mut self, step: &Step, send: &SendSnapshot) -> Result<(), Halt> {
+    pub(super) fn send_snapshot(&mut self, step: &Step, send: &SendSnapshot) -> Result<(), Halt> {
         let to = self.nodes(step, &send.to)?;
         let nodes = self.annotate_step(step, &send.from, "")?;
         for node in nodes {
@@ -45,7 +30,7 @@ impl Runner<'_> {
     }
 
     /// Holds or releases state machines. That of a node that is down is held when the node starts.
-    fn hold_applies(&mut self, step: &Step, nodes: &Nodes, held: bool) -> Result<(), Halt> {
+    pub(super) fn hold_applies(&mut self, step: &Step, nodes: &Nodes, held: bool) -> Result<(), Halt> {
         self.finish_holding_applies()?;
         for node in self.annotate_step(step, &nodes.nodes, "")? {
             if held {
@@ -63,7 +48,7 @@ impl Runner<'_> {
         if self.held_applies.is_empty() { Ok(()) } else { self.catch_up() }
     }
 
-    fn complete_apply(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+    pub(super) fn complete_apply(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
         for node in nodes {
             let behind =

@@ -123,9 +123,9 @@ impl Checker {
     /// A snapshot covers committed entries: two that end at the same index end with the same entry.
     fn one_snapshot_of_an_index(&mut self, states: &BTreeMap<NodeKey, InitialState>) {
         let snapshots: Vec<_> = snapshots(states).collect();
-        for (place, (key, own)) in snapshots.iter().enumerate() {
+        for (position, (key, own)) in snapshots.iter().enumerate() {
             let differs = |other: InitialSnapshot| other.index == own.index && other.term != own.term;
-            let Some((other, twin)) = snapshots[..place].iter().find(|(_, other)| differs(*other)) else {
+            let Some((other, twin)) = snapshots[..position].iter().find(|(_, other)| differs(*other)) else {
                 continue;
             };
             self.under(&key.to_string(), |c| {
@@ -204,16 +204,17 @@ impl Checker {
                 index = snapshot.index,
                 term = snapshot.term,
             );
-            let place = if scenario.initial.contains_key(&NodeKey(*candidate)) { *candidate } else { key.0 };
-            return self.under(&NodeKey(place).to_string(), |c| c.wrong(what));
+            let position =
+                if scenario.initial.contains_key(&NodeKey(*candidate)) { *candidate } else { key.0 };
+            return self.under(&NodeKey(position).to_string(), |c| c.wrong(what));
         }
     }
 
     /// Logs with an entry of the same index and term are identical up to it (Log Matching, Raft §5.3).
     fn one_history(&mut self, states: &BTreeMap<NodeKey, InitialState>) {
         let states: Vec<_> = states.iter().collect();
-        for (place, (key, state)) in states.iter().enumerate() {
-            let contradicted = states[..place].iter().find_map(|(earlier, other)| {
+        for (position, (key, state)) in states.iter().enumerate() {
+            let contradicted = states[..position].iter().find_map(|(earlier, other)| {
                 let index = contradiction(other, state)?;
                 Some((earlier.0, index))
             });
@@ -288,8 +289,9 @@ fn holds_last_of(state: &InitialState, snapshot: InitialSnapshot) -> bool {
     if state.snapshot == Some(snapshot) {
         return true;
     }
-    let place = snapshot.index.checked_sub(state.base() + 1).and_then(|place| usize::try_from(place).ok());
-    place.and_then(|place| state.log.get(place)).is_some_and(|entry| entry.term == snapshot.term)
+    let position =
+        snapshot.index.checked_sub(state.base() + 1).and_then(|position| usize::try_from(position).ok());
+    position.and_then(|position| state.log.get(position)).is_some_and(|entry| entry.term == snapshot.term)
 }
 
 /// Returns term and index of the last entry of a node with this disk.
@@ -303,8 +305,8 @@ fn contradiction(one: &InitialState, other: &InitialState) -> Option<u64> {
     let base = one.base().max(other.base());
     let end = |state: &InitialState| state.base() + state.log.len() as u64;
     let entry = |state: &InitialState, index: u64| {
-        let place = usize::try_from(index - state.base() - 1).ok()?;
-        state.log.get(place).cloned()
+        let position = usize::try_from(index - state.base() - 1).ok()?;
+        state.log.get(position).cloned()
     };
     let indexes = base + 1..=end(one).min(end(other));
     let agreed = indexes.clone().rev().find(|index| {

@@ -67,11 +67,11 @@ impl Checker {
                     "there is no leader of term 0: expected a term from 1".to_owned()
                 });
             }
-            Target::Follower(place) => {
+            Target::Follower(position) => {
                 let nodes = self.nodes;
-                self.wrong_if(*place >= nodes, || {
+                self.wrong_if(*position >= nodes, || {
                     let most = nodes.saturating_sub(1);
-                    format!("there is no follower {place}: the cluster has {nodes} nodes, so expected at most follower {most}")
+                    format!("there is no follower {position}: the cluster has {nodes} nodes, so expected at most follower {most}")
                 });
             }
             Target::AllBut(other) => self.target(other),

@@ -121,8 +121,8 @@ const FIELDS: &[&str] = &[
     "max",
 ];
 
-/// Returns the place of a field in the order.
-pub(super) fn place(field: &str) -> usize {
+/// Returns the rank of a field in the order.
+pub(super) fn rank(field: &str) -> usize {
     FIELDS.iter().chain(&ORDER).position(|name| *name == field).unwrap_or(usize::MAX)
 }
 

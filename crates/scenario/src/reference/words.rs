@@ -1,6 +1,6 @@
 //! Describes a schema in words: the kind of a value, and tables of the fields of an object or the forms of a value.
 
-use crate::reference::groups::{place, title};
+use crate::reference::groups::{rank, title};
 use serde_json::{Map, Value};
 use sim_core::text::{DURATION, PERCENTAGE};
 
@@ -24,7 +24,7 @@ pub(super) fn properties(schema: &Value) -> Option<&Map<String, Value>> {
 pub(super) fn fields(schema: &Value) -> Vec<(&str, &Value)> {
     let mut fields: Vec<_> =
         properties(schema).into_iter().flatten().map(|(name, field)| (name.as_str(), field)).collect();
-    fields.sort_by_key(|(name, _)| (!is_required(schema, name), place(name)));
+    fields.sort_by_key(|(name, _)| (!is_required(schema, name), rank(name)));
     fields
 }
 

@@ -1,7 +1,7 @@
 //! Steps: one table with their verbs, and for each kind a module with their values and checks.
 //!
-//! To add a step, write a row of [`steps`], its value with a [`StepValue`] in the module for its kind, and its execution in the
-//! module of the same name in the runner. The schema and the reference follow from them.
+//! To add a step, write a row of [`steps`], its value with a [`StepValue`] in the module for its kind, and its arm in
+//! `steps/execute.rs` of the runner. The schema and the reference follow from them.
 
 mod clients;
 mod commands;
@@ -370,7 +370,7 @@ impl Step {
 
     /// Returns whether one of its targets is an empty list.
     #[must_use]
-    pub fn is_about_nobody(&self) -> bool {
+    pub fn has_no_target(&self) -> bool {
         let mut own = self.clone();
         let is_empty = |target: &mut Target| matches!(target, Target::List(items) if items.is_empty());
         own.targets_mut().into_iter().any(is_empty)

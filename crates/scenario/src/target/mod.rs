@@ -170,15 +170,15 @@ impl fmt::Display for Target {
             Self::Node(number) => write!(f, "{number}"),
             Self::List(items) => {
                 f.write_str("[")?;
-                for (place, item) in items.iter().enumerate() {
-                    let comma = if place == 0 { "" } else { ", " };
+                for (position, item) in items.iter().enumerate() {
+                    let comma = if position == 0 { "" } else { ", " };
                     write!(f, "{comma}{item}")?;
                 }
                 f.write_str("]")
             }
             Self::Leader => f.write_str("leader"),
             Self::LeaderOfTerm(term) => write!(f, "leader of term {term}"),
-            Self::Follower(place) => write!(f, "follower {place}"),
+            Self::Follower(position) => write!(f, "follower {position}"),
             Self::Followers => f.write_str("followers"),
             Self::Candidates => f.write_str("candidates"),
             Self::All => f.write_str("all"),

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 /// A path such as `steps[3].then[0]`.
 #[derive(Default)]
-pub(crate) struct Place {
+pub(crate) struct StepPath {
     /// The name of each list and the index in it, the outermost first.
     parts: Vec<Part>,
     /// The texts of the first parts.
@@ -17,8 +17,8 @@ fn text((name, index): &Part) -> String {
     index.map_or_else(|| name.to_string(), |index| format!("{name}[{index}]"))
 }
 
-impl Place {
-    /// Returns a place outside the steps, such as `end`.
+impl StepPath {
+    /// Returns a path outside the steps, such as `end`.
     pub(crate) fn named(name: impl Into<Cow<'static, str>>) -> Self {
         Self { parts: vec![(name.into(), None)], texts: Vec::new() }
     }
@@ -53,18 +53,18 @@ impl Place {
 
 #[cfg(test)]
 mod tests {
-    use super::Place;
+    use super::StepPath;
 
     #[test]
     fn the_texts_follow_the_steps() {
-        let mut place = Place::default();
-        place.push("steps".into(), 3);
-        place.push("then".into(), 0);
-        assert_eq!(place.texts(), ["steps[3]", "then[0]"]);
-        place.pop();
-        place.push("then".into(), 1);
-        assert_eq!(place.texts(), ["steps[3]", "then[1]"]);
-        assert_eq!(place.text(), "steps[3].then[1]");
-        assert_eq!(Place::named("end").text(), "end");
+        let mut path = StepPath::default();
+        path.push("steps".into(), 3);
+        path.push("then".into(), 0);
+        assert_eq!(path.texts(), ["steps[3]", "then[0]"]);
+        path.pop();
+        path.push("then".into(), 1);
+        assert_eq!(path.texts(), ["steps[3]", "then[1]"]);
+        assert_eq!(path.text(), "steps[3].then[1]");
+        assert_eq!(StepPath::named("end").text(), "end");
     }
 }

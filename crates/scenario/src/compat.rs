@@ -1,0 +1,11 @@
+//! Old names of public items, kept so that existing programs compile. New code uses the current names.
+
+use crate::Step;
+
+#[doc(hidden)]
+impl Step {
+    #[must_use]
+    pub fn is_about_nobody(&self) -> bool {
+        self.has_no_target()
+    }
+}
