@@ -86,11 +86,12 @@ fn every_file_begins_with_its_documentation() {
 const LAYERS: &[(&str, &[&str])] = &[
     ("sim-core", &[]),
     ("raft-node", &[]),
-    ("crates/checker", &["sim-core"]),
+    ("crates/text", &[]),
+    ("crates/checker", &["sim-core", "seaworthy-text"]),
     ("crates/kv", &["sim-core"]),
     ("crates/node", &["raft-node", "seaworthy-checker"]),
     ("crates/process", &["sim-core", "seaworthy-checker", "seaworthy-node"]),
-    ("crates/scenario", &["sim-core", "seaworthy-checker", "seaworthy-kv"]),
+    ("crates/scenario", &["sim-core", "seaworthy-checker", "seaworthy-kv", "seaworthy-text"]),
     (
         "crates/runner",
         &[

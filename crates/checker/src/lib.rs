@@ -45,16 +45,13 @@
 //! after the records so far. To add a check, see the table in `oracles/mod.rs`.
 
 pub mod cluster_state;
-#[doc(hidden)]
-pub mod diagnostics;
+mod compat;
 pub mod external;
 mod finding;
 pub mod linear;
 pub mod oracles;
 pub mod record;
-#[doc(hidden)]
-pub mod text;
 pub mod violation;
 
 #[doc(hidden)]
-pub use {cluster_state as mirror, external as foreign};
+pub use compat::root::*;

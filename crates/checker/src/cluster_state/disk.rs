@@ -33,14 +33,6 @@ pub enum Finding {
     Impossible,
 }
 
-// Names that earlier versions used.
-#[doc(hidden)]
-#[expect(non_upper_case_globals, reason = "these were variants")]
-impl Finding {
-    pub const Lawful: Self = Self::Expected;
-    pub const Unheard: Self = Self::Impossible;
-}
-
 /// The state that a node reports when it starts.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct FoundState<'a> {

@@ -21,10 +21,7 @@ pub use log::{LogCell, LogState};
 pub use node::NodeState;
 
 #[doc(hidden)]
-pub use {
-    ClusterState as Mirror, disk::DiskState as DurableMirror, log::LogState as LogMirror,
-    node::NodeState as NodeMirror,
-};
+pub use crate::compat::cluster_state::*;
 
 use crate::record::{Members, Note, Record};
 use core::hash::{Hash, Hasher};

@@ -1,8 +1,8 @@
 //! One line of an events file: a JSON object whose fields are read by name, with errors that name the position.
 
 use crate::external::EventError;
-use crate::text::escaped;
 use core::fmt;
+use seaworthy_text::escaped;
 use serde::Deserialize;
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 use serde_json::Value;

@@ -32,10 +32,10 @@ pub use reader::{EVENTS_MAX, EventReader, Events, LINE_MAX};
 pub use verdict::{Cause, Judged, judge, judge_while_reading};
 
 #[doc(hidden)]
-pub use {leaders::Leaders as Reigns, leaders::Leadership as Reign};
+pub use crate::compat::external::*;
 
-use crate::text::escaped;
 use core::fmt;
+use seaworthy_text::escaped;
 
 /// An error in an events file, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,12 +1,12 @@
 //! The fields of an event, and what they mean.
 
-use crate::diagnostics::{did_you_mean, nearest};
 use crate::linear::explain::asked;
 use crate::linear::history::{Action, Operation, Outcome};
 use crate::linear::read::json::{Field, Flaw, Json, Placed, short};
 use crate::linear::read::source::Raw;
 use crate::linear::value::Value;
 use core::ops::Range;
+use seaworthy_text::diagnostics::{did_you_mean, nearest};
 use sim_core::VirtualTime;
 
 /// The type of an event.

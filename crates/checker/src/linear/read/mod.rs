@@ -14,7 +14,6 @@ mod source;
 #[cfg(test)]
 mod tests;
 
-use crate::diagnostics::{Excerpt, FileError, Problem};
 use crate::linear::history::{Action, History, LeavesOpen, Misfit, OperationId, Outcome};
 use crate::linear::model::{Kind, Model};
 use crate::linear::read::event::{Event, Kind as EventKind, Numbered};
@@ -23,6 +22,7 @@ use crate::linear::read::layout::Layout;
 use crate::linear::read::source::Events;
 use crate::linear::value::Value;
 use core::fmt;
+use seaworthy_text::diagnostics::{Excerpt, FileError, Problem};
 use std::collections::BTreeSet;
 
 /// The largest history file, in bytes.

@@ -4,8 +4,6 @@ mod error;
 mod excerpt;
 mod suggest;
 
-#[doc(hidden)]
-pub use error::FileError as ScenarioError;
 pub use error::{FileError, Problem};
 pub use excerpt::Excerpt;
 pub use suggest::{did_you_mean, nearest};

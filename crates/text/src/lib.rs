@@ -1,4 +1,8 @@
-//! Makes text from outside harmless for terminals, and breaks lines.
+//! Text for terminals: escapes untrusted text, measures and breaks lines, and shows errors in files.
+//!
+//! Must not depend on another crate of the workspace.
+
+pub mod diagnostics;
 
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 

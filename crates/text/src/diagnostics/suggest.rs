@@ -1,5 +1,7 @@
 //! Suggestions for misspelt words ("did you mean …?"), by edit distance.
 
+use strsim::osa_distance;
+
 /// Returns a help line with the nearest of `candidates`, or an empty text if none is near. It begins with a newline, because
 /// everything after the first line of a message is shown as help.
 pub fn did_you_mean<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> String {
@@ -14,28 +16,9 @@ pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) ->
         return None;
     }
     let scored = candidates.into_iter().filter(|candidate| candidate.len() <= 64);
-    let best = scored.map(|candidate| (distance(&word, &candidate.to_lowercase()), candidate)).min()?;
+    let best = scored.map(|candidate| (osa_distance(&word, &candidate.to_lowercase()), candidate)).min()?;
     let allowed = (word.chars().count().max(best.1.chars().count()) / 3).clamp(1, 4);
     (best.0 <= allowed).then_some(best.1)
-}
-
-/// Counts the insertions, deletions, replacements and swaps of neighbours that turn `a` into `b`.
-fn distance(a: &str, b: &str) -> usize {
-    let (a, b): (Vec<char>, Vec<char>) = (a.chars().collect(), b.chars().collect());
-    let mut rows: Vec<Vec<usize>> = vec![(0..=b.len()).collect()];
-    for i in 1..=a.len() {
-        let mut row = vec![i];
-        for j in 1..=b.len() {
-            let replaced = rows[i - 1][j - 1] + usize::from(a[i - 1] != b[j - 1]);
-            let mut least = replaced.min(rows[i - 1][j] + 1).min(row[j - 1] + 1);
-            if i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] {
-                least = least.min(rows[i - 2][j - 2] + 1);
-            }
-            row.push(least);
-        }
-        rows.push(row);
-    }
-    rows[a.len()][b.len()]
 }
 
 #[cfg(test)]

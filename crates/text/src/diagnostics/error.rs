@@ -9,7 +9,7 @@ use core::fmt;
 #[derive(Clone, Debug)]
 pub struct FileError {
     problems: Vec<Problem>,
-    untold: usize,
+    omitted: usize,
 }
 
 /// One problem in a file.
@@ -68,11 +68,11 @@ impl fmt::Display for Problem {
 impl core::error::Error for Problem {}
 
 impl FileError {
-    /// Creates an error from `problems`. `untold` more problems were found but are not listed.
-    pub fn new(mut problems: Vec<Problem>, untold: usize) -> Self {
+    /// Creates an error from `problems`. `omitted` more problems were found but are not listed.
+    pub fn new(mut problems: Vec<Problem>, omitted: usize) -> Self {
         assert!(!problems.is_empty(), "an error says what is wrong");
         problems.sort_by_key(|problem| (problem.line(), problem.column()));
-        Self { problems, untold }
+        Self { problems, omitted }
     }
 
     /// Returns the problems in the order of the file. If there are very many, only the first ones.
@@ -97,11 +97,11 @@ impl FileError {
             text.push_str(&renderer.render(&[group.elements(help)]));
             text.push_str("\n\n");
         }
-        let told = self.problems.len();
-        match self.untold {
-            0 if told == 1 => {}
-            0 => text.push_str(&format!("{told} problems\n")),
-            untold => text.push_str(&format!("{told} problems, and {untold} more\n")),
+        let shown = self.problems.len();
+        match self.omitted {
+            0 if shown == 1 => {}
+            0 => text.push_str(&format!("{shown} problems\n")),
+            omitted => text.push_str(&format!("{shown} problems, and {omitted} more\n")),
         }
         text
     }
@@ -110,8 +110,8 @@ impl FileError {
 impl fmt::Display for FileError {
     /// Writes one line for each problem: `file:line:column: message`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (place, problem) in self.problems.iter().enumerate() {
-            let newline = if place == 0 { "" } else { "\n" };
+        for (index, problem) in self.problems.iter().enumerate() {
+            let newline = if index == 0 { "" } else { "\n" };
             write!(f, "{newline}{}: {problem}", problem.excerpt.place())?;
         }
         Ok(())

@@ -1,0 +1,34 @@
+//! The names that earlier versions used. Each module re-exports its part, hidden from the documentation.
+//!
+//! Only the programs of users need them: nothing in this repository may use one.
+
+/// Old names in the root of the crate.
+pub(crate) mod root {
+    pub use crate::{cluster_state as mirror, external as foreign};
+    pub use seaworthy_text as text;
+
+    /// Errors in files, which are now in `seaworthy-text`.
+    pub mod diagnostics {
+        pub use seaworthy_text::diagnostics::{FileError as ScenarioError, *};
+    }
+}
+
+/// Old names in `cluster_state`.
+pub(crate) mod cluster_state {
+    use crate::cluster_state::Finding;
+    pub use crate::cluster_state::{
+        ClusterState as Mirror, DiskState as DurableMirror, LogState as LogMirror, NodeState as NodeMirror,
+    };
+
+    #[doc(hidden)]
+    #[expect(non_upper_case_globals, reason = "these were variants")]
+    impl Finding {
+        pub const Lawful: Self = Self::Expected;
+        pub const Unheard: Self = Self::Impossible;
+    }
+}
+
+/// Old names in `external`.
+pub(crate) mod external {
+    pub use crate::external::{Leaders as Reigns, Leadership as Reign};
+}
