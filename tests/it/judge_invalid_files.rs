@@ -55,12 +55,15 @@ fn refused_header(from: &str, to: &str, expected: &str) {
 fn other_files_are_refused() {
     refused(b"", "line 1, column 1: an empty file, expected a header");
     refused(b"\n\n  \n", "an empty file, expected a header");
-    refused(b"\0\0\0\0", "line 1, column 1: not a JSON object: expected value");
-    refused(b"<html><script>alert(1)</script>", "line 1, column 1: not a JSON object: expected value");
-    refused(b"[1,2]", "not a JSON object: invalid type: sequence, expected an object");
+    refused(b"\0\0\0\0", "line 1, column 1: not a JSON object: found the control character U+0000");
+    refused(
+        b"<html><script>alert(1)</script>",
+        "line 1, column 1: not a JSON object: found `<`: expected an object",
+    );
+    refused(b"[1,2]", "not a JSON object: found `[`: expected an object");
     refused(&HEADER.as_bytes()[..60], "line 1, column 60: not a JSON object: EOF while parsing");
     let nested = "[".repeat(60_000);
-    refused(format!("{{\"format\":{nested}").as_bytes(), "not a JSON object: recursion limit exceeded");
+    refused(format!("{{\"format\":{nested}").as_bytes(), "not a JSON object: found the end of the line");
 }
 
 #[test]
@@ -123,7 +126,7 @@ fn invalid_times_and_numbers_are_refused() {
     };
     refused_event(&role("-1", "1"), "2: `at`: found -1, expected a whole number of ns from 0 to ");
     refused_event(&role("1.5", "1"), "2: `at`: found 1.5, expected a whole number of ns");
-    refused_event(&role("1e3", "1"), "2: `at`: found 1000.0, expected a whole number of ns");
+    refused_event(&role("1e3", "1"), "2: `at`: found 1e3, expected a whole number of ns");
     refused_event(&role("\"6\"", "1"), "2: `at`: found \"6\", expected a whole number of ns");
     refused_event(&role("18446744073709551615", "1"), "2: `at`: found 18446744073709551615, expected");
     refused_event(&role("99999999999999999999999", "1"), "2: `at`: found ");
@@ -163,7 +166,7 @@ fn invalid_events_are_refused() {
     );
     refused_event(
         r#"{"at":6,"node":"a","event":"term","term":1,"term":2}"#,
-        "52: not a JSON object: `term` stands twice",
+        "44: not a JSON object: `term` stands twice",
     );
     refused_event(
         r#"{"at":6,"node":"a","event":"append","index":0,"term":1,"command":""}"#,
@@ -184,9 +187,9 @@ fn invalid_events_are_refused() {
     );
     refused_event(
         r#"{"at":6,"node":"a","event":"role","role":"leader""#,
-        "49: not a JSON object: EOF while parsing an object",
+        "50: not a JSON object: found the end of the line: expected a comma or the closing brace",
     );
-    refused_event(&format!("{BOOT}{BOOT}"), "35: not a JSON object: trailing characters");
+    refused_event(&format!("{BOOT}{BOOT}"), "35: not a JSON object: found `{`: expected the end of the line");
 }
 
 #[test]
@@ -216,7 +219,7 @@ fn impossible_events_are_refused() {
     let append = r#"{"at":6,"node":"a","event":"append","index":57,"term":1,"command":"x"}"#;
     refused_event(
         append,
-        "37: `index`: found 57, where 1 is next: what a node has before the first event, a `boot` tells",
+        "37: `index`: found 57, where 1 is next: if the node begins with entries, set `snapshot_index` in `boot`",
     );
     let apply = r#"{"at":6,"node":"a","event":"apply","index":1,"term":1,"command":"x","state":"s"}"#;
     let other = apply.replace(r#","state":"s""#, "");

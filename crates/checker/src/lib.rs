@@ -48,6 +48,7 @@ pub mod cluster_state;
 mod compat;
 pub mod external;
 mod finding;
+mod json;
 pub mod linear;
 pub mod oracles;
 pub mod record;

@@ -4,6 +4,7 @@
 
 pub mod diagnostics;
 
+use std::borrow::Cow;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 /// Characters that reorder text, or that are invisible although they have a width.
@@ -41,6 +42,15 @@ pub fn escaped(text: &str) -> String {
 /// Escapes `text` like [`inert`], and encloses it in quotation marks.
 pub fn quoted(text: &str, ascii: bool) -> String {
     format!("\"{}\"", inert(&text.replace('\\', "\\\\").replace('"', "\\\""), ascii))
+}
+
+/// Returns the first 60 characters of a text from a file, with an ellipsis if there are more. For error messages.
+#[must_use]
+pub fn short(text: &str) -> Cow<'_, str> {
+    match text.char_indices().nth(60) {
+        Some((end, _)) => Cow::Owned(format!("{}…", &text[..end])),
+        None => Cow::Borrowed(text),
+    }
 }
 
 fn escape(text: &str, unruly: impl Fn(Option<char>, char) -> bool) -> String {

@@ -1,6 +1,6 @@
 //! Events: what a node of any implementation reports, as a value and as a line of JSON.
 
-use crate::external::fields::Fields;
+use crate::external::fields::{Fields, whole};
 use crate::external::{EventError, EventKind, Header, inert_name, message};
 use crate::record::{Effect, Members, MessageFacts, ReadKind, Role};
 use serde_json::{Map, Value, json};
@@ -122,7 +122,7 @@ impl Event {
     /// Reads a line of a file with this header.
     pub(super) fn read(text: &str, number: u64, header: &Header) -> Result<Self, EventError> {
         let mut fields = Fields::parse(text, number)?;
-        let kind = fields.word("event", &EventKind::list(), EventKind::named)?;
+        let kind = fields.word("event", EventKind::list, EventKind::named)?;
         if !header.tells(kind) {
             let message = format!("found \"{}\", which the header does not list in `tells`", kind.name());
             return Err(fields.wrong("event", message));
@@ -157,8 +157,8 @@ impl Event {
         if let What::Send { facts, .. } | What::Receive { facts, .. } = &self.what {
             message::write(facts, &mut line);
         }
-        if let Value::Object(told) = told(&self.what, header) {
-            line.extend(told.into_iter().filter(|(_, value)| !value.is_null()));
+        if let Value::Object(fields) = own_fields(&self.what, header) {
+            line.extend(fields.into_iter().filter(|(_, value)| !value.is_null()));
         }
         Value::Object(line)
     }
@@ -167,12 +167,11 @@ impl Event {
 fn time(fields: &mut Fields<'_>, header: &Header) -> Result<VirtualTime, EventError> {
     // Nanoseconds since an epoch may exceed the maximum of other numbers, but are still exact here.
     let most = VirtualTime::MAX.nanos() / header.unit.nanos();
-    let what = format!("a whole number of {} from 0 to {most}", header.unit.name());
-    let value = fields.need("at", &what)?;
-    match value.as_u64().filter(|at| *at <= most) {
-        Some(at) => Ok(VirtualTime::from_nanos(at * header.unit.nanos())),
-        None => Err(fields.expected("at", &value, &what)),
-    }
+    let unit = header.unit.name();
+    let at = fields.required("at", format_args!("a whole number of {unit} from 0 to {most}"), |at| {
+        whole(at, 0..=most)
+    })?;
+    Ok(VirtualTime::from_nanos(at * header.unit.nanos()))
 }
 
 fn node(
@@ -250,9 +249,9 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
         EventKind::Crash => What::Crash,
         EventKind::Panic => What::Panic { text: fields.text_if_any("text")?.unwrap_or_default() },
         EventKind::Role => {
-            let list = ROLES.map(Role::name).join(", ");
+            let list = || ROLES.map(Role::name).join(", ");
             let find = |name: &str| ROLES.into_iter().find(|role| role.name() == name);
-            What::Role { role: fields.word("role", &list, find)?, term: fields.number("term", 0)? }
+            What::Role { role: fields.word("role", list, find)?, term: fields.number("term", 0)? }
         }
         EventKind::Term => What::Term { term: fields.number("term", 0)? },
         EventKind::Vote => {
@@ -312,9 +311,9 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
             facts: message::read(fields)?,
         },
         EventKind::ReadAsked => {
-            let list = READS.map(ReadKind::name).join(", ");
+            let list = || READS.map(ReadKind::name).join(", ");
             let find = |name: &str| READS.into_iter().find(|kind| kind.name() == name);
-            What::ReadAsked { read: fields.number("read", 0)?, kind: fields.word("kind", &list, find)? }
+            What::ReadAsked { read: fields.number("read", 0)?, kind: fields.word("kind", list, find)? }
         }
         EventKind::ReadReady => {
             What::ReadReady { read: fields.number("read", 0)?, index: fields.number("index", 0)? }
@@ -327,7 +326,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
 }
 
 /// Returns the fields that only this kind of event has, without those of messages.
-fn told(what: &What, header: &Header) -> Value {
+fn own_fields(what: &What, header: &Header) -> Value {
     let name = |node: &ProcessId| header.name_of(*node).to_string();
     let names = |nodes: &[ProcessId]| (!nodes.is_empty()).then(|| nodes.iter().map(name).collect::<Vec<_>>());
     let config = |index: u64, members: &Members| {
@@ -340,10 +339,10 @@ fn told(what: &What, header: &Header) -> Value {
         })
     };
     let covered = |Covered { index, term, state, members }: &Covered| {
-        let mut told =
+        let mut fields =
             members.as_ref().map_or_else(|| json!({ "index": index }), |members| config(*index, members));
-        (told["term"], told["state"]) = (json!(term), json!(state));
-        told
+        (fields["term"], fields["state"]) = (json!(term), json!(state));
+        fields
     };
     match what {
         What::Boot(FoundOnDisk { hard, last_index, last_term, snapshot, applied }) => json!({

@@ -12,7 +12,7 @@ const KINDS: usize = 9;
 pub(super) fn read(fields: &mut Fields<'_>) -> Result<MessageFacts, EventError> {
     let names = &MESSAGE_KINDS[..KINDS];
     let find = |name: &str| names.iter().copied().find(|known| *known == name);
-    let kind = fields.word("message", &names.join(", "), find)?;
+    let kind = fields.word("message", || names.join(", "), find)?;
     let term = fields.number("term", 0)?;
     Ok(match kind {
         "RequestVote" => MessageFacts::RequestVote {

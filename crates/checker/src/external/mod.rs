@@ -40,7 +40,7 @@ use seaworthy_text::escaped;
 /// An error in an events file, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EventError {
-    /// The line, from 1; 0 if the message names the place, or the error is about the whole file.
+    /// The line, from 1; 0 if the message names the position, or the error is about the whole file.
     pub line: u64,
     /// The column in characters, from 1.
     pub column: usize,

@@ -1,6 +1,6 @@
 //! Reads an events file line by line, within limits.
 
-use crate::external::fields::place_of;
+use crate::external::fields::column_of;
 use crate::external::{Covered, Event, EventError, FoundOnDisk, Header, What};
 use sim_core::VirtualTime;
 use std::io::{BufRead, ErrorKind, Read};
@@ -49,7 +49,7 @@ impl<R: BufRead> Lines<R> {
             Err(error) if error.kind() == ErrorKind::IsADirectory => {
                 return Err(wrong("a folder, not a file".to_string()));
             }
-            // The reader that decodes the text names the place itself.
+            // The reader that decodes the text names the position itself.
             Err(error) if matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof) => {
                 return Err(EventError { line: 0, column: 0, message: error.to_string() });
             }
@@ -138,7 +138,7 @@ impl<R: BufRead> EventReader<R> {
                 }
             };
             let wrong = |field: &str, message: String| {
-                let column = place_of(text, field).unwrap_or(1);
+                let column = column_of(text, field).unwrap_or(1);
                 Err(EventError { line, column, message: format!("`{field}`: {message}") })
             };
             if let Some((before, last)) = self.last
@@ -167,7 +167,7 @@ impl<R: BufRead> EventReader<R> {
         let text = core::str::from_utf8(&self.lines.bytes).ok().filter(|_| error.line == self.lines.number);
         match (field, text) {
             (Some((field, _)), Some(text)) => {
-                EventError { column: place_of(text, field).unwrap_or(error.column), ..error }
+                EventError { column: column_of(text, field).unwrap_or(error.column), ..error }
             }
             _ => error,
         }

@@ -1,7 +1,7 @@
 //! Parses the lines of Jepsen's `history.txt`: process, type, operation and value, separated by tabs or spaces, then the error.
 
+use crate::json::{Field, Flaw, Json, Placed, Within};
 use crate::linear::read::edn;
-use crate::linear::read::json::{Field, Flaw, Json, Placed, Within};
 use core::ops::Range;
 use std::borrow::Cow;
 

@@ -4,8 +4,9 @@
 //! expression in a field that is ignored here, and `edn-rs` is deprecated. As in JSON, only the values of an event are
 //! understood, and recursion is limited to their depth.
 
-use crate::linear::read::json::{DEPTH_MAX, Field, Flaw, Json, Placed, Within, only_once, short, unexpected};
+use crate::json::{DEPTH_MAX, Field, Flaw, Json, Placed, Within, only_once, unexpected};
 use core::ops::Range;
+use seaworthy_text::short;
 use std::borrow::Cow;
 
 pub(super) struct Scanner<'t> {

@@ -1,12 +1,13 @@
 //! The fields of an event, and what they mean.
 
+use crate::json::{Field, Flaw, Json, Placed};
 use crate::linear::explain::asked;
 use crate::linear::history::{Action, Operation, Outcome};
-use crate::linear::read::json::{Field, Flaw, Json, Placed, short};
 use crate::linear::read::source::Raw;
 use crate::linear::value::Value;
 use core::ops::Range;
 use seaworthy_text::diagnostics::{did_you_mean, nearest};
+use seaworthy_text::short;
 use sim_core::VirtualTime;
 
 /// The type of an event.

@@ -1,8 +1,8 @@
 //! Finds out what else is inside the values of a history: keys, as Jepsen's independent registers write them (`[key value]`), and
 //! versions, as its test of etcd does (`[version value]`).
 
+use crate::json::{Json, Placed};
 use crate::linear::read::event::{self, Event, Kind, Numbered};
-use crate::linear::read::json::{Json, Placed};
 use crate::linear::read::source::Events;
 
 /// What an event shows.

@@ -8,16 +8,15 @@ mod edn;
 mod event;
 #[cfg(test)]
 mod jepsen_tests;
-mod json;
 mod layout;
 mod source;
 #[cfg(test)]
 mod tests;
 
+use crate::json::{Flaw, Json};
 use crate::linear::history::{Action, History, LeavesOpen, Misfit, OperationId, Outcome};
 use crate::linear::model::{Kind, Model};
 use crate::linear::read::event::{Event, Kind as EventKind, Numbered};
-use crate::linear::read::json::{Flaw, Json};
 use crate::linear::read::layout::Layout;
 use crate::linear::read::source::Events;
 use crate::linear::value::Value;

@@ -1,8 +1,12 @@
 //! Finds the events in a file, whatever format it has.
 
-use crate::linear::read::json::{Field, Flaw, Within, short};
-use crate::linear::read::{LINE_MAX, columns, edn, json};
+use crate::json::{self, Field, Flaw, Within};
+use crate::linear::read::{LINE_MAX, columns, edn};
 use core::ops::Range;
+use seaworthy_text::short;
+
+/// What an event in JSON looks like, for errors.
+const EVENT: &str = "an event, {\"process\": …, \"type\": …}";
 
 /// An event as it is written.
 pub(super) struct Raw<'t> {
@@ -162,7 +166,7 @@ impl<'t> Events<'t> {
                 return Err(Flaw::new(range.start..range.start, message));
             }
             if self.format == Format::Lines {
-                let fields = json::object(self.text, range.clone())?;
+                let fields = json::object(self.text, range.clone(), EVENT)?;
                 return self.raw(fields, range);
             }
             if !columns::is_event(self.text, range.clone()) {
@@ -201,7 +205,7 @@ impl<'t> Events<'t> {
             return Ok(None);
         }
         let start = scanner.at;
-        let fields = scanner.event()?;
+        let fields = scanner.event(EVENT)?;
         self.at = scanner.at;
         self.raw(fields, start..self.at)
     }
@@ -224,7 +228,7 @@ impl<'t> Events<'t> {
             return Ok(None);
         }
         let start = scanner.at;
-        let fields = scanner.event()?;
+        let fields = scanner.event(EVENT)?;
         self.at = scanner.at;
         self.raw(fields, start..self.at)
     }

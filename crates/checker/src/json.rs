@@ -1,15 +1,16 @@
-//! Parses events in JSON: objects of plain values and short lists, each with its position.
+//! Parses the events of histories and event files: JSON objects of plain values and short lists, each with its position.
 //!
 //! Recursion is limited to the depth of an event, so no file can overflow the stack. Deeper values are allowed only in ignored
 //! fields.
 
 use core::ops::Range;
+use seaworthy_text::short;
 use serde::de::IgnoredAny;
 use std::borrow::Cow;
 
 /// A value, from JSON or from EDN.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Json<'t> {
+pub(crate) enum Json<'t> {
     Null,
     Truth(bool),
     /// A whole number, as written.
@@ -22,36 +23,36 @@ pub(super) enum Json<'t> {
 
 /// A value with its position in the text, in bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Placed<'t> {
-    pub(super) value: Json<'t>,
-    pub(super) range: Range<usize>,
+pub(crate) struct Placed<'t> {
+    pub(crate) value: Json<'t>,
+    pub(crate) range: Range<usize>,
 }
 
 /// A field of an object.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Field<'t> {
-    pub(super) name: Cow<'t, str>,
-    pub(super) name_range: Range<usize>,
-    pub(super) value: Placed<'t>,
+pub(crate) struct Field<'t> {
+    pub(crate) name: Cow<'t, str>,
+    pub(crate) name_range: Range<usize>,
+    pub(crate) value: Placed<'t>,
 }
 
 /// An error at a position in the text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Flaw {
-    pub(super) range: Range<usize>,
+pub(crate) struct Flaw {
+    pub(crate) range: Range<usize>,
     /// What was found and what was expected. Further lines are help.
-    pub(super) message: String,
+    pub(crate) message: String,
 }
 
 impl Flaw {
-    pub(super) fn new(range: Range<usize>, message: impl Into<String>) -> Self {
+    pub(crate) fn new(range: Range<usize>, message: impl Into<String>) -> Self {
         Self { range, message: message.into() }
     }
 }
 
 impl Json<'_> {
     /// Describes the value in error messages.
-    pub(super) fn found(&self) -> String {
+    pub(crate) fn found(&self) -> String {
         match self {
             Self::Null => "null".to_string(),
             Self::Truth(truth) => truth.to_string(),
@@ -68,13 +69,13 @@ impl Json<'_> {
 
 /// How far an event may reach.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Within {
+pub(crate) enum Within {
     Line,
     File,
 }
 
 /// Reports the first character of `rest`, where something else was expected.
-pub(super) fn unexpected(text: &str, rest: Range<usize>, within: Within, expected: &str) -> Flaw {
+pub(crate) fn unexpected(text: &str, rest: Range<usize>, within: Within, expected: &str) -> Flaw {
     let (found, length) = match text[rest.clone()].chars().next() {
         None if within == Within::File => ("the end of the file".to_string(), 0),
         None => ("the end of the line".to_string(), 0),
@@ -84,16 +85,8 @@ pub(super) fn unexpected(text: &str, rest: Range<usize>, within: Within, expecte
     Flaw::new(rest.start..rest.start + length, format!("found {found}: expected {expected}"))
 }
 
-/// Returns at most 60 characters of a text.
-pub(super) fn short(text: &str) -> Cow<'_, str> {
-    match text.char_indices().nth(60) {
-        Some((end, _)) => Cow::Owned(format!("{}…", &text[..end])),
-        None => Cow::Borrowed(text),
-    }
-}
-
 /// The maximum depth of nested lists: a key and a cas, which has a list of two values, each of which may be a list.
-pub(super) const DEPTH_MAX: usize = 3;
+pub(crate) const DEPTH_MAX: usize = 3;
 
 /// An open list or object, and its closing character.
 #[derive(Clone, Copy)]
@@ -118,17 +111,17 @@ impl End {
     }
 }
 
-pub(super) struct Scanner<'t> {
+pub(crate) struct Scanner<'t> {
     text: &'t str,
-    pub(super) at: usize,
+    pub(crate) at: usize,
     end: usize,
     within: Within,
 }
 
-/// Returns the fields of the object on the line `line` of `text`.
-pub(super) fn object(text: &str, line: Range<usize>) -> Result<Vec<Field<'_>>, Flaw> {
+/// Returns the fields of the object on the line `line` of `text`. `expected` describes it, in case something else is there.
+pub(crate) fn object<'t>(text: &'t str, line: Range<usize>, expected: &str) -> Result<Vec<Field<'t>>, Flaw> {
     let mut scanner = Scanner::new(text, line, Within::Line);
-    let fields = scanner.event()?;
+    let fields = scanner.event(expected)?;
     scanner.space();
     if scanner.at < scanner.end {
         return Err(scanner.unexpected("the end of the line: one event a line"));
@@ -137,7 +130,7 @@ pub(super) fn object(text: &str, line: Range<usize>) -> Result<Vec<Field<'_>>, F
 }
 
 /// Refuses a field that occurs twice.
-pub(super) fn only_once(fields: &[Field<'_>], name: &str, range: &Range<usize>) -> Result<(), Flaw> {
+pub(crate) fn only_once(fields: &[Field<'_>], name: &str, range: &Range<usize>) -> Result<(), Flaw> {
     if fields.iter().any(|field| field.name == name) {
         let message = format!("`{}` stands twice in this event: expected every field once", short(name));
         return Err(Flaw::new(range.clone(), message));
@@ -146,13 +139,13 @@ pub(super) fn only_once(fields: &[Field<'_>], name: &str, range: &Range<usize>) 
 }
 
 impl<'t> Scanner<'t> {
-    pub(super) const fn new(text: &'t str, range: Range<usize>, within: Within) -> Self {
+    pub(crate) const fn new(text: &'t str, range: Range<usize>, within: Within) -> Self {
         Self { text, at: range.start, end: range.end, within }
     }
 
-    /// Reads an event, and returns its fields.
-    pub(super) fn event(&mut self) -> Result<Vec<Field<'t>>, Flaw> {
-        self.expect(b'{', "an event, {\"process\": …, \"type\": …}")?;
+    /// Reads an event, and returns its fields. `expected` describes it, in case something else is there.
+    pub(crate) fn event(&mut self, expected: &str) -> Result<Vec<Field<'t>>, Flaw> {
+        self.expect(b'{', expected)?;
         let mut fields: Vec<Field<'_>> = Vec::new();
         if self.skip(b'}') {
             return Ok(fields);
@@ -177,24 +170,24 @@ impl<'t> Scanner<'t> {
     }
 
     /// Skips white space. Newlines occur only where events may take several lines.
-    pub(super) fn space(&mut self) {
+    pub(crate) fn space(&mut self) {
         while matches!(self.peek(), Some(b' ' | b'\t' | b'\r' | b'\n')) {
             self.at += 1;
         }
     }
 
-    pub(super) fn skip(&mut self, byte: u8) -> bool {
+    pub(crate) fn skip(&mut self, byte: u8) -> bool {
         self.space();
         let found = self.peek() == Some(byte);
         self.at += usize::from(found);
         found
     }
 
-    pub(super) fn expect(&mut self, byte: u8, what: &str) -> Result<(), Flaw> {
+    pub(crate) fn expect(&mut self, byte: u8, what: &str) -> Result<(), Flaw> {
         if self.skip(byte) { Ok(()) } else { Err(self.unexpected(what)) }
     }
 
-    pub(super) fn unexpected(&self, expected: &str) -> Flaw {
+    pub(crate) fn unexpected(&self, expected: &str) -> Flaw {
         unexpected(self.text, self.at..self.end, self.within, expected)
     }
 
