@@ -42,12 +42,14 @@
 //! | records while a run happens | [`oracles::Judge`], an observer of [`record::Record`]s |
 //!
 //! [`violation::Property`] lists the properties with their sources. [`cluster_state::ClusterState`] is the state of a cluster
-//! after the records so far. To add a check, see the table in `oracles/mod.rs`.
+//! after the records so far. [`inference`] derives the reports that a node leaves out. To add a check, see the table in
+//! `oracles/mod.rs`.
 
 pub mod cluster_state;
 mod compat;
 pub mod external;
 mod finding;
+pub mod inference;
 mod json;
 pub mod linear;
 pub mod oracles;

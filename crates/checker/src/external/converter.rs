@@ -1,10 +1,8 @@
 //! Converts the events of any Raft implementation into the records that oracles and views read.
 //!
-//! Owns the conclusions that an event allows beyond what it says. There are no others:
+//! [`crate::inference`] supplies the terms, votes, entries and commits that a file leaves out. This module adds what the
+//! simulator would record around a node:
 //!
-//! - If the file does not record terms, a node that mentions a term is in that term.
-//! - A candidate votes for itself.
-//! - If the file does not record appends or commits, an applied entry was in the log and committed.
 //! - If the file does not record `persist`, everything is on disk at once.
 //! - A node that boots while it runs has crashed. If the file does not record boots, all nodes boot at the beginning.
 //!
@@ -16,6 +14,7 @@ use crate::cluster_state::{DiskState, LogState, NodeState};
 use crate::external::initial_state::{InitialDisks, Prefixes, facts_of, hash};
 use crate::external::message_matching::{MessageMatcher, Received};
 use crate::external::{Covered, Event, EventKind, FoundOnDisk, Header, What, inert_name};
+use crate::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use crate::oracles::Judge;
 use crate::record::{MessageFacts, Note, Record, Role, SnapshotFacts};
 use core::ops::Range;
@@ -28,6 +27,7 @@ use std::sync::Arc;
 /// Converts events into records, and shows them to the judge and to `watcher`.
 pub(super) struct Converter<'a, O> {
     header: &'a Header,
+    rules: Rules,
     judge: Judge,
     watcher: O,
     mail: MessageMatcher,
@@ -52,7 +52,7 @@ const ENDS_MAX: usize = 10_000;
 struct Side {
     writes: u64,
     /// The pending writes, with the last index that each one holds.
-    under_way: VecDeque<(WriteId, u64)>,
+    pending: VecDeque<(WriteId, u64)>,
     /// The snapshot that the node had before it crashed.
     snapshot: Option<Arc<SnapshotFacts>>,
     /// Whether it is known what the node began with.
@@ -69,14 +69,26 @@ struct Side {
 /// Describes the error of a file that begins after its nodes have filled their logs, but does not say so.
 fn begins_in_the_middle(index: u64) -> String {
     format!(
-        "`index`: found {index}, where 1 is next: what a node has before the first event, a `boot` tells by `snapshot_index`"
+        "`index`: found {index}, where 1 is next: if the node begins with entries, set `snapshot_index` in `boot`"
     )
+}
+
+/// Returns the rules for the reports that a file leaves out.
+fn rules(header: &Header) -> Rules {
+    Rules {
+        terms: !header.tells(EventKind::Term),
+        own_votes: header.tells(EventKind::Vote),
+        log: if header.tells(EventKind::Append) { LogSource::Reports } else { LogSource::Applied },
+        commits: !header.tells(EventKind::Commit),
+        snapshots: !header.tells(EventKind::Snapshot),
+    }
 }
 
 impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     pub(super) fn new(header: &'a Header, judge: Judge, watcher: O) -> Self {
         Self {
             header,
+            rules: rules(header),
             judge,
             watcher,
             mail: MessageMatcher::default(),
@@ -123,7 +135,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         for (node, disk) in initial.disks {
             self.begin_with(node, disk);
         }
-        // A node that is down has a log too, which may be why its entries are committed. Its first boot will tell.
+        // A node that is down has a log too, which may be why its entries are committed. Its first boot reports that log.
         for node in ProcessId::all(self.header.count()) {
             if !self.knows_disk(node) && self.node(node).durable.log.last_index() == 0 {
                 self.judge.begin_with(node, longest.clone());
@@ -162,7 +174,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     }
 
     fn node(&self, node: ProcessId) -> &NodeState {
-        &self.judge.mirror().nodes[node.index()]
+        &self.judge.cluster().nodes[node.index()]
     }
 
     fn emit(&mut self, at: VirtualTime, record: &Record) {
@@ -180,7 +192,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     }
 
     /// Converts an event, or explains why it cannot have happened.
-    pub(super) fn tell(&mut self, event: &Event) -> Result<(), String> {
+    pub(super) fn convert(&mut self, event: &Event) -> Result<(), String> {
         let Event { at, node, ref what, .. } = *event;
         let needs_life = !matches!(what, What::Boot(_) | What::Isolate | What::Reconnect | What::Mark { .. });
         if needs_life && !self.node(node).up {
@@ -197,7 +209,12 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
                     PanicReport { message: text.to_string(), place: "reported by the node".to_string() };
                 self.emit(at, &Record::Panicked { process: node, report: Box::new(report), synced_lost: 0 });
             }
-            What::Role { role, term } => self.role(at, node, *role, *term),
+            What::Role { role, term } => {
+                if *role == Role::Candidate {
+                    self.infer(at, node, Evidence::Candidate { node, term: *term }, None)?;
+                }
+                self.note(at, node, Note::Role { role: *role, term: *term });
+            }
             What::Term { term } if *term == hard.0 => {}
             What::Term { term } => self.note(at, node, Note::Term { term: *term }),
             What::Vote { term, candidate } => {
@@ -236,20 +253,28 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         Ok(())
     }
 
-    fn role(&mut self, at: VirtualTime, node: ProcessId, role: Role, term: u64) {
-        let stands = role == Role::Candidate && self.header.tells(EventKind::Vote);
-        let known = self.node(node);
-        if stands && (term > known.term || (term == known.term && known.vote.is_none())) {
-            self.note(at, node, Note::Vote { term, candidate: node });
+    /// Records what follows from `evidence`. `entry` is the term and command of the entry that the evidence is about.
+    fn infer(
+        &mut self,
+        at: VirtualTime,
+        node: ProcessId,
+        evidence: Evidence,
+        entry: Option<(u64, &str)>,
+    ) -> Result<(), String> {
+        for inferred in self.rules.infer(Known::from(self.node(node)), evidence) {
+            match inferred {
+                Inferred::Term(term) => self.note(at, node, Note::Term { term }),
+                Inferred::Vote { term, candidate } => self.note(at, node, Note::Vote { term, candidate }),
+                Inferred::Truncate { from } => self.truncate(at, node, from),
+                Inferred::Append { from } => {
+                    let (term, command) = entry.expect("only evidence about an entry implies an append");
+                    self.append(at, node, from, term, command)?;
+                }
+                Inferred::Commit { index } => self.note(at, node, Note::Commit { index }),
+                Inferred::Compact { base } => self.compact(at, node, base),
+            }
         }
-        self.note(at, node, Note::Role { role, term });
-    }
-
-    /// If the file does not record terms, a node that mentions a term is in that term.
-    fn raise(&mut self, at: VirtualTime, node: ProcessId, term: u64) {
-        if !self.header.tells(EventKind::Term) && term > self.node(node).term {
-            self.note(at, node, Note::Term { term });
-        }
+        Ok(())
     }
 
     fn append(
@@ -271,7 +296,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         {
             return Err(begins_in_the_middle(index));
         }
-        self.raise(at, node, term);
+        self.infer(at, node, Evidence::Term(term), None)?;
         self.note(at, node, Note::Append { index, term, command: hash(command) });
         let log = &self.node(node).log;
         if log.last_index() == index
@@ -299,12 +324,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         {
             return Err(begins_in_the_middle(*index));
         }
-        if !self.header.tells(EventKind::Append) && self.node(node).log.last_index() < *index {
-            self.append(at, node, *index, *term, command)?;
-        }
-        if !self.header.tells(EventKind::Commit) && self.node(node).commit < *index {
-            self.note(at, node, Note::Commit { index: *index });
-        }
+        self.infer(at, node, Evidence::Applied { index: *index, batch_end: *index }, Some((*term, command)))?;
         let state = state.as_deref().map(hash).unwrap_or_default();
         let command = hash(command);
         self.note(at, node, Note::Apply { index: *index, term: *term, command, state, effect: *effect });
@@ -335,26 +355,15 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         self.forget_prefixes();
     }
 
-    /// Removes a range of a log. Some Rafts compact and truncate through one call, which does not say which of both it is.
+    /// Removes a range at the beginning or the end of a log.
     fn delete(&mut self, at: VirtualTime, node: ProcessId, from: u64, to: u64) -> Result<(), String> {
         let known = self.node(node);
         let (first, last) = (known.log.base() + 1, known.log.last_index());
-        let covered = match &known.snapshot {
-            Some(snapshot) => snapshot.index,
-            // If the file records no snapshots, one may cover everything that is committed.
-            None if !self.header.tells(EventKind::Snapshot) => known.commit,
-            None => 0,
-        };
         if to < last && from > first && self.header.tells(EventKind::Append) {
             let expected = format!("a range at the beginning or the end of the log, which ends at {last}");
             return Err(format!("`to`: found {to}, expected {expected}"));
         }
-        if to < last || (from <= first && to <= covered) {
-            self.compact(at, node, to);
-        } else {
-            self.truncate(at, node, from);
-        }
-        Ok(())
+        self.infer(at, node, Evidence::Deleted { from, to }, None)
     }
 
     fn keep_end(&mut self, end: (u64, u64)) {
@@ -367,7 +376,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     /// Forgets hashes below every log, once there are many.
     fn forget_prefixes(&mut self) {
         if self.prefixes.len() > self.prefixes_max {
-            let floor = self.judge.mirror().floor();
+            let floor = self.judge.cluster().floor();
             self.prefixes.retain(|end, _| end.0 >= floor || self.ends.contains(end));
             self.prefixes_max = PREFIXES_MAX.max(self.prefixes.len() * 2);
         }
@@ -429,7 +438,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         let side = &mut self.sides[node.index()];
         side.writes += 1;
         let write = WriteId(side.writes);
-        side.under_way.push_back((write, log.map_or(0, |(first, _)| first)));
+        side.pending.push_back((write, log.map_or(0, |(first, _)| first)));
         let first = Note::Persist { write, hard, log };
         let last = last(write);
         if first != last {
@@ -445,10 +454,10 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     fn persist(&mut self, at: VirtualTime, node: ProcessId, index: Option<u64>) {
         let most = index.unwrap_or(u64::MAX);
         // A log is read back up to its first gap, so writes after the first missing one do not count.
-        while let Some((write, index)) = self.sides[node.index()].under_way.front().copied()
+        while let Some((write, index)) = self.sides[node.index()].pending.front().copied()
             && index <= most
         {
-            self.sides[node.index()].under_way.pop_front();
+            self.sides[node.index()].pending.pop_front();
             self.emit(at, &Record::WriteDurable { process: node, write });
         }
     }

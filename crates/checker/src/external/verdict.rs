@@ -128,7 +128,7 @@ fn check_named(
         count += 1;
         began(converter.last().number + 1);
         find_disks(header, &event, &mut ahead, &mut converter);
-        converter.tell(&event).map_err(|message| EventError { line, column: 1, message })?;
+        converter.convert(&event).map_err(|message| EventError { line, column: 1, message })?;
         for violation in &converter.judge().violations()[causes.len()..] {
             causes.push(Cause { line: Some(line), log_line: event.line });
             broke(violation.record);

@@ -1,6 +1,6 @@
 //! Passes the actions of a guest to the host, with the reports that follow from them and without repeated ones.
 //!
-//! [`Host::report`] states the rules.
+//! [`Host::report`] states what a node must report. [`seaworthy_checker::inference`] derives the rest.
 
 use super::contract::Contract;
 use super::writes::Writes;
@@ -8,10 +8,11 @@ use crate::{
     Action, Configuration, Entries, Entry, Envelope, HardState, Host, LogIndex, LogWrite, NodeId, Payload,
     Report, Role, Snapshot, Start, Term, Write,
 };
+use seaworthy_checker::inference::{Evidence, Inferred, Known, LogSource, ProcessId, Rules};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// What the host has been told about a guest.
+/// What the host knows about a guest.
 #[derive(Clone, Debug)]
 pub(super) struct Inference {
     pub(super) hard: HardState,
@@ -25,7 +26,8 @@ pub(super) struct Inference {
     /// The metadata for the next write.
     metadata: Option<Payload>,
     configuration_on_apply: bool,
-    reports_log: bool,
+    /// What is still inferred: the log and the commit index only until the node first reports them.
+    rules: Rules,
     /// The commit index that the node itself reported last.
     reported_commit: Option<LogIndex>,
 }
@@ -43,7 +45,7 @@ impl Inference {
             configuration: None,
             metadata: None,
             configuration_on_apply,
-            reports_log: false,
+            rules: Rules { terms: true, log: LogSource::Store, commits: true, ..Rules::default() },
             reported_commit: None,
         }
     }
@@ -91,11 +93,10 @@ impl Inference {
                 Action::SetMetadata(bytes) => self.metadata = Some(bytes),
                 Action::Install(snapshot) => self.install(&snapshot, host),
                 Action::Apply(index, entry) => {
-                    if index > self.commit && self.reported_commit.is_none() {
-                        // A leader commits entries of earlier terms together with one of its own, not one by one.
-                        self.commit = last_applied(actions.as_slice()).max(index);
-                        host.report(&Report::Committed(self.commit));
-                    }
+                    // Looking ahead for every entry of a batch would take quadratic time.
+                    let is_new = self.rules.commits && index > self.commit;
+                    let batch_end = if is_new { last_applied(actions.as_slice()) } else { index };
+                    self.infer(Evidence::Applied { index: index.0, batch_end: batch_end.0 }, None, host);
                     host.apply(index, &entry);
                 }
                 other => other.perform(host),
@@ -109,13 +110,16 @@ impl Inference {
                 self.hard = HardState { term, vote: None };
                 true
             }
-            Report::Vote { term, candidate } => return self.vote(term, Some(candidate), host),
+            Report::Vote { term, candidate } => {
+                return self.infer(hard_state(term, Some(candidate)), None, host);
+            }
             Report::Role { role, term } => {
-                self.vote(term, None, host);
+                self.infer(Evidence::Term(term.0), None, host);
                 let before = core::mem::replace(&mut self.role, (role, term));
                 role != before.0 || (term != before.1 && role != Role::Follower)
             }
             Report::Committed(index) => {
+                self.rules.commits = false;
                 // Reports may lag behind an inferred index. Only one below an earlier report is a decrease.
                 let decreases = self.reported_commit.replace(index).is_some_and(|before| index < before);
                 // A node may count from 0 again although its snapshot is committed.
@@ -127,12 +131,12 @@ impl Inference {
             }
             Report::Appended { first, ref entries } => {
                 self.unwritten.extend((first.0..).map(LogIndex).zip(entries.as_slice().iter().cloned()));
-                self.reports_log = true;
+                self.rules.log = LogSource::Reports;
                 true
             }
             Report::Truncated { from } => {
                 self.unwritten.retain(|index, _| *index < from);
-                self.reports_log = true;
+                self.rules.log = LogSource::Reports;
                 true
             }
             Report::Membership { index, ref membership } => {
@@ -156,16 +160,39 @@ impl Inference {
         self.contract.installed.unwrap_or_else(|| self.writes.snapshot_index())
     }
 
-    /// Reports a later term, and a new vote in the current one.
-    fn vote(&mut self, term: Term, vote: Option<NodeId>, host: &mut impl Host<Envelope>) {
-        if term > self.hard.term {
-            self.report(&Report::Term(term), host);
-        }
-        if let Some(candidate) = vote
-            && term == self.hard.term
-            && self.hard.vote.replace(candidate) != vote
-        {
-            host.report(&Report::Vote { term, candidate });
+    /// Reports what follows from `evidence`. `log` is the write that the evidence is about.
+    fn infer(&mut self, evidence: Evidence, log: Option<&LogWrite>, host: &mut impl Host<Envelope>) {
+        let stored = &self.writes.state;
+        let known = Known {
+            term: self.hard.term.0,
+            vote: self.hard.vote.map(|vote| ProcessId(vote.0)),
+            base: stored.base.0.0,
+            last_index: stored.last_index().0,
+            commit: self.commit.0,
+            snapshot: stored.snapshot.as_ref().map(|snapshot| snapshot.index.0),
+        };
+        for inferred in self.rules.infer(known, evidence) {
+            let report = match inferred {
+                Inferred::Term(term) => {
+                    self.hard = HardState { term: Term(term), vote: None };
+                    Report::Term(Term(term))
+                }
+                Inferred::Vote { term, candidate } => {
+                    let candidate = NodeId(candidate.0);
+                    self.hard.vote = Some(candidate);
+                    Report::Vote { term: Term(term), candidate }
+                }
+                Inferred::Truncate { from } => Report::Truncated { from: LogIndex(from) },
+                Inferred::Append { from } => {
+                    appended(log.expect("only evidence about a write implies an append"), LogIndex(from))
+                }
+                Inferred::Commit { index } => {
+                    self.commit = LogIndex(index);
+                    Report::Committed(self.commit)
+                }
+                Inferred::Compact { base } => Report::Compacted { base: LogIndex(base) },
+            };
+            host.report(&report);
         }
     }
 
@@ -183,7 +210,7 @@ impl Inference {
 
     fn persist(&mut self, mut write: Write, host: &mut impl Host<Envelope>) {
         if let Some(HardState { term, vote }) = write.hard {
-            self.vote(term, vote, host);
+            self.infer(hard_state(term, vote), None, host);
         }
         if let Some(snapshot) = &write.snapshot {
             if self.contract.installed.take_if(|index| *index == snapshot.index).is_none() {
@@ -196,8 +223,11 @@ impl Inference {
                 self.writes.issue(&first, false, host);
             }
         }
-        if let Some(log) = write.log.as_ref().filter(|_| !self.reports_log) {
-            self.report_log(log, host);
+        if let Some(log) = &write.log {
+            let indexed = (log.first.0..).map(LogIndex).zip(log.entries.as_slice());
+            let same = indexed.take_while(|(index, entry)| self.writes.entry(*index) == Some(entry)).count();
+            let (from, count) = (log.first.advanced_by(same).0, (log.entries.len() - same) as u64);
+            self.infer(Evidence::Stored { from, count }, Some(log), host);
         }
         if let Some(bytes) = self.metadata.take() {
             host.set_metadata(bytes.as_slice());
@@ -217,21 +247,19 @@ impl Inference {
         self.unwritten
             .retain(|index, entry| *index > writes.state.base.0 && writes.entry(*index) != Some(entry));
     }
+}
 
-    /// Reports what a write changes in the log. Entries that it only writes again are no change.
-    fn report_log(&self, LogWrite { first, entries }: &LogWrite, host: &mut impl Host<Envelope>) {
-        let indexed = (first.0..).map(LogIndex).zip(entries.as_slice());
-        let same = indexed.take_while(|(index, entry)| self.writes.entry(*index) == Some(entry)).count();
-        let first = first.advanced_by(same);
-        if first <= self.writes.state.last_index() {
-            host.report(&Report::Truncated { from: first });
-        }
-        if same < entries.len() {
-            let entries =
-                if same == 0 { entries.clone() } else { Entries::from_slice(&entries.as_slice()[same..]) };
-            host.report(&Report::Appended { first, entries });
-        }
-    }
+fn hard_state(term: Term, vote: Option<NodeId>) -> Evidence {
+    Evidence::HardState { term: term.0, vote: vote.map(|vote| ProcessId(vote.0)) }
+}
+
+/// Returns the report of the entries of a write from `first` on.
+fn appended(write: &LogWrite, first: LogIndex) -> Report {
+    let entries = match usize::try_from(first.0 - write.first.0).expect("the index is within the write") {
+        0 => write.entries.clone(),
+        skipped => Entries::from_slice(&write.entries.as_slice()[skipped..]),
+    };
+    Report::Appended { first, entries }
 }
 
 /// Returns the last index that is applied before the log changes again; 0 if there is none.

@@ -27,8 +27,8 @@ impl Writes {
     }
 
     pub(super) fn entry(&self, index: LogIndex) -> Option<&Entry> {
-        let place = index.0.checked_sub(self.state.base.0.next().0)?;
-        self.state.log.get(usize::try_from(place).ok()?)
+        let offset = index.0.checked_sub(self.state.base.0.next().0)?;
+        self.state.log.get(usize::try_from(offset).ok()?)
     }
 
     /// Whether the log has, or begins right after, an entry with this index and term.

@@ -13,11 +13,11 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         let snapshot = self.node(node).snapshot.clone();
         let side = &mut self.sides[node.index()];
         side.snapshot = snapshot;
-        side.under_way.clear();
+        side.pending.clear();
     }
 
     pub(super) fn crash(&mut self, at: VirtualTime, node: ProcessId) {
-        let lost = self.sides[node.index()].under_way.len();
+        let lost = self.sides[node.index()].pending.len();
         self.forget(node);
         let writes_lost = u32::try_from(lost).unwrap_or(u32::MAX);
         self.emit(at, &Record::Crashed { process: node, writes_lost, synced_lost: 0, operation: None });
