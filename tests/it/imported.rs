@@ -55,8 +55,8 @@ fn threads_of_the_previous_test_are_not_nodes() {
                 Entries:[{x 7}] LeaderCommit:0}\n\
                 10:00:00.000370 [2] sending AppendEntries to 0: ni=0, args={Term:7 LeaderId:2 PrevLogIndex:0 PrevLogTerm:0 \
                 Entries:[{x 7}] LeaderCommit:0}\n";
-    let place = ELECTION.find("10:00:00.000400").expect("the line is there");
-    let (out, _) = verdict(&format!("{}{late}{}", &ELECTION[..place], &ELECTION[place..]));
+    let offset = ELECTION.find("10:00:00.000400").expect("the line is there");
+    let (out, _) = verdict(&format!("{}{late}{}", &ELECTION[..offset], &ELECTION[offset..]));
     assert!(out.starts_with("PASS standard input  3 nodes, "), "{out}");
 }
 

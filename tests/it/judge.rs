@@ -60,11 +60,11 @@ fn table(log: &[String]) -> String {
         let (node, sentence) = rest.split_once("] ").expect("a node and a sentence");
         drawn += &rule(["├", "┼", "┤"]);
         let letters: Vec<char> = sentence.chars().collect();
-        for (place, part) in letters.chunks(WIDTH).enumerate() {
+        for (index, part) in letters.chunks(WIDTH).enumerate() {
             let part: String = part.iter().collect();
             let mut cells = [""; 5];
             cells[node.parse::<usize>().expect("a number")] = &part;
-            drawn += &row(if place == 0 { time } else { "" }, cells);
+            drawn += &row(if index == 0 { time } else { "" }, cells);
         }
         drawn += &row("", [""; 5]);
     }

@@ -30,5 +30,22 @@ pub(crate) mod cluster_state {
 
 /// Old names in `external`.
 pub(crate) mod external {
+    use crate::external::{EventKind, Header, Leaders};
     pub use crate::external::{Leaders as Reigns, Leadership as Reign};
+
+    #[doc(hidden)]
+    impl Header {
+        #[must_use]
+        pub fn tells(&self, kind: EventKind) -> bool {
+            self.records(kind)
+        }
+    }
+
+    #[doc(hidden)]
+    impl Leaders {
+        #[must_use]
+        pub fn story(&self, header: &Header) -> String {
+            self.summary(header)
+        }
+    }
 }

@@ -61,7 +61,7 @@ fn lost_updates_and_lost_appends_are_explained() {
     let (out, _) = run(&["lost_update.ndjson"], b"", 1);
     assert!(out.contains("#4 and #5 both replaced the value of #2, which can be replaced once"), "{out}");
     let (out, _) = run(&["append.ndjson"], b"", 1);
-    assert!(out.contains("#8 and #10 tell of different values right before #5"), "{out}");
+    assert!(out.contains("#8 and #10 saw different values right before #5"), "{out}");
 }
 
 #[test]

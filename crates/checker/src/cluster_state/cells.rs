@@ -29,7 +29,7 @@ const fn number(index: u64) -> u64 {
 }
 
 /// Returns the position of an index in its chunk. A chunk that lost its beginning still ends at the end of its range.
-fn place(index: u64, chunk: &[LogCell]) -> Option<usize> {
+fn offset(index: u64, chunk: &[LogCell]) -> Option<usize> {
     let behind = CHUNK - 1 - (index - 1) % CHUNK;
     chunk.len().checked_sub(1)?.checked_sub(usize::try_from(behind).ok()?)
 }
@@ -77,7 +77,7 @@ impl Cells {
             return None;
         }
         let chunk = self.chunk(number(index))?;
-        chunk.get(place(index, chunk)?)
+        chunk.get(offset(index, chunk)?)
     }
 
     fn chunk(&self, number: u64) -> Option<&Arc<[LogCell]>> {

@@ -172,15 +172,15 @@ impl PendingWrites {
         }
         // Disks mostly finish writes in order, so this is usually the first.
         let mut start = 0;
-        let Some(place) = self.writes.iter().position(|pending| {
+        let Some(position) = self.writes.iter().position(|pending| {
             let here = pending.write == write && !pending.done;
             start += if here { 0 } else { pending.count };
             here
         }) else {
             return false;
         };
-        self.writes[place].done = true;
-        self.store(place, start, durable);
+        self.writes[position].done = true;
+        self.store(position, start, durable);
         if self.writes.len() == 1 {
             // Usually there is no other write.
             self.writes.pop_front();
@@ -202,19 +202,19 @@ impl PendingWrites {
     #[cold]
     fn finish_repair(&mut self, found: usize, durable: &mut DiskState) {
         let mut start = 0;
-        for place in 0..found {
-            if !core::mem::replace(&mut self.writes[place].done, true) {
-                self.store(place, start, durable);
+        for position in 0..found {
+            if !core::mem::replace(&mut self.writes[position].done, true) {
+                self.store(position, start, durable);
             }
-            start += self.writes[place].count;
+            start += self.writes[position].count;
         }
         self.drop_done();
     }
 
-    /// Applies the write at `place`, whose entries begin at `start`.
+    /// Applies the write at `position`, whose entries begin at `start`.
     #[inline]
-    fn store(&self, place: usize, start: usize, durable: &mut DiskState) {
-        let pending = &self.writes[place];
+    fn store(&self, position: usize, start: usize, durable: &mut DiskState) {
+        let pending = &self.writes[position];
         if let Some((term, vote)) = pending.hard {
             durable.term = term;
             durable.vote = vote;
@@ -227,8 +227,8 @@ impl PendingWrites {
         }
         // Entries after a gap add nothing, because no recovery could read them. Entries below the base are covered by the
         // snapshot.
-        let has_place = |first: &u64| *first <= durable.log.last_index().saturating_add(1);
-        if let Some(first) = pending.first.filter(has_place) {
+        let has_no_gap = |first: &u64| *first <= durable.log.last_index().saturating_add(1);
+        if let Some(first) = pending.first.filter(has_no_gap) {
             let covered = durable.log.base().checked_sub(first).map_or(0, |below| below + 1);
             let skip = usize::try_from(covered).unwrap_or(usize::MAX).min(pending.count);
             if first <= durable.log.last_index() {
@@ -290,9 +290,9 @@ impl PendingWrites {
     #[cfg(any(test, feature = "testing"))]
     pub(super) fn stored(&self, count: usize, durable: &DiskState) -> DiskState {
         let (mut disk, mut start) = (durable.clone(), 0);
-        for (place, pending) in self.writes.iter().enumerate().take(count) {
+        for (position, pending) in self.writes.iter().enumerate().take(count) {
             if !pending.done {
-                self.store(place, start, &mut disk);
+                self.store(position, start, &mut disk);
             }
             start += pending.count;
         }

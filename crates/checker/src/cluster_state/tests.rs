@@ -257,8 +257,8 @@ fn repaired_state_is_durable_after_the_repair() {
     let node = run.node(0);
     assert_eq!(node.found, Finding::Expected);
     assert_eq!((terms(&node.log), terms(&node.durable.log)), (vec![1, 3, 3], vec![1, 3]));
-    let mended = run.clone().durable(0);
-    assert_eq!(terms(&mended.node(0).durable.log), [1, 3, 3]);
+    let repaired = run.clone().durable(0);
+    assert_eq!(terms(&repaired.node(0).durable.log), [1, 3, 3]);
     // After another crash, the state that was found may be there again or not. What was not found is lost.
     for (kept, length) in [(0, 2), (1, 3), (2, 3)] {
         let again = run.clone().crash(0).boot_mending(0, kept);

@@ -76,11 +76,11 @@ fn begins_in_the_middle(index: u64) -> String {
 /// Returns the rules for the reports that a file leaves out.
 fn rules(header: &Header) -> Rules {
     Rules {
-        terms: !header.tells(EventKind::Term),
-        own_votes: header.tells(EventKind::Vote),
-        log: if header.tells(EventKind::Append) { LogSource::Reports } else { LogSource::Applied },
-        commits: !header.tells(EventKind::Commit),
-        snapshots: !header.tells(EventKind::Snapshot),
+        terms: !header.records(EventKind::Term),
+        own_votes: header.records(EventKind::Vote),
+        log: if header.records(EventKind::Append) { LogSource::Reports } else { LogSource::Applied },
+        commits: !header.records(EventKind::Commit),
+        snapshots: !header.records(EventKind::Snapshot),
     }
 }
 
@@ -103,7 +103,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
 
     /// Boots all nodes, if the file does not record boots.
     pub(super) fn begin(&mut self, at: VirtualTime) {
-        if !self.header.tells(EventKind::Boot) {
+        if !self.header.records(EventKind::Boot) {
             for node in ProcessId::all(self.header.count()) {
                 self.sides[node.index()].knows_disk = true;
                 self.boot(at, node, &FoundOnDisk::default()).expect("nothing is claimed to be found");
@@ -359,7 +359,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     fn delete(&mut self, at: VirtualTime, node: ProcessId, from: u64, to: u64) -> Result<(), String> {
         let known = self.node(node);
         let (first, last) = (known.log.base() + 1, known.log.last_index());
-        if to < last && from > first && self.header.tells(EventKind::Append) {
+        if to < last && from > first && self.header.records(EventKind::Append) {
             let expected = format!("a range at the beginning or the end of the log, which ends at {last}");
             return Err(format!("`to`: found {to}, expected {expected}"));
         }
@@ -445,7 +445,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
             self.note(at, node, first);
         }
         self.note(at, node, last);
-        if !self.header.tells(EventKind::Persist) {
+        if !self.header.records(EventKind::Persist) {
             self.persist(at, node, None);
         }
     }

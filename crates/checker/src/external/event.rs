@@ -123,7 +123,7 @@ impl Event {
     pub(super) fn read(text: &str, number: u64, header: &Header) -> Result<Self, EventError> {
         let mut fields = Fields::parse(text, number)?;
         let kind = fields.word("event", EventKind::list, EventKind::named)?;
-        if !header.tells(kind) {
+        if !header.records(kind) {
             let message = format!("found \"{}\", which the header does not list in `tells`", kind.name());
             return Err(fields.wrong("event", message));
         }

@@ -79,7 +79,7 @@ impl Header {
     /// # Errors
     ///
     /// If there is no node or more than 1,024, or if a name is empty, too long or used twice.
-    pub fn new(nodes: Vec<Box<str>>, tells: BTreeSet<EventKind>) -> Result<Self, String> {
+    pub fn new(nodes: Vec<Box<str>>, kinds: BTreeSet<EventKind>) -> Result<Self, String> {
         let most = usize::from(ProcessId::COUNT_MAX);
         if nodes.is_empty() || nodes.len() > most {
             return Err(format!("{} nodes, expected 1 to {most}", nodes.len()));
@@ -94,7 +94,7 @@ impl Header {
                 return Err(format!("two nodes are called {}", inert_name(name)));
             }
         }
-        Ok(Self { nodes, tells, by_name, ..Self::default() })
+        Ok(Self { nodes, tells: kinds, by_name, ..Self::default() })
     }
 
     /// Returns the number of nodes.
@@ -117,14 +117,14 @@ impl Header {
 
     /// Returns whether this kind of event is recorded whenever it happens.
     #[must_use]
-    pub fn tells(&self, kind: EventKind) -> bool {
+    pub fn records(&self, kind: EventKind) -> bool {
         self.tells.contains(&kind)
     }
 
     /// Returns whether the name of each node is its number.
     #[must_use]
     pub fn counts_nodes(&self) -> bool {
-        self.nodes.iter().enumerate().all(|(place, name)| **name == *place.to_string())
+        self.nodes.iter().enumerate().all(|(index, name)| **name == *index.to_string())
     }
 
     pub(super) fn read(line: &str, number: u64) -> Result<Self, EventError> {
@@ -141,7 +141,7 @@ impl Header {
             );
         }
         let nodes = fields.texts("nodes")?.into_iter().map(Into::into).collect();
-        let mut tells = BTreeSet::new();
+        let mut kinds = BTreeSet::new();
         for word in fields.texts("tells")? {
             let kind = EventKind::named(&word).ok_or_else(|| {
                 let found = inert_name(&word);
@@ -150,9 +150,9 @@ impl Header {
                     format_args!("found {found}, expected kinds of events: {}", EventKind::list()),
                 )
             })?;
-            tells.insert(kind);
+            kinds.insert(kind);
         }
-        let mut header = Self::new(nodes, tells).map_err(|what| fields.wrong("nodes", what))?;
+        let mut header = Self::new(nodes, kinds).map_err(|what| fields.wrong("nodes", what))?;
         if let Some(word) = fields.text_if_any("unit")? {
             let unit = Unit::ALL.into_iter().find(|unit| unit.name() == &*word);
             header.unit = unit.ok_or_else(|| {
@@ -192,12 +192,12 @@ impl Header {
     #[must_use]
     pub fn to_json(&self) -> Value {
         let mut line = Map::new();
-        let tells: Vec<&str> = self.tells.iter().map(|kind| kind.name()).collect();
+        let kinds: Vec<&str> = self.tells.iter().map(|kind| kind.name()).collect();
         let mut put = |name: &str, value: Value| line.insert(name.to_string(), value);
         put("format", FORMAT.into());
         put("version", VERSION.into());
         put("nodes", json!(self.nodes));
-        put("tells", json!(tells));
+        put("tells", json!(kinds));
         if self.unit != Unit::default() {
             put("unit", self.unit.name().into());
         }

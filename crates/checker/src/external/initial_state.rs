@@ -30,13 +30,13 @@ pub(super) fn initial(header: &Header) -> Members {
 
 /// Returns the facts about a snapshot. `log` is the hash of the log up to its end, if it is known.
 pub(super) fn facts_of(covered: &Covered, log: Option<Hash64>, members: &Members) -> SnapshotFacts {
-    let Covered { index, term, state, members: told } = covered;
+    let Covered { index, term, state, members: given } = covered;
     SnapshotFacts {
         index: *index,
         term: *term,
         log: log.unwrap_or_else(|| unknown_log(*index, *term)),
         state: state.as_deref().map(hash).unwrap_or_default(),
-        members: told.as_deref().unwrap_or(members).clone(),
+        members: given.as_deref().unwrap_or(members).clone(),
     }
 }
 

@@ -27,15 +27,15 @@ pub struct Leaders {
 }
 
 /// A summary names this many leaders from the beginning of a long run, and as many from its end.
-const TOLD: usize = 6;
+const SHOWN: usize = 6;
 
 impl Leaders {
     fn end(&mut self, leader: ProcessId, at: VirtualTime) {
         let list = &mut self.list;
-        self.open.retain(|place| {
-            let is_it = list[*place].leader == leader;
+        self.open.retain(|index| {
+            let is_it = list[*index].leader == leader;
             if is_it {
-                list[*place].until = Some(at);
+                list[*index].until = Some(at);
             }
             !is_it
         });
@@ -43,18 +43,18 @@ impl Leaders {
 
     /// Returns a summary in one line: "2 leads term 1 from 0.172s to 0.631s; 3 leads term 2 from 0.488s on".
     #[must_use]
-    pub fn story(&self, header: &Header) -> String {
+    pub fn summary(&self, header: &Header) -> String {
         if self.list.is_empty() {
             return "no leader".to_string();
         }
-        let left_out = TOLD..self.list.len().saturating_sub(TOLD);
-        let mut told = Vec::new();
-        for (place, reign) in self.list.iter().enumerate() {
-            let Leadership { leader, term, from, until } = *reign;
-            if place == left_out.start && !left_out.is_empty() {
-                told.push(format!("… {} more …", left_out.len()));
+        let left_out = SHOWN..self.list.len().saturating_sub(SHOWN);
+        let mut parts = Vec::new();
+        for (index, leadership) in self.list.iter().enumerate() {
+            let Leadership { leader, term, from, until } = *leadership;
+            if index == left_out.start && !left_out.is_empty() {
+                parts.push(format!("… {} more …", left_out.len()));
             }
-            if left_out.contains(&place) {
+            if left_out.contains(&index) {
                 continue;
             }
             let name = match header.counts_nodes() {
@@ -62,9 +62,9 @@ impl Leaders {
                 false => inert_name(header.name_of(leader)),
             };
             let until = until.map_or_else(|| "on".to_string(), |until| format!("to {until}"));
-            told.push(format!("{name} leads term {term} from {from} {until}"));
+            parts.push(format!("{name} leads term {term} from {from} {until}"));
         }
-        told.join("; ")
+        parts.join("; ")
     }
 }
 
@@ -72,9 +72,9 @@ impl Observer<MessageFacts, Note> for Leaders {
     fn observe(&mut self, stamp: Stamp, record: &Record) {
         match record {
             Record::Noted { process, note: Note::Role { role, term } } => {
-                let still = self.open.iter().any(|place| {
-                    let reign = self.list[*place];
-                    (reign.leader, reign.term) == (*process, *term)
+                let still = self.open.iter().any(|index| {
+                    let leadership = self.list[*index];
+                    (leadership.leader, leadership.term) == (*process, *term)
                 });
                 if *role == Role::Leader && still {
                     return;

@@ -73,7 +73,7 @@ fn small(fields: &mut Fields<'_>, name: &'static str) -> Result<u32, EventError>
 /// Writes the fields of a message. Messages between clients and nodes have only a name and a term, because no file contains
 /// them.
 pub(super) fn write(facts: &MessageFacts, line: &mut Map<String, Value>) {
-    let told = match *facts {
+    let fields = match *facts {
         MessageFacts::RequestVote { last_index, last_term, transfer: false, .. }
         | MessageFacts::PreVote { last_index, last_term, .. } => {
             json!({ "last_index": last_index, "last_term": last_term })
@@ -111,7 +111,7 @@ pub(super) fn write(facts: &MessageFacts, line: &mut Map<String, Value>) {
     };
     line.insert("message".to_string(), MESSAGE_KINDS[usize::from(facts.kind())].into());
     line.insert("term".to_string(), facts.term().into());
-    if let Value::Object(told) = told {
-        line.extend(told);
+    if let Value::Object(fields) = fields {
+        line.extend(fields);
     }
 }

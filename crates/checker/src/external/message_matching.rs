@@ -106,8 +106,8 @@ impl MessageMatcher {
         let Some(number) = number else {
             let open = self.open.get_mut(&(from, to, facts.kind(), facts.term()));
             let known = open.and_then(|open| {
-                let place = open.iter().rposition(|(_, sent)| sent == facts)?;
-                open.remove(place)
+                let index = open.iter().rposition(|(_, sent)| sent == facts)?;
+                open.remove(index)
             });
             let id = known.map_or_else(|| self.name(from, to, facts), |(id, _)| id);
             return Ok(Received { id, is_copy: false });

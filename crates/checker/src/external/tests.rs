@@ -5,8 +5,8 @@ use crate::violation::Property;
 
 /// Checks a file with the nodes `a`, `b` and `c` that records these kinds of event. A line has the node, the event and its
 /// other fields: `a append "index":1`.
-fn judged(tells: &str, lines: &[&str]) -> Result<Judged, EventError> {
-    let kinds: Vec<String> = tells.split(' ').map(|kind| format!("\"{kind}\"")).collect();
+fn judged(kinds: &str, lines: &[&str]) -> Result<Judged, EventError> {
+    let kinds: Vec<String> = kinds.split(' ').map(|kind| format!("\"{kind}\"")).collect();
     let mut file = format!(
         r#"{{"format":"{FORMAT}","version":{VERSION},"nodes":["a","b","c"],"tells":[{}]}}"#,
         kinds.join(",")
@@ -22,22 +22,22 @@ fn judged(tells: &str, lines: &[&str]) -> Result<Judged, EventError> {
 }
 
 #[track_caller]
-fn holds(tells: &str, lines: &[&str]) -> Judged {
-    let judged = judged(tells, lines).expect("it can be read");
+fn holds(kinds: &str, lines: &[&str]) -> Judged {
+    let judged = judged(kinds, lines).expect("it can be read");
     assert_eq!(judged.violations, []);
     judged
 }
 
 #[track_caller]
-fn breaks(tells: &str, lines: &[&str], property: Property, what: &str) -> Judged {
-    let judged = judged(tells, lines).expect("it can be read");
+fn breaks(kinds: &str, lines: &[&str], property: Property, what: &str) -> Judged {
+    let judged = judged(kinds, lines).expect("it can be read");
     let found = judged.violations.iter().find(|violation| violation.property == property);
     let found = found.unwrap_or_else(|| panic!("{property} is not in {:?}", judged.violations));
     assert!(found.what.contains(what), "{}", found.what);
     // The last line causes the violation.
     assert_eq!(judged.event_of(found.record), Some(lines.len() - 1));
-    let place = judged.violations.iter().position(|violation| violation == found).expect("it is there");
-    assert_eq!(judged.causes[place].line, Some(lines.len() as u64 + 1));
+    let position = judged.violations.iter().position(|violation| violation == found).expect("it is there");
+    assert_eq!(judged.causes[position].line, Some(lines.len() as u64 + 1));
     judged
 }
 
@@ -183,14 +183,14 @@ fn a_durable_state_machine_continues_after_a_restart() {
         .chain([r#"b commit "index":2"#.to_string(), apply(1), apply(2), "b crash".to_string()])
         .collect();
     let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
-    let tells = ALL.replace(" persist", "");
+    let kinds = ALL.replace(" persist", "");
     let boot = r#"b boot "term":1,"vote":"b","last_index":2,"last_term":1"#;
     let goes_on = format!(r#"{boot},"applied":1"#);
-    holds(&tells, &[&lines[..], &[&goes_on, r#"b commit "index":2"#, &apply(2)]].concat());
+    holds(&kinds, &[&lines[..], &[&goes_on, r#"b commit "index":2"#, &apply(2)]].concat());
     let second = apply(2);
     let anew = [&lines[..], &[boot, r#"b commit "index":2"#, &second]].concat();
-    breaks(&tells, &anew, Property::StateMachineSafety, "\"b\" applied 2, where 1 was next");
-    let error = judged(&tells, &[r#"a boot "applied":1"#]).expect_err("it is the first");
+    breaks(&kinds, &anew, Property::StateMachineSafety, "\"b\" applied 2, where 1 was next");
+    let error = judged(&kinds, &[r#"a boot "applied":1"#]).expect_err("it is the first");
     assert_eq!((error.line, error.message.starts_with("`applied`")), (2, true), "{error}");
 }
 
@@ -209,10 +209,10 @@ fn a_summary_names_the_first_and_the_last_leaders() {
     let lines: Vec<&str> = roles.iter().map(String::as_str).collect();
     let judged = holds("role", &lines);
     let header = Header::new(vec!["a".into()], [EventKind::Role].into()).expect("a node");
-    let story = judged.reigns.story(&header);
-    assert!(story.starts_with("\"a\" leads term 1 from 0.000s to 0.000000001s; "), "{story}");
-    assert!(story.contains("; … 8 more …; \"a\" leads term 15 from"), "{story}");
-    assert!(story.ends_with("\"a\" leads term 20 from 0.000000019s on"), "{story}");
+    let summary = judged.reigns.summary(&header);
+    assert!(summary.starts_with("\"a\" leads term 1 from 0.000s to 0.000000001s; "), "{summary}");
+    assert!(summary.contains("; … 8 more …; \"a\" leads term 15 from"), "{summary}");
+    assert!(summary.ends_with("\"a\" leads term 20 from 0.000000019s on"), "{summary}");
 }
 
 #[test]
@@ -240,17 +240,17 @@ const COVERED: [&str; 9] = [
 
 #[test]
 fn one_call_may_compact_and_truncate() {
-    let tells = "append truncate commit apply snapshot";
+    let kinds = "append truncate commit apply snapshot";
     let with = |range: &'static str| [&COVERED[..], &[range]].concat();
     // The beginning of the log, its end, and all of it.
-    let compacted = holds(tells, &with(r#"a truncate "from":1,"to":2"#));
+    let compacted = holds(kinds, &with(r#"a truncate "from":1,"to":2"#));
     assert!(matches!(how(&compacted, Property::NoTruncationBelowCommit), How::Judged { .. }));
-    holds(tells, &with(r#"a truncate "from":3,"to":3"#));
+    holds(kinds, &with(r#"a truncate "from":3,"to":3"#));
     let what = "\"a\" removed its log from 2 on, though it knew 2 to be committed";
     let property = Property::NoTruncationBelowCommit;
-    breaks(tells, &with(r#"a truncate "from":2,"to":3"#), property, what);
-    breaks(tells, &with(r#"a truncate "from":1,"to":3"#), property, "\"a\" removed its log from 1 on");
-    let error = judged(tells, &with(r#"a truncate "from":2,"to":2"#)).expect_err("a hole");
+    breaks(kinds, &with(r#"a truncate "from":2,"to":3"#), property, what);
+    breaks(kinds, &with(r#"a truncate "from":1,"to":3"#), property, "\"a\" removed its log from 1 on");
+    let error = judged(kinds, &with(r#"a truncate "from":2,"to":2"#)).expect_err("a hole");
     assert!(error.message.starts_with("`to`: found 2, expected a range at the beginning"), "{error}");
 }
 
@@ -280,10 +280,10 @@ fn a_node_may_begin_with_a_longer_snapshot_before_the_others_report_their_logs()
 
 /// Returns a file in which `a` leads a cluster that compacts its logs every 100 entries.
 fn long(entries: u64, configurations: bool) -> String {
-    let tells = r#""role","vote","append","commit","apply","snapshot","compact""#;
+    let kinds = r#""role","vote","append","commit","apply","snapshot","compact""#;
     let config = if configurations { r#","config""# } else { "" };
     let mut file =
-        format!(r#"{{"format":"{FORMAT}","version":1,"nodes":["a","b","c"],"tells":[{tells}{config}]}}"#);
+        format!(r#"{{"format":"{FORMAT}","version":1,"nodes":["a","b","c"],"tells":[{kinds}{config}]}}"#);
     let mut line = |node: &str, event: &str, rest: &str| {
         file += &format!("\n{{\"at\":1,\"node\":\"{node}\",\"event\":\"{event}\",{rest}}}");
     };

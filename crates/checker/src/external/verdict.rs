@@ -88,16 +88,16 @@ pub fn judge_while_reading<R: BufRead>(
     check(&header, reader.by_ref(), watcher, (|_| {}, found)).map_err(|error| reader.located(error))
 }
 
-/// `told` learns the number of the first record of each event, and that of each violation.
+/// The `callbacks` receive the number of the first record of each event, and that of each violation.
 fn check(
     header: &Header,
     events: impl Iterator<Item = Result<(u64, Event), EventError>>,
     watcher: impl Observer<MessageFacts, Note>,
-    told: (impl FnMut(u64), impl FnMut(u64)),
+    callbacks: (impl FnMut(u64), impl FnMut(u64)),
 ) -> Result<Judged, EventError> {
     // Violations name the nodes as the file does.
     let names = header.nodes.iter().map(|name| inert_name(name).into()).collect();
-    let run = || check_named(header, events, watcher, told);
+    let run = || check_named(header, events, watcher, callbacks);
     if header.counts_nodes() { run() } else { sim_core::with_names(names, run) }
 }
 
@@ -113,12 +113,12 @@ fn check_named(
             judge.disable(property);
         }
     }
-    if !header.tells(EventKind::Vote) {
+    if !header.records(EventKind::Vote) {
         judge.count_no_votes();
     }
     judge.expect_split_writes();
-    let mut reigns = Leaders::default();
-    let mut converter = Converter::new(header, judge, (&mut reigns, watcher));
+    let mut leaders = Leaders::default();
+    let mut converter = Converter::new(header, judge, (&mut leaders, watcher));
     let mut ahead = Ahead::new(events);
     ahead.fill(1);
     converter.begin(ahead.waiting().next().map_or(VirtualTime::ZERO, |event| event.at));
@@ -148,13 +148,23 @@ fn check_named(
     let (records, digest, ended) = (last.number, converter.digest(), last.at);
     drop(converter);
     let firsts = Vec::new();
-    Ok(Judged { violations, causes, properties, reigns, events: count, records, digest, ended, firsts })
+    Ok(Judged {
+        violations,
+        causes,
+        properties,
+        reigns: leaders,
+        events: count,
+        records,
+        digest,
+        ended,
+        firsts,
+    })
 }
 
 /// The numbers of events to read ahead for the disks that nodes began with.
 const AHEAD: [usize; 3] = [1_000, 20_000, 250_000];
 
-/// Tells the converter what a node had on its disk when it booted first.
+/// Gives the converter the disk that a node had at its first boot.
 fn find_disks<O: Observer<MessageFacts, Note>>(
     header: &Header,
     event: &Event,

@@ -103,8 +103,8 @@ pub fn certify(history: &History, model: &Model, positions: &Positions) -> Resul
     assert_eq!(operations.len(), positions.len(), "one position for each operation");
     // By index, writes before reads, then in the order of the calls.
     let (mut is_sorted, mut last) = (true, None);
-    for (place, (operation, position)) in operations.iter().zip(positions).enumerate() {
-        let id = OperationId(place);
+    for (number, (operation, position)) in operations.iter().zip(positions).enumerate() {
+        let id = OperationId(number);
         match (&operation.outcome, position) {
             (Outcome::Failed, Some(_)) => return Err(Inconsistency::FailedTookEffect(id)),
             (Outcome::Failed | Outcome::Unknown, None) => {}
@@ -119,15 +119,15 @@ pub fn certify(history: &History, model: &Model, positions: &Positions) -> Resul
         }
     }
     if is_sorted {
-        let placed = (0..positions.len()).filter(|place| positions[*place].is_some());
+        let placed = (0..positions.len()).filter(|number| positions[*number].is_some());
         return carry_out(history, model, placed);
     }
     let claims = (0..).zip(operations.iter().zip(positions));
     let mut order: Vec<(u64, bool, usize)> = claims
-        .filter_map(|(place, (operation, index))| index.map(|index| (index, !logged(operation), place)))
+        .filter_map(|(number, (operation, index))| index.map(|index| (index, !logged(operation), number)))
         .collect();
     order.sort_unstable();
-    carry_out(history, model, order.into_iter().map(|(_, _, place)| place))
+    carry_out(history, model, order.into_iter().map(|(_, _, number)| number))
 }
 
 /// Executes the operations in this order, and compares answers and times.
@@ -137,30 +137,30 @@ fn carry_out(
     order: impl Iterator<Item = usize>,
 ) -> Result<(), Inconsistency> {
     let operations = history.operations();
-    let mut places: BTreeMap<&Value, usize> = BTreeMap::new();
+    let mut cell_of: BTreeMap<&Value, usize> = BTreeMap::new();
     let mut cells: Vec<Option<Value>> = Vec::new();
     // The operation with the latest call so far.
     let mut latest: Option<(u64, usize)> = None;
-    for place in order {
-        let operation = &operations[place];
+    for number in order {
+        let operation = &operations[number];
         if let (Some((call, early)), Some(end)) = (latest, operation.end)
             && end.number < call
         {
-            return Err(Inconsistency::RealTime { early: OperationId(early), late: OperationId(place) });
+            return Err(Inconsistency::RealTime { early: OperationId(early), late: OperationId(number) });
         }
         if latest.is_none_or(|(call, _)| operation.call.number > call) {
-            latest = Some((operation.call.number, place));
+            latest = Some((operation.call.number, number));
         }
         let cell = match model.kind {
             Kind::Register if !history.is_by_key() => 0,
-            Kind::Register | Kind::Kv => *places.entry(&operation.key).or_insert(cells.len()),
+            Kind::Register | Kind::Kv => *cell_of.entry(&operation.key).or_insert(cells.len()),
         };
         if cell == cells.len() {
             cells.push(model.initial.clone());
         }
         let cell = &mut cells[cell];
         if !step(cell, &operation.action, &operation.outcome) {
-            return Err(Inconsistency::Answer { operation: OperationId(place), held: cell.take() });
+            return Err(Inconsistency::Answer { operation: OperationId(number), held: cell.take() });
         }
     }
     Ok(())
@@ -169,68 +169,68 @@ fn carry_out(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::linear::testing::{Story, story};
+    use crate::linear::testing::{Script, script};
     use crate::linear::{Verdict, check_with_certificate};
 
     /// A put of `a` that overlaps one of `b`, then a get of `a`.
-    fn overlapping() -> Story {
-        story().put(1, "a").put(2, "b").ok(1).ok(2).reads(3, "a")
+    fn overlapping() -> Script {
+        script().put(1, "a").put(2, "b").ok(1).ok(2).reads(3, "a")
     }
 
-    fn claim(story: &Story, positions: &Positions) -> Result<(), Inconsistency> {
-        certify(&story.history, &story.model, positions)
+    fn claim(script: &Script, positions: &Positions) -> Result<(), Inconsistency> {
+        certify(&script.history, &script.model, positions)
     }
 
     #[test]
     fn the_true_order_is_accepted() {
         assert_eq!(claim(&overlapping(), &[Some(2), Some(1), Some(2)]), Ok(()));
         // A read comes after the entry at its index and before the next one.
-        let story = story().puts(1, "a").reads(1, "a").puts(1, "b").reads(1, "b");
-        assert_eq!(claim(&story, &[Some(1), Some(1), Some(2), Some(2)]), Ok(()));
+        let script = script().puts(1, "a").reads(1, "a").puts(1, "b").reads(1, "b");
+        assert_eq!(claim(&script, &[Some(1), Some(1), Some(2), Some(2)]), Ok(()));
     }
 
     #[test]
     fn an_order_with_other_answers_is_refused_even_if_another_order_is_valid() {
-        let story = overlapping();
+        let script = overlapping();
         let positions = [Some(1), Some(2), Some(2)];
         let wrong = Inconsistency::Answer { operation: OperationId(2), held: Some("b".into()) };
-        assert_eq!(claim(&story, &positions), Err(wrong.clone()));
+        assert_eq!(claim(&script, &positions), Err(wrong.clone()));
         assert_eq!(
-            wrong.render(&story.history, &positions),
+            wrong.render(&script.history, &positions),
             "get #5 cannot have returned this at index 2, where \"x\" held \"b\""
         );
-        let checked = check_with_certificate(&story.history, &story.model, &positions, 100);
+        let checked = check_with_certificate(&script.history, &script.model, &positions, 100);
         assert_eq!((checked.verdict, checked.refused), (Verdict::Linearizable, Some(wrong)));
     }
 
     #[test]
     fn an_order_against_real_time_is_refused() {
-        let story = story().puts(1, "a").puts(1, "b").reads(2, "a");
+        let script = script().puts(1, "a").puts(1, "b").reads(2, "a");
         let positions = [Some(2), Some(1), Some(2)];
         let wrong = Inconsistency::RealTime { early: OperationId(1), late: OperationId(0) };
-        assert_eq!(claim(&story, &positions), Err(wrong.clone()));
+        assert_eq!(claim(&script, &positions), Err(wrong.clone()));
         assert_eq!(
-            wrong.render(&story.history, &positions),
+            wrong.render(&script.history, &positions),
             "put #1 (index 2) returned before put #3 (index 1) was called, but took effect after it"
         );
-        let checked = check_with_certificate(&story.history, &story.model, &positions, 100);
+        let checked = check_with_certificate(&script.history, &script.model, &positions, 100);
         assert!(matches!(checked.verdict, Verdict::Violation(_)));
     }
 
     #[test]
     fn only_operations_that_took_effect_have_a_position() {
-        let story = story().puts(1, "a").put(1, "b").failed(1).put(1, "c");
-        assert_eq!(claim(&story, &[Some(1), None, None]), Ok(()));
-        assert_eq!(claim(&story, &[Some(1), None, Some(2)]), Ok(()));
-        assert_eq!(claim(&story, &[None, None, None]), Err(Inconsistency::NoPosition(OperationId(0))));
+        let script = script().puts(1, "a").put(1, "b").failed(1).put(1, "c");
+        assert_eq!(claim(&script, &[Some(1), None, None]), Ok(()));
+        assert_eq!(claim(&script, &[Some(1), None, Some(2)]), Ok(()));
+        assert_eq!(claim(&script, &[None, None, None]), Err(Inconsistency::NoPosition(OperationId(0))));
         let wrong = Inconsistency::FailedTookEffect(OperationId(1));
-        assert_eq!(claim(&story, &[Some(1), Some(2), None]), Err(wrong));
+        assert_eq!(claim(&script, &[Some(1), Some(2), None]), Err(wrong));
     }
 
     #[test]
     fn a_valid_certificate_is_enough() {
-        let story = overlapping();
-        let checked = check_with_certificate(&story.history, &story.model, &[Some(2), Some(1), Some(2)], 0);
+        let script = overlapping();
+        let checked = check_with_certificate(&script.history, &script.model, &[Some(2), Some(1), Some(2)], 0);
         assert_eq!((checked.verdict, checked.parts, checked.refused), (Verdict::Linearizable, 0, None));
     }
 }

@@ -18,7 +18,7 @@ pub struct Explanation {
 }
 
 /// The maximum number of operations in a text.
-const TOLD_MAX: usize = 24;
+const SHOWN_MAX: usize = 24;
 
 impl Explanation {
     /// Formats the explanation for people: each operation with its client, times and result, then the reason.
@@ -26,7 +26,7 @@ impl Explanation {
     pub fn render(&self, history: &History) -> String {
         let timed = history.operations().iter().any(|operation| operation.call.at != VirtualTime::ZERO);
         let mut rows = Vec::new();
-        for id in self.operations.iter().take(TOLD_MAX) {
+        for id in self.operations.iter().take(SHOWN_MAX) {
             rows.push(row(&history.operations()[id.0], self.key.is_none(), timed));
         }
         let mut widths = [0; 4];
@@ -43,7 +43,7 @@ impl Explanation {
             }
             lines.push(format!("{}  {}", line, row[4]).trim_end().to_string());
         }
-        if let Some(more) = self.operations.len().checked_sub(TOLD_MAX).filter(|more| *more > 0) {
+        if let Some(more) = self.operations.len().checked_sub(SHOWN_MAX).filter(|more| *more > 0) {
             lines.push(format!("  and {more} more"));
         }
         lines.push(format!("  {}", self.why));

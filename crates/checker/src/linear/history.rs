@@ -112,7 +112,7 @@ pub(crate) struct LeavesOpen {
 /// The last call of a process.
 #[derive(Clone, Copy, Debug)]
 struct Called {
-    place: usize,
+    index: usize,
     standing: Standing,
 }
 
@@ -211,8 +211,8 @@ impl History {
     }
 
     /// Sets the key of an operation that named it only when it returned.
-    pub(crate) fn name_key(&mut self, place: usize, key: Value) {
-        self.operations[place].key = key;
+    pub(crate) fn name_key(&mut self, index: usize, key: Value) {
+        self.operations[index].key = key;
     }
 
     /// Returns the operations in the order of their calls.
@@ -230,7 +230,7 @@ impl History {
     #[must_use]
     pub fn open_call(&self, process: u64) -> Option<(OperationId, &Operation)> {
         let called = self.processes.get(&process).filter(|called| called.standing == Standing::Open)?;
-        Some((OperationId(called.place), &self.operations[called.place]))
+        Some((OperationId(called.index), &self.operations[called.index]))
     }
 
     /// Adds a call of `process`.
@@ -245,14 +245,14 @@ impl History {
         action: Action,
         at: VirtualTime,
     ) -> Result<OperationId, Misfit> {
-        let place = self.operations.len();
-        let called = Called { place, standing: Standing::Open };
+        let index = self.operations.len();
+        let called = Called { index, standing: Standing::Open };
         match self.processes.entry(process) {
             Entry::Vacant(vacant) => {
                 vacant.insert(called);
             }
             Entry::Occupied(mut last) => {
-                let since = self.operations[last.get().place].call.number;
+                let since = self.operations[last.get().index].call.number;
                 match last.get().standing {
                     Standing::Returned => *last.get_mut() = called,
                     Standing::Open => return Err(Misfit::Busy { process, since }),
@@ -263,7 +263,7 @@ impl History {
         self.last += 1;
         let call = Moment { number: self.last, at };
         self.operations.push(Operation { process, key, action, call, end: None, outcome: Outcome::Unknown });
-        Ok(OperationId(place))
+        Ok(OperationId(index))
     }
 
     /// Ends the call of `process`. After [`Outcome::Unknown`], the process cannot call again.
@@ -275,8 +275,8 @@ impl History {
         let Some(called) = self.processes.get_mut(&process) else {
             return Err(Misfit::NotCalled { process });
         };
-        let place = called.place;
-        let operation = &mut self.operations[place];
+        let index = called.index;
+        let operation = &mut self.operations[index];
         let since = operation.call.number;
         match called.standing {
             Standing::Open => {}
@@ -301,7 +301,7 @@ impl History {
             operation.end = Some(Moment { number: self.last, at });
             operation.outcome = outcome;
         }
-        Ok(OperationId(place))
+        Ok(OperationId(index))
     }
 }
 

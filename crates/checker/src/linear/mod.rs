@@ -158,7 +158,7 @@ fn zones_of<'a, 'h>(parts: &'a [Part<'h>], model: &Model) -> (Option<Verdict>, V
             Zones::Linearizable => {}
             Zones::NotApplicable => left.push(part),
             Zones::Violation(conflict) => {
-                let items = conflict.items.iter().map(|place| part.items[*place]);
+                let items = conflict.items.iter().map(|index| part.items[*index]);
                 return (Some(violation(part, items, conflict.why, true)), left);
             }
         }
@@ -173,13 +173,13 @@ fn search_of(parts: &[&Part<'_>], model: &Model, budget: u64, checked: &mut Chec
     checked.steps = steps;
     checked.verdict = match found {
         Decision::Linearizable => Verdict::Linearizable,
-        Decision::Violation(place) => {
-            let shrunk = search::shrink(&parts[place].items, initial, budget);
+        Decision::Violation(index) => {
+            let shrunk = search::shrink(&parts[index].items, initial, budget);
             let why = "no order of these fits what they returned and when";
-            violation(parts[place], shrunk.items.into_iter(), why.to_string(), shrunk.reduced)
+            violation(parts[index], shrunk.items.into_iter(), why.to_string(), shrunk.reduced)
         }
-        Decision::Undecided(places) => {
-            let keys = places.iter().filter_map(|place| parts[*place].key.cloned()).collect();
+        Decision::Undecided(indexes) => {
+            let keys = indexes.iter().filter_map(|index| parts[*index].key.cloned()).collect();
             Verdict::Undecided { steps, keys }
         }
     };

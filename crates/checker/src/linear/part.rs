@@ -60,7 +60,7 @@ pub(crate) enum Null {
 
 /// Splits a history into parts, in the order of their keys.
 pub(crate) fn parts<'h>(history: &'h History, model: &Model, null: Null) -> Vec<Part<'h>> {
-    let mut places: BTreeMap<&Value, usize> = BTreeMap::new();
+    let mut part_of: BTreeMap<&Value, usize> = BTreeMap::new();
     let mut parts: Vec<Part<'h>> = Vec::new();
     for (index, operation) in history.operations().iter().enumerate() {
         let action = &operation.action;
@@ -77,16 +77,16 @@ pub(crate) fn parts<'h>(history: &'h History, model: &Model, null: Null) -> Vec<
             Kind::Register if !history.is_by_key() => None,
             Kind::Register | Kind::Kv => Some(&operation.key),
         };
-        let place = match key {
+        let part = match key {
             None => 0,
-            Some(key) => *places.entry(key).or_insert(parts.len()),
+            Some(key) => *part_of.entry(key).or_insert(parts.len()),
         };
-        if place == parts.len() {
+        if part == parts.len() {
             parts.push(Part { key, items: Vec::new() });
         }
         let end = operation.end.map_or(NEVER, |end| end.number);
         let item = Item { index, action, outcome: &operation.outcome, call: operation.call.number, end };
-        parts[place].items.push(item);
+        parts[part].items.push(item);
     }
     parts.sort_by_key(|part| part.key);
     parts

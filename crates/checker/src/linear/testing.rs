@@ -8,13 +8,13 @@ use sim_core::VirtualTime;
 
 /// A history of the key `x` in a store, and the initial value.
 #[derive(Clone)]
-pub(crate) struct Story {
+pub(crate) struct Script {
     pub history: History,
     pub(crate) model: Model,
 }
 
-pub(crate) fn story() -> Story {
-    Story { history: History::default(), model: Model::kv() }
+pub(crate) fn script() -> Script {
+    Script { history: History::default(), model: Model::kv() }
 }
 
 fn value(text: &str) -> Option<Value> {
@@ -22,7 +22,7 @@ fn value(text: &str) -> Option<Value> {
 }
 
 /// Sets the initial value. In all texts, `-` stands for an absent key.
-impl Story {
+impl Script {
     pub(crate) fn starting_with(mut self, text: &str) -> Self {
         self.model = self.model.starting_with(text.into());
         self

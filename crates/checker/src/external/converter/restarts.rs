@@ -73,7 +73,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         self.note(at, node, Note::Recovered { term, vote, last_index, last_hash, snapshot });
         // If the file records configurations, a node that joins later may begin with another one.
         let begins_so =
-            |voters: &Vec<ProcessId>| !self.header.tells(EventKind::Config) || voters.contains(&node);
+            |voters: &Vec<ProcessId>| !self.header.records(EventKind::Config) || voters.contains(&node);
         if life == 1 && self.header.voters.as_ref().is_some_and(begins_so) {
             let members = Box::new(initial(self.header));
             self.note(at, node, Note::Members { index: 0, members });

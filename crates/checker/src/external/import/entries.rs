@@ -10,8 +10,8 @@ pub(super) struct Entry {
 /// Returns the number after the first `name`, if it is at most 2^53 - 1.
 pub(super) fn number_after(text: &str, name: &str) -> Option<i64> {
     let rest = &text[text.find(name)? + name.len()..];
-    let end = rest.char_indices().find(|(place, c)| !(c.is_ascii_digit() || (*place == 0 && *c == '-')));
-    let number: i64 = rest[..end.map_or(rest.len(), |(place, _)| place)].parse().ok()?;
+    let end = rest.char_indices().find(|(offset, c)| !(c.is_ascii_digit() || (*offset == 0 && *c == '-')));
+    let number: i64 = rest[..end.map_or(rest.len(), |(offset, _)| offset)].parse().ok()?;
     (number.unsigned_abs() < 1 << 53).then_some(number)
 }
 
@@ -25,18 +25,18 @@ pub(super) fn entries_after(text: &str, name: &str) -> Option<Vec<Entry>> {
     let rest = text[text.rfind(name)? + name.len()..].strip_prefix('[')?;
     let mut entries = Vec::new();
     let (mut depth, mut begin) = (0_usize, 0);
-    for (place, c) in rest.char_indices() {
+    for (offset, c) in rest.char_indices() {
         match c {
             '{' => {
                 depth += 1;
                 if depth == 1 {
-                    begin = place + 1;
+                    begin = offset + 1;
                 }
             }
             '}' => {
                 depth = depth.checked_sub(1)?;
                 if depth == 0 {
-                    entries.push(entry(&rest[begin..place])?);
+                    entries.push(entry(&rest[begin..offset])?);
                 }
             }
             ']' if depth == 0 => return Some(entries),
@@ -84,8 +84,8 @@ mod tests {
         let two = ["log=[{x 1} {{a b} 2}]; x", "log=[{Command:x Term:1} {Command:{a b} Term:2}]"];
         for text in two {
             let entries = entries_after(text, "log=").expect("there are entries");
-            let told: Vec<(&str, u64)> = entries.iter().map(|entry| (&*entry.command, entry.term)).collect();
-            assert_eq!(told, [("x", 1), ("{a b}", 2)], "{text}");
+            let shown: Vec<(&str, u64)> = entries.iter().map(|entry| (&*entry.command, entry.term)).collect();
+            assert_eq!(shown, [("x", 1), ("{a b}", 2)], "{text}");
         }
         let [logged, sent] = [
             "log=[{{2 a:b http://x  false} 1}]",

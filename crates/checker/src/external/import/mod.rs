@@ -193,18 +193,18 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
     use EventKind::{
         Append, Apply, Boot, Commit, Crash, Isolate, Receive, Reconnect, Role, Send, Term, Truncate, Vote,
     };
-    let mut tells = BTreeSet::from([Boot, Crash, Role, Term, Vote, Send, Receive, Isolate, Reconnect]);
+    let mut kinds = BTreeSet::from([Boot, Crash, Role, Term, Vote, Send, Receive, Isolate, Reconnect]);
     if has("log=[") || has("log is now") {
-        tells.extend([Append, Truncate]);
+        kinds.extend([Append, Truncate]);
     }
     if has("ommitIndex") {
-        tells.insert(Commit);
+        kinds.insert(Commit);
     }
     if has("commitChanSender entries=") {
-        tells.insert(Apply);
+        kinds.insert(Apply);
     }
     let first = test.said.first().map_or(0, |said| said.at);
-    let header = Header::new(nodes, tells);
+    let header = Header::new(nodes, kinds);
     let mut header = header.map_err(|message| EventError { line: test.line, column: 1, message })?;
     let short = |text: &str| text.chars().take(NAME_MAX).collect::<String>().into_boxed_str();
     let is_coarse = test.said.iter().all(|said| (said.at - first).is_multiple_of(1_000));

@@ -58,10 +58,10 @@ impl Table {
             if cells[0].trim() != "TIME" || cells.len() < 2 {
                 return wrong("the head of the table, expected TIME and a column for each node".to_string());
             }
-            if let Some(place) =
-                (1..cells.len()).find(|place| cells[*place].trim() != (place - 1).to_string())
+            if let Some(index) =
+                (1..cells.len()).find(|index| cells[*index].trim() != (index - 1).to_string())
             {
-                return wrong(format!("column {place} of the table, expected the name {}", place - 1));
+                return wrong(format!("column {index} of the table, expected the name {}", index - 1));
             }
             self.columns = Some(cells.len());
             return Ok(());

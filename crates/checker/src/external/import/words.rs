@@ -73,8 +73,8 @@ impl<'a> Listener<'a> {
         self.events
     }
 
-    fn tell(&mut self, Here { at, node, line }: Here, what: What) {
-        if self.header.tells(what.kind()) {
+    fn emit(&mut self, Here { at, node, line }: Here, what: What) {
+        if self.header.records(what.kind()) {
             self.events.push(Event { at, node, line: Some(line), what });
         }
     }
@@ -122,7 +122,7 @@ impl<'a> Listener<'a> {
                 log: known.log.clone(),
                 ..Known::default()
             };
-            self.tell(here, What::Boot(FoundOnDisk::default()));
+            self.emit(here, What::Boot(FoundOnDisk::default()));
         }
         // A new leader has its log already. A node that enters a term receives its entries in that term.
         if lower.starts_with("becomes leader") {
@@ -139,9 +139,9 @@ impl<'a> Listener<'a> {
     /// Converts what the test does to a node.
     fn deed(&mut self, here: Here, deed: &str) {
         if deed.starts_with("disconnect") {
-            self.tell(here, What::Isolate);
+            self.emit(here, What::Isolate);
         } else if deed.starts_with("reconnect") {
-            self.tell(here, What::Reconnect);
+            self.emit(here, What::Reconnect);
         }
     }
 
@@ -149,7 +149,7 @@ impl<'a> Listener<'a> {
         let known = self.known(here.node);
         if known.term != term {
             (known.term, known.vote) = (term, None);
-            self.tell(here, What::Term { term });
+            self.emit(here, What::Term { term });
         }
     }
 
@@ -158,7 +158,7 @@ impl<'a> Listener<'a> {
         if known.vote != Some(candidate) {
             known.vote = Some(candidate);
             let term = known.term;
-            self.tell(here, What::Vote { term, candidate });
+            self.emit(here, What::Vote { term, candidate });
         }
     }
 
@@ -178,7 +178,7 @@ impl<'a> Listener<'a> {
             let length = log.len() as u64;
             if (self.known(here.node).log.len() as u64) > length {
                 self.known(here.node).log.truncate(log.len());
-                self.tell(here, What::Truncate { from: length + 1 });
+                self.emit(here, What::Truncate { from: length + 1 });
             }
         }
         let commit = ["ommitIndex := ", "ommitIndex="].iter().find_map(|name| self.index_after(text, name));
@@ -186,29 +186,29 @@ impl<'a> Listener<'a> {
             && self.known(here.node).commit != index
         {
             self.known(here.node).commit = index;
-            self.tell(here, What::Commit { index });
+            self.emit(here, What::Commit { index });
         }
     }
 
     /// Makes the log of a node hold these entries from `first` on.
     fn holds(&mut self, here: Here, first: u64, entries: &[Entry]) {
         for (index, entry) in (first..).zip(entries) {
-            let Ok(place) = usize::try_from(index - 1) else { return };
+            let Ok(offset) = usize::try_from(index - 1) else { return };
             let log = &mut self.known(here.node).log;
-            if log.get(place) == Some(entry) {
+            if log.get(offset) == Some(entry) {
                 continue;
             }
-            if place < log.len() {
-                log.truncate(place);
-                self.tell(here, What::Truncate { from: index });
+            if offset < log.len() {
+                log.truncate(offset);
+                self.emit(here, What::Truncate { from: index });
             }
             let log = &mut self.known(here.node).log;
             // Entries after a gap become events, so that they are checked, but are not kept.
-            if place == log.len() {
+            if offset == log.len() {
                 log.push(entry.clone());
             }
             let Entry { command, term } = entry.clone();
-            self.tell(here, What::Append { index, term, command });
+            self.emit(here, What::Append { index, term, command });
         }
     }
 
@@ -224,7 +224,7 @@ impl<'a> Listener<'a> {
             if lower.starts_with("becomes dead") {
                 let known = self.known(here.node);
                 (known.up, known.dead, known.commit) = (false, true, 0);
-                self.tell(here, What::Crash);
+                self.emit(here, What::Crash);
             }
             None
         };
@@ -236,7 +236,7 @@ impl<'a> Listener<'a> {
         if role == Role::Candidate {
             self.vote(here, here.node);
         }
-        self.tell(here, What::Role { role, term });
+        self.emit(here, What::Role { role, term });
     }
 
     fn votes(&mut self, here: Here, text: &str, lower: &str) {
@@ -338,8 +338,8 @@ impl<'a> Listener<'a> {
         let is_it = |facts: &MessageFacts| {
             facts.term() == term && matches!(facts, MessageFacts::AppendEntriesAccepted { .. }) == says_yes
         };
-        let Some(place) = answers.iter().position(is_it) else { return };
-        let facts = answers.drain(..=place).next_back();
+        let Some(offset) = answers.iter().position(is_it) else { return };
+        let facts = answers.drain(..=offset).next_back();
         if let Some(facts) = facts {
             self.receive(here, from, facts);
         }
@@ -352,19 +352,19 @@ impl<'a> Listener<'a> {
             return;
         };
         for (index, Entry { command, term }) in (last + 1..).zip(entries) {
-            self.tell(here, What::Apply { index, term, command, state: None, effect: Effect::Carried });
+            self.emit(here, What::Apply { index, term, command, state: None, effect: Effect::Carried });
         }
     }
 
     fn send(&mut self, here: Here, to: ProcessId, facts: MessageFacts) {
         if to != here.node {
-            self.tell(here, What::Send { to, id: None, facts });
+            self.emit(here, What::Send { to, id: None, facts });
         }
     }
 
     fn receive(&mut self, here: Here, from: ProcessId, facts: MessageFacts) {
         if from != here.node {
-            self.tell(here, What::Receive { from, id: None, facts });
+            self.emit(here, What::Receive { from, id: None, facts });
         }
     }
 }

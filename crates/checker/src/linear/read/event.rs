@@ -65,7 +65,7 @@ const OPS: [(&str, &str); 7] = [
 ];
 
 /// Operations of other tests, and what their histories are.
-const FOREIGN: [(&str, &str); 8] = [
+const OTHER_NAMES: [(&str, &str); 8] = [
     ("txn", "transactions"),
     ("add", "a set or a counter"),
     ("add-int", "a set or a counter"),
@@ -86,11 +86,11 @@ pub(super) fn read(raw: Raw<'_>, number: u64, numbered: Numbered) -> Result<Opti
         // Jepsen calls this field `f`.
         is_jepsen |= name == "f";
         let name = if name == "f" { "op" } else { &*name };
-        if let Some(place) = FIELDS.iter().position(|field| *field == name) {
-            if found[place].is_some() {
+        if let Some(index) = FIELDS.iter().position(|field| *field == name) {
+            if found[index].is_some() {
                 return Err(Flaw::new(name_range, "found both `f` and `op`: expected one of them"));
             }
-            found[place] = Some(value);
+            found[index] = Some(value);
         } else if name.len() > 2 && !IGNORED.contains(&name) && nearest(name, FIELDS).is_some() {
             unknown = unknown.or_else(|| Some((name.to_string(), name_range)));
         }
@@ -161,7 +161,7 @@ fn word<T: Copy>(found: &Placed<'_>, what: &str, words: &[(&str, T)]) -> Result<
     match words.iter().find(|(name, _)| name.eq_ignore_ascii_case(text)) {
         Some((_, meaning)) => Ok(*meaning),
         None => {
-            let help = match FOREIGN.iter().find(|(name, _)| *name == text) {
+            let help = match OTHER_NAMES.iter().find(|(name, _)| *name == text) {
                 Some((_, of)) => {
                     format!("\nthis is a history of {of}; only registers and key-value stores can be checked")
                 }
@@ -217,7 +217,7 @@ impl Event<'_> {
     }
 
     /// Says where the event with this number is.
-    pub(super) fn place(&self, number: u64) -> String {
+    pub(super) fn location(&self, number: u64) -> String {
         match self.numbered {
             Numbered::Lines => format!("on line {number}"),
             Numbered::Events => format!("in event {number}"),
@@ -340,17 +340,17 @@ impl Event<'_> {
 
     /// Returns the outcome of `call` that this event reports.
     pub(super) fn outcome(&self, call: &Operation) -> Result<Outcome, Flaw> {
-        let (place, asked) = (self.place(call.call.number), asked(&call.action));
+        let (location, asked) = (self.location(call.call.number), asked(&call.action));
         if let Some((name, range)) = &self.op
             && *name != call.action.name()
         {
-            let message = format!("found the end of a {name}: expected that of the call {place}, {asked}");
+            let message = format!("found the end of a {name}: expected that of the call {location}, {asked}");
             return Err(Flaw::new(range.clone(), message));
         }
         // Where keys are inside the values, a read may name its key only when it returns.
         let is_named = call.action != Action::Get || !call.key.bytes().is_empty();
         if let Some(key) = self.key()?.filter(|key| is_named && *key != call.key) {
-            let message = format!("found the key {key}: expected {} as in the call {place}", call.key);
+            let message = format!("found the key {key}: expected {} as in the call {location}", call.key);
             return Err(Flaw::new(self.key_range(), message));
         }
         let is_cas = matches!(call.action, Action::Cas { .. });
@@ -388,8 +388,8 @@ impl Event<'_> {
         if is_same {
             return Ok(());
         }
-        let (place, asked) = (self.place(call.call.number), asked(&call.action));
-        expected(again, &format!("nothing, or the value of the call {place}: {asked}"))
+        let (location, asked) = (self.location(call.call.number), asked(&call.action));
+        expected(again, &format!("nothing, or the value of the call {location}: {asked}"))
     }
 }
 

@@ -21,7 +21,7 @@ fn refused(text: &str) -> String {
 }
 
 /// Each operation as text: key, action and result.
-fn told(history: &History) -> Vec<String> {
+fn summary(history: &History) -> Vec<String> {
     let value = |value: &Option<Value>| value.as_ref().map_or_else(|| "nil".to_string(), ToString::to_string);
     let one = |operation: &crate::linear::Operation| {
         let result = match &operation.outcome {
@@ -52,7 +52,7 @@ fn history_edn_is_read_as_jepsen_writes_it() {
 {"type" "ok", "f" "read", "value" 3, "process" 2}
 "#;
     let history = read(edn);
-    assert_eq!(told(&history), ["\"\" put 3: Done", "\"\" cas 3 4: Failed", "\"\" get: 3"]);
+    assert_eq!(summary(&history), ["\"\" put 3: Done", "\"\" cas 3 4: Failed", "\"\" get: 3"]);
     let put = &history.operations()[0];
     assert_eq!((put.call.number, put.end.map(|end| (end.number, end.at.nanos()))), (3, Some((4, 7))));
 }
@@ -63,10 +63,10 @@ fn history_txt_is_read_as_jepsen_writes_it() {
                    1\t:invoke\t:read\tnil\n1\t:info\t:read\tnil\tjava.lang.Exception: no\n  at line 7\n\
                    2   :invoke  :cas   [3 4]\n2   :ok  :cas   [3 4]\n";
     let history = read(columns);
-    assert_eq!(told(&history), ["\"\" put 3: Done", "\"\" get: Unknown", "\"\" cas 3 4: Done"]);
+    assert_eq!(summary(&history), ["\"\" put 3: Done", "\"\" get: Unknown", "\"\" cas 3 4: Done"]);
     assert_eq!(history.operations()[2].call.number, 7);
     let log = "INFO  jepsen.util - 0\t:invoke\t:read\tnil\nWARN  other - 7\n\nINFO  jepsen.util - 0\t:ok\t:read\t5\n";
-    assert_eq!(told(&read(log)), ["\"\" get: 5"]);
+    assert_eq!(summary(&read(log)), ["\"\" get: 5"]);
 }
 
 #[test]
@@ -98,12 +98,12 @@ fn keys_are_found_inside_the_values() {
         {:process 0 :type :invoke :f :cas :value ["l" 1 2]} {:process 0 :type :fail :f :cas :value :timeout}]"#;
     let history = read(keyed);
     assert!(history.is_by_key());
-    assert_eq!(told(&history), ["\"k\" get: 1", "\"k\" cas 1 2: Done", "\"l\" cas 1 2: Failed"]);
+    assert_eq!(summary(&history), ["\"k\" get: 1", "\"k\" cas 1 2: Done", "\"l\" cas 1 2: Failed"]);
     // A converter may have dropped the values of the calls.
     let late = r#"{"process": 0, "type": "invoke", "f": "read"}
 {"process": 1, "type": "invoke", "f": "write", "value": ["b", 2]}
 {"process": 0, "type": "ok", "f": "read", "value": ["a", 1]}"#;
-    assert_eq!(told(&read(late)), ["\"a\" get: 1", "\"b\" put 2: Unknown"]);
+    assert_eq!(summary(&read(late)), ["\"a\" get: 1", "\"b\" put 2: Unknown"]);
     let plain = "{:process 0 :type :invoke :f :cas :value [1 2]}";
     assert!(!read(plain).is_by_key());
     let mixed =
@@ -127,11 +127,11 @@ fn versions_inside_the_values_are_ignored() {
 {:type :ok, :f :read, :value [0 [2 2]], :process 0}"#;
     let history = read(keyed);
     assert!(history.had_versions() && history.is_by_key());
-    assert_eq!(told(&history), ["0 get: nil", "0 put 4: Done", "0 cas 4 2: Done", "0 get: 2"]);
+    assert_eq!(summary(&history), ["0 get: nil", "0 put 4: Done", "0 cas 4 2: Done", "0 get: 2"]);
     let single = "0 :invoke :write [nil 4]\n0 :ok :write [1 4]\n0 :invoke :read nil\n0 :ok :read [1 4]\n";
-    assert_eq!(told(&read(single)), ["\"\" put 4: Done", "\"\" get: 4"]);
+    assert_eq!(summary(&read(single)), ["\"\" put 4: Done", "\"\" get: 4"]);
     // A cas may expect nothing.
-    assert_eq!(told(&read("0 :invoke :cas [nil 4]\n0 :ok :cas [nil 4]\n")), ["\"\" cas nil 4: Done"]);
+    assert_eq!(summary(&read("0 :invoke :cas [nil 4]\n0 :ok :cas [nil 4]\n")), ["\"\" cas nil 4: Done"]);
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn the_initial_value_may_be_unstated() {
 }
 
 #[test]
-fn errors_name_the_place_and_what_was_expected() {
+fn errors_name_the_position_and_what_was_expected() {
     for (text, message) in [
         (
             "{:process 0 :type :invoke :f :txn :value [[:r 1 nil]]}",

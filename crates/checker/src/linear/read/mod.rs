@@ -254,14 +254,14 @@ impl Reader {
             None => Outcome::Unknown,
         };
         let reads = matches!(outcome, Outcome::Read(_));
-        let OperationId(place) = self.history.end(event.process, outcome, event.time).map_err(misfit)?;
+        let OperationId(index) = self.history.end(event.process, outcome, event.time).map_err(misfit)?;
         if reads {
             if self.layout.keys
                 && let Some(key) = event.key()?
             {
-                self.history.name_key(place, key);
+                self.history.name_key(index, key);
             }
-            let key = &self.history.operations()[place].key;
+            let key = &self.history.operations()[index].key;
             if is_list && self.appended.contains(key) && !self.known.lists.contains(key) {
                 self.lists.insert(key.clone());
             }
@@ -296,7 +296,7 @@ impl Reader {
                         let message = format!(
                             "found the key {key}: expected {first} as {}, for a register has one key\n\
                              a history with several keys is one of a store: use --model kv",
-                            event.place(*number)
+                            event.location(*number)
                         );
                         return Err(Flaw::new(event.key_range(), message));
                     }

@@ -228,7 +228,7 @@ impl<'t> Events<'t> {
             return Ok(None);
         }
         let start = scanner.at;
-        let fields = scanner.event(EVENT)?;
+        let fields = scanner.event()?;
         self.at = scanner.at;
         self.raw(fields, start..self.at)
     }

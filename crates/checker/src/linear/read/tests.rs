@@ -9,10 +9,10 @@ fn read(lines: &[&str]) -> History {
 }
 
 #[track_caller]
-fn wrong(model: &Model, lines: &[&str], place: (usize, usize), message: &str) {
+fn wrong(model: &Model, lines: &[&str], position: (usize, usize), message: &str) {
     let error = History::parse("test", lines.join("\n").as_bytes(), model).expect_err("it is wrong");
-    assert_eq!((error.line(), error.column(), error.message()), (place.0, place.1, message));
-    assert!(error.render(false, 100).contains(&format!(" test:{}:{}\n", place.0, place.1)));
+    assert_eq!((error.line(), error.column(), error.message()), (position.0, position.1, message));
+    assert!(error.render(false, 100).contains(&format!(" test:{}:{}\n", position.0, position.1)));
 }
 
 const PUT: &str = r#"{"process": 1, "type": "invoke", "op": "put", "key": "x", "value": 1}"#;
@@ -38,11 +38,11 @@ fn every_action_and_outcome_can_be_written() {
         r#"{"process": 2, "type": "invoke", "op": "delete", "key": "x"}"#,
         r#"{"process": 1, "type": "info"}"#,
     ]);
-    let told: Vec<(&str, &Outcome)> =
+    let shown: Vec<(&str, &Outcome)> =
         history.operations().iter().map(|operation| (operation.action.name(), &operation.outcome)).collect();
     let list = Outcome::Read(Some(r#"1,"a\"",null,"#.into()));
     assert_eq!(
-        told,
+        shown,
         [
             ("put", &Outcome::Done),
             ("cas", &Outcome::Done),
@@ -267,17 +267,17 @@ fn a_register_has_one_key_and_three_actions() {
 
 #[test]
 fn files_that_are_no_text_or_too_long_are_refused() {
-    let told =
+    let shown =
         |bytes: &[u8]| History::parse("test", bytes, &Model::kv()).expect_err("it is wrong").to_string();
-    assert_eq!(told(b"\n\xff"), "test:2:1: found byte 0xff, which is not UTF-8: expected text in UTF-8");
+    assert_eq!(shown(b"\n\xff"), "test:2:1: found byte 0xff, which is not UTF-8: expected text in UTF-8");
     let long = "x".repeat(10_000_000);
     assert_eq!(
-        told(long.as_bytes()),
+        shown(long.as_bytes()),
         "test:1:1: found a line of 10000000 bytes: expected at most 1048576 (1 MiB)"
     );
     let deep = format!(r#"{{"value": {}"#, "[".repeat(1_000_000));
-    assert!(told(deep.as_bytes()).contains("found the end of the line: expected text in quotes, a number"));
-    assert!(told(b"// nothing\n").contains("found no event"));
+    assert!(shown(deep.as_bytes()).contains("found the end of the line: expected text in quotes, a number"));
+    assert!(shown(b"// nothing\n").contains("found no event"));
 }
 
 #[test]

@@ -32,7 +32,7 @@ const fn mix(word: u64) -> u64 {
 }
 
 fn scattered(member: usize) -> u64 {
-    let member = u64::try_from(member).expect("a place fits in 64 bits");
+    let member = u64::try_from(member).expect("an index fits in 64 bits");
     mix(member.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15))
 }
 

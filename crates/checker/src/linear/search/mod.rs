@@ -41,14 +41,14 @@ pub(crate) fn search(parts: &[&Part<'_>], initial: Option<&Value>, budget: u64) 
     let mut share = FIRST;
     while !open.is_empty() {
         let mut still = Vec::new();
-        for (place, mut search) in open {
+        for (index, mut search) in open {
             let before = search.steps();
             let progress = search.run(share.min(budget.saturating_sub(steps)));
             steps += search.steps() - before;
             match progress {
                 Progress::Decided(true) => {}
-                Progress::Decided(false) => return (Decision::Violation(place), steps),
-                Progress::Open => still.push((place, search)),
+                Progress::Decided(false) => return (Decision::Violation(index), steps),
+                Progress::Open => still.push((index, search)),
             }
         }
         open = still;
@@ -57,6 +57,6 @@ pub(crate) fn search(parts: &[&Part<'_>], initial: Option<&Value>, budget: u64) 
         }
         share = share.saturating_mul(GROWTH);
     }
-    let undecided: Vec<usize> = open.into_iter().map(|(place, _)| place).collect();
+    let undecided: Vec<usize> = open.into_iter().map(|(index, _)| index).collect();
     (if undecided.is_empty() { Decision::Linearizable } else { Decision::Undecided(undecided) }, steps)
 }

@@ -37,10 +37,10 @@ impl Shrinker<'_> {
         let mut shrunk = false;
         let mut end = left.len();
         while !self.is_spent() {
-            let first = (0..end).rev().filter(|place| forces(&left[*place])).take(size).last();
+            let first = (0..end).rev().filter(|index| forces(&left[*index])).take(size).last();
             let Some(start) = first else { break };
-            let keep = |(place, item): (usize, &Item<'h>)| {
-                if (start..end).contains(&place) && forces(item) { relaxed(item) } else { Some(*item) }
+            let keep = |(index, item): (usize, &Item<'h>)| {
+                if (start..end).contains(&index) && forces(item) { relaxed(item) } else { Some(*item) }
             };
             let attempt: Vec<Item<'h>> = left.iter().enumerate().filter_map(keep).collect();
             let attempt = relevant(&attempt);

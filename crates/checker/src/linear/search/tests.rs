@@ -2,35 +2,35 @@
 
 use crate::linear::history::{Action, History, Outcome};
 use crate::linear::model::Model;
-use crate::linear::testing::{Story, story};
+use crate::linear::testing::{Script, script};
 use crate::linear::{Verdict, check, check_by_search};
 use sim_core::VirtualTime;
 
 #[test]
 fn repeated_values_are_decided() {
-    story().puts(1, "a").puts(1, "b").puts(1, "a").reads(2, "a").holds_after_search();
-    let calls = story().puts(1, "a").puts(1, "b").puts(1, "a").reads(2, "b").breaks_by_search();
+    script().puts(1, "a").puts(1, "b").puts(1, "a").reads(2, "a").holds_after_search();
+    let calls = script().puts(1, "a").puts(1, "b").puts(1, "a").reads(2, "b").breaks_by_search();
     assert_eq!(calls, [3, 5, 7]);
 }
 
 #[test]
 fn an_explanation_leaves_out_what_does_not_matter() {
-    let busy = |mut story: Story, times: u32| {
+    let busy = |mut script: Script, times: u32| {
         for _ in 0..times {
-            story = story.puts(1, "a").reads(2, "a").puts(1, "b").reads(2, "b");
+            script = script.puts(1, "a").reads(2, "a").puts(1, "b").reads(2, "b");
         }
-        story
+        script
     };
-    let story = busy(busy(story(), 20).puts(1, "c").puts(1, "a").reads(3, "c"), 20);
-    let calls = story.breaks_by_search();
+    let script = busy(busy(script(), 20).puts(1, "c").puts(1, "a").reads(3, "c"), 20);
+    let calls = script.breaks_by_search();
     // The get of c, the put of c, and the put between them.
     assert_eq!(calls, [161, 163, 165]);
-    let Verdict::Violation(explanation) = check(&story.history, &story.model, 100_000).verdict else {
+    let Verdict::Violation(explanation) = check(&script.history, &script.model, 100_000).verdict else {
         panic!("there is no order");
     };
-    let told = explanation.render(&story.history);
+    let shown = explanation.render(&script.history);
     assert_eq!(
-        told,
+        shown,
         "  process 1  put \"c\"  called #161  returned #162  ok\n  \
            process 1  put \"a\"  called #163  returned #164  ok\n  \
            process 3  get      called #165  returned #166  read \"c\"\n  \
@@ -41,12 +41,12 @@ fn an_explanation_leaves_out_what_does_not_matter() {
 #[test]
 fn unobserved_lost_writes_cost_nothing() {
     // Sixty lost puts would double the work sixty times.
-    let mut story = story().puts(1, "a").puts(1, "b").puts(1, "a");
+    let mut script = script().puts(1, "a").puts(1, "b").puts(1, "a");
     for process in 100..160 {
-        story = story.put(process, "lost").cas(process + 100, "lost", "too");
+        script = script.put(process, "lost").cas(process + 100, "lost", "too");
     }
-    story = story.reads(2, "a").reads(2, "b");
-    assert_eq!(story.breaks_by_search().len(), 3);
+    script = script.reads(2, "a").reads(2, "b");
+    assert_eq!(script.breaks_by_search().len(), 3);
 }
 
 /// Adds a key with more overlapping operations than any search can finish, and that has no linearization.
@@ -96,11 +96,11 @@ fn a_hard_key_does_not_hide_a_violation_on_an_easy_one() {
 #[test]
 fn the_budget_also_limits_the_memory_for_long_values() {
     let appends = |bytes: usize| {
-        let mut story = story();
+        let mut script = script();
         for _ in 0..1_000 {
-            story = story.append(1, &"x".repeat(bytes)).ok(1);
+            script = script.append(1, &"x".repeat(bytes)).ok(1);
         }
-        check_by_search(&story.reads(2, "nothing like it").history, &Model::kv(), 50_000)
+        check_by_search(&script.reads(2, "nothing like it").history, &Model::kv(), 50_000)
     };
     assert!(matches!(appends(1).verdict, Verdict::Violation(_)));
     // All states together would take 500 MB.

@@ -45,7 +45,7 @@ pub(crate) struct Search<'h> {
     next: Vec<usize>,
     previous: Vec<usize>,
     /// By operation: its events. An operation without a return has the border.
-    places: Vec<(usize, usize)>,
+    positions: Vec<(usize, usize)>,
     done: Done,
     configs: Configs,
     state: StateId,
@@ -72,21 +72,21 @@ impl<'h> Search<'h> {
         let state = states.number(initial);
         let effects: Vec<Effect> = items.iter().map(|item| states.effect(item)).collect();
         let mut order: Vec<(u64, Event)> = Vec::with_capacity(2 * items.len());
-        for (place, item) in items.iter().enumerate() {
-            order.push((item.call, Event::Call(place)));
+        for (index, item) in items.iter().enumerate() {
+            order.push((item.call, Event::Call(index)));
             if item.end != NEVER {
-                order.push((item.end, Event::Return(place)));
+                order.push((item.end, Event::Return(index)));
             }
         }
         order.sort_unstable_by_key(|(number, _)| *number);
         let events: Vec<Event> =
             core::iter::once(Event::Border).chain(order.into_iter().map(|(_, event)| event)).collect();
         let count = events.len();
-        let mut places = vec![(BORDER, BORDER); items.len()];
+        let mut positions = vec![(BORDER, BORDER); items.len()];
         for (at, event) in events.iter().enumerate() {
             match *event {
-                Event::Call(operation) => places[operation].0 = at,
-                Event::Return(operation) => places[operation].1 = at,
+                Event::Call(operation) => positions[operation].0 = at,
+                Event::Return(operation) => positions[operation].1 = at,
                 Event::Border => {}
             }
         }
@@ -96,7 +96,7 @@ impl<'h> Search<'h> {
             events,
             next: (0..count).map(|at| (at + 1) % count).collect(),
             previous: (0..count).map(|at| (at + count - 1) % count).collect(),
-            places,
+            positions,
             done: Done::new(items.len()),
             configs: Configs::new(),
             state,
@@ -170,7 +170,7 @@ impl<'h> Search<'h> {
     }
 
     fn take(&mut self, taken: Taken) {
-        let (call, end) = self.places[taken.operation];
+        let (call, end) = self.positions[taken.operation];
         self.unlink(call);
         if end != BORDER {
             self.unlink(end);
@@ -183,7 +183,7 @@ impl<'h> Search<'h> {
     /// Undoes the last choice and tries the next one.
     fn back(&mut self) {
         while let Some(Taken { operation, before, forced }) = self.taken.pop() {
-            let (call, end) = self.places[operation];
+            let (call, end) = self.positions[operation];
             if end != BORDER {
                 self.link(end);
                 self.missing += 1;

@@ -30,14 +30,14 @@ impl Zone {
 
 /// Returns the zones of the clusters, by state.
 fn clusters(items: &[Item<'_>], origins: &Origins) -> Result<Vec<Zone>, Stop> {
-    let zone = |(place, item): (usize, &Item<'_>)| Zone {
-        first_return: (item.end, place),
-        last_call: (item.call, place),
+    let zone = |(index, item): (usize, &Item<'_>)| Zone {
+        first_return: (item.end, index),
+        last_call: (item.call, index),
     };
     let beginning = Zone { first_return: (0, items.len()), last_call: (0, items.len()) };
     let mut zones: Vec<Zone> = items.iter().enumerate().map(zone).chain([beginning]).collect();
-    for (place, item) in items.iter().enumerate() {
-        let Some(state) = origins.seen[place] else { continue };
+    for (index, item) in items.iter().enumerate() {
+        let Some(state) = origins.seen[index] else { continue };
         if let Some(writer) = items.get(state)
             && item.end < writer.call
         {
@@ -45,9 +45,9 @@ fn clusters(items: &[Item<'_>], origins: &Origins) -> Result<Vec<Zone>, Stop> {
                 "#{} saw the value of #{} and returned before #{1} was called",
                 item.call, writer.call
             );
-            return Err(Stop::conflict(&origins.with_context(&[place, state]), why));
+            return Err(Stop::conflict(&origins.with_context(&[index, state]), why));
         }
-        let reader = zones[place];
+        let reader = zones[index];
         zones[state].take(reader);
     }
     Ok(zones)
@@ -121,8 +121,8 @@ impl Judge<'_, '_> {
         self.items.get(state).map_or_else(|| "the beginning".to_string(), |item| format!("#{}", item.call))
     }
 
-    fn stop(&self, places: &[usize], why: String) -> Stop {
-        Stop::conflict(&self.origins.with_context(places), why)
+    fn stop(&self, indexes: &[usize], why: String) -> Stop {
+        Stop::conflict(&self.origins.with_context(indexes), why)
     }
 
     fn fork(&self, before: State, one: State, two: State) -> Stop {
@@ -170,7 +170,7 @@ impl Judge<'_, '_> {
 
     /// Describes the values that the operations of a block wrote or saw.
     fn about(&self, block: &Zone) -> String {
-        let one = |place: usize| match self.items.get(place).map(|item| (item.action, item.outcome)) {
+        let one = |index: usize| match self.items.get(index).map(|item| (item.action, item.outcome)) {
             None => "the initial value".to_string(),
             Some((_, Outcome::Read(None))) => "the read of nothing".to_string(),
             Some((_, Outcome::Read(seen) | Outcome::Mismatch(seen))) => held(seen.as_ref()),
@@ -185,8 +185,8 @@ impl Judge<'_, '_> {
     fn blocks(&self, one: &Zone, two: &Zone) -> Stop {
         let forced = |first: &Zone, second: &Zone| match first.first_return.1 {
             beginning if beginning == self.items.len() => "it was there first".to_string(),
-            place => {
-                format!("{} returned before {} was called", self.name(place), self.name(second.last_call.1))
+            index => {
+                format!("{} returned before {} was called", self.name(index), self.name(second.last_call.1))
             }
         };
         let why = format!(

@@ -71,12 +71,12 @@ impl<'h> Table<'h> {
             None => table.note(ABSENT, slot),
         };
         meet(initial, Slot::Written(items.len()), &mut table);
-        for (place, item) in items.iter().enumerate() {
+        for (index, item) in items.iter().enumerate() {
             if let Some(value) = written(item) {
-                meet(value, Slot::Written(place), &mut table);
+                meet(value, Slot::Written(index), &mut table);
             }
             if let Some(value) = item.observed() {
-                meet(value, Slot::Observed(place), &mut table);
+                meet(value, Slot::Observed(index), &mut table);
             }
         }
         met.sort_unstable();
@@ -97,10 +97,10 @@ impl<'h> Table<'h> {
 
     fn note(&mut self, id: ValueId, slot: Slot) {
         match slot {
-            Slot::Observed(place) => self.observed[place] = Some(id),
-            Slot::Written(place) => {
+            Slot::Observed(index) => self.observed[index] = Some(id),
+            Slot::Written(index) => {
                 let writer = &mut self.writers[at(id)];
-                *writer = if *writer == Writer::Absent { Writer::One(place) } else { Writer::Several };
+                *writer = if *writer == Writer::Absent { Writer::One(index) } else { Writer::Several };
             }
         }
     }

@@ -58,13 +58,13 @@ impl Origins {
             }
             other => other,
         };
-        for (place, item) in items.iter().enumerate() {
+        for (index, item) in items.iter().enumerate() {
             if item.end != NEVER {
-                go_on(tracer.settle(place))?;
+                go_on(tracer.settle(index))?;
             }
         }
-        while let Some(place) = tracer.found.pop() {
-            go_on(tracer.settle(place))?;
+        while let Some(index) = tracer.found.pop() {
+            go_on(tracer.settle(index))?;
         }
         if ambiguous { Err(Stop::Ambiguous) } else { Ok(tracer.origins) }
     }
@@ -76,25 +76,25 @@ const CONTEXT_MAX: usize = 16;
 impl Origins {
     /// Returns the items with all operations that their values come from. If those are too many, returns the items with the
     /// writers of the values that they saw.
-    pub(super) fn with_context(&self, places: &[usize]) -> Vec<usize> {
+    pub(super) fn with_context(&self, indexes: &[usize]) -> Vec<usize> {
         let beginning = self.seen.len();
-        let mut found: Vec<usize> = places.iter().copied().filter(|place| *place < beginning).collect();
-        let add = |place: Option<usize>, found: &mut Vec<usize>| {
-            if let Some(place) = place.filter(|place| *place < beginning && !found.contains(place)) {
-                found.push(place);
+        let mut found: Vec<usize> = indexes.iter().copied().filter(|index| *index < beginning).collect();
+        let add = |index: Option<usize>, found: &mut Vec<usize>| {
+            if let Some(index) = index.filter(|index| *index < beginning && !found.contains(index)) {
+                found.push(index);
             }
         };
-        for place in found.clone() {
-            add(self.seen[place], &mut found);
+        for index in found.clone() {
+            add(self.seen[index], &mut found);
         }
         let few = found.clone();
         let mut next = 0;
-        while let Some(place) = found.get(next).copied() {
+        while let Some(index) = found.get(next).copied() {
             next += 1;
-            add(self.seen[place], &mut found);
-            add(self.before[place], &mut found);
-            add(self.before[place].map(|_| self.witness[place]), &mut found);
-            add(self.observer[place], &mut found);
+            add(self.seen[index], &mut found);
+            add(self.before[index], &mut found);
+            add(self.before[index].map(|_| self.witness[index]), &mut found);
+            add(self.observer[index], &mut found);
             if found.len() > CONTEXT_MAX {
                 return few;
             }
@@ -105,21 +105,21 @@ impl Origins {
 
 impl Tracer<'_, '_> {
     /// Traces the observation of an item that occurs.
-    fn settle(&mut self, place: usize) -> Result<(), Stop> {
-        let Some(id) = self.table.observed[place] else { return Ok(()) };
-        let item = &self.items[place];
+    fn settle(&mut self, index: usize) -> Result<(), Stop> {
+        let Some(id) = self.table.observed[index] else { return Ok(()) };
+        let item = &self.items[index];
         if let (Action::Cas { expected, .. }, Outcome::Mismatch(seen)) = (item.action, item.outcome)
             && expected == seen
         {
             let why = format!("#{} failed, though it saw what it expected", item.call);
-            return Err(Stop::conflict(&[place], why));
+            return Err(Stop::conflict(&[index], why));
         }
-        let state = self.state(id, place)?;
+        let state = self.state(id, index)?;
         if item.reads() {
-            self.origins.seen[place] = Some(state);
+            self.origins.seen[index] = Some(state);
             Ok(())
         } else {
-            self.link(place, state, place)
+            self.link(index, state, index)
         }
     }
 
@@ -194,7 +194,7 @@ impl Tracer<'_, '_> {
             Some(_) => {
                 let (call, first) = (self.items[state].call, self.origins.witness[state]);
                 let (one, two) = (self.items[first].call, self.items[witness].call);
-                let why = format!("#{one} and #{two} tell of different values right before #{call}");
+                let why = format!("#{one} and #{two} saw different values right before #{call}");
                 Err(Stop::conflict(&self.origins.with_context(&[state, first, witness]), why))
             }
         }
