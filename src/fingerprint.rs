@@ -3,6 +3,9 @@
 //! `1f2e3d4c5b6a7988@341:0c1d2e3f…` is the digest after 341 records, followed by 16 bits of the digest at each checkpoint. The
 //! number of records determines the checkpoints (see [`Checkpoints::places`]).
 
+#[doc(hidden)]
+pub use crate::compat::in_fingerprint::*;
+
 use crate::execute::Outcome;
 use core::fmt;
 use core::str::FromStr;
@@ -16,9 +19,6 @@ pub struct Fingerprint {
     /// The number of records, and 16 bits of the digest at each checkpoint. `None` if only the digest is known.
     pub checkpoints: Option<(u64, Vec<u16>)>,
 }
-
-#[doc(hidden)]
-pub use Fingerprint as Chain;
 
 /// Where a run differs from a fingerprint.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,14 +82,14 @@ impl Fingerprint {
     pub fn check(&self, outcome: &Outcome) -> Result<(), Divergence> {
         let mut agrees = 0;
         if let Some((records, shorts)) = &self.checkpoints {
-            for (place, expected) in Checkpoints::places(*records).into_iter().zip(shorts) {
-                let Some(found) = outcome.checkpoints.iter().find(|found| found.records == place) else {
+            for (index, expected) in Checkpoints::places(*records).into_iter().zip(shorts) {
+                let Some(found) = outcome.checkpoints.iter().find(|found| found.records == index) else {
                     continue;
                 };
                 if short(found.value) != *expected {
-                    return Err(Divergence::Between { agrees, differs: place, at: found.at });
+                    return Err(Divergence::Between { agrees, differs: index, at: found.at });
                 }
-                agrees = place;
+                agrees = index;
             }
         }
         let expected = self.checkpoints.as_ref().map(|(records, _)| *records);
@@ -168,14 +168,14 @@ pub(crate) mod as_text {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::execute::{Limits, run};
+    use crate::execute::{Limits, Run};
     use crate::scenario::{Scenario, Sleep, Step};
     use sim_core::Span;
 
     fn outcome(seed: u64, millis: u64) -> Outcome {
         let mut scenario = Scenario::new("fingerprint", 3);
         scenario.steps.push(Step::Sleep(Sleep::For(Span::from_millis(millis))));
-        run(&scenario, seed, Limits::default(), ()).unwrap().0
+        Run::new(&scenario).seed(seed).limits(Limits::default()).run().unwrap()
     }
 
     #[test]
@@ -199,11 +199,11 @@ mod tests {
         let mut tampered = fingerprint.clone();
         tampered.checkpoints.as_mut().unwrap().1[5] ^= 1;
         tampered.digest ^= 1;
-        let places = Checkpoints::places(tampered.checkpoints.clone().unwrap().0);
+        let indexes = Checkpoints::places(tampered.checkpoints.clone().unwrap().0);
         let Err(Divergence::Between { agrees, differs, .. }) = tampered.check(&outcome(1, 2_000)) else {
             panic!("the sixth checkpoint differs");
         };
-        assert_eq!((agrees, differs), (places[4], places[5]));
+        assert_eq!((agrees, differs), (indexes[4], indexes[5]));
         let mut last = fingerprint;
         last.digest ^= 1;
         assert!(matches!(last.check(&outcome(1, 2_000)), Err(Divergence::AfterLast { .. })));

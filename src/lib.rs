@@ -37,6 +37,7 @@ pub mod capsule;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod cli;
+mod compat;
 mod cost;
 #[doc(hidden)]
 pub mod debug;
@@ -76,18 +77,8 @@ pub use seaworthy_runner::{self as execute, adapter};
 #[doc(hidden)]
 pub use seaworthy_view as view;
 
-// The names of the first release.
 #[doc(hidden)]
-pub use campaign_results as ledger;
-#[doc(hidden)]
-pub use fingerprint as chain;
-#[cfg(feature = "cli")]
-#[doc(hidden)]
-pub use parallel as campaign;
-#[doc(hidden)]
-pub use point_of_no_return as inevitable;
-#[doc(hidden)]
-pub use seaworthy_checker::{foreign, mirror};
+pub use compat::*;
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and digests of other versions
 /// are recognized.

@@ -3,8 +3,7 @@
 //! The results do not depend on which thread did which piece of work.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc;
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError, mpsc};
 
 /// Whether to continue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,60 +33,84 @@ pub fn in_order<R: Send>(
         }
         return;
     }
-    let (next, taken, stop) = (AtomicU64::new(0), AtomicU64::new(0), AtomicBool::new(false));
-    // Limits how far threads run ahead, so that few results wait for their turn.
-    let ahead_max = 64 * jobs as u64;
+    let queue =
+        Queue { count, ahead_max: 64 * jobs as u64, state: Mutex::default(), changed: Condvar::new() };
     let (sender, receiver) = mpsc::channel();
     std::thread::scope(|scope| {
+        let _stops = StopsWhenDropped(&queue);
         for _ in 0..jobs {
-            let (sender, next, taken, stop, work) = (sender.clone(), &next, &taken, &stop, &work);
+            let (sender, queue, work) = (sender.clone(), &queue, &work);
             scope.spawn(move || {
-                let _stops = StopsOnPanic(stop);
-                loop {
-                    let index = next.fetch_add(1, Ordering::Relaxed);
-                    if index >= count {
-                        return;
-                    }
-                    while index >= taken.load(Ordering::Acquire) + ahead_max && !stop.load(Ordering::Relaxed)
-                    {
-                        std::thread::yield_now();
-                    }
-                    if stop.load(Ordering::Relaxed) || sender.send((index, work(index))).is_err() {
+                let _stops = StopsWhenDropped(queue);
+                while let Some(index) = queue.next() {
+                    if sender.send((index, work(index))).is_err() {
                         return;
                     }
                 }
             });
         }
         drop(sender);
-        let _stops = StopsOnPanic(&stop);
         let mut waiting = BTreeMap::new();
         let mut due = 0;
         for (index, result) in receiver {
             waiting.insert(index, result);
             while let Some(result) = waiting.remove(&due) {
-                let flow = match result {
-                    Some(result) => take(due, result),
-                    None => Flow::Stop,
-                };
-                if flow == Flow::Stop {
-                    stop.store(true, Ordering::Relaxed);
+                if result.is_none_or(|result| take(due, result) == Flow::Stop) {
                     return;
                 }
                 due += 1;
-                taken.store(due, Ordering::Release);
+                queue.change(|state| state.taken = due);
             }
         }
     });
 }
 
-/// Stops the other threads if this one panics: they would wait for its result forever.
-struct StopsOnPanic<'a>(&'a AtomicBool);
+/// Hands out the indexes below `count` in order.
+struct Queue {
+    count: u64,
+    /// How far threads may run ahead, so that few results wait for their turn.
+    ahead_max: u64,
+    state: Mutex<State>,
+    changed: Condvar,
+}
 
-impl Drop for StopsOnPanic<'_> {
+#[derive(Default)]
+struct State {
+    next: u64,
+    /// The number of results that the caller has taken.
+    taken: u64,
+    is_stopped: bool,
+}
+
+impl Queue {
+    /// Returns the next index, or `None` if there is no more work. Blocks while that index is too far ahead.
+    fn next(&self) -> Option<u64> {
+        let is_over = |state: &State| state.is_stopped || state.next >= self.count;
+        let must_wait = |state: &mut State| !is_over(state) && state.next - state.taken >= self.ahead_max;
+        let mut state =
+            self.changed.wait_while(self.lock(), must_wait).unwrap_or_else(PoisonError::into_inner);
+        (!is_over(&state)).then(|| {
+            state.next += 1;
+            state.next - 1
+        })
+    }
+
+    fn change(&self, change: impl FnOnce(&mut State)) {
+        change(&mut self.lock());
+        self.changed.notify_all();
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Stops the queue when a thread ends. After a panic, the others would wait for its result forever.
+struct StopsWhenDropped<'a>(&'a Queue);
+
+impl Drop for StopsWhenDropped<'_> {
     fn drop(&mut self) {
-        if std::thread::panicking() {
-            self.0.store(true, Ordering::Relaxed);
-        }
+        self.0.change(|state| state.is_stopped = true);
     }
 }
 
@@ -146,6 +169,28 @@ mod tests {
             });
             assert!(in_taking.is_err());
         }
+    }
+
+    #[test]
+    fn threads_wait_for_a_slow_result_instead_of_running_ahead() {
+        let (started, seen) = mpsc::channel();
+        let seen = Mutex::new(seen);
+        let work = |index: u64| {
+            if index > 0 {
+                started.send(index).unwrap();
+                return Some(0);
+            }
+            let seen = seen.lock().unwrap();
+            let ahead = seen.iter().take(127).count();
+            // The other thread has reached the limit. Give it time to exceed it.
+            Some(ahead + usize::from(seen.recv_timeout(core::time::Duration::from_millis(50)).is_ok()))
+        };
+        let mut results = Vec::new();
+        in_order(1_000, 2, work, |_, ahead| {
+            results.push(ahead);
+            Flow::Continue
+        });
+        assert_eq!((results[0], results.len()), (127, 1_000));
     }
 
     #[test]

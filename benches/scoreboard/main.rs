@@ -12,8 +12,8 @@
 //! | `--bugs B` | `known` (default), `fresh` or `held_out` |
 //! | `--mutation M` | Only this bug |
 //! | `--guided` | Splice half of the runs from earlier ones that reached new protocol states |
-//! | `--stories N` | Shrink what the first N campaigns find (default 3) |
-//! | `--tell` | Print the minimal reproductions too |
+//! | `--shrink N` | Shrink what the first N campaigns find (default 3) |
+//! | `--print` | Print the minimal reproductions too |
 //! | `--jobs N` | Threads (default 1) |
 //!
 //! Sizes are compared with the shortest known reproduction that violates the same property, of these or of the shrunk scenario
@@ -85,7 +85,7 @@ mod scoreboard {
             match option.as_str() {
                 "--campaigns" => settings.campaigns = value(&option, next())?,
                 "--runs" => settings.field.runs = value(&option, next())?,
-                "--stories" => settings.reproductions = value(&option, next())?,
+                "--shrink" | "--stories" => settings.reproductions = value(&option, next())?,
                 "--jobs" => settings.jobs = value(&option, next())?,
                 "--nodes" => settings.field.nodes = Some(value(&option, next())?),
                 "--strategy" => settings.field.strategy = value(&option, next())?,
@@ -98,7 +98,7 @@ mod scoreboard {
                         _ => return Err("--bugs: expected known, fresh or held_out".to_string()),
                     };
                 }
-                "--tell" => settings.prints = true,
+                "--print" | "--tell" => settings.prints = true,
                 "--guided" => settings.field.is_guided = true,
                 // An argument that cargo adds.
                 "--bench" => {}

@@ -2,7 +2,7 @@
 //! committed tables.
 
 use seaworthy::adapter::Mutation;
-use seaworthy::execute::run;
+use seaworthy::execute::Run;
 use seaworthy::fuzz::{Coverage, LIMITS, States, Strategy, draw_by, explored, run_seed, splice};
 use seaworthy::scenario::{Scenario, Seed};
 use sim_core::RandomStream;
@@ -53,8 +53,8 @@ impl Guide {
             return;
         }
         if self.corpus.len() == CORPUS_MAX {
-            let place = self.stream.index(CORPUS_MAX);
-            self.corpus.swap_remove(place);
+            let position = self.stream.index(CORPUS_MAX);
+            self.corpus.swap_remove(position);
         }
         self.corpus.push(scenario.clone());
     }
@@ -89,13 +89,17 @@ impl Field {
             scenario.mutation = Some(mutation.name().to_string());
             scenario = explored(self.strategy, seed, scenario);
             let outcome = if let Some(guide) = &mut guide {
-                let coverage = Coverage::new(scenario.nodes);
-                let (outcome, coverage) =
-                    run(&scenario, seed, LIMITS, coverage).expect("the build has the bug");
+                let mut coverage = Coverage::new(scenario.nodes);
+                let outcome = Run::new(&scenario)
+                    .seed(seed)
+                    .limits(LIMITS)
+                    .observer(&mut coverage)
+                    .run()
+                    .expect("the build has the bug");
                 guide.learn(&scenario, &coverage.states());
                 outcome
             } else {
-                run(&scenario, seed, LIMITS, ()).expect("the build has the bug").0
+                Run::new(&scenario).seed(seed).limits(LIMITS).run().expect("the build has the bug")
             };
             if !outcome.verdict.as_expected() {
                 return Some(Found { run: done, scenario });
@@ -107,8 +111,8 @@ impl Field {
 
 /// Returns a percentile of sorted values, if there are any.
 pub(crate) fn percentile<T: Copy>(sorted: &[T], hundredths: usize) -> Option<T> {
-    let place = (sorted.len() * hundredths).div_ceil(100).max(1) - 1;
-    sorted.get(place).copied()
+    let position = (sorted.len() * hundredths).div_ceil(100).max(1) - 1;
+    sorted.get(position).copied()
 }
 
 /// Returns the value as text, or a dash if there is none.

@@ -6,16 +6,16 @@ mod explore;
 pub(crate) use batch::{Fuzz, Merge, Regress, ReportOptions, Run};
 pub(crate) use explore::Explore;
 
-use crate::chain::Chain;
 use crate::cli::exit::Exit;
 use crate::cli::nodes::NodeArgs;
 use crate::cli::score::ScoreArgs;
 use crate::cli::subject::SubjectArgs;
 use crate::cli::{check_history::CheckHistory, debug::Debug, import::Import, judge::Judge, show::Show};
 use crate::execute::{Unavailable, build};
+use crate::fingerprint::Fingerprint;
 use crate::fuzz::Strategy;
 use crate::scenario::Seed;
-use crate::view::diff::TOLD;
+use crate::view::diff::SHOWN;
 use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
 use core::ops::Range;
 use core::str::FromStr;
@@ -194,8 +194,8 @@ pub(crate) struct Replay {
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
     /// Follow the recorded schedule by nearest match, even if the seed gives the same run
-    #[arg(long, help_heading = "Options for a capsule")]
-    pub(crate) nearly: bool,
+    #[arg(long, alias = "nearly", help_heading = "Options for a capsule")]
+    pub(crate) approximate: bool,
     /// Scenario that failed [default: drawn from the seed, as by `fuzz`]
     #[arg(long, value_name = "FILE", help_heading = "Options for a seed")]
     pub(crate) scenario: Option<PathBuf>,
@@ -207,7 +207,7 @@ pub(crate) struct Replay {
     pub(crate) mutation: Option<String>,
     /// Digest to expect: its 16 digits, or all that the replay line has
     #[arg(long, help_heading = "Options for a seed")]
-    pub(crate) digest: Option<Chain>,
+    pub(crate) digest: Option<Fingerprint>,
     #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto, env = "SEAWORTHY_VIEW", hide_env = true)]
     #[arg(hide_possible_values = true, help_heading = "Options for a seed")]
     pub(crate) view: View,
@@ -307,7 +307,7 @@ pub(crate) struct Diff {
     #[arg(value_name = "B")]
     pub(crate) other: PathBuf,
     /// Number of records to show of each trace, from where they diverge
-    #[arg(long, value_name = "N", default_value_t = TOLD, value_parser = clap::value_parser!(u64).range(1..=2_000))]
+    #[arg(long, value_name = "N", default_value_t = SHOWN, value_parser = clap::value_parser!(u64).range(1..=2_000))]
     pub(crate) records: u64,
     /// Also write the comparison to this file as HTML
     #[arg(long, value_name = "FILE")]

@@ -1,7 +1,7 @@
 //! The report of a campaign as text and JSON. [`junit`] writes the reports for build servers.
 
 use crate::SIM_VERSION;
-use crate::chain::Chain;
+use crate::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use crate::cli::args::{Format, ReportOptions};
 use crate::cli::capsules::{self, Saved};
 use crate::cli::nodes::Nodes;
@@ -10,8 +10,8 @@ use crate::cli::play::print_result;
 use crate::cli::run::{all_as, program};
 use crate::cli::{Exit, Failure, interrupt, junit};
 use crate::execute::{self, Limits, Outcome};
+use crate::fingerprint::Fingerprint;
 use crate::fuzz::{CANARY, LIMITS, States, Strategy, draw_by};
-use crate::ledger::{Campaign, FailedRun, Group, Ledger};
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::violation::{Signature, Violation};
@@ -133,8 +133,8 @@ impl Replayed {
             return false;
         }
         let plain = Scenario { mutation: None, ..self.scenario.clone() };
-        match execute::run(&plain, self.outcome.seed, self.limits, ()) {
-            Ok((outcome, ())) if signature(&outcome) == signature(&self.outcome) => {
+        match execute::Run::new(&plain).seed(self.outcome.seed).limits(self.limits).run() {
+            Ok(outcome) if signature(&outcome) == signature(&self.outcome) => {
                 (self.scenario, self.outcome) = (plain, outcome);
                 true
             }
@@ -225,13 +225,13 @@ impl<'a> Kind<'a> {
 
 /// Reports the results of a campaign.
 pub(crate) fn print_report(
-    ledger: &Ledger,
+    results: &CampaignResults,
     context: &Context<'_>,
     args: &ReportOptions,
     output: &mut Output,
 ) -> Result<Exit, Failure> {
-    let version = ledger.campaign().sim_version;
-    let groups = ledger.groups();
+    let version = results.campaign().sim_version;
+    let groups = results.groups();
     if version != SIM_VERSION && !groups.is_empty() {
         output.info(&format!(
             "these results have sim_version {version}, this program has {SIM_VERSION}: replay failures with the program that \
@@ -239,22 +239,22 @@ pub(crate) fn print_report(
         ));
     }
     if args.format == Format::Text
-        && let Some(first) = ledger.failed().next()
+        && let Some(first) = results.failed().next()
     {
         // Before the failures, which are the last lines on the screen.
-        let tally = ledger.tally();
+        let tally = results.tally();
         if tally.runs > 0 {
             output.info(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
         }
         // A search that stops at a failure leaves out the later runs on purpose.
-        if !matches!(ledger.holes()[..], [(start, _)] if start == first.run + 1) {
-            print_missing(ledger, output);
+        if !matches!(results.holes()[..], [(start, _)] if start == first.run + 1) {
+            print_missing(results, output);
         }
         output.info(&format!("first failure in run {}", first.run + 1));
     }
     let mut failures = Vec::new();
     for group in groups.iter().take(GROUPS_SHOWN) {
-        let mut one = replay(ledger.campaign(), context, group, output)?;
+        let mut one = replay(results.campaign(), context, group, output)?;
         if args.format == Format::Text {
             // Printed first, since shrinking and writing files can fail.
             print_result(&one.text(), true, output)?;
@@ -266,17 +266,17 @@ pub(crate) fn print_report(
         failures.push(one);
     }
     if args.format == Format::Json {
-        let runs = failures.iter().map(|one| one.json(ledger.campaign())).collect();
-        let document = report::document(runs, about(ledger, context, &groups));
+        let runs = failures.iter().map(|one| one.json(results.campaign())).collect();
+        let document = report::document(runs, about(results, context, &groups));
         output.json(&document)?;
     } else {
-        print_totals(ledger, context, &groups, output)?;
+        print_totals(results, context, &groups, output)?;
     }
     if let Some(path) = &args.junit {
-        let replay = replay_command(ledger.campaign(), context);
+        let replay = replay_command(results.campaign(), context);
         let rest: Vec<_> =
             groups.iter().skip(GROUPS_SHOWN).map(|group| Kind::recorded(group, &replay)).collect();
-        junit::write_campaign(path, ledger, failures.iter().chain(&rest), context, output);
+        junit::write_campaign(path, results, failures.iter().chain(&rest), context, output);
     }
     if args.github {
         failures.iter().for_each(|one| output.warn(&junit::annotation(one)));
@@ -315,7 +315,7 @@ fn replay<'a>(
         return Ok(Kind::recorded(group, &replay));
     }
     let (scenario, limits) = scenario_of(campaign, context.strategy, found.seed.0);
-    let (outcome, ()) = execute::run(&scenario, found.seed.0, limits, ())?;
+    let outcome = execute::Run::new(&scenario).seed(found.seed.0).limits(limits).run()?;
     if let Err(divergence) = found.digest.check(&outcome) {
         let mut what = format!("run {} is not reproduced: {divergence}", found.run + 1);
         if let Some(node) = &scenario.implementation {
@@ -334,7 +334,7 @@ fn replay<'a>(
         );
         replay.mutation = None;
     }
-    let line = replay.line(found.seed.0, &Chain::of(&run.outcome));
+    let line = replay.line(found.seed.0, &Fingerprint::of(&run.outcome));
     Ok(Kind { group, replayed: Some(run), line, saved: None })
 }
 
@@ -359,10 +359,10 @@ fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
         if let Some(page) = page {
             output.line(&format!("HTML report: {}", shown(page)))?;
         }
-        if let Some(story) = &capsule.story {
-            output.line(&format!("minimal reproduction: {}", capsules::length(capsule, story)))?;
+        if let Some(reproduction) = &capsule.story {
+            output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
             if path.is_none() {
-                output.raw(story.scenario.to_text().as_bytes())?;
+                output.raw(reproduction.scenario.to_text().as_bytes())?;
             }
         }
     }
@@ -378,19 +378,20 @@ pub(crate) fn ranges(holes: &[(u64, u64)]) -> String {
 }
 
 fn print_totals(
-    ledger: &Ledger,
+    results: &CampaignResults,
     context: &Context<'_>,
     groups: &[Group<'_>],
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let tally = ledger.tally();
+    let tally = results.tally();
     if groups.is_empty() {
-        if !output.quiet && ledger.runs() > 0 {
-            let expect = ledger.campaign().scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect);
+        if !output.quiet && results.runs() > 0 {
+            let expect =
+                results.campaign().scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect);
             let what = all_as(expect);
             let (verdict, runs) = (context.extent.verdict(), counted(tally.runs, "run"));
             let runs =
-                crate::text::escaped(&report::on_node(&runs, ledger.campaign().implementation.as_deref()));
+                crate::text::escaped(&report::on_node(&runs, results.campaign().implementation.as_deref()));
             output.line(&format!("{verdict} {runs}, {} events, {what}", tally.events))?;
             output.line(&tally.text())?;
             if let Some(States { reached, dangerous }) = context.states {
@@ -404,31 +405,31 @@ fn print_totals(
             let rest = groups.len() - GROUPS_SHOWN;
             output.line(&format!("{} of failure not shown", counted(rest, "more kind")))?;
         }
-        let failed = ledger.failed().count();
+        let failed = results.failed().count();
         if failed > 1 {
             output.line(&format!(
                 "{failed} of {} runs failed, in {}",
-                ledger.runs(),
+                results.runs(),
                 counted(groups.len(), "way")
             ))?;
         }
     }
     if groups.is_empty() {
-        print_missing(ledger, output);
+        print_missing(results, output);
     }
     Ok(())
 }
 
 /// Prints which runs have no result, if any.
-fn print_missing(ledger: &Ledger, output: &mut Output) {
-    let holes = ledger.holes();
+fn print_missing(results: &CampaignResults, output: &mut Output) {
+    let holes = results.holes();
     if !holes.is_empty() {
         output.info(&format!("missing runs: {}", ranges(&holes)));
     }
 }
 
-fn about(ledger: &Ledger, context: &Context<'_>, groups: &[Group<'_>]) -> Value {
-    let campaign = ledger.campaign();
+fn about(results: &CampaignResults, context: &Context<'_>, groups: &[Group<'_>]) -> Value {
+    let campaign = results.campaign();
     let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
     let kinds = groups.iter().map(|group| {
         json!({
@@ -443,13 +444,13 @@ fn about(ledger: &Ledger, context: &Context<'_>, groups: &[Group<'_>]) -> Value 
         key: campaign.seeds,
         "strategy": campaign.strategy,
         "implementation": campaign.implementation,
-        "runs_done": ledger.runs(),
-        "failed": ledger.failed().count(),
+        "runs_done": results.runs(),
+        "failed": results.failed().count(),
         "failures": kinds.collect::<Vec<_>>(),
-        "holes": ledger.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
+        "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": context.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
-        "tally": ledger.tally(),
-        "situations": ledger.tally().estimate(),
+        "tally": results.tally(),
+        "situations": results.tally().estimate(),
         "coverage": context.states.map(|states| json!({
             "reached": states.reached.len(),
             "dangerous": states.dangerous.len(),

@@ -1,6 +1,6 @@
 //! Reads, writes and replays capsules.
 
-use crate::capsule::{self, Answer, Capsule, KeepError, Story};
+use crate::capsule::{self, Answer, Capsule, KeepError, MinimalReproduction};
 use crate::cli::args::{Format, Replay};
 use crate::cli::file_kind::{FileKind, mismatch};
 use crate::cli::files::CAPSULE_MAX;
@@ -82,11 +82,12 @@ pub(crate) fn save(
 }
 
 /// Returns the size of a minimal reproduction, compared with the original run.
-pub(crate) fn length(capsule: &Capsule, story: &Story) -> String {
+pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> String {
     let minimal =
-        if story.one_minimal { "1-minimal" } else { "may not be minimal, because the budget ran out" };
-    let [messages, others] = [(story.size.deliveries, "message"), (story.size.externals, "other event")]
-        .map(|(n, what)| counted(n, what));
+        if reproduction.one_minimal { "1-minimal" } else { "may not be minimal, because the budget ran out" };
+    let [messages, others] =
+        [(reproduction.size.deliveries, "message"), (reproduction.size.externals, "other event")]
+            .map(|(n, what)| counted(n, what));
     let before = capsule.size;
     let end = if capsule.violation.property.needs_live_end() { " before the liveness check" } else { "" };
     format!(
@@ -97,11 +98,11 @@ pub(crate) fn length(capsule: &Capsule, story: &Story) -> String {
 
 /// Returns a capsule as JSON, with its whole reproduction if it has no file.
 pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
-    let story = capsule.story.as_ref().map(|story| {
+    let reproduction = capsule.story.as_ref().map(|reproduction| {
         let mut about =
-            json!({ "size": story.size, "replays": story.replays, "one_minimal": story.one_minimal });
+            json!({ "size": reproduction.size, "replays": reproduction.replays, "one_minimal": reproduction.one_minimal });
         if path.is_none() {
-            about["scenario"] = json!(story.scenario);
+            about["scenario"] = json!(reproduction.scenario);
         }
         about
     });
@@ -111,7 +112,7 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
         "implementation": capsule.scenario.implementation,
         "signature": capsule.signature,
         "size": capsule.size,
-        "story": story,
+        "story": reproduction,
     })
 }
 
@@ -188,7 +189,8 @@ pub(crate) const fn word(answer: &Answer) -> &'static str {
 pub(crate) fn replay(path: &Path, args: &Replay, output: &mut Output) -> Result<Exit, Failure> {
     let capsule = read(path, &Nodes::new(&args.node, output)?)?;
     let unknown = |error: Unavailable| Failure::file(path, error);
-    let replayed = if args.nearly { capsule.replay_nearly() } else { capsule.replay() }.map_err(unknown)?;
+    let replayed =
+        if args.approximate { capsule.replay_nearly() } else { capsule.replay() }.map_err(unknown)?;
     let (what, exit) = explained(&replayed.answer, &capsule);
     if args.format == Format::Json {
         let document = json!({
@@ -206,8 +208,8 @@ pub(crate) fn replay(path: &Path, args: &Replay, output: &mut Output) -> Result<
         output.line(&format!("{title}  seed {}  t={}", capsule.seed, violation.at))?;
         output.line(&crate::report::finding(violation).join("\n"))?;
         output.line(&what)?;
-        if let Some(story) = &capsule.story {
-            output.info(&format!("minimal reproduction: {}", length(&capsule, story)));
+        if let Some(reproduction) = &capsule.story {
+            output.info(&format!("minimal reproduction: {}", length(&capsule, reproduction)));
         }
     }
     Ok(exit)

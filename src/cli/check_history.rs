@@ -197,8 +197,8 @@ fn notes(history: &History, model: &Model, checked: &Checked) -> Vec<String> {
 
 /// Returns the value of a read that is a violation by itself, because no call tried to write it to that key.
 fn unwritten<'h>(history: &'h History, explanation: &Explanation) -> Option<&'h Value> {
-    let [OperationId(place)] = explanation.operations.as_slice() else { return None };
-    let Operation { key, outcome: Outcome::Read(Some(value)), .. } = &history.operations()[*place] else {
+    let [OperationId(index)] = explanation.operations.as_slice() else { return None };
+    let Operation { key, outcome: Outcome::Read(Some(value)), .. } = &history.operations()[*index] else {
         return None;
     };
     let writes = |operation: &Operation| match &operation.action {

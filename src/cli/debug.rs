@@ -4,7 +4,7 @@ use crate::capsule;
 use crate::cli::output::{Output, labelled, shown};
 use crate::cli::subject::{Subject, SubjectArgs};
 use crate::cli::{Exit, Failure, output_paths, text_file};
-use crate::debug::{COMMANDS, Debugger, Paper, Reply, STEPS};
+use crate::debug::{COMMANDS, Debugger, Renderer, Reply, STEPS};
 use clap::Args;
 use rustyline::completion::Completer;
 use rustyline::error::ReadlineError;
@@ -36,9 +36,9 @@ const LINE_MAX: u64 = 1 << 17;
 
 pub(crate) fn debug(args: &Debug, output: &mut Output) -> Result<Exit, Failure> {
     let Subject { scenario, seed, limits, replay, .. } = args.run.open_to_change(&args.file, output)?;
-    let paper = Paper { width: output.width, color: output.color, ascii: output.ascii };
+    let renderer = Renderer { width: output.width, color: output.color, ascii: output.ascii };
     let debugger =
-        Debugger::new(scenario, seed, limits, paper).map_err(|error| Failure::file(&args.file, error))?;
+        Debugger::new(scenario, seed, limits, renderer).map_err(|error| Failure::file(&args.file, error))?;
     output.lines(&debugger.greeting())?;
     let mut session = Session { debugger, file: replay.scenario.as_ref().unwrap_or(&args.file), output };
     if io::stdin().is_terminal() && io::stdout().is_terminal() {

@@ -31,11 +31,13 @@ pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failu
         Vec::from_iter(violation.map(|violation| format!("{}.", escaped(&violation.headline()))));
     heading.extend(scenario.implementation.iter().map(|node| format!("Recorded with {}.", escaped(node))));
     heading.push(match shrunk {
-        Some((capsule, story)) => format!("The minimal reproduction has {}:", length(capsule, story)),
+        Some((capsule, reproduction)) => {
+            format!("The minimal reproduction has {}:", length(capsule, reproduction))
+        }
         None => format!("The run of {} with seed {}:", escaped(&scenario.name), Seed(seed)),
     });
     print_result(&heading.join("\n"), violation.is_some(), output)?;
-    output.lines(&kept.records().story(violation))?;
+    output.lines(&kept.records().narrative(violation))?;
     if capsule.as_ref().is_some_and(|capsule| violation.is_none_or(|found| !capsule.is_same_failure(found))) {
         let message = "this is no longer the failure of the capsule; `replay` shows what changed";
         return Err(Failure::new(Exit::NotReproduced, message));

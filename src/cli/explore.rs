@@ -1,6 +1,5 @@
 //! `seaworthy explore`: tries every order of the next events, and says what that shows.
 
-use crate::chain::Chain;
 use crate::cli::args::{Explore, Format};
 use crate::cli::limits::grouped;
 use crate::cli::output::{Output, counted, shown};
@@ -10,6 +9,7 @@ use crate::cli::{Exit, Failure};
 use crate::execute::explore::{
     Bounds, Course, Ending, Exploration, Finding, Spread, Start, Variation, search,
 };
+use crate::fingerprint::Fingerprint;
 use crate::parallel::{Flow, in_order};
 use crate::report::{self, Replay};
 use crate::scenario::{Scenario, Seed};
@@ -145,7 +145,7 @@ fn save<'a>(
     Ok(Saved {
         finding,
         path: written.is_ok().then_some(path),
-        replay: replay.line(outcome.seed, &Chain::of(outcome)),
+        replay: replay.line(outcome.seed, &Fingerprint::of(outcome)),
     })
 }
 

@@ -1,7 +1,6 @@
 //! `seaworthy fuzz`: runs random scenarios, or one scenario with many seeds, until a run fails.
 
-use crate::campaign::{Flow, in_order};
-use crate::chain::Chain;
+use crate::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults, Chunk, Found};
 use crate::cli::args::Fuzz;
 use crate::cli::campaign::{self, Context, Extent, scenario_of};
 use crate::cli::nodes::Nodes;
@@ -10,8 +9,9 @@ use crate::cli::progress::{Progress, Watch, rate};
 use crate::cli::results::{self, ResultsFile};
 use crate::cli::{Exit, Failure, files, interrupt, junit};
 use crate::execute::{self, Unavailable, build};
+use crate::fingerprint::Fingerprint;
 use crate::fuzz::{CANARY, CANARY_RUNS, Coverage, States, Strategy, Tally, canary, has_canary, run_seed};
-use crate::ledger::{CHUNK, CHUNKS_MAX, Campaign, Chunk, Found, Ledger};
+use crate::parallel::{Flow, in_order};
 use crate::scenario::{End, Seed};
 use core::time::Duration;
 use sim_core::Span;
@@ -41,8 +41,8 @@ pub(crate) fn find_canary(
         let what = format!("{CANARY_RUNS} runs did not find the injected bug {CANARY}");
         return Err(Failure::new(Exit::Internal, format!("the search does not work: {what}")));
     };
-    let place = if campaign.implementation.is_some() { " of the built-in node" } else { "" };
-    output.info(&format!("canary: injected bug {CANARY}{place} found in run {run}"));
+    let position = if campaign.implementation.is_some() { " of the built-in node" } else { "" };
+    output.info(&format!("canary: injected bug {CANARY}{position} found in run {run}"));
     Ok(Some(run))
 }
 
@@ -65,21 +65,21 @@ impl Plan<'_> {
     }
 
     /// Returns the ledger with the planned number of runs of this command, and the chunks that are missing there.
-    fn todo(&self, ledger: &Ledger) -> (Ledger, Todo) {
+    fn todo(&self, results: &CampaignResults) -> (CampaignResults, Todo) {
         // An earlier command may have had another bound.
-        let wanted = ledger.with_bound(self.bound);
+        let wanted = results.with_bound(self.bound);
         let todo = Todo::of(&wanted, self.args.shard_index, self.args.shard_count);
         (wanted, todo)
     }
 
     /// Returns how far the campaign came with a command that ran `chunks` chunks.
-    fn extent(&self, ledger: &Ledger, chunks: u64) -> Extent {
-        let left = self.todo(ledger).1.count;
+    fn extent(&self, results: &CampaignResults, chunks: u64) -> Extent {
+        let left = self.todo(results).1.count;
         if left > 0 && interrupt::is_requested() {
             return Extent::Interrupted;
         }
         // A campaign with failures has its verdict, even if an earlier command found them.
-        let failed = ledger.failed().count() as u64;
+        let failed = results.failed().count() as u64;
         if chunks > 0 || failed >= self.args.max_fail || (failed > 0 && left == 0) {
             return Extent::Complete;
         }
@@ -103,13 +103,13 @@ impl Plan<'_> {
         let Some(node) = &self.campaign.implementation else { return Ok(()) };
         for seed in (0..self.bound.unwrap_or(u64::MAX).min(RUNS_TWICE)).map(|run| self.seed_of(run)) {
             let (scenario, limits) = scenario_of(&self.campaign, self.args.strategy, seed);
-            let run = || execute::run(&scenario, seed, limits, ()).map(|(outcome, ())| outcome);
+            let run = || execute::Run::new(&scenario).seed(seed).limits(limits).run();
             let first = run()?;
             // A failure is replayed anyway, before it is reported.
             if !first.verdict.as_expected() || interrupt::is_requested() {
                 break;
             }
-            if let Err(divergence) = Chain::of(&first).check(&run()?) {
+            if let Err(divergence) = Fingerprint::of(&first).check(&run()?) {
                 let what =
                     format!("{node} is not deterministic: seed {} gives two different runs", Seed(seed));
                 return Err(Failure::new(
@@ -133,12 +133,13 @@ impl Plan<'_> {
             let seed = self.seed_of(run);
             let (scenario, limits) = scenario_of(&self.campaign, self.args.strategy, seed);
             let outcome = if self.args.coverage {
-                let (outcome, coverage) =
-                    execute::run(&scenario, seed, limits, Coverage::new(scenario.nodes))?;
+                let mut coverage = Coverage::new(scenario.nodes);
+                let outcome =
+                    execute::Run::new(&scenario).seed(seed).limits(limits).observer(&mut coverage).run()?;
                 states.add(&coverage.states());
                 outcome
             } else {
-                execute::run(&scenario, seed, limits, ())?.0
+                execute::Run::new(&scenario).seed(seed).limits(limits).run()?
             };
             runs += 1;
             if outcome.verdict.as_expected() {
@@ -152,7 +153,7 @@ impl Plan<'_> {
                 property: violation.map(|violation| violation.property),
                 signature: violation.map(crate::violation::Violation::signature),
                 record: violation.map_or(outcome.records, |violation| violation.record),
-                digest: Chain::of(&outcome),
+                digest: Fingerprint::of(&outcome),
             });
         }
         Ok((Chunk { number, runs, tally, failed }, states))
@@ -172,18 +173,18 @@ struct Clock<'a> {
     signal: OnceLock<Duration>,
     /// Set once the results of further runs would be dropped.
     is_done: AtomicBool,
-    /// The number of places in [`Todo`] up to the last one that has begun.
+    /// The number of positions in [`Todo`] up to the last one that has begun.
     begun: Mutex<u64>,
 }
 
 impl Clock<'_> {
-    /// Returns whether the chunk at `place` may begin. It must if a later one has: results after a gap are never read.
-    fn may_begin(&self, place: u64) -> bool {
+    /// Returns whether the chunk at `position` may begin. It must if a later one has: results after a gap are never read.
+    fn may_begin(&self, position: u64) -> bool {
         let mut begun = self.begun.lock().expect("no thread panics with this lock");
         if !interrupt::is_requested() && self.bound.is_none_or(|bound| self.watch.elapsed() < bound) {
-            *begun = (place + 1).max(*begun);
+            *begun = (position + 1).max(*begun);
         }
-        place < *begun
+        position < *begun
     }
 
     /// Returns whether the chunks in progress must end now.
@@ -210,22 +211,22 @@ struct Todo {
 }
 
 impl Todo {
-    fn of(ledger: &Ledger, shard: u64, shards: u64) -> Self {
-        let begun = ledger.chunks().next_back().map_or(0, |chunk| chunk.number + 1);
+    fn of(results: &CampaignResults, shard: u64, shards: u64) -> Self {
+        let begun = results.chunks().next_back().map_or(0, |chunk| chunk.number + 1);
         let next = begun + (shards + shard - begun % shards) % shards;
         let own = (0..begun).filter(|chunk| chunk % shards == shard);
-        let missing: Vec<u64> = own.filter(|chunk| !ledger.has(*chunk)).collect();
-        let end = ledger.bound().map(|bound| bound.div_ceil(CHUNK));
+        let missing: Vec<u64> = own.filter(|chunk| !results.has(*chunk)).collect();
+        let end = results.bound().map(|bound| bound.div_ceil(CHUNK));
         let later = end.unwrap_or(CHUNKS_MAX).saturating_sub(next).div_ceil(shards);
         let count = missing.len() as u64 + later;
         Self { missing, next, every: shards, count }
     }
 
-    fn chunk(&self, place: u64) -> u64 {
+    fn chunk(&self, position: u64) -> u64 {
         let missing = self.missing.len() as u64;
-        match usize::try_from(place).ok().and_then(|place| self.missing.get(place)) {
+        match usize::try_from(position).ok().and_then(|position| self.missing.get(position)) {
             Some(chunk) => *chunk,
-            None => self.next + (place - missing) * self.every,
+            None => self.next + (position - missing) * self.every,
         }
     }
 }
@@ -276,17 +277,17 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     let mut campaign = Campaign::new(seeds, args.strategy.to_string(), scenario, args.mutation.clone());
     campaign.implementation = implementation;
     build::mutation(&scenario_of(&campaign, args.strategy, seed).0)?;
-    let mut ledger = match &mut file {
+    let mut results = match &mut file {
         Some(file) => {
             campaign.build = results::build();
             file.begin(begun, campaign.clone(), bound, output)?
         }
-        None => Ledger::new(campaign.clone(), bound),
+        None => CampaignResults::new(campaign.clone(), bound),
     };
     let plan = Plan { args, campaign, seed, bound };
     let which = if args.seeds.is_some() { "seeds" } else { "seed" };
     output.info(&format!("fuzz  {which} {}", plan.campaign.seeds));
-    let first = ledger.runs();
+    let first = results.runs();
     if first > 0 {
         output.info(&format!("resuming after {}", counted(first, "run")));
     }
@@ -306,13 +307,13 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
         begun: Mutex::new(0),
     };
     let mut states = States::default();
-    let done = run_chunks(&plan, &mut ledger, &mut file, &clock, &mut states, output)?;
-    let written = done.written.and_then(|()| file.map_or(Ok(()), |file| file.finish(&ledger)));
+    let done = run_chunks(&plan, &mut results, &mut file, &clock, &mut states, output)?;
+    let written = done.written.and_then(|()| file.map_or(Ok(()), |file| file.finish(&results)));
     let extent = match &written {
         Err(_) => {
             Extent::Incomplete("the results could not be written, so the campaign ended early".to_string())
         }
-        Ok(()) => plan.extent(&ledger, done.chunks),
+        Ok(()) => plan.extent(&results, done.chunks),
     };
     if let Err(failure) = written {
         output.not_written(failure);
@@ -328,9 +329,9 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     };
     // Before the report: a failure is the last thing on the screen.
     if done.chunks > 0 {
-        output.info(&rate(ledger.runs() - first, watch.elapsed()));
+        output.info(&rate(results.runs() - first, watch.elapsed()));
     }
-    let result = campaign::print_report(&ledger, &context, &args.report, output);
+    let result = campaign::print_report(&results, &context, &args.report, output);
     if matches!(extent, Extent::Interrupted) && args.results.is_some() {
         output.info("interrupted; run the same command again to resume");
     }
@@ -348,7 +349,7 @@ struct Done {
 /// Runs the remaining chunks. Fails if this build does not have the injected bug.
 fn run_chunks(
     plan: &Plan<'_>,
-    ledger: &mut Ledger,
+    results: &mut CampaignResults,
     file: &mut Option<ResultsFile>,
     clock: &Clock<'_>,
     states: &mut States,
@@ -356,17 +357,17 @@ fn run_chunks(
 ) -> Result<Done, Unavailable> {
     let args = plan.args;
     let mut done = Done { chunks: 0, written: Ok(()) };
-    let mut failed = ledger.failed().count() as u64;
+    let mut failed = results.failed().count() as u64;
     if failed >= args.max_fail {
         return Ok(done);
     }
-    let (wanted, todo) = plan.todo(ledger);
-    let work = |place: u64| {
-        let chunk = todo.chunk(place);
-        clock.may_begin(place).then(|| plan.chunk(chunk, wanted.length(chunk), clock))
+    let (wanted, todo) = plan.todo(results);
+    let work = |position: u64| {
+        let chunk = todo.chunk(position);
+        clock.may_begin(position).then(|| plan.chunk(chunk, wanted.length(chunk), clock))
     };
     let mut progress = Progress::new(plan.bound.map(|bound| bound / args.shard_count), output);
-    let (mut runs, mut unknown, mut was_cut) = (ledger.runs(), None, false);
+    let (mut runs, mut unknown, mut was_cut) = (results.runs(), None, false);
     in_order(todo.count, args.jobs.count(), work, |_, result| {
         let (chunk, reached) = match result {
             Ok(done) => done,
@@ -382,15 +383,15 @@ fn run_chunks(
         states.add(&reached);
         done.chunks += 1;
         // This may replace a chunk that an earlier command did not finish.
-        let (runs_before, failed_before) = ledger.made(chunk.number);
+        let (runs_before, failed_before) = results.made(chunk.number);
         runs = runs - runs_before + chunk.runs.max(runs_before);
         failed = failed - failed_before + (chunk.failed.len() as u64).max(failed_before);
         progress.at(runs, failed, clock.watch);
         was_cut |= chunk.runs < wanted.length(chunk.number);
         // Cannot fail: the ledger does not have this chunk, or another part of it.
-        let _ = ledger.add(chunk.clone());
+        let _ = results.add(chunk.clone());
         if let Some(file) = file {
-            done.written = file.add(&chunk, ledger);
+            done.written = file.add(&chunk, results);
         }
         // An interrupted campaign is no pass, and a failure after the gap would end it too early when it is resumed.
         let is_interrupted = was_cut && interrupt::is_requested();

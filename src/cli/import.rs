@@ -3,8 +3,8 @@
 use crate::cli::output::{Output, counted, source_name};
 use crate::cli::text_file::open_lines;
 use crate::cli::{Exit, Failure};
-use crate::foreign::import::Imported;
-use crate::foreign::{self, Events};
+use crate::external::import::Imported;
+use crate::external::{self, Events};
 use crate::text::escaped;
 use clap::Args;
 use std::io::{BufWriter, Write};
@@ -28,7 +28,8 @@ pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure
     let bad = |error: &dyn core::fmt::Display| Failure::new(Exit::BadInput, format!("{path}: {error}"));
     let source = open_lines(&args.log).map_err(|error| bad(&error))?;
     let name = args.log.file_name().map_or_else(|| path.clone(), |name| name.to_string_lossy().into_owned());
-    let imported = foreign::import::read(source, &name, args.test.as_deref()).map_err(|error| bad(&error))?;
+    let imported =
+        external::import::read(source, &name, args.test.as_deref()).map_err(|error| bad(&error))?;
     let events = &imported.events;
     match &args.out {
         None => {
@@ -43,7 +44,7 @@ pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure
         }
     }
     // Violations are left to `judge`: here only the leaders are printed.
-    let judged = foreign::judge(events, ()).map_err(|error| bad(&error.message))?;
+    let judged = external::judge(events, ()).map_err(|error| bad(&error.message))?;
     let (count, nodes) = (counted(events.list.len(), "event"), counted(events.header.count(), "node"));
     output.info(&format!("{count} from {nodes}: {}", judged.reigns.story(&events.header)));
     if let Some(text) = unknown(&imported) {

@@ -4,7 +4,7 @@ use crate::cli::args::{Format, View};
 use crate::cli::output::{Output, counted, source_name};
 use crate::cli::text_file::open_lines;
 use crate::cli::{Exit, Failure};
-use crate::foreign::{self, Cause, Checked, EventReader, Header, How, Judged, inert_name};
+use crate::external::{self, Cause, Checked, EventReader, Header, How, Judged, inert_name};
 use crate::record::{MessageFacts, Note, Record};
 use crate::text::escaped;
 use crate::view::{Heading, table};
@@ -77,7 +77,7 @@ pub(crate) fn judge(args: &Judge, output: &mut Output) -> Result<Exit, Failure> 
     let trace = match &args.trace {
         Some(path) => {
             let about = json!({ "scenario": { "name": name }, "seed": "none", "nodes": header.nodes });
-            let header = trace::Header::of::<crate::adapter::Member>(header.count(), about);
+            let header = trace::Header::of::<crate::adapter::AnyProcess>(header.count(), about);
             Some(TraceWriter::new(BufWriter::new(File::create(path).map_err(file)?), &header))
         }
         None => None,
@@ -87,7 +87,7 @@ pub(crate) fn judge(args: &Judge, output: &mut Output) -> Result<Exit, Failure> 
     let mut recorder = Recorder { kept: draws.then(VecDeque::new), violation: &violation, trace };
     let broke = |record| violation.set(violation.get().or(Some(record)));
     let judged =
-        foreign::judge_while_reading(&mut reader, &mut recorder, broke).map_err(|error| bad(&error))?;
+        external::judge_while_reading(&mut reader, &mut recorder, broke).map_err(|error| bad(&error))?;
     let exit = match (judged.violations.is_empty(), judged.says_anything()) {
         (false, _) => Exit::Violation,
         (true, false) => Exit::Undecided,
@@ -185,7 +185,7 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
     }
     if shows_numbers && !header.counts_nodes() {
         let names =
-            header.nodes.iter().enumerate().map(|(place, name)| format!("{place} {}", inert_name(name)));
+            header.nodes.iter().enumerate().map(|(index, name)| format!("{index} {}", inert_name(name)));
         lines.push(format!("  nodes: {}", names.collect::<Vec<_>>().join(", ")));
     }
     lines.push(format!("  leaders: {}", judged.reigns.story(header)));

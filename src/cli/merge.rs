@@ -1,5 +1,6 @@
 //! `seaworthy merge`: merges the results of a sharded campaign.
 
+use crate::campaign_results::CampaignResults;
 use crate::capsule;
 use crate::cli::args::Merge;
 use crate::cli::campaign::{self, Context, Extent};
@@ -9,7 +10,6 @@ use crate::cli::output::{Output, shown};
 use crate::cli::{Exit, Failure, files, junit, results};
 use crate::execute::{adapt_written, build};
 use crate::fuzz::Strategy;
-use crate::ledger::Ledger;
 use crate::scenario::Scenario;
 
 /// Whether a campaign's scenario is that of a file, as it stands or fitted to the campaign's node.
@@ -29,17 +29,17 @@ pub(crate) fn merge(args: &Merge, output: &mut Output) -> Result<Exit, Failure> 
 }
 
 fn merge_files(args: &Merge, output: &mut Output) -> Result<Exit, Failure> {
-    let mut merged: Option<Ledger> = None;
+    let mut merged: Option<CampaignResults> = None;
     for path in &args.files {
-        let ledger = results::read(path, output)?;
+        let results = results::read(path, output)?;
         let Some(merged) = &mut merged else {
-            merged = Some(ledger);
+            merged = Some(results);
             continue;
         };
-        if merged.campaign().is_of_another_build(ledger.campaign()) {
+        if merged.campaign().is_of_another_build(results.campaign()) {
             output.warn(&format!("{}: another build of this program wrote these results", shown(path)));
         }
-        merged.merge(ledger).map_err(|error| Failure::file(path, error))?;
+        merged.merge(results).map_err(|error| Failure::file(path, error))?;
     }
     let Some(merged) = merged else {
         return Err(Failure::new(Exit::NothingSelected, "no results to merge"));

@@ -145,7 +145,7 @@ impl Nodes {
         if mutation.is_some() {
             scenario.mutation = None;
         }
-        // A reproduction on this node runs to the letter: shrinking may have added steps that the node ignores.
+        // A reproduction on this node runs strictly: shrinking may have added steps that the node ignores.
         if scenario.expect != Expect::Pass && matches!(&own, Ok(Some(own)) if own.declaration() == node) {
             scenario.implementation = node.label_in_files();
         } else if let Some(reason) = skip_reason(scenario, node) {

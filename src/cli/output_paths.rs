@@ -125,12 +125,12 @@ pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failur
             junit::begin(path, package)?;
         }
     }
-    for (place, (option, path)) in outputs.iter().enumerate() {
+    for (index, (option, path)) in outputs.iter().enumerate() {
         if let Some(input) = inputs.iter().find(|input| is_same(input, path)) {
             let what = format!("{option} must not name an input of the command: {}", shown(input));
             return Err(Failure::new(Exit::Usage, what));
         }
-        if let Some((other, _)) = outputs[..place].iter().find(|(_, other)| is_same(other, path)) {
+        if let Some((other, _)) = outputs[..index].iter().find(|(_, other)| is_same(other, path)) {
             let what = format!("{other} and {option} must not name the same file: {}", shown(path));
             return Err(Failure::new(Exit::Usage, what));
         }

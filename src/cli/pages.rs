@@ -5,9 +5,9 @@ use crate::cli::Failure;
 use crate::cli::nodes::connection;
 use crate::cli::play::record;
 use crate::cli::run::program;
+use crate::cluster_state::DiskState;
 use crate::execute::Unavailable;
 use crate::execute::build::disks::beginnings;
-use crate::mirror::DurableMirror;
 use crate::report::{self, Likelihood, quoted};
 use crate::scenario::Scenario;
 use crate::view::{About, Records};
@@ -54,11 +54,11 @@ fn scenario(header: &Header) -> Option<Scenario> {
 }
 
 /// Returns the initial disks of a traced run, if the trace holds its scenario.
-pub(crate) fn disks(header: &Header) -> Vec<(ProcessId, DurableMirror)> {
+pub(crate) fn disks(header: &Header) -> Vec<(ProcessId, DiskState)> {
     scenario(header).map(|scenario| disks_of(&scenario, header)).unwrap_or_default()
 }
 
-fn disks_of(scenario: &Scenario, header: &Header) -> Vec<(ProcessId, DurableMirror)> {
+fn disks_of(scenario: &Scenario, header: &Header) -> Vec<(ProcessId, DiskState)> {
     beginnings(scenario).filter(|(node, _)| node.0 < header.processes).collect()
 }
 
@@ -78,7 +78,7 @@ pub(crate) fn next_to(path: &Path, capsule: &Capsule) -> Result<Option<PathBuf>,
     let page_path = path.with_extension("html");
     let bad = |error: &dyn core::fmt::Display| Failure::file(&page_path, error);
     let (shown, size) = match &capsule.story {
-        Some(story) => (&story.scenario, story.size),
+        Some(reproduction) => (&reproduction.scenario, reproduction.size),
         None => (&capsule.scenario, capsule.size),
     };
     if size.events() > EVENTS_MAX || page_path == path {

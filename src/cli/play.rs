@@ -1,11 +1,11 @@
 //! A single run with its trace, HTML report, table and verdict.
 
-use crate::chain::Chain;
 use crate::cli::args::{Format, View};
 use crate::cli::output::Output;
 use crate::cli::{Failure, pages};
 use crate::execute::build::disks::beginnings;
 use crate::execute::{self, Limits, Outcome, Unavailable};
+use crate::fingerprint::Fingerprint;
 use crate::record::{MessageFacts, Note, Record};
 use crate::report::{self, Likelihood, Replay};
 use crate::scenario::{Scenario, Seed};
@@ -54,7 +54,8 @@ pub(crate) fn keeper(scenario: &Scenario) -> Keeper {
 
 /// Runs a scenario and keeps its records.
 pub(crate) fn record(scenario: &Scenario, seed: u64, limits: Limits) -> Result<(Outcome, Kept), Unavailable> {
-    let (outcome, keeper) = execute::run(scenario, seed, limits, keeper(scenario))?;
+    let mut keeper = keeper(scenario);
+    let outcome = execute::Run::new(scenario).seed(seed).limits(limits).observer(&mut keeper).run()?;
     Ok((outcome, keeper.finish()))
 }
 
@@ -131,15 +132,19 @@ impl Play<'_> {
         let trace = match self.trace {
             Some(path) => {
                 let about = json!({ "scenario": self.scenario, "seed": Seed(self.seed).to_string() });
-                let header = Header::of::<crate::adapter::Member>(self.scenario.nodes, about);
+                let header = Header::of::<crate::adapter::AnyProcess>(self.scenario.nodes, about);
                 Some(TraceWriter::new(BufWriter::new(File::create(path).map_err(file)?), &header))
             }
             None => None,
         };
         let draws = self.view != View::None && self.format == Format::Text;
         let keeps = draws || self.html.is_some();
-        let recorder = Recorder { keeper: keeps.then(|| keeper(self.scenario)), trace };
-        let (outcome, mut recorder) = execute::run(self.scenario, self.seed, self.limits, recorder)?;
+        let mut recorder = Recorder { keeper: keeps.then(|| keeper(self.scenario)), trace };
+        let outcome = execute::Run::new(self.scenario)
+            .seed(self.seed)
+            .limits(self.limits)
+            .observer(&mut recorder)
+            .run()?;
         let kept = recorder.keeper.unwrap_or_else(|| keeper(self.scenario)).finish();
         let likelihood = match self.html.or(self.trace) {
             Some(_) => Likelihood::of(self.scenario, &outcome, self.limits)?,
@@ -151,8 +156,8 @@ impl Play<'_> {
                 "violations": outcome.violations,
                 "replay": self.line(&outcome),
             });
-            if let Some(inevitable) = &likelihood.point_of_no_return {
-                about["inevitable"] = json!(inevitable);
+            if let Some(point) = &likelihood.point_of_no_return {
+                about["inevitable"] = json!(point);
             }
             if !likelihood.curve.is_empty() {
                 about["likelihood"] = json!(likelihood.curve);
@@ -180,7 +185,7 @@ impl Play<'_> {
 
     /// Returns the command that replays the run.
     pub(crate) fn line(&self, outcome: &Outcome) -> String {
-        self.replay.line(outcome.seed, &Chain::of(outcome))
+        self.replay.line(outcome.seed, &Fingerprint::of(outcome))
     }
 
     fn draw(&self, outcome: &Outcome, records: Records<'_>, output: &mut Output) -> Result<(), Failure> {

@@ -1,6 +1,5 @@
 //! `seaworthy replay`: replays a seed exactly.
 
-use crate::chain::Chain;
 use crate::cli::args::{Format, Replay as Args, SeedOrCapsule};
 use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, shown};
@@ -9,6 +8,7 @@ use crate::cli::run::announce;
 use crate::cli::subject::Subject;
 use crate::cli::{Exit, Failure, capsules};
 use crate::execute::Outcome;
+use crate::fingerprint::Fingerprint;
 use crate::report;
 use crate::scenario::{Scenario, Seed};
 use serde_json::json;
@@ -30,7 +30,7 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
             return capsules::replay(path, args, output);
         }
     };
-    if args.nearly {
+    if args.approximate {
         return Err(Failure::new(Exit::Usage, "--nearly needs a capsule: a seed has no recorded schedule"));
     }
     let nodes = Nodes::new(&args.node, output)?;
@@ -65,7 +65,7 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
     if args.format == Format::Json {
         let line = play.line(&outcome);
         let run = report::run_json(&scenario, &outcome, &line);
-        let same = args.digest.as_ref().map(|chain| chain.check(&outcome).is_ok());
+        let same = args.digest.as_ref().map(|fingerprint| fingerprint.check(&outcome).is_ok());
         output.json(&report::document(vec![run], json!({ "digest_matches": same })))?;
     }
     compare(args.digest.as_ref(), &outcome, output)
@@ -73,13 +73,14 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
 
 /// Returns the exit code of a run, or an error if it does not have the expected digest.
 pub(crate) fn compare(
-    chain: Option<&Chain>,
+    fingerprint: Option<&Fingerprint>,
     outcome: &Outcome,
     output: &mut Output,
 ) -> Result<Exit, Failure> {
-    match chain.map(|chain| chain.check(outcome)) {
+    match fingerprint.map(|fingerprint| fingerprint.check(outcome)) {
         Some(Err(divergence)) => {
-            let expected = chain.map(|chain| format!("{:016x}", chain.digest)).unwrap_or_default();
+            let expected =
+                fingerprint.map(|fingerprint| format!("{:016x}", fingerprint.digest)).unwrap_or_default();
             let (found, records) = (format!("{:016x}", outcome.digest), outcome.records);
             let what = [
                 format!("not reproduced: the digest is {found} after {records} records, expected {expected}"),

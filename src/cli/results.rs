@@ -1,9 +1,9 @@
 //! The results file of a campaign: chunks, appended in order. If the program is killed, it loses the chunks in progress and the
 //! finished ones that wait for them.
 
+use crate::campaign_results::{Campaign, CampaignResults, Chunk, Reader};
 use crate::cli::output::{Output, shown};
 use crate::cli::{Failure, text_file};
-use crate::ledger::{Campaign, Chunk, Ledger, Reader};
 use core::fmt::Display;
 use fs4::{FileExt, TryLockError};
 use same_file::Handle;
@@ -27,7 +27,7 @@ pub(crate) fn build() -> Option<String> {
 }
 
 /// Reads a results file.
-pub(crate) fn read(path: &Path, output: &mut Output) -> Result<Ledger, Failure> {
+pub(crate) fn read(path: &Path, output: &mut Output) -> Result<CampaignResults, Failure> {
     let source = text_file::open_lines(path).map_err(|error| Failure::file(path, error))?;
     let (reader, _) = read_lines(path, source, true)?;
     if let Some(line) = reader.restart() {
@@ -86,7 +86,7 @@ pub(crate) struct ResultsFile {
 
 impl ResultsFile {
     /// Opens or creates a results file, locks it, and returns the results that it holds.
-    pub(crate) fn open(path: &Path, output: &mut Output) -> Result<(Self, Option<Ledger>), Failure> {
+    pub(crate) fn open(path: &Path, output: &mut Output) -> Result<(Self, Option<CampaignResults>), Failure> {
         let is_stream = path.metadata().is_ok_and(|there| !there.is_file() && !there.is_dir());
         let file = OpenOptions::new().read(!is_stream).append(true).create(true).open(path);
         let file = file.map_err(|error| Failure::file(path, error))?;
@@ -116,13 +116,13 @@ impl ResultsFile {
     /// another name.
     pub(crate) fn begin(
         &mut self,
-        begun: Option<Ledger>,
+        begun: Option<CampaignResults>,
         campaign: Campaign,
         bound: Option<u64>,
         output: &mut Output,
-    ) -> Result<Ledger, Failure> {
-        let ledger = match begun {
-            None => Ledger::new(campaign, bound),
+    ) -> Result<CampaignResults, Failure> {
+        let results = match begun {
+            None => CampaignResults::new(campaign, bound),
             Some(begun) => {
                 let there = begun.campaign();
                 let is_of_another_build = campaign.is_of_another_build(there);
@@ -142,17 +142,17 @@ impl ResultsFile {
                         shown(&self.path),
                         shown(&kept)
                     ));
-                    Ledger::new(campaign, bound)
+                    CampaignResults::new(campaign, bound)
                 } else {
-                    let mut ledger = begun;
-                    ledger.extend(bound);
-                    ledger
+                    let mut results = begun;
+                    results.extend(bound);
+                    results
                 }
             }
         };
-        let first = if self.whole == 0 { ledger.head() } else { ledger.bound_line() };
+        let first = if self.whole == 0 { results.head() } else { results.bound_line() };
         self.cut().and_then(|()| self.write(&first)).map_err(|error| self.failure(error))?;
-        Ok(ledger)
+        Ok(results)
     }
 
     /// Renames the file, and opens a new one in its place.
@@ -187,14 +187,14 @@ impl ResultsFile {
         Failure::file(&self.path, why)
     }
 
-    /// Appends a chunk, which is in `ledger` already.
-    pub(crate) fn add(&mut self, chunk: &Chunk, ledger: &Ledger) -> Result<(), Failure> {
+    /// Appends a chunk, which is in `results` already.
+    pub(crate) fn add(&mut self, chunk: &Chunk, results: &CampaignResults) -> Result<(), Failure> {
         self.write(&chunk.line()).map_err(|error| self.failure(error))?;
-        self.restore(ledger)
+        self.restore(results)
     }
 
     /// Writes the file again if it was deleted while the campaign ran.
-    fn restore(&mut self, ledger: &Ledger) -> Result<(), Failure> {
+    fn restore(&mut self, results: &CampaignResults) -> Result<(), Failure> {
         if self.is_stream {
             return Ok(());
         }
@@ -205,16 +205,16 @@ impl ResultsFile {
                 let file = OpenOptions::new().read(true).append(true).create_new(true).open(&self.path);
                 self.file = lock(&self.path, file.map_err(|error| self.failure(error))?)?;
                 let write = |text: String| self.write(&text).map_err(|error| self.failure(error));
-                write(ledger.head())?;
-                ledger.chunks().try_for_each(|chunk| write(chunk.line()))
+                write(results.head())?;
+                results.chunks().try_for_each(|chunk| write(chunk.line()))
             }
             Err(error) => Err(self.failure(error)),
         }
     }
 
     /// Syncs the file to disk.
-    pub(crate) fn finish(mut self, ledger: &Ledger) -> Result<(), Failure> {
-        self.restore(ledger)?;
+    pub(crate) fn finish(mut self, results: &CampaignResults) -> Result<(), Failure> {
+        self.restore(results)?;
         match self.file.as_file().sync_all() {
             // Pipes and devices cannot be synced.
             Err(error) if error.kind() != ErrorKind::InvalidInput => Err(self.failure(error)),

@@ -1,7 +1,5 @@
 //! `seaworthy run`: runs scenario files with one seed or many.
 
-use crate::campaign::{Flow, in_order};
-use crate::chain::Chain;
 use crate::cli::args::{Format, Run, View};
 use crate::cli::file_kind::FileKind;
 use crate::cli::junit::{self, Package, Properties};
@@ -11,7 +9,9 @@ use crate::cli::play::{Play, print_result};
 use crate::cli::progress::Watch;
 use crate::cli::subject::{Subject, seed_in};
 use crate::cli::{Exit, Failure, capsules, files};
-use crate::execute::{self, Limits, Outcome, Verdict, resolved};
+use crate::execute::{self, Outcome, Verdict, resolved};
+use crate::fingerprint::Fingerprint;
+use crate::parallel::{Flow, in_order};
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::text::escaped;
@@ -202,7 +202,7 @@ fn sweep(
     let count = seeds.end - seeds.start;
     let work = |index: u64| {
         let seed = seeds.start + index;
-        Some(execute::run(scenario, seed, Limits::of(scenario), ()).map(|(outcome, ())| outcome))
+        Some(execute::Run::new(scenario).seed(seed).run())
     };
     let (mut failed, mut digest, mut problem) = (0u64, Digest::new(), None);
     // Violations by property, in order of appearance.
@@ -229,7 +229,7 @@ fn sweep(
                 if failed > SHOWN_MAX {
                     return Flow::Continue;
                 }
-                let line = replay.line(outcome.seed, &Chain::of(&outcome));
+                let line = replay.line(outcome.seed, &Fingerprint::of(&outcome));
                 if args.format == Format::Json {
                     results.documents.push(report::run_json(scenario, &outcome, &line));
                     Ok(())

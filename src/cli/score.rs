@@ -192,8 +192,8 @@ fn add_contenders(
     check_count(card.contenders.len() + nodes.len() * (1 + args.with.len()))?;
     // All options are checked before the first run.
     let mut planned = Vec::new();
-    for (place, node) in nodes.iter().map(Implementation::declaration).enumerate() {
-        let name = args.label.as_deref().filter(|_| place == 0).unwrap_or_else(|| node.name());
+    for (position, node) in nodes.iter().map(Implementation::declaration).enumerate() {
+        let name = args.label.as_deref().filter(|_| position == 0).unwrap_or_else(|| node.name());
         for variant in [&Variant::default()].into_iter().chain(&args.with) {
             let with = variant.to_string();
             let trials: Result<Vec<Trial>, String> =

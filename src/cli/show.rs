@@ -11,7 +11,7 @@ use crate::cli::output::Output;
 use crate::cli::play::{KEPT_MAX, Play, focus, print_table};
 use crate::cli::subject::{Subject, SubjectArgs, seed_in};
 use crate::cli::{Exit, Failure, pages};
-use crate::mirror::Mirror;
+use crate::cluster_state::ClusterState;
 use crate::view::{About, ChromeWriter, Heading, Keeper, state_of};
 use clap::{Args, ValueEnum};
 use core::ops::RangeInclusive;
@@ -276,7 +276,7 @@ fn chrome(trace: &mut TraceReader, window: Option<Window>, output: &mut Output) 
 /// Writes the state of every node after the last record of the window.
 fn state(trace: &mut TraceReader, window: Option<Window>, output: &mut Output) -> Result<(), Failure> {
     let last = window.as_ref().map_or(u64::MAX, |window| *window.end());
-    let mut nodes = Mirror::new(trace.header.processes);
+    let mut nodes = ClusterState::new(trace.header.processes);
     for (node, disk) in pages::disks(&trace.header) {
         nodes.begin_with(node, disk);
     }

@@ -33,43 +33,48 @@ pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure
             _ => {}
         }
         let why = "the run does not fail in this build (see `replay`), ";
-        find_story(&mut capsule, why, args, output)?;
+        find_reproduction(&mut capsule, why, args, output)?;
         // If the capsule came from a pipe, there is no file to update.
         let written = if path.is_file() { replace(path, &capsule.to_json()) } else { Ok(()) };
         if path.is_file() && written.is_ok() {
             write_page(path, &capsule, output);
         }
-        print_story(&capsule, args, output)?;
+        print_reproduction(&capsule, args, output)?;
         return written.map(|()| Exit::Clean);
     }
     let unknown = |error: Unavailable| Failure::file(path, error);
-    let (outcome, ()) = execute::run(&scenario, seed, limits, ()).map_err(unknown)?;
+    let outcome = execute::Run::new(&scenario).seed(seed).limits(limits).run().map_err(unknown)?;
     let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
         return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
     };
-    find_story(&mut capsule, "", args, output)?;
-    print_story(&capsule, args, output)?;
+    find_reproduction(&mut capsule, "", args, output)?;
+    print_reproduction(&capsule, args, output)?;
     Ok(Exit::Clean)
 }
 
 /// Shrinks a capsule. `why` is a further reason for a failure to shrink.
-fn find_story(capsule: &mut Capsule, why: &str, args: &Shrink, output: &mut Output) -> Result<(), Failure> {
+fn find_reproduction(
+    capsule: &mut Capsule,
+    why: &str,
+    args: &Shrink,
+    output: &mut Output,
+) -> Result<(), Failure> {
     output.info("shrinking; this may take some seconds");
     let found = capsule.shrink().map_err(|error| Failure::file(&args.file, error))?;
-    let Some(story) = capsule.story.as_ref().filter(|_| found) else {
+    let Some(reproduction) = capsule.story.as_ref().filter(|_| found) else {
         let message = format!(
             "could not shrink: {why}no shorter scenario reproduces the failure, or the budget ran out"
         );
         return Err(Failure::new(Exit::NotReproduced, format!("{}: {message}", shown(&args.file))));
     };
-    output.info(&format!("{}: {}", capsule.violation.property, length(capsule, story)));
-    output.info(&format!("shrunk in {}", counted(story.replays, "run")));
+    output.info(&format!("{}: {}", capsule.violation.property, length(capsule, reproduction)));
+    output.info(&format!("shrunk in {}", counted(reproduction.replays, "run")));
     Ok(())
 }
 
 /// Writes the minimal reproduction to the file of `--save`, or prints it if there is none or it cannot be written.
-fn print_story(capsule: &Capsule, args: &Shrink, output: &mut Output) -> Result<(), Failure> {
-    let text = capsule.story.as_ref().map(|story| story.scenario.to_text()).unwrap_or_default();
+fn print_reproduction(capsule: &Capsule, args: &Shrink, output: &mut Output) -> Result<(), Failure> {
+    let text = capsule.story.as_ref().map(|reproduction| reproduction.scenario.to_text()).unwrap_or_default();
     let Some(path) = &args.save else { return Ok(output.raw(printable(&text).as_bytes())?) };
     if let Err(failure) = replace(path, &text) {
         output.raw(printable(&text).as_bytes())?;

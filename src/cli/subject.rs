@@ -1,7 +1,6 @@
 //! The run that a command works on: a scenario, a capsule, or a seed as a replay line has it.
 
 use crate::capsule::Capsule;
-use crate::chain::Chain;
 use crate::cli::args::injected_bug;
 use crate::cli::files::{self, CAPSULE_MAX};
 use crate::cli::nodes::{NodeArgs, Nodes, connection};
@@ -9,6 +8,7 @@ use crate::cli::output::Output;
 use crate::cli::run::program;
 use crate::cli::{Exit, Failure, capsules, replay};
 use crate::execute::{self, Limits, adapt};
+use crate::fingerprint::Fingerprint;
 use crate::fuzz::{self, Strategy};
 use crate::report::Replay;
 use crate::scenario::{Expect, Scenario, Seed};
@@ -33,7 +33,7 @@ pub(crate) struct SubjectArgs {
     strategy: Option<Strategy>,
     /// Digest that the run must have, from its replay line
     #[arg(long)]
-    digest: Option<Chain>,
+    digest: Option<Fingerprint>,
     /// Take the original run of a capsule, not its minimal reproduction (`shrink` always does)
     #[arg(long)]
     pub(crate) whole: bool,
@@ -114,7 +114,8 @@ impl SubjectArgs {
             subject.scenario.mutation = mutation.cloned();
         }
         if self.digest.is_some() {
-            let (outcome, ()) = execute::run(&subject.scenario, subject.seed, subject.limits, ())?;
+            let outcome =
+                execute::Run::new(&subject.scenario).seed(subject.seed).limits(subject.limits).run()?;
             replay::compare(self.digest.as_ref(), &outcome, output)?;
         }
         Ok(subject)
@@ -178,7 +179,7 @@ impl Subject {
     /// Returns the minimal reproduction of a capsule; its original run if it has none, or if `whole` is set.
     pub(crate) fn of_capsule(path: &Path, capsule: Capsule, whole: bool) -> Self {
         let scenario = match &capsule.story {
-            Some(story) if !whole => story.scenario.clone(),
+            Some(reproduction) if !whole => reproduction.scenario.clone(),
             _ => Scenario { seed: capsule.seed, ..capsule.scenario.clone() },
         };
         let (file, node) = (Some(path.to_path_buf()), connection().to_vec());

@@ -136,7 +136,7 @@ impl Text {
         match result {
             DecoderResult::Malformed(..) if self.replaces => self.text.push('\u{fffd}'),
             DecoderResult::Malformed(length, behind) => {
-                let first = read.checked_sub(usize::from(length + behind)).map(|place| bytes[place]);
+                let first = read.checked_sub(usize::from(length + behind)).map(|index| bytes[index]);
                 self.wrong = Some(self.malformed(first, is_last));
             }
             DecoderResult::InputEmpty | DecoderResult::OutputFull => {}

@@ -46,7 +46,7 @@ impl Recording {
     /// Returns the message that a record is about.
     #[must_use]
     pub fn message(&self, record: u64) -> Option<MessageId> {
-        message_of(&self.lines()[self.place_of(record)?].1)
+        message_of(&self.lines()[self.index_of(record)?].1)
     }
 
     /// Returns the event that delivers or drops a message, or `None` if the message is in flight when the run ends.
@@ -188,7 +188,7 @@ impl Recording {
     fn without_impossible(&self, left_out: &mut Vec<SkippedStep>) -> Option<Vec<Step>> {
         let violation = self.outcome.violation().filter(|found| found.property == Property::Expectation)?;
         let under = self.active_steps.last().filter(|under| under.ended.is_none() && !under.is_ending)?;
-        let mut told = None;
+        let mut skipped = None;
         let steps = edit::at(&self.scenario.steps, &under.place, &mut |step| {
             // Keep steps that check the cluster: the branch must pass the same checks.
             let is_asked =
@@ -198,10 +198,10 @@ impl Recording {
             }
             let step = serde_json::to_string(step).unwrap_or_default();
             let why = violation.what.split_once(": ").map_or(&*violation.what, |(_, why)| why).to_string();
-            told = Some(SkippedStep { at: violation.at, step, why });
+            skipped = Some(SkippedStep { at: violation.at, step, why });
             Vec::new()
         })?;
-        left_out.push(told?);
+        left_out.push(skipped?);
         Some(steps)
     }
 
@@ -210,8 +210,8 @@ impl Recording {
     pub fn parting(&self, other: &Self) -> Option<FirstDifference> {
         // Marks of steps are not events of the cluster.
         let happened = |recording: &Self| {
-            let is_said = |place: &usize| matches!(recording.lines()[*place].1, Record::Marked { .. });
-            (0..recording.lines().len()).filter(|place| !is_said(place)).collect::<Vec<_>>()
+            let is_said = |index: &usize| matches!(recording.lines()[*index].1, Record::Marked { .. });
+            (0..recording.lines().len()).filter(|index| !is_said(index)).collect::<Vec<_>>()
         };
         let (ones, others) = (happened(self), happened(other));
         let is_same = |(one, two): &(&usize, &usize)| {
@@ -222,10 +222,10 @@ impl Recording {
         if common == ones.len() && common == others.len() {
             return None;
         }
-        let event = |recording: &Self, places: &[usize]| {
-            places.get(common).map_or_else(
+        let event = |recording: &Self, indexes: &[usize]| {
+            indexes.get(common).map_or_else(
                 || recording.last(),
-                |place| recording.event_of(recording.lines()[*place].0.number),
+                |index| recording.event_of(recording.lines()[*index].0.number),
             )
         };
         Some(FirstDifference { one: event(self, &ones), other: event(other, &others) })
@@ -245,7 +245,7 @@ impl Recording {
 
 /// Returns whether all steps are done and the liveness check has begun.
 fn is_over(under: &ActiveStep) -> bool {
-    under.is_ending || under.place.first().is_some_and(|place| place == "end")
+    under.is_ending || under.place.first().is_some_and(|index| index == "end")
 }
 
 /// Returns the message that a record is about.

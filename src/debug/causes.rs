@@ -29,7 +29,7 @@ impl Recording {
         let is_order = |record: &Record| is_order(record) || matches!(record, Record::Released { .. });
         let begin = match records.iter().map(|(_, record)| record).find(|record| !is_order(record))? {
             record @ (Record::Delivered { .. } | Record::Dropped { .. }) => {
-                let sent = message_of(record)?.as_sent();
+                let sent = message_of(record)?.original();
                 last(&|record| matches!(record, Record::Sent { id, .. } if *id == sent))
             }
             Record::TimerFired { process, timer } => last(

@@ -12,7 +12,7 @@ use crate::text::escaped;
 use crate::view::state_of;
 use core::str::FromStr;
 use seaworthy_checker::diagnostics::nearest;
-use sim_core::{MessageId, ProcessId, Span, What};
+use sim_core::{EventKind, MessageId, ProcessId, Span};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
@@ -34,11 +34,6 @@ const BREAKPOINTS_MAX: usize = 50;
 type Answer = Result<String, String>;
 
 impl Debugger {
-    #[doc(hidden)]
-    pub fn obey(&mut self, line: &str) -> Reply {
-        self.execute(line)
-    }
-
     /// Executes a command line.
     pub fn execute(&mut self, line: &str) -> Reply {
         let line = line.trim();
@@ -176,7 +171,7 @@ impl Debugger {
             ("node", [node]) => inspector.node(*node, world),
             ("disk", [node]) => inspector.disk(*node, world),
             ("link", [from, to]) => inspector.link(*from, *to, world),
-            ("timers", _) => inspector.queue(world, count, |what| matches!(what, What::Timer { .. })),
+            ("timers", _) => inspector.queue(world, count, |what| matches!(what, EventKind::Timer { .. })),
             _ => inspector.queue(world, count, |_| true),
         })
     }
@@ -195,7 +190,7 @@ impl Debugger {
             Place::Record(record) => record,
             Place::Time(at) => recording.record_at(at),
         };
-        if recording.place_of(record).is_none() && record > 0 {
+        if recording.index_of(record).is_none() && record > 0 {
             let recording = recording.around(record);
             for breakpoint in &mut self.breakpoints {
                 breakpoint.moments.insert(now, recording.moments_of(&breakpoint.predicate));
@@ -345,10 +340,10 @@ impl Debugger {
     }
 
     fn delete_breakpoint(&mut self, rest: &str) -> Answer {
-        let place = self.breakpoints.iter().position(|breakpoint| breakpoint.number.to_string() == rest);
-        let place =
-            place.ok_or_else(|| expected("the number of a breakpoint (`breaks` lists them)", rest))?;
-        let breakpoint = self.breakpoints.remove(place);
+        let index = self.breakpoints.iter().position(|breakpoint| breakpoint.number.to_string() == rest);
+        let index =
+            index.ok_or_else(|| expected("the number of a breakpoint (`breaks` lists them)", rest))?;
+        let breakpoint = self.breakpoints.remove(index);
         Ok(format!("deleted: {}\n", breakpoint.text))
     }
 

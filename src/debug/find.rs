@@ -1,7 +1,7 @@
 //! Finds the nearest event of a kind, forwards or backwards.
 
 use super::recording::Recording;
-use crate::execute::{Looking, Sight, run_looked_at};
+use crate::execute::{Inspection, Inspector, Run};
 use crate::record::{Note, Record};
 use crate::scenario::Predicate;
 use sim_core::{Fault, ProcessId};
@@ -75,9 +75,9 @@ impl Recording {
     pub fn moments_of(&self, predicate: &Predicate) -> Vec<usize> {
         let mut moments = Vec::new();
         let (mut event, mut held) = (0, false);
-        let look = |sight: &Sight<'_>| {
-            if sight.asking.sim.records() >= self.seen(event) {
-                let holds = sight.asking.holds(predicate);
+        let look = |inspection: &Inspection<'_>| {
+            if inspection.asking.sim.records() >= self.seen(event) {
+                let holds = inspection.asking.holds(predicate);
                 if holds && !held {
                     moments.push(event);
                 }
@@ -86,8 +86,12 @@ impl Recording {
             }
             (event < self.count()).then(|| self.seen(event))
         };
-        let looking = Looking::after(self.seen(0), look);
-        run_looked_at(&self.scenario, self.seed, self.limits, (), looking)
+        let inspector = Inspector::after(self.seen(0), look);
+        Run::new(&self.scenario)
+            .seed(self.seed)
+            .limits(self.limits)
+            .inspector(inspector)
+            .run()
             .expect("the same scenario ran before");
         moments
     }

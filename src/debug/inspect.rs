@@ -6,7 +6,7 @@ use super::snapshots::World;
 use crate::adapter::{LOG, SNAPSHOT, TAIL};
 use crate::record::{MessageFacts, Record};
 use crate::view::{configuration, timer_name};
-use sim_core::{Coming, LinkQuality, MessageId, ProcessId, VirtualTime, What, When};
+use sim_core::{Due, EventKind, LinkQuality, MessageId, PendingEvent, ProcessId, VirtualTime};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
@@ -35,7 +35,7 @@ impl Inspector<'_> {
     pub(super) fn node(self, node: ProcessId, world: &World) -> String {
         let picture = self.recording.picture(self.event);
         let node_state = &picture.mirror.nodes[node.index()];
-        let last = |log: &crate::mirror::LogMirror| {
+        let last = |log: &crate::cluster_state::LogState| {
             format!("last index {} (term {}), starts after {}", log.last_index(), log.last_term(), log.base())
         };
         let vote = |vote: Option<ProcessId>| vote.map_or_else(|| "none".to_string(), |vote| vote.to_string());
@@ -89,7 +89,7 @@ impl Inspector<'_> {
                 () if is_durable => "on disk",
                 () => "in memory",
             };
-            let command = crate::text::escaped(&self.recording.teller.command(cell.command));
+            let command = crate::text::escaped(&self.recording.narrator.command(cell.command));
             rows.push(vec![
                 (PLAIN, index.to_string()),
                 (PLAIN, cell.term.to_string()),
@@ -141,20 +141,21 @@ impl Inspector<'_> {
         self,
         world: &World,
         count: usize,
-        is_wanted: impl Fn(&What<MessageFacts>) -> bool,
+        is_wanted: impl Fn(&EventKind<MessageFacts>) -> bool,
     ) -> String {
-        let coming: Vec<_> = world.coming().into_iter().filter(|coming| is_wanted(&coming.what)).collect();
+        let coming: Vec<_> =
+            world.pending_events().into_iter().filter(|coming| is_wanted(&coming.what)).collect();
         if coming.is_empty() {
             return "  nothing pending\n".to_string();
         }
         let title = |text: &str| (DIM, text.to_string());
         let mut rows = vec![vec![title("when"), title("sent"), title("event"), title("later")]];
         let fates = self.fates();
-        for Coming { when, what } in coming.iter().take(count) {
+        for PendingEvent { when, what } in coming.iter().take(count) {
             let when = match when {
-                When::At(at) => format!("+{}", at.since(world.now())),
-                When::Released => "held".to_string(),
-                When::Resumed => "paused".to_string(),
+                Due::At(at) => format!("+{}", at.since(world.now())),
+                Due::Released => "held".to_string(),
+                Due::Resumed => "paused".to_string(),
             };
             let (sent, what, becomes) = self.describe(what, &fates);
             let style = if becomes.starts_with("dropped") { WRONG } else { DIM };
@@ -186,17 +187,17 @@ impl Inspector<'_> {
     /// Returns the record that sent it, its description, and its later fate.
     fn describe(
         self,
-        what: &What<MessageFacts>,
+        what: &EventKind<MessageFacts>,
         fates: &BTreeMap<MessageId, (u64, bool)>,
     ) -> (String, String, String) {
         let name = |process: &ProcessId| self.recording.name(*process);
         let plain = |text: String| (String::new(), text, String::new());
         match what {
-            What::Message { id, facts } => {
-                let message = crate::text::escaped(&self.recording.teller.message(facts));
+            EventKind::Message { id, facts } => {
+                let message = crate::text::escaped(&self.recording.narrator.message(facts));
                 let before = &self.recording.lines()[..self.recording.end(self.event)];
                 let sent = before.iter().rev().find(
-                    |(_, record)| matches!(record, Record::Sent { id: sent, .. } if *sent == id.as_sent()),
+                    |(_, record)| matches!(record, Record::Sent { id: sent, .. } if *sent == id.original()),
                 );
                 let becomes = match fates.get(id) {
                     Some((record, true)) => format!("delivered #{record}"),
@@ -206,14 +207,14 @@ impl Inspector<'_> {
                 let sent = sent.map_or_else(String::new, |(stamp, _)| format!("#{}", stamp.number));
                 (sent, format!("{}→{} {message}", name(&id.from), name(&id.to)), becomes)
             }
-            What::Timer { process, timer } => plain(format!("{} {}", name(process), timer_name(*timer))),
-            What::Sync { process, write } => {
+            EventKind::Timer { process, timer } => plain(format!("{} {}", name(process), timer_name(*timer))),
+            EventKind::Sync { process, write } => {
                 plain(format!("{} write {} becomes durable", name(process), write.0))
             }
-            What::News { process, write } => {
+            EventKind::News { process, write } => {
                 plain(format!("{} learns that write {} is durable", name(process), write.0))
             }
-            What::Request { process } => plain(format!("{} receives a request", name(process))),
+            EventKind::Request { process } => plain(format!("{} receives a request", name(process))),
         }
     }
 
@@ -229,7 +230,7 @@ impl Inspector<'_> {
             let _ = writeln!(out, "  {one}→{other} {state}; {}", quality(&world.quality(from, to)));
         }
         let links = [(from, to), (to, from)];
-        let is_on_it = |what: &What<MessageFacts>| matches!(what, What::Message { id, .. } if links.contains(&(id.from, id.to)));
+        let is_on_it = |what: &EventKind<MessageFacts>| matches!(what, EventKind::Message { id, .. } if links.contains(&(id.from, id.to)));
         out + &self.queue(world, 20, is_on_it)
     }
 }

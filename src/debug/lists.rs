@@ -37,14 +37,14 @@ impl Inspector<'_> {
             () => PLAIN,
         };
         let (number, at) = (format!("#{}", head.number), head.at.to_string());
-        let told = self.renderer.spelled(escaped(&self.recording.told(event).join("; ")));
+        let described = self.renderer.spelled(escaped(&self.recording.describe(event).join("; ")));
         // An ellipsis takes three columns in ASCII.
         let room = if self.renderer.ascii { room - 2 } else { room };
         vec![
             (style, (if is_here { "►" } else { "" }).to_string()),
             (DIM, number),
             (DIM, at),
-            (style, shortened(&told, room)),
+            (style, shortened(&described, room)),
         ]
     }
 
@@ -72,9 +72,9 @@ impl Inspector<'_> {
         let (end, count) = (self.recording.end(self.event), self.recording.records(self.event).len());
         let side = self.recording.side("");
         let rows = words(&side, end - count..end);
-        let rows = rows
-            .iter()
-            .map(|told| vec![(DIM, format!("#{}", told.stamp.number)), (PLAIN, escaped(&told.text))]);
+        let rows = rows.iter().map(|described| {
+            vec![(DIM, format!("#{}", described.stamp.number)), (PLAIN, escaped(&described.text))]
+        });
         self.renderer.columns(&rows.collect::<Vec<_>>())
     }
 

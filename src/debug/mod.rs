@@ -21,19 +21,12 @@ mod snapshots;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use crate::compat::in_debug::*;
 pub use branch::{Branch, FirstDifference};
-// The names of the first release.
-#[doc(hidden)]
-pub use branch::FirstDifference as Parting;
-#[doc(hidden)]
-pub use find::Direction as Way;
 pub use find::{Direction, Goal};
 pub use help::{COMMANDS, STEPS};
 pub use recording::{NodeStates, RECORDS_MAX, Recording};
-#[doc(hidden)]
-pub use recording::{NodeStates as Picture, Recording as Tape};
-#[doc(hidden)]
-pub use render::Renderer as Paper;
 pub use render::Renderer;
 
 use crate::execute::{Limits, Unavailable};

@@ -1,12 +1,12 @@
 //! A recorded run, divided into events, with the state of all nodes after each event.
 
+use crate::cluster_state::ClusterState;
 use crate::execute::build::disks::beginnings;
-use crate::execute::{Limits, Looking, Outcome, Sight, Unavailable, run_looked_at};
-use crate::mirror::Mirror;
+use crate::execute::{Inspection, Inspector, Limits, Outcome, Run, Unavailable};
 use crate::record::Record;
 use crate::scenario::Scenario;
 use crate::view::diff::Side;
-use crate::view::{Cluster, Keeper, Kept, Records, Teller, tells_itself};
+use crate::view::{Cluster, Keeper, Kept, Narrator, Records, needs_no_caption};
 use crate::violation::Violation;
 use core::ops::RangeInclusive;
 use sim_core::{ProcessId, Stamp, VirtualTime};
@@ -86,7 +86,7 @@ struct Event {
 #[derive(Clone, Debug)]
 pub struct NodeStates {
     /// The state of each node, in memory and on disk.
-    pub mirror: Mirror,
+    pub mirror: ClusterState,
     /// The role of each node, and which nodes it can reach.
     pub(crate) cluster: Cluster,
 }
@@ -112,7 +112,7 @@ pub struct Recording {
     pub(super) active_steps: Vec<ActiveStep>,
     frames: Vec<NodeStates>,
     frame_length: usize,
-    pub(super) teller: Teller,
+    pub(super) narrator: Narrator,
 }
 
 /// Collects the ends of events and the steps they belong to.
@@ -124,22 +124,24 @@ struct Course {
 }
 
 impl Course {
-    fn see(&mut self, sight: &Sight<'_>) -> u64 {
-        let sim = sight.asking.sim;
+    fn see(&mut self, inspection: &Inspection<'_>) -> u64 {
+        let sim = inspection.asking.sim;
         let is_same = |under: &ActiveStep| {
-            under.place == sight.place && under.began == sight.began && under.is_ending == sight.is_ending
+            under.place == inspection.place
+                && under.began == inspection.began
+                && under.is_ending == inspection.is_ending
         };
         if !self.active_steps.last().is_some_and(is_same) {
-            let place = sight.place.to_vec();
+            let place = inspection.place.to_vec();
             self.active_steps.push(ActiveStep {
                 place,
-                began: sight.began,
+                began: inspection.began,
                 ended: None,
-                is_ending: sight.is_ending,
+                is_ending: inspection.is_ending,
             });
         }
         let under = self.active_steps.len() - 1;
-        if sight.is_done {
+        if inspection.is_done {
             self.active_steps[under].ended = Some(sim.now());
         }
         let end = usize::try_from(sim.records()).unwrap_or(usize::MAX);
@@ -147,7 +149,7 @@ impl Course {
         while self.events.front().is_some_and(|event| event.seen <= *kept.start()) && self.events.len() > 1 {
             self.events.pop_front();
         }
-        let (at, is_done) = (sim.now(), sight.is_done);
+        let (at, is_done) = (sim.now(), inspection.is_done);
         match self.events.back_mut() {
             Some(last) if last.end == end => last.is_done |= (last.under, last.at) == (under, at) && is_done,
             Some(last) if last.seen >= *kept.end() => {}
@@ -177,14 +179,15 @@ impl Recording {
     ) -> Result<Self, Unavailable> {
         let mut keeper = part.keeper(&scenario, most);
         let mut course = Course { part, most, events: VecDeque::new(), active_steps: Vec::new() };
-        let looking = Looking::after(0, |sight| Some(course.see(sight)));
-        let outcome = run_looked_at(&scenario, seed, limits, &mut keeper, looking)?;
+        let inspector = Inspector::after(0, |inspection| Some(course.see(inspection)));
+        let outcome =
+            Run::new(&scenario).seed(seed).limits(limits).observer(&mut keeper).inspector(inspector).run()?;
         let kept = keeper.finish();
         let Course { mut events, active_steps, .. } = course;
         let dropped = usize::try_from(kept.past.last().number).unwrap_or(usize::MAX);
         events.iter_mut().for_each(|event| event.end = event.end.saturating_sub(dropped));
         let events = whole(events.into(), &kept.lines);
-        let teller = Teller::of_records(kept.records(), false);
+        let narrator = Narrator::of_records(kept.records(), false);
         let (mirror, cluster) = kept.past.nodes();
         let mut picture = NodeStates { mirror, cluster };
         let frame_length = FRAME_LENGTH.max(kept.lines.len().div_ceil(FRAMES_MAX));
@@ -193,7 +196,18 @@ impl Recording {
             picture.take(chunk);
             frames.push(picture.clone());
         }
-        Ok(Self { scenario, seed, limits, outcome, kept, events, active_steps, frames, frame_length, teller })
+        Ok(Self {
+            scenario,
+            seed,
+            limits,
+            outcome,
+            kept,
+            events,
+            active_steps,
+            frames,
+            frame_length,
+            narrator,
+        })
     }
 
     /// Runs the scenario again and keeps the records around this one.
@@ -210,15 +224,19 @@ impl Recording {
             return dropped.number + kept.partition_point(|(stamp, _)| stamp.at <= at) as u64;
         }
         let mut found = 0;
-        let look = |sight: &Sight<'_>| {
-            let sim = sight.asking.sim;
+        let look = |inspection: &Inspection<'_>| {
+            let sim = inspection.asking.sim;
             if sim.now() > at {
                 return None;
             }
             found = sim.records();
             Some(found + 1)
         };
-        run_looked_at(&self.scenario, self.seed, self.limits, (), Looking::after(0, look))
+        Run::new(&self.scenario)
+            .seed(self.seed)
+            .limits(self.limits)
+            .inspector(Inspector::after(0, look))
+            .run()
             .expect("the same scenario ran before");
         found
     }
@@ -251,8 +269,8 @@ impl Recording {
         dropped + 1..=dropped + self.lines().len() as u64
     }
 
-    /// Returns the place of a record among those that are kept.
-    pub(super) fn place_of(&self, record: u64) -> Option<usize> {
+    /// Returns the index of a record among those that are kept.
+    pub(super) fn index_of(&self, record: u64) -> Option<usize> {
         let range = self.range();
         range.contains(&record).then(|| usize::try_from(record - range.start()).ok())?
     }
@@ -330,7 +348,7 @@ impl Recording {
     pub fn violations(&self, event: usize) -> impl Iterator<Item = &Violation> {
         // A violation may come after the last record, if a step failed.
         let is_kept = |record: u64| {
-            self.place_of(record).is_some() || (record > self.outcome.records) && self.is_end_kept()
+            self.index_of(record).is_some() || (record > self.outcome.records) && self.is_end_kept()
         };
         let is_here = move |record: u64| is_kept(record) && self.event_of(record) == event;
         self.outcome.violations.iter().filter(move |violation| is_here(violation.record))
@@ -354,7 +372,7 @@ impl Recording {
 /// Returns whether a record is an order whose effect follows in the next records.
 pub(super) fn is_order(record: &Record) -> bool {
     match record {
-        Record::Marked { text } => tells_itself(text),
+        Record::Marked { text } => needs_no_caption(text),
         Record::Injected { .. } => true,
         _ => false,
     }

@@ -95,7 +95,7 @@ impl Renderer {
 /// Returns the state of a node as cells.
 fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
     let (mirror, mark) = (&picture.mirror.nodes[node.index()], picture.cluster.mark(node));
-    let last = |log: &crate::mirror::LogMirror| format!("{}/{}", log.last_index(), log.last_term());
+    let last = |log: &crate::cluster_state::LogState| format!("{}/{}", log.last_index(), log.last_term());
     let is_up = !matches!(mark.standing, Standing::Absent | Standing::Down);
     let alive = |text: String| if is_up { text } else { "-".to_string() };
     let vote = mirror.vote.map_or_else(|| "-".to_string(), |vote| vote.to_string());
@@ -173,10 +173,10 @@ impl Renderer {
         let which = format!("event {} of {}{name}", event + 1, recording.count());
         let gap = self.width.saturating_sub(width(&place) + width(&which)).max(2);
         let mut out = format!("{}{:gap$}{}\n", self.ink(BOLD, &place), "", self.ink(DIM, &which));
-        out.push_str(&self.lines(0, PLAIN, &recording.told(event)));
+        out.push_str(&self.lines(0, PLAIN, &recording.describe(event)));
         for violation in recording.violations(event) {
-            let told = format!("✗ {}: {}", violation.property, violation.first_line());
-            out.push_str(&self.lines(0, WRONG, &[told]));
+            let sentences = format!("✗ {}: {}", violation.property, violation.first_line());
+            out.push_str(&self.lines(0, WRONG, &[sentences]));
         }
         let before = event.checked_sub(1).map(|before| recording.picture(before));
         out.push_str(&self.nodes(&recording.picture(event), before.as_ref(), false));
@@ -190,18 +190,18 @@ const SENTENCES_MAX: usize = 12;
 impl Recording {
     /// Describes an event in sentences.
     #[must_use]
-    pub fn told(&self, event: usize) -> Vec<String> {
-        let mut told = self.teller.tell(self.records(event));
+    pub fn describe(&self, event: usize) -> Vec<String> {
+        let mut sentences = self.narrator.describe(self.records(event));
         if event == 0 && *self.range().start() == 1 {
-            told.insert(0, "the nodes start".to_string());
-        } else if told.is_empty() {
-            told.push("no visible change".to_string());
+            sentences.insert(0, "the nodes start".to_string());
+        } else if sentences.is_empty() {
+            sentences.push("no visible change".to_string());
         }
-        let more = told.len().saturating_sub(SENTENCES_MAX);
+        let more = sentences.len().saturating_sub(SENTENCES_MAX);
         if more > 0 {
-            told.truncate(SENTENCES_MAX);
-            told.push(format!("… {more} more: `records`"));
+            sentences.truncate(SENTENCES_MAX);
+            sentences.push(format!("… {more} more: `records`"));
         }
-        told
+        sentences
     }
 }

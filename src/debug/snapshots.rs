@@ -4,13 +4,13 @@
 //! again up to the event, and copies of the states around that event are kept.
 
 use super::recording::Recording;
-use crate::adapter::Member;
-use crate::execute::{Looking, Sight, run_looked_at};
+use crate::adapter::AnyProcess;
+use crate::execute::{Inspection, Inspector, Run};
 use sim_core::{ProcessId, Simulation};
 use std::collections::BTreeMap;
 
 /// The simulator after an event.
-pub(super) type World = Simulation<Member>;
+pub(super) type World = Simulation<AnyProcess>;
 
 /// The most states that are kept on each side of the requested event.
 const AROUND: usize = 32;
@@ -43,8 +43,8 @@ fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
     let first = event.saturating_sub(AROUND);
     let mut next = first;
     let mut kept = BTreeMap::new();
-    let look = |sight: &Sight<'_>| {
-        let sim = sight.asking.sim;
+    let look = |inspection: &Inspection<'_>| {
+        let sim = inspection.asking.sim;
         if sim.records() >= recording.seen(next) {
             let world = sim.unwatched();
             let is_full = kept.len() >= room(&world);
@@ -59,8 +59,12 @@ fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
         }
         (next <= last).then(|| recording.seen(next))
     };
-    let looking = Looking::after(recording.seen(first), look);
-    run_looked_at(&recording.scenario, recording.seed, recording.limits, (), looking)
+    let inspector = Inspector::after(recording.seen(first), look);
+    Run::new(&recording.scenario)
+        .seed(recording.seed)
+        .limits(recording.limits)
+        .inspector(inspector)
+        .run()
         .expect("the same scenario ran before");
     kept
 }

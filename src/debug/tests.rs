@@ -2,12 +2,12 @@
 
 use super::recording::Part;
 use super::{Debugger, Direction, Goal, Recording, Renderer, Reply};
-use crate::execute::{Limits, run};
+use crate::execute::{Limits, Run};
 use crate::fuzz::{LIMITS, draw, run_seed};
 use crate::record::Record;
 use crate::scenario::{Scenario, Step};
 use crate::view;
-use sim_core::{Stamp, Stream, What, When};
+use sim_core::{Due, EventKind, RandomStream, Stamp};
 
 const RENDERER: Renderer = Renderer { width: 80, color: false, ascii: false };
 
@@ -55,7 +55,7 @@ fn crash(node: u16) -> Step {
 }
 
 #[track_caller]
-fn told(debugger: &mut Debugger, line: &str) -> String {
+fn reply_to(debugger: &mut Debugger, line: &str) -> String {
     match debugger.execute(line) {
         Reply::Told(text) => text,
         other => panic!("{line}: {other:?}"),
@@ -85,7 +85,7 @@ fn a_part_of_a_run_shows_what_the_whole_run_shows() {
         for event in 1..part.last() {
             let same = whole.event_of(part.head(event).number);
             assert_eq!((part.records(event), part.seen(event)), (whole.records(same), whole.seen(same)));
-            assert_eq!(part.told(event), whole.told(same));
+            assert_eq!(part.describe(event), whole.describe(same));
             assert_eq!(part.under(event).0.place, whole.under(same).0.place);
             if event % 16 == 0 {
                 let state =
@@ -106,23 +106,28 @@ fn a_part_of_a_run_shows_what_the_whole_run_shows() {
 fn goto_reaches_records_that_are_not_in_memory() {
     let mut debugger = session(NESTED);
     let last = debugger.place().0.outcome.records;
-    let wanted = told(&mut debugger, "goto 40");
-    let [at, state] = ["goto 200ms", "state"].map(|line| told(&mut debugger, line));
+    let wanted = reply_to(&mut debugger, "goto 40");
+    let [at, state] = ["goto 200ms", "state"].map(|line| reply_to(&mut debugger, line));
     for (place, expected) in [("goto 40", &wanted), ("goto 200ms", &at)] {
         debugger.runs[0].recording = part(&debugger.runs[0].recording, Part::Since(last / 2), last);
-        assert!(told(&mut debugger, "goto end").starts_with('#'));
-        told(&mut debugger, &format!("goto {}", last / 2));
-        assert!(told(&mut debugger, "back 9").contains("`goto "), "earlier records are not in memory");
-        assert_eq!(&told(&mut debugger, place), expected);
+        assert!(reply_to(&mut debugger, "goto end").starts_with('#'));
+        reply_to(&mut debugger, &format!("goto {}", last / 2));
+        assert!(reply_to(&mut debugger, "back 9").contains("`goto "), "earlier records are not in memory");
+        assert_eq!(&reply_to(&mut debugger, place), expected);
     }
-    assert_eq!(told(&mut debugger, "state"), state);
+    assert_eq!(reply_to(&mut debugger, "state"), state);
 }
 
 #[test]
 fn recording_does_not_change_a_run() {
     for recording in drawn().chain([nested()]) {
-        let (outcome, lines) =
-            run(&recording.scenario, recording.seed, recording.limits, Vec::new()).expect("it ran before");
+        let mut lines = Vec::new();
+        let outcome = Run::new(&recording.scenario)
+            .seed(recording.seed)
+            .limits(recording.limits)
+            .observer(&mut lines)
+            .run()
+            .expect("it ran before");
         assert_eq!(outcome, recording.outcome);
         assert_eq!(lines.len(), recording.lines().len());
         let mut begin = 0;
@@ -136,7 +141,7 @@ fn recording_does_not_change_a_run() {
 
 #[test]
 fn the_state_of_nodes_is_the_one_that_the_state_view_shows() {
-    let mut stream = Stream::new(1, "moments", 0);
+    let mut stream = RandomStream::new(1, "moments", 0);
     for recording in drawn().chain([nested()]) {
         let disks: Vec<_> = crate::execute::build::disks::beginnings(&recording.scenario).collect();
         for _ in 0..12 {
@@ -165,18 +170,18 @@ fn the_first_pending_event_happens_next() {
         for event in events {
             let world = snapshots.at(recording, event);
             assert_eq!(world.records(), recording.seen(event));
-            let next = world.coming().into_iter().next().expect("a cluster has timers");
-            let When::At(due) = next.when else { continue };
+            let next = world.pending_events().into_iter().next().expect("a cluster has timers");
+            let Due::At(due) = next.when else { continue };
             let (stamp, record) = &recording.records(event + 1)[0];
             let is_it = match (&next.what, record) {
                 (
-                    What::Message { id, .. },
+                    EventKind::Message { id, .. },
                     Record::Delivered { id: heard, .. } | Record::Dropped { id: heard, .. },
                 ) => id == heard,
-                (What::Timer { process, timer }, Record::TimerFired { process: of, timer: which }) => {
+                (EventKind::Timer { process, timer }, Record::TimerFired { process: of, timer: which }) => {
                     (process, timer) == (of, which)
                 }
-                (What::Sync { process, write }, Record::WriteDurable { process: of, write: which }) => {
+                (EventKind::Sync { process, write }, Record::WriteDurable { process: of, write: which }) => {
                     (process, write) == (of, which)
                 }
                 // A step came first, or the record shows only the effect.
@@ -192,7 +197,7 @@ fn the_first_pending_event_happens_next() {
 /// A change at any moment leaves everything before it as it was. A change that does nothing leaves everything after it too.
 #[test]
 fn splitting_a_step_changes_nothing_else() {
-    let mut stream = Stream::new(2, "moments", 0);
+    let mut stream = RandomStream::new(2, "moments", 0);
     let mut parted = 0;
     for recording in [nested()].into_iter().chain(drawn().take(9)) {
         for _ in 0..12 {
@@ -237,7 +242,7 @@ fn a_saved_branch_has_the_same_digest() {
         assert!(parting.one >= elected, "the past is equal");
         let text = branch.tape.saved().to_text();
         let saved = Scenario::parse("saved", &text).unwrap_or_else(|error| panic!("{error:?}\n{text}"));
-        let (outcome, ()) = run(&saved, saved.seed.0, Limits::of(&saved), ()).expect("it ran before");
+        let outcome = Run::new(&saved).run().expect("it ran before");
         assert!(outcome.verdict.as_expected(), "{text}");
         assert_eq!(outcome.digest, branch.tape.outcome.digest);
     }
@@ -246,7 +251,7 @@ fn a_saved_branch_has_the_same_digest() {
 /// Loses and delays messages and crashes nodes in drawn runs. The saved file must reproduce each branch.
 #[test]
 fn every_branch_can_be_saved_and_reproduced() {
-    let mut stream = Stream::new(3, "moments", 0);
+    let mut stream = RandomStream::new(3, "moments", 0);
     let (mut saved_ever, mut broken) = (0, 0);
     for recording in drawn() {
         for _ in 0..4 {
@@ -262,7 +267,7 @@ fn every_branch_can_be_saved_and_reproduced() {
                 let text = branch.tape.saved().to_text();
                 let saved =
                     Scenario::parse("saved", &text).unwrap_or_else(|error| panic!("{error:?}\n{text}"));
-                let (outcome, ()) = run(&saved, saved.seed.0, Limits::of(&saved), ()).expect("it ran before");
+                let outcome = Run::new(&saved).run().expect("it ran before");
                 assert!(outcome.verdict.as_expected(), "{text}");
                 assert_eq!(outcome.digest, branch.tape.outcome.digest, "{text}");
                 saved_ever += 1;
@@ -295,26 +300,26 @@ fn a_what_if_step_runs_at_the_time_of_the_current_event() {
 fn inspect(debugger: &mut Debugger) -> Vec<String> {
     let inspect =
         ["where", "node 0", "disk 1", "log 2 99", "link 0 1", "timers", "queue 999", "why", "records"];
-    inspect.iter().chain(&["list", "table", "state"]).map(|look| told(debugger, look)).collect()
+    inspect.iter().chain(&["list", "table", "state"]).map(|look| reply_to(debugger, look)).collect()
 }
 
 #[test]
 fn stepping_back_restores_everything_that_was_shown() {
     let mut debugger = session(NESTED);
     for (from, count) in [(1, 1), (40, 7), (90, 300), (400, 33)] {
-        told(&mut debugger, "goto start");
-        told(&mut debugger, &format!("step {from}"));
+        reply_to(&mut debugger, "goto start");
+        reply_to(&mut debugger, &format!("step {from}"));
         let here = inspect(&mut debugger);
-        told(&mut debugger, &format!("step {count}"));
+        reply_to(&mut debugger, &format!("step {count}"));
         let there = inspect(&mut debugger);
         assert_ne!(here, there);
-        told(&mut debugger, &format!("back {count}"));
+        reply_to(&mut debugger, &format!("back {count}"));
         assert_eq!(inspect(&mut debugger), here);
-        told(&mut debugger, &format!("step {count}"));
+        reply_to(&mut debugger, &format!("step {count}"));
         assert_eq!(inspect(&mut debugger), there);
         // A session that goes there directly shows the same.
         let mut other = session(NESTED);
-        told(&mut other, &format!("step {}", from + count));
+        reply_to(&mut other, &format!("step {}", from + count));
         assert_eq!(inspect(&mut other), there);
     }
 }
@@ -359,18 +364,18 @@ fn equal_commands_give_equal_answers_and_moves_can_be_undone() {
         assert_eq!(reply, other.execute(line), "{line}");
         assert!(matches!(reply, Reply::Told(_)), "{line}: {reply:?}");
     }
-    told(&mut one, "goto 60");
-    let here = told(&mut one, "where");
+    reply_to(&mut one, "goto 60");
+    let here = reply_to(&mut one, "where");
     for (there, back) in [("step", "back"), ("step 7", "back 7"), ("back 3", "step 3")] {
-        assert_ne!(told(&mut one, there), here);
-        assert_eq!(told(&mut one, back), here);
+        assert_ne!(reply_to(&mut one, there), here);
+        assert_eq!(reply_to(&mut one, back), here);
     }
 }
 
 #[test]
 fn an_invalid_command_gives_a_short_error_and_changes_nothing() {
     let mut debugger = session(r#"{ "name": "small", "nodes": 2, "steps": [{ "sleep": "500ms" }] }"#);
-    let here = told(&mut debugger, "where");
+    let here = reply_to(&mut debugger, "where");
     let long = "x".repeat(100_000);
     let lines = [
         "stpe",
@@ -424,7 +429,7 @@ fn an_invalid_command_gives_a_short_error_and_changes_nothing() {
         let is_harmless = why.chars().all(|c| !c.is_control() && c != '\u{202e}');
         assert!(!why.is_empty() && why.len() < 1_000 && is_harmless, "{line:?}: {why:?}");
     }
-    assert_eq!(told(&mut debugger, "where"), here);
+    assert_eq!(reply_to(&mut debugger, "where"), here);
     assert_eq!(debugger.execute(" quit "), Reply::Quit);
 }
 
@@ -454,11 +459,11 @@ fn an_impossible_change_adds_no_run_and_old_violations_remain() {
     let text = r#"{ "name": "refused", "nodes": 3, "steps": [{ "until": { "that": "single_leader" } }, { "sleep": "1s" },
         { "propose": { "to": "leader", "command": "x", "expect": "refused" } }] }"#;
     let mut debugger = session(text);
-    told(&mut debugger, "next role");
+    reply_to(&mut debugger, "next role");
     let Reply::Refused(why) = debugger.execute("wipe 0") else { panic!("0 is up") };
     assert!(why.contains("is up") && !why.contains("steps["), "{why}");
-    assert_eq!(told(&mut debugger, "runs").lines().count(), 2);
-    let answer = told(&mut debugger, "heal");
+    assert_eq!(reply_to(&mut debugger, "runs").lines().count(), 2);
+    let answer = reply_to(&mut debugger, "heal");
     assert_eq!(answer.matches("expectation violated").count(), 2, "{answer}");
 }
 
@@ -491,7 +496,8 @@ fn output_fits_80_columns_and_can_be_ascii_only() {
     let renderer = Renderer { width: 80, color: false, ascii: true };
     let mut debugger = Debugger::new(scenario, 3, Limits::default(), renderer).unwrap();
     for _ in 0..200 {
-        let text = ["step", "why", "list 9", "nodes"].map(|command| told(&mut debugger, command)).concat();
+        let text =
+            ["step", "why", "list 9", "nodes"].map(|command| reply_to(&mut debugger, command)).concat();
         assert!(text.is_ascii() && text.lines().all(|line| line.len() <= 80), "{text}");
     }
 }

@@ -1,8 +1,8 @@
 //! Finds the point of no return in a scenario whose steps deliver every message and fire every timer. Nothing in it is random,
 //! so each branch releases all messages and timers after one of the steps.
 
-use super::{BRANCHES, BRANCHES_PROOF, Budget, Inevitable, Moment, Stop};
-use crate::execute::{Limits, Outcome, Turn, Unavailable, run, run_redrawn};
+use super::{BRANCHES, BRANCHES_PROOF, Budget, Moment, PointOfNoReturn, Stop};
+use crate::execute::{Limits, Outcome, Reseed, Run, Unavailable};
 use crate::record::{BEGINNINGS, MessageFacts, Note, Record};
 use crate::scenario::{End, Expect, Scenario, Sleep, Step, document};
 use crate::violation::{Property, Violation};
@@ -61,15 +61,15 @@ pub fn is_by_hand(scenario: &Scenario) -> bool {
 pub fn point_of_no_return_by_hand(
     scenario: &Scenario,
     limits: Limits,
-) -> Result<Option<Inevitable>, Unavailable> {
+) -> Result<Option<PointOfNoReturn>, Unavailable> {
     search(scenario, limits).or_else(Stop::result)
 }
 
-fn search(scenario: &Scenario, limits: Limits) -> Result<Option<Inevitable>, Stop> {
+fn search(scenario: &Scenario, limits: Limits) -> Result<Option<PointOfNoReturn>, Stop> {
     if !is_by_hand(scenario) || scenario.steps.len() > STEPS_MAX {
         return Ok(None);
     }
-    let (whole, ()) = run(scenario, scenario.seed.0, limits, ())?;
+    let whole = Run::new(scenario).limits(limits).run()?;
     let Some(violation) = whole.violation().filter(|found| counts(found)) else { return Ok(None) };
     let mut stream = RandomStream::new(scenario.seed.0, "futures", 0);
     let seeds = (0..BRANCHES_PROOF).map(|_| stream.bits()).collect();
@@ -95,11 +95,11 @@ fn search(scenario: &Scenario, limits: Limits) -> Result<Option<Inevitable>, Sto
         if proof.failed == proof.of {
             let before =
                 first_all_fail.checked_sub(1).map(|passing| branches.moment(places[passing], BRANCHES_PROOF));
-            return Ok(Some(Inevitable { course, since: Some(proof), before: before.transpose()? }));
+            return Ok(Some(PointOfNoReturn { course, since: Some(proof), before: before.transpose()? }));
         }
         first_all_fail += 1;
     }
-    Ok(Some(Inevitable { course, since: None, before: None }))
+    Ok(Some(PointOfNoReturn { course, since: None, before: None }))
 }
 
 /// Returns whether a violation is one that branches can be tested for.
@@ -127,8 +127,8 @@ impl Branches<'_> {
     /// Runs the scenario up to a step. Also returns the first event after `records` records, or else the first record.
     fn up_to(&self, step: usize, records: u64) -> Result<(Outcome, Option<Stamp>), Unavailable> {
         let cut = self.cut(step, Vec::new());
-        let watcher = FirstAfter { records, event: None, any: None };
-        let (outcome, first) = run(&cut, cut.seed.0, self.limits, watcher)?;
+        let mut first = FirstAfter { records, event: None, any: None };
+        let outcome = Run::new(&cut).limits(self.limits).observer(&mut first).run()?;
         Ok((outcome, first.event.or(first.any)))
     }
 
@@ -139,8 +139,8 @@ impl Branches<'_> {
         let cut = self.cut(place.step, more);
         let mut failed = 0;
         for next in self.seeds.iter().take(of as usize) {
-            let turn = Turn { after: place.records, next: *next };
-            let outcome = run_redrawn(&cut, cut.seed.0, self.limits, turn)?;
+            let reseed = Reseed { after: place.records, next: *next };
+            let outcome = Run::new(&cut).limits(self.limits).reseed(reseed).run()?;
             self.budget.pay(&outcome)?;
             failed += u32::from(outcome.violations.iter().any(counts));
         }

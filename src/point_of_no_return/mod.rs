@@ -6,17 +6,13 @@
 
 mod by_hand;
 
-pub use crate::view::{Inevitable, Moment};
+#[doc(hidden)]
+pub use crate::compat::in_point_of_no_return::*;
+pub use crate::view::{Moment, PointOfNoReturn};
 pub use by_hand::{is_by_hand, point_of_no_return_by_hand};
 
-// The names of the first release.
-#[doc(hidden)]
-pub use by_hand::point_of_no_return_by_hand as inevitable_in_story;
-#[doc(hidden)]
-pub use {BRANCHES as FUTURES, BRANCHES_PROOF as FUTURES_PROOF, point_of_no_return as inevitable};
-
 use crate::cost::Meter;
-use crate::execute::{Limits, Outcome, Turn, Unavailable, run, run_redrawn};
+use crate::execute::{Limits, Outcome, Reseed, Run, Unavailable};
 use crate::record::{BEGINNINGS, MessageFacts, Note, Record};
 use crate::scenario::Scenario;
 use crate::violation::{Property, Violation};
@@ -67,7 +63,7 @@ impl From<Unavailable> for Stop {
 }
 
 impl Stop {
-    fn result(self) -> Result<Option<Inevitable>, Unavailable> {
+    fn result(self) -> Result<Option<PointOfNoReturn>, Unavailable> {
         match self {
             Self::Unavailable(error) => Err(error),
             Self::OverBudget => Ok(None),
@@ -114,9 +110,13 @@ impl Branches<'_> {
     fn fails(&mut self, after: Stamp, which: usize) -> Result<bool, Stop> {
         let next = self.seeds[which];
         let outcome = if after.number == 0 {
-            run(self.scenario, next, self.limits, ())?.0
+            Run::new(self.scenario).seed(next).limits(self.limits).run()?
         } else {
-            run_redrawn(self.scenario, self.seed, self.limits, Turn { after: after.number, next })?
+            Run::new(self.scenario)
+                .seed(self.seed)
+                .limits(self.limits)
+                .reseed(Reseed { after: after.number, next })
+                .run()?
         };
         self.budget.pay(&outcome)?;
         if self.budget.spent >= self.cost_max {
@@ -157,7 +157,7 @@ pub fn point_of_no_return(
     scenario: &Scenario,
     seed: u64,
     limits: Limits,
-) -> Result<Option<Inevitable>, Unavailable> {
+) -> Result<Option<PointOfNoReturn>, Unavailable> {
     search(scenario, seed, limits, u64::MAX).or_else(Stop::result)
 }
 
@@ -166,7 +166,7 @@ pub(crate) fn quick_point_of_no_return(
     scenario: &Scenario,
     outcome: &Outcome,
     limits: Limits,
-) -> Result<Option<Inevitable>, Unavailable> {
+) -> Result<Option<PointOfNoReturn>, Unavailable> {
     let events = outcome.stats.events;
     let is_short = events <= QUICK_EVENTS_MAX / (u64::from(BRANCHES) * MOMENTS_IN_ALL);
     if !is_short || Meter::of(scenario).cost(outcome) > events {
@@ -177,8 +177,14 @@ pub(crate) fn quick_point_of_no_return(
     search(scenario, outcome.seed, limits, QUICK_EVENTS_MAX).or_else(Stop::result)
 }
 
-fn search(scenario: &Scenario, seed: u64, limits: Limits, cost_max: u64) -> Result<Option<Inevitable>, Stop> {
-    let (outcome, beginnings) = run(scenario, seed, limits, Beginnings::default())?;
+fn search(
+    scenario: &Scenario,
+    seed: u64,
+    limits: Limits,
+    cost_max: u64,
+) -> Result<Option<PointOfNoReturn>, Stop> {
+    let mut beginnings = Beginnings::default();
+    let outcome = Run::new(scenario).seed(seed).limits(limits).observer(&mut beginnings).run()?;
     let Some((violation, moments)) = moments(&outcome, beginnings.0) else { return Ok(None) };
     let in_all = u64::from(BRANCHES) * MOMENTS_IN_ALL;
     if Meter::of(scenario).cost(&outcome).saturating_mul(in_all) > EVENTS_MAX {
@@ -196,14 +202,14 @@ fn search(scenario: &Scenario, seed: u64, limits: Limits, cost_max: u64) -> Resu
     };
     let last = moments.len() - 1;
     let mut course = Vec::new();
-    let mut places = Vec::new();
+    let mut indexes = Vec::new();
     for number in 0..=MOMENTS as usize {
-        let place = last * number / MOMENTS as usize;
-        if places.last() == Some(&place) {
+        let index = last * number / MOMENTS as usize;
+        if indexes.last() == Some(&index) {
             continue;
         }
-        course.push(branches.moment(moments[place], BRANCHES)?);
-        places.push(place);
+        course.push(branches.moment(moments[index], BRANCHES)?);
+        indexes.push(index);
         // Branches can be longer than the run was.
         let left = MOMENTS_IN_ALL.saturating_sub(number as u64);
         let spent = branches.budget.spent;
@@ -214,13 +220,13 @@ fn search(scenario: &Scenario, seed: u64, limits: Limits, cost_max: u64) -> Resu
     // Start after the last moment with a branch that passes.
     let mut first_all_fail =
         course.iter().rposition(|moment| moment.failed < moment.of).map_or(0, |passing| passing + 1);
-    while first_all_fail < places.len() && !branches.all_fail(moments[places[first_all_fail]])? {
+    while first_all_fail < indexes.len() && !branches.all_fail(moments[indexes[first_all_fail]])? {
         first_all_fail += 1;
     }
-    let Some(mut high) = places.get(first_all_fail).copied() else {
-        return Ok(Some(Inevitable { course, since: None, before: None }));
+    let Some(mut high) = indexes.get(first_all_fail).copied() else {
+        return Ok(Some(PointOfNoReturn { course, since: None, before: None }));
     };
-    let mut low = first_all_fail.checked_sub(1).map(|passing| places[passing]);
+    let mut low = first_all_fail.checked_sub(1).map(|passing| indexes[passing]);
     while let Some(passing) = low.filter(|passing| high - passing > 1) {
         let middle = passing.midpoint(high);
         if branches.all_fail(moments[middle])? {
@@ -231,7 +237,7 @@ fn search(scenario: &Scenario, seed: u64, limits: Limits, cost_max: u64) -> Resu
     }
     let since = Some(Moment { after: moments[high], failed: BRANCHES_PROOF, of: BRANCHES_PROOF });
     let before = low.map(|passing| branches.moment(moments[passing], BRANCHES_PROOF)).transpose()?;
-    Ok(Some(Inevitable { course, since, before }))
+    Ok(Some(PointOfNoReturn { course, since, before }))
 }
 
 /// Returns the first violation and the moments at which randomness can be redrawn: the beginning, and each event up to the

@@ -61,16 +61,16 @@ impl Canvas {
         for (contender, colour) in card.contenders.iter().zip(COLOURS.iter().cycle()) {
             match contender.figures(name) {
                 Ok(figures) => {
-                    for (place, cell) in figures.cells().into_iter().enumerate() {
+                    for (index, cell) in figures.cells().into_iter().enumerate() {
                         let (length, class) = match cell {
                             Cell::Number(number) => {
-                                let length = u128::from(number) * BAR as u128 / u128::from(scales[place]);
+                                let length = u128::from(number) * BAR as u128 / u128::from(scales[index]);
                                 (usize::try_from(length).unwrap_or(BAR).max(1), "")
                             }
                             Cell::Never => (BAR, "bad"),
                             Cell::Absent => (0, "soft"),
                         };
-                        let x = LEFT + place * PANEL;
+                        let x = LEFT + index * PANEL;
                         self.bar(x, length, colour);
                         self.text((x + length + 4, WIDTH), class, &cell.text());
                     }
@@ -87,15 +87,15 @@ fn scales(card: &Scorecard, situations: &[Heading]) -> [u64; TITLES.len()] {
     let all =
         situations.iter().flat_map(|one| card.contenders.iter().flat_map(|each| each.figures(&one.name)));
     let (mut largest, mut factors) = ([1; TITLES.len()], [1; TITLES.len()]);
-    for (place, cell) in all.flat_map(|figures| figures.cells().into_iter().enumerate()) {
+    for (index, cell) in all.flat_map(|figures| figures.cells().into_iter().enumerate()) {
         match cell {
-            Cell::Number(number) => largest[place] = number.max(largest[place]),
+            Cell::Number(number) => largest[index] = number.max(largest[index]),
             // No number may look as long as "never".
-            Cell::Never => factors[place] = 2,
+            Cell::Never => factors[index] = 2,
             Cell::Absent => {}
         }
     }
-    core::array::from_fn(|place| largest[place].saturating_mul(factors[place]))
+    core::array::from_fn(|index| largest[index].saturating_mul(factors[index]))
 }
 
 /// Returns the scorecard as an SVG image.
@@ -117,8 +117,8 @@ pub fn chart(card: &Scorecard) -> String {
     }
     canvas.y += 8;
     for (line, class) in ["head", "soft"].into_iter().enumerate() {
-        for (place, title) in TITLES.iter().enumerate() {
-            canvas.text((LEFT + place * PANEL, WIDTH), class, title[line]);
+        for (index, title) in TITLES.iter().enumerate() {
+            canvas.text((LEFT + index * PANEL, WIDTH), class, title[line]);
         }
         canvas.y += LINE;
     }

@@ -122,9 +122,9 @@ fn of_clients(plan: &Plan, log: &ClientLog, done: &[Done], outcome: &Outcome, wh
         }
         events.push((done.after.number, Event { at: since_begin(done.after.at), step }));
     }
-    for (place, (stamp, process, call)) in log.calls.iter().enumerate() {
+    for (index, (stamp, process, call)) in log.calls.iter().enumerate() {
         let Some(worker) = process.0.checked_sub(nodes).filter(|worker| *worker < workers) else { continue };
-        let next = log.calls[place + 1..].iter().find(|(_, other, _)| other == process);
+        let next = log.calls[index + 1..].iter().find(|(_, other, _)| other == process);
         let until = next.map_or(u64::MAX, |(stamp, ..)| stamp.number);
         let is_its =
             |at: &Stamp, id: &MessageId| id.from == *process && (stamp.number..until).contains(&at.number);

@@ -235,12 +235,12 @@ impl Search {
             let others = resample::runs(&mut self.reducer, scenario, no_longer, size);
             // Finding shorter runs and shrinking them have separate budgets.
             self.begin();
-            for (place, other) in others.into_iter().enumerate() {
+            for (index, other) in others.into_iter().enumerate() {
                 let is_short = reproductions.iter().any(|one| one.size.events() <= GOOD_ENOUGH);
-                if is_short || place > 0 && self.is_enough() {
+                if is_short || index > 0 && self.is_enough() {
                     break;
                 }
-                if place > 0 && reproductions.iter().any(|one| one.is_minimal) {
+                if index > 0 && reproductions.iter().any(|one| one.is_minimal) {
                     self.reducer.enough = EVENTS_MAX.min(self.reducer.events + EXTRA_RUN_EVENTS);
                 }
                 self.reducer.reduce(forms(&other.scenario, &other.run), &ORDERS[..1], &mut reproductions);
@@ -319,7 +319,8 @@ impl Search {
         if self.reducer.is_endless == Some(true) {
             whole.over = whole.over.max(plan::twice(self.at));
         }
-        let (outcome, ()) = execute::run(&whole.scenario(), whole.header.seed.0, self.limits, ())?;
+        let outcome =
+            execute::Run::new(&whole.scenario()).seed(whole.header.seed.0).limits(self.limits).run()?;
         self.replays += 1;
         Ok(self.reducer.found(&outcome).is_some())
     }

@@ -2,7 +2,7 @@
 
 use super::disks;
 use super::plan::{self, Event, FailedRun, Form, Plan, Recorder};
-use crate::execute::{Done, Limits, Manner, Outcome, Unavailable, run_logged};
+use crate::execute::{Done, Limits, Outcome, Run, Unavailable};
 use crate::scenario::{Scenario, Step};
 use crate::violation::{Property, Violation};
 use sim_core::{Span, Stamp};
@@ -38,8 +38,9 @@ pub(super) struct Recorded {
 
 impl Recorded {
     pub(super) fn run(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
-        let (outcome, recorder, done) =
-            run_logged(scenario, seed, limits, Recorder::default(), Manner::ToTheLetter)?;
+        let (mut recorder, mut done) = (Recorder::default(), Vec::new());
+        let outcome =
+            Run::new(scenario).seed(seed).limits(limits).log(&mut done).observer(&mut recorder).run()?;
         let begins_with = disks::size(scenario);
         Ok(Self { outcome, recorder, done, begins_with })
     }

@@ -3,7 +3,7 @@
 use super::plan::{Form, Plan};
 use super::{REPLAYS_MAX, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
 use crate::cost::Meter;
-use crate::execute::{Done, Limits, Manner, Nearest, Outcome, run, run_logged};
+use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run};
 use crate::record::{MessageFacts, Note};
 use crate::scenario::{self, Expect, Scenario, Seed};
 use crate::violation::{Property, Signature, Violation};
@@ -121,7 +121,9 @@ impl Reducer {
         if let scenario::End::Live(live) = &mut scenario.end {
             live.within = live.within.or(self.patience);
         }
-        let (outcome, _, done) = run_logged(&scenario, scenario.seed.0, limits, observer, manner).ok()?;
+        let mut done = Vec::new();
+        let outcome =
+            Run::new(&scenario).limits(limits).manner(manner).log(&mut done).observer(observer).run().ok()?;
         self.events += SET_UP + self.meter.cost(&outcome);
         Some((outcome, done))
     }
@@ -130,10 +132,10 @@ impl Reducer {
     pub(super) fn observe_run<W: Observer<MessageFacts, Note>>(
         &mut self,
         scenario: &Scenario,
-        observer: W,
+        mut observer: W,
     ) -> Option<W> {
         self.replays += 1;
-        let (outcome, observer) = run(scenario, scenario.seed.0, self.limits, observer).ok()?;
+        let outcome = Run::new(scenario).limits(self.limits).observer(&mut observer).run().ok()?;
         self.events += SET_UP + self.meter.cost(&outcome);
         Some(observer)
     }
@@ -243,9 +245,9 @@ impl Reducer {
         let own = self.nearest;
         let found = [Nearest::Oldest, Nearest::Newest].into_iter().find_map(|nearest| {
             self.nearest = nearest;
-            (0..plan.events.len()).rev().find_map(|place| {
+            (0..plan.events.len()).rev().find_map(|index| {
                 let mut candidate = plan.clone();
-                candidate.events.remove(place);
+                candidate.events.remove(index);
                 self.fails(&candidate)
             })
         });
@@ -290,7 +292,7 @@ impl Reducer {
             .ok()
             .filter(|read| *read == reproduction)?;
         let once = Recorded::run(&read, read.seed.0, self.limits).ok()?;
-        let again = run(&read, read.seed.0, self.limits, ()).ok()?.0;
+        let again = Run::new(&read).limits(self.limits).run().ok()?;
         self.replays += 2;
         let same = once.outcome == again && self.found(&again).is_some();
         if same && self.needs_bug {
@@ -310,7 +312,7 @@ pub(super) fn fails_without_bug(
     fails: impl FnOnce(&Outcome) -> bool,
 ) -> Option<bool> {
     let correct = Scenario { mutation: None, expect: Expect::Pass, ..scenario.clone() };
-    let (outcome, ()) = run(&correct, correct.seed.0, limits, ()).ok()?;
+    let outcome = Run::new(&correct).limits(limits).run().ok()?;
     Some(fails(&outcome))
 }
 

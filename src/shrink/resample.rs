@@ -28,8 +28,8 @@ impl Shortest {
         Self { most, runs: Vec::new() }
     }
 
-    pub(super) fn get(&self, place: usize) -> Option<&Other> {
-        self.runs.get(place)
+    pub(super) fn get(&self, index: usize) -> Option<&Other> {
+        self.runs.get(index)
     }
 
     /// Adds a run if it fails in the same way and is one of the shortest. Returns whether it was added.
@@ -42,8 +42,8 @@ impl Shortest {
         if is_long || reducer.found(&run.outcome).is_none() || is_known() {
             return false;
         }
-        let place = self.runs.partition_point(|one| one.events <= events);
-        self.runs.insert(place, Other { events, scenario, run });
+        let index = self.runs.partition_point(|one| one.events <= events);
+        self.runs.insert(index, Other { events, scenario, run });
         self.runs.truncate(self.most);
         true
     }

@@ -20,23 +20,23 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
             break;
         }
     }
-    let mut place = 0;
-    while let Some(pause) = pauses(plan).get(place).copied() {
+    let mut index = 0;
+    while let Some(pause) = pauses(plan).get(index).copied() {
         for shorter in ROUND.map(Span::from_millis) {
             // A pause may become a little longer if it becomes round.
             if shorter >= pause && (is_round(pause) || shorter.nanos() / 10 > pause.nanos()) {
                 break;
             }
             let mut some = pauses(plan);
-            if some.get(place) != Some(&pause) {
+            if some.get(index) != Some(&pause) {
                 break;
             }
-            some[place] = shorter;
+            some[index] = shorter;
             if accept(reducer, plan, &some) {
                 break;
             }
         }
-        place += 1;
+        index += 1;
     }
     let mut changed = plan.events != before;
     // Start the liveness check as soon as all steps are done. A livelock needs its time.

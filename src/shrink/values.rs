@@ -7,11 +7,11 @@ use crate::scenario::{Crash, CrashAt, DeliverOne, MemberChanges, Propose, Step, 
 /// Replaces each step with a simpler one if the scenario still fails.
 pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = false;
-    let mut place = 0;
-    while place < plan.events.len() {
-        for step in simpler_than(&plan.events[place].step) {
+    let mut index = 0;
+    while index < plan.events.len() {
+        for step in simpler_than(&plan.events[index].step) {
             let mut candidate = plan.clone();
-            candidate.events[place].step = step.clone();
+            candidate.events[index].step = step.clone();
             // The result must not have more events.
             if let Some(done) = reducer.fails(&candidate)
                 && done.events.len() <= plan.events.len()
@@ -21,7 +21,7 @@ pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
                 break;
             }
         }
-        place += 1;
+        index += 1;
     }
     changed
 }
@@ -29,13 +29,13 @@ pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 /// Merges consecutive proposals to the same node.
 pub(super) fn together(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = false;
-    let mut place = 0;
-    while place < plan.events.len() {
-        let (count, one) = at_once(&plan.events[place..]);
+    let mut index = 0;
+    while index < plan.events.len() {
+        let (count, one) = at_once(&plan.events[index..]);
         let mut candidate = plan.clone();
-        candidate.events.drain(place + 1..place + count.max(1));
+        candidate.events.drain(index + 1..index + count.max(1));
         if let Some(one) = one.filter(|_| count > 1) {
-            candidate.events[place].step = Step::Propose(one);
+            candidate.events[index].step = Step::Propose(one);
             if let Some(done) = reducer.fails(&candidate)
                 && done.events.len() < plan.events.len()
             {
@@ -43,7 +43,7 @@ pub(super) fn together(reducer: &mut Reducer, plan: &mut Plan) -> bool {
                 changed = true;
             }
         }
-        place += count.max(1);
+        index += count.max(1);
     }
     changed
 }
@@ -63,8 +63,8 @@ fn at_once(events: &[Event]) -> (usize, Option<Propose>) {
 
 /// Removes terms and numbers from deliveries that do not need them.
 pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan) {
-    for place in 0..plan.events.len() {
-        let Some(Step::DeliverOne(one)) = plan.events.get(place).map(|event| event.step.clone()) else {
+    for index in 0..plan.events.len() {
+        let Some(Step::DeliverOne(one)) = plan.events.get(index).map(|event| event.step.clone()) else {
             continue;
         };
         let less = [
@@ -74,7 +74,7 @@ pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan) {
         ];
         for less in less.into_iter().filter(|less| *less != one) {
             let mut candidate = plan.clone();
-            candidate.events[place].step = Step::DeliverOne(less);
+            candidate.events[index].step = Step::DeliverOne(less);
             if let Some(mut done) = reducer.fails(&candidate)
                 && done.events.len() == plan.events.len()
             {
@@ -119,9 +119,9 @@ fn simpler_than(step: &Step) -> Vec<Step> {
         Step::Shutdown(nodes) => vec![Step::Crash(Crash::of(nodes.nodes.clone()))],
         Step::Change(change) => (0..change.changes.0.len())
             .filter(|_| change.changes.0.len() > 1)
-            .map(|place| {
+            .map(|index| {
                 let mut changes = change.changes.0.clone();
-                changes.remove(place);
+                changes.remove(index);
                 Step::Change(crate::scenario::Change { changes: MemberChanges(changes), ..change.clone() })
             })
             .collect(),
@@ -138,10 +138,10 @@ fn fewer_targets(step: &Step) -> Vec<Step> {
         .map(|target| if let Target::List(items) = target { items.len() } else { 0 })
         .collect();
     let mut simpler = Vec::new();
-    for (place, length) in lists.into_iter().enumerate().filter(|(_, length)| *length > 1) {
+    for (index, length) in lists.into_iter().enumerate().filter(|(_, length)| *length > 1) {
         for item in 0..length {
             let mut less = step.clone();
-            if let Some(Target::List(items)) = less.targets_mut().into_iter().nth(place) {
+            if let Some(Target::List(items)) = less.targets_mut().into_iter().nth(index) {
                 items.remove(item);
             }
             simpler.push(less);

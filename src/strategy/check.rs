@@ -1,7 +1,7 @@
 //! The check at the end of a property test of a cluster.
 
 use crate::capsule::{Capsule, KeepError, keep};
-use crate::execute::{Limits, Outcome, run};
+use crate::execute::{Limits, Outcome, Run};
 use crate::fingerprint::Fingerprint;
 use crate::report::{Replay, text};
 use crate::scenario::Scenario;
@@ -29,8 +29,8 @@ pub fn check(scenario: &Scenario) -> Result<(), TestCaseError> {
 /// See [`check`].
 pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError> {
     let limits = Limits::of(scenario);
-    let (outcome, ()) =
-        run(scenario, scenario.seed.0, limits, ()).map_err(|error| TestCaseError::fail(error.to_string()))?;
+    let outcome =
+        Run::new(scenario).limits(limits).run().map_err(|error| TestCaseError::fail(error.to_string()))?;
     if outcome.verdict.as_expected() {
         return Ok(());
     }
@@ -50,7 +50,8 @@ fn failure(scenario: &Scenario, outcome: &Outcome, folder: &Path, capsule: &Caps
         Ok(path) => path,
         Err(error) => {
             // Without a file, the message is the only place for the scenario.
-            let scenario_text = capsule.story.as_ref().map_or(scenario, |story| &story.scenario).to_text();
+            let scenario_text =
+                capsule.story.as_ref().map_or(scenario, |reproduction| &reproduction.scenario).to_text();
             return format!(
                 "{:?}; could not write the capsule: {error}\n{scenario_text}",
                 outcome.violations
@@ -60,8 +61,12 @@ fn failure(scenario: &Scenario, outcome: &Outcome, folder: &Path, capsule: &Caps
     let path = path.display();
     let summary = capsule.story.as_ref().map_or_else(
         || format!("capsule: {path}"),
-        |story| {
-            format!("capsule: {path} (shrunk to {} of {} events)", story.size.events(), capsule.size.events())
+        |reproduction| {
+            format!(
+                "capsule: {path} (shrunk to {} of {} events)",
+                reproduction.size.events(),
+                capsule.size.events()
+            )
         },
     );
     format!("{}\n{summary}", text(scenario, outcome, &format!("{} replay {path}", program(scenario))))

@@ -1,6 +1,6 @@
 //! Checks your own state machine in a simulated Raft cluster.
 
-use crate::execute::{Limits, run};
+use crate::execute::Run;
 use crate::record::{Hash64, MessageFacts, Note, Record};
 use crate::scenario::{Scenario, Step};
 use crate::violation::Property;
@@ -35,8 +35,10 @@ pub trait StateMachine: Clone + Debug + Default + PartialEq {
 /// If two copies differ after the same commands, or answer differently. If a machine cannot restore its own snapshot, or has
 /// another state afterwards. If the run itself fails.
 pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCaseError> {
-    let replicas = Replicas::<M>::of(scenario);
-    let (outcome, replicas) = run(scenario, scenario.seed.0, Limits::of(scenario), replicas)
+    let mut replicas = Replicas::<M>::of(scenario);
+    let outcome = Run::new(scenario)
+        .observer(&mut replicas)
+        .run()
         .map_err(|error| TestCaseError::fail(error.to_string()))?;
     // If the cluster fails, the state machine is not at fault: report the cluster's failure.
     if !outcome.verdict.as_expected() {

@@ -234,7 +234,7 @@ fn traces_do_not_change_the_run_and_show_the_same_table() {
     assert!(formats[0].starts_with("sequenceDiagram\n    participant n0\n"), "{}", formats[0]);
     assert_eq!(formats[1].lines().count() % 2, 0);
     let [chrome, json] =
-        [2, 3].map(|place: usize| serde_json::from_str::<Value>(&formats[place]).expect("one JSON document"));
+        [2, 3].map(|index: usize| serde_json::from_str::<Value>(&formats[index]).expect("one JSON document"));
     assert!(chrome["traceEvents"].as_array().is_some_and(|events| !events.is_empty()));
     let trace = std::fs::read_to_string(path).expect("the file exists");
     assert_eq!(json["records"].as_array().map(Vec::len), Some(trace.lines().count() - 2));

@@ -1,6 +1,6 @@
 //! The point of no return: the moment after which every branch of a run fails.
 
-use seaworthy::execute::{Limits, Reseed, run, run_redrawn};
+use seaworthy::execute::{Limits, Reseed, Run, run};
 use seaworthy::fuzz::{LIMITS, draw, run_seed};
 use seaworthy::point_of_no_return::{point_of_no_return, point_of_no_return_by_hand};
 use seaworthy::scenario::Scenario;
@@ -72,7 +72,12 @@ fn branches_share_the_past_and_are_reproducible() {
         let scenario = draw(seed);
         let whole = run(&scenario, seed, LIMITS, ()).expect("no bug is named").0;
         let branch = |after, next| {
-            run_redrawn(&scenario, seed, LIMITS, Reseed { after, next }).expect("no bug is named")
+            Run::new(&scenario)
+                .seed(seed)
+                .limits(LIMITS)
+                .reseed(Reseed { after, next })
+                .run()
+                .expect("no bug is named")
         };
         let half = whole.records / 2;
         let (one, again, other) = (branch(half, 1), branch(half, 1), branch(half, 2));
@@ -107,7 +112,15 @@ fn runs_can_branch_after_a_timer_that_a_step_fires() {
     // The latency of the only message in flight is 1 to 5 ms, and is drawn again.
     let arrives = |next: &u64| {
         let reseed = Reseed { after: tick.number, next: *next };
-        run_redrawn(&scenario, 1, Limits::default(), reseed).expect("no bug is named").stats.delivered > 0
+        Run::new(&scenario)
+            .seed(1)
+            .limits(Limits::default())
+            .reseed(reseed)
+            .run()
+            .expect("no bug is named")
+            .stats
+            .delivered
+            > 0
     };
     let in_time = (0..20).filter(arrives).count();
     assert!((1..20).contains(&in_time), "it arrives within 3 ms in {in_time} of 20 branches");

@@ -179,7 +179,7 @@ fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes()
             seaworthy::Scenario::read(root().join(format!("scenarios/mutations/{bug}.json"))).unwrap();
         let keeper = Keeper::new(scenario.nodes, &[], 1_000_000);
         let (outcome, keeper) = seaworthy::execute::run(&scenario, 0, Default::default(), keeper).unwrap();
-        let text = keeper.finish().records().story(outcome.violation());
+        let text = keeper.finish().records().narrative(outcome.violation());
         assert!(text.contains(cause) && !text.contains("its leader"), "{text}");
     }
 }
@@ -226,7 +226,7 @@ fn a_stuck_cluster_is_explained_by_its_cause_and_one_round() {
             let keeper = Keeper::new(2, &disks, 1_000_000);
             let (outcome, keeper) =
                 seaworthy::execute::run(&scenario, 1, Default::default(), keeper).unwrap();
-            keeper.finish().records().story(outcome.violation())
+            keeper.finish().records().narrative(outcome.violation())
         };
         let text = explain();
         let (_, why) = text.split_once("Why the cluster is stuck").unwrap_or_else(|| panic!("{text}"));

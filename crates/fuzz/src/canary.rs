@@ -1,7 +1,7 @@
 //! An injected bug that every strategy must find. A search that misses it is broken.
 
 use crate::{LIMITS, Strategy, draw_by, run_seed};
-use seaworthy_runner::run;
+use seaworthy_runner::Run;
 
 /// The injected bug: a node does not persist its vote, a common mistake in Raft implementations.
 pub const CANARY: &str = "vote_not_persisted";
@@ -23,7 +23,11 @@ pub fn canary(strategy: Strategy) -> Option<u64> {
         let seed = run_seed(SEED, *index);
         let mut scenario = draw_by(strategy, seed);
         scenario.mutation = Some(CANARY.to_string());
-        run(&scenario, seed, LIMITS, ()).is_ok_and(|(outcome, ())| !outcome.verdict.as_expected())
+        Run::new(&scenario)
+            .seed(seed)
+            .limits(LIMITS)
+            .run()
+            .is_ok_and(|outcome| !outcome.verdict.as_expected())
     };
     (0..CANARY_RUNS).find(fails).map(|index| index + 1)
 }

@@ -163,8 +163,8 @@ impl Observer<MessageFacts, Note> for Coverage {
 mod tests {
     use super::*;
     use crate::{LIMITS, draw, run_seed};
-    use seaworthy_checker::oracles::testing::story;
-    use seaworthy_runner::run;
+    use seaworthy_checker::oracles::testing::run;
+    use seaworthy_runner::Run;
 
     fn of(history: &[(Stamp, Record)], nodes: u16) -> States {
         let mut coverage = Coverage::new(nodes);
@@ -175,18 +175,18 @@ mod tests {
     #[test]
     fn renumbering_the_nodes_does_not_change_the_states() {
         let states = |one: u16, other: u16| {
-            let run = story(3).boot_all().elect(one, 1, &[other]).lead(one, "a").commit(one, 1);
+            let run = run(3).boot_all().elect(one, 1, &[other]).lead(one, "a").commit(one, 1);
             of(&run.history, 3)
         };
         assert_eq!(states(0, 1).reached.len(), states(2, 0).reached.len());
         assert_eq!(states(0, 1), states(2, 0));
-        let more = story(3).boot_all().elect(0, 1, &[1]).lead(0, "a").lead(0, "b").commit(0, 2);
+        let more = run(3).boot_all().elect(0, 1, &[1]).lead(0, "a").lead(0, "b").commit(0, 2);
         assert!(of(&more.history, 3).reached.len() > 3);
     }
 
     #[test]
     fn two_leaders_are_dangerous_and_one_is_not() {
-        let one = story(3).boot_all().elect(0, 1, &[1]);
+        let one = run(3).boot_all().elect(0, 1, &[1]);
         let two = one.clone().elect(1, 2, &[2]);
         assert!(of(&one.history, 3).dangerous.is_empty());
         assert!(!of(&two.history, 3).dangerous.is_empty());
@@ -198,11 +198,11 @@ mod tests {
         for index in 0..20 {
             let seed = run_seed(21, index);
             let scenario = draw(seed);
-            let plain = run(&scenario, seed, LIMITS, ()).unwrap().0;
+            let plain = Run::new(&scenario).seed(seed).limits(LIMITS).run().unwrap();
             let watched = || {
                 let mut coverage = Coverage::new(scenario.nodes);
                 let watcher: &mut dyn Observer<MessageFacts, Note> = &mut coverage;
-                let outcome = run(&scenario, seed, LIMITS, watcher).unwrap().0;
+                let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).observer(watcher).run().unwrap();
                 (outcome, coverage.states())
             };
             let (outcome, states) = watched();

@@ -128,7 +128,7 @@ pub fn draw_by(strategy: Strategy, seed: u64) -> Scenario {
 mod tests {
     use super::*;
     use crate::{LIMITS, run_seed};
-    use seaworthy_runner::run;
+    use seaworthy_runner::Run;
 
     #[test]
     fn a_strategy_is_parsed_by_its_name() {
@@ -179,8 +179,8 @@ mod tests {
             for index in 0..25 {
                 let seed = run_seed(12, index);
                 let scenario = draw_by(strategy, seed);
-                let (one, ()) = run(&scenario, seed, LIMITS, ()).unwrap();
-                assert_eq!(run(&scenario, seed, LIMITS, ()).unwrap().0, one);
+                let one = Run::new(&scenario).seed(seed).limits(LIMITS).run().unwrap();
+                assert_eq!(Run::new(&scenario).seed(seed).limits(LIMITS).run().unwrap(), one);
             }
         }
     }

@@ -258,12 +258,12 @@ impl Tally {
 mod tests {
     use super::*;
     use crate::{LIMITS, draw, run_seed};
-    use seaworthy_runner::{Happened, run};
+    use seaworthy_runner::{Run, RunStats};
 
     fn tally(runs: core::ops::Range<u64>, mut from: Tally) -> Tally {
         for index in runs {
             let seed = run_seed(5, index);
-            from.add(&run(&draw(seed), seed, LIMITS, ()).unwrap().0, true);
+            from.add(&Run::new(&draw(seed)).seed(seed).limits(LIMITS).run().unwrap(), true);
         }
         from
     }
@@ -301,7 +301,7 @@ mod tests {
         let scenario = seaworthy_scenario::Scenario::parse("lost.json", &text).expect("it reads");
         let (mut tally, mut gone) = (Tally::default(), 0);
         for seed in 0..20 {
-            let outcome = run(&scenario, seed, LIMITS, ()).unwrap().0;
+            let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().unwrap();
             gone += u64::from(outcome.verdict.as_expected());
             tally.add(&outcome, true);
         }
@@ -316,8 +316,8 @@ mod tests {
     }
 
     /// Returns the text for one run in which only this happened, as lines.
-    fn rows(happened: Happened, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
-        let (mut outcome, ()) = run(&draw(1), 1, LIMITS, ()).unwrap();
+    fn rows(happened: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
+        let mut outcome = Run::new(&draw(1)).seed(1).limits(LIMITS).run().unwrap();
         (outcome.happened, outcome.excused, outcome.voided) = (happened, None, Vec::new());
         outcome.stats.unsynced_lost = 0;
         change(&mut outcome);
@@ -328,31 +328,31 @@ mod tests {
 
     #[test]
     fn each_count_changes_only_its_own_row() {
-        let quiet = rows(Happened::default(), |_| ());
-        let moved = |happened: Happened, row: &str| {
+        let quiet = rows(RunStats::default(), |_| ());
+        let moved = |happened: RunStats, row: &str| {
             let rows = rows(happened, |_| ());
             let moved: Vec<&String> = rows.iter().filter(|row| !quiet.contains(row)).collect();
             assert_eq!(moved, [row]);
         };
-        let none = Happened::default;
-        moved(Happened { committed: 7, ..none() }, "committed something 1 (100.0%)");
-        moved(Happened { elections: 2, ..none() }, "held several elections 1 (100.0%)");
-        moved(Happened { installed: 2, ..none() }, "installed a snapshot 1 (100.0%)");
-        moved(Happened { changes: 2, ..none() }, "changed the configuration 1 (100.0%)");
-        moved(Happened { operation_crashes: 2, ..none() }, "crashed at a storage operation 1 (100.0%)");
-        moved(Happened { answers: 2, ..none() }, "client operations 0 called, 2 answered");
-        moved(Happened { operations_judged: 2, ..none() }, "linearizability 2");
+        let none = RunStats::default;
+        moved(RunStats { committed: 7, ..none() }, "committed something 1 (100.0%)");
+        moved(RunStats { elections: 2, ..none() }, "held several elections 1 (100.0%)");
+        moved(RunStats { installed: 2, ..none() }, "installed a snapshot 1 (100.0%)");
+        moved(RunStats { changes: 2, ..none() }, "changed the configuration 1 (100.0%)");
+        moved(RunStats { operation_crashes: 2, ..none() }, "crashed at a storage operation 1 (100.0%)");
+        moved(RunStats { answers: 2, ..none() }, "client operations 0 called, 2 answered");
+        moved(RunStats { operations_judged: 2, ..none() }, "linearizability 2");
         for (sort, name) in DISK_FAULTS.into_iter().enumerate() {
             let mut happened = none();
             happened.disk_faults[sort] = 3;
             moved(happened, &format!("{name} 1 (100.0%)"));
         }
-        for (place, property) in Judge::SAFETY.into_iter().enumerate() {
+        for (position, property) in Judge::SAFETY.into_iter().enumerate() {
             let mut happened = none();
-            happened.judged[place] = 3;
+            happened.judged[position] = 3;
             moved(happened, &format!("{} 3", property.name()));
         }
-        assert_eq!(rows(Happened { elections: 1, ..none() }, |_| ()), quiet);
+        assert_eq!(rows(RunStats { elections: 1, ..none() }, |_| ()), quiet);
         let lost = rows(none(), |outcome| outcome.stats.unsynced_lost = 2);
         let moved: Vec<&String> = lost.iter().filter(|row| !quiet.contains(row)).collect();
         assert_eq!(moved, ["lost unsynced data 1 (100.0%)"]);
@@ -361,7 +361,7 @@ mod tests {
     #[test]
     fn convergence_counts_only_runs_with_a_liveness_check() {
         let convergence = |change: fn(&mut Outcome)| {
-            let rows = rows(Happened::default(), change);
+            let rows = rows(RunStats::default(), change);
             rows.iter().find_map(|row| row.strip_prefix("convergence ")).map(ToString::to_string)
         };
         assert_eq!(convergence(|_| ()).as_deref(), Some("1"));

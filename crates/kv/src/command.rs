@@ -268,10 +268,10 @@ mod tests {
         let mut read = 0u32;
         for command in samples() {
             let bytes = command.encode();
-            for place in 0..bytes.len() {
+            for index in 0..bytes.len() {
                 for byte in 0..=u8::MAX {
                     let mut bytes = bytes.clone();
-                    bytes[place] = byte;
+                    bytes[index] = byte;
                     if let Some(command) = Command::decode(&bytes) {
                         assert_eq!(command.encode(), bytes);
                         read += 1;

@@ -104,13 +104,13 @@ impl<W: Write> ChromeWriter<W> {
         write!(writer.out, "{{\"displayTimeUnit\":\"ms\",\"traceEvents\":[\n{name}")?;
         for node in 0..nodes {
             let roles = u32::from(node);
-            for (track, name, place) in [
+            for (track, name, position) in [
                 (roles, format!("node {node}"), 2 * roles),
                 (writer.track(node), format!("messages of node {node}"), 2 * roles + 1),
             ] {
                 let name = metadata("thread_name", track, &json!({ "name": name }));
-                let place = metadata("thread_sort_index", track, &json!({ "sort_index": place }));
-                write!(writer.out, ",\n{name},\n{place}")?;
+                let position = metadata("thread_sort_index", track, &json!({ "sort_index": position }));
+                write!(writer.out, ",\n{name},\n{position}")?;
             }
         }
         Ok(writer)
@@ -194,7 +194,7 @@ impl<W: Write> ChromeWriter<W> {
         let at = stamp.at;
         match record {
             Record::Sent { id, facts, .. } => {
-                self.flows.insert(id.as_sent(), (stamp.number, 1));
+                self.flows.insert(id.original(), (stamp.number, 1));
                 let name = format!("→ {} {}", id.to, self.words.facts(facts));
                 self.message(id.from, stamp, name, 's', Some(stamp.number))
             }
@@ -208,7 +208,7 @@ impl<W: Write> ChromeWriter<W> {
                 Ok(())
             }
             Record::Duplicated { id } => {
-                if let Some((_, copies)) = self.flows.get_mut(&id.as_sent()) {
+                if let Some((_, copies)) = self.flows.get_mut(&id.original()) {
                     *copies += 1;
                 }
                 Ok(())
@@ -227,11 +227,11 @@ impl<W: Write> ChromeWriter<W> {
 
     /// Counts the arrival or loss of a message. Returns the record that sent it, if it is in the window.
     fn arrives(&mut self, id: &MessageId) -> Option<u64> {
-        let (number, copies) = self.flows.get_mut(&id.as_sent())?;
+        let (number, copies) = self.flows.get_mut(&id.original())?;
         let number = *number;
         *copies -= 1;
         if *copies == 0 {
-            self.flows.remove(&id.as_sent());
+            self.flows.remove(&id.original());
         }
         Some(number)
     }
@@ -308,25 +308,25 @@ impl<W: Write> ChromeWriter<W> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tests::story::{Story, heartbeat};
+    use crate::tests::trace::{Trace, heartbeat};
 
-    fn events(story: &Story, window: Option<&RangeInclusive<u64>>) -> Vec<Value> {
-        let text = chrome(story.nodes, &story.lines, window);
+    fn events(trace: &Trace, window: Option<&RangeInclusive<u64>>) -> Vec<Value> {
+        let text = chrome(trace.nodes, &trace.lines, window);
         let document: Value = serde_json::from_str(&text).expect("it is JSON");
         document["traceEvents"].as_array().expect("a list of events").clone()
     }
 
     #[test]
     fn roles_are_slices_and_messages_have_two_ends() {
-        let mut story = Story::elected();
-        story
+        let mut trace = Trace::elected();
+        trace
             .note(1, Note::Commit { index: 1 })
             .at(300_000)
             .mark("crash 1")
             .crash(1, 0)
             .at(400_000)
             .mark("over");
-        let events = events(&story, None);
+        let events = events(&trace, None);
         let of = |phase: &'static str| events.iter().filter(move |event| event["ph"] == phase);
         let slices = |node: u64| -> Vec<(String, u64, u64)> {
             let long = of("X").filter(|event| event["tid"] == node && event["args"]["term"].is_u64());
@@ -357,10 +357,10 @@ mod tests {
 
     #[test]
     fn a_window_begins_with_what_its_nodes_are() {
-        let mut story = Story::elected();
-        let first = story.lines.len() as u64 + 1;
-        story.at(300_000).mark("in").crash(1, 0).at(400_000).mark("out");
-        let events = events(&story, Some(&(first..=first + 1)));
+        let mut trace = Trace::elected();
+        let first = trace.lines.len() as u64 + 1;
+        trace.at(300_000).mark("in").crash(1, 0).at(400_000).mark("out");
+        let events = events(&trace, Some(&(first..=first + 1)));
         let slices: Vec<(&Value, &Value, &Value)> = events
             .iter()
             .filter(|event| event["args"]["term"].is_u64())
@@ -375,17 +375,17 @@ mod tests {
 
     #[test]
     fn every_arrow_attaches_to_the_slice_of_its_message() {
-        let mut story = Story::elected();
+        let mut trace = Trace::elected();
         // Two answers arrive at the same instant, and one a nanosecond later.
         let sent =
-            [story.send(1, 0, heartbeat(1)), story.send(1, 2, heartbeat(1)), story.send(0, 1, heartbeat(1))];
-        story.at(400_000).deliver(sent[2], heartbeat(1));
-        let answer = story.send(1, 2, heartbeat(1));
-        story.lines.push((
-            Stamp { number: story.lines.len() as u64 + 1, at: VirtualTime::from_nanos(400_000_001) },
+            [trace.send(1, 0, heartbeat(1)), trace.send(1, 2, heartbeat(1)), trace.send(0, 1, heartbeat(1))];
+        trace.at(400_000).deliver(sent[2], heartbeat(1));
+        let answer = trace.send(1, 2, heartbeat(1));
+        trace.lines.push((
+            Stamp { number: trace.lines.len() as u64 + 1, at: VirtualTime::from_nanos(400_000_001) },
             Record::Delivered { id: answer, facts: heartbeat(1) },
         ));
-        let events = events(&story, None);
+        let events = events(&trace, None);
         let nanos = |value: &Value| {
             let text = value.to_string();
             let (whole, rest) = text.split_once('.').unwrap_or((&text, ""));
@@ -402,16 +402,17 @@ mod tests {
             };
             let around: Vec<&&Value> = slices.iter().filter(encloses).collect();
             assert_eq!(around.len(), 1, "{end}");
-            let place = |record: &Value| {
+            let position = |record: &Value| {
                 usize::try_from(record.as_u64().expect("a number")).expect("a place in the list") - 1
             };
             let records = around[0]["args"]["records"].as_array().expect("a list");
             // The id of an arrow is the record that sends the message.
-            let is_its = |record: &Value| match &story.lines[place(record)].1 {
+            let is_its = |record: &Value| match &trace.lines[position(record)].1 {
                 Record::Sent { .. } => end["ph"] == "s" && record == &end["id"],
                 Record::Delivered { id, .. } => {
-                    let sent = &story.lines[place(&end["id"])].1;
-                    end["ph"] == "f" && matches!(sent, Record::Sent { id: sent, .. } if *sent == id.as_sent())
+                    let sent = &trace.lines[position(&end["id"])].1;
+                    end["ph"] == "f"
+                        && matches!(sent, Record::Sent { id: sent, .. } if *sent == id.original())
                 }
                 _ => false,
             };
@@ -423,10 +424,10 @@ mod tests {
 
     #[test]
     fn a_text_stays_a_text() {
-        let mut story = Story::new(1);
+        let mut trace = Trace::new(1);
         let hostile = "\"}],\"traceEvents\":[{\"ph\":\"i\"}\n</script>\u{0}";
-        story.boot_all().mark(hostile).panic(0, hostile);
-        let events = events(&story, None);
+        trace.boot_all().mark(hostile).panic(0, hostile);
+        let events = events(&trace, None);
         let steps: Vec<&Value> =
             events.iter().filter(|event| event["ph"] == "i").map(|event| &event["name"]).collect();
         assert_eq!(steps, [hostile]);

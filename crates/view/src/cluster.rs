@@ -1,4 +1,7 @@
 //! The role, term and reachability of every node over time.
+//!
+//! Unlike the checker's `ClusterState` it holds no logs, so it stays small in any run, and it
+//! keeps the term of a node that is down.
 
 use seaworthy_checker::record::{Note, Record, Role};
 use sim_core::{Fault, ProcessId};
@@ -144,54 +147,13 @@ impl Cluster {
             Record::Crashed { .. } | Record::Panicked { .. } => (node.up, node.paused) = (false, false),
             Record::Paused { .. } => node.paused = true,
             Record::Resumed { .. } => node.paused = false,
-            Record::Noted { note, .. } => match note {
-                Note::Role { role, term } => {
-                    node.role = Some(*role);
-                    node.term = *term;
-                }
-                Note::Term { term } | Note::Recovered { term, .. } => node.term = *term,
-                Note::Vote { .. }
-                | Note::Append { .. }
-                | Note::Truncate { .. }
-                | Note::Persist { .. }
-                | Note::Commit { .. }
-                | Note::Apply { .. }
-                | Note::Proposed { .. }
-                | Note::Accepted { .. }
-                | Note::Refused { .. }
-                | Note::Forwarded { .. }
-                | Note::Members { .. }
-                | Note::Snapshot(_)
-                | Note::Installed(_)
-                | Note::PersistSnapshot { .. }
-                | Note::Compacted { .. }
-                | Note::PersistCompacted { .. }
-                | Note::ReadAsked { .. }
-                | Note::ReadReady { .. }
-                | Note::ReadRefused { .. }
-                | Note::StorageFailed { .. }
-                | Note::StorageCorrupt { .. }
-                | Note::Mending { .. }
-                | Note::RecoveredBase { .. }
-                | Note::AwaitsSession { .. }
-                | Note::Submitted { .. }
-                | Note::Call(_)
-                | Note::Return(_) => {}
-            },
-            Record::Sent { .. }
-            | Record::Delivered { .. }
-            | Record::Dropped { .. }
-            | Record::Duplicated { .. }
-            | Record::Held { .. }
-            | Record::Released { .. }
-            | Record::TimerSet { .. }
-            | Record::TimerFired { .. }
-            | Record::WriteIssued { .. }
-            | Record::WriteDurable { .. }
-            | Record::Injected { .. }
-            | Record::Marked { .. }
-            | Record::WriteFailed { .. }
-            | Record::OperationFailed { .. } => {}
+            Record::Noted { note: Note::Role { role, term }, .. } => {
+                (node.role, node.term) = (Some(*role), *term)
+            }
+            Record::Noted { note: Note::Term { term } | Note::Recovered { term, .. }, .. } => {
+                node.term = *term
+            }
+            _ => {}
         }
     }
 
@@ -220,7 +182,8 @@ impl Cluster {
             Fault::Partition { groups, .. } => {
                 let last = side(groups.len());
                 for (index, node) in self.nodes.iter_mut().enumerate() {
-                    let own = groups.iter().position(|group| group.iter().any(|member| member.index() == index));
+                    let own =
+                        groups.iter().position(|group| group.iter().any(|member| member.index() == index));
                     node.side = Some(own.map_or(last, side));
                 }
             }
@@ -230,41 +193,7 @@ impl Cluster {
                     (node.isolated, node.side, node.cuts) = (false, None, 0);
                 }
             }
-            Fault::Hold { .. }
-            | Fault::Release { .. }
-            | Fault::DeliverOne { .. }
-            | Fault::DeliverThis { .. }
-            | Fault::DropPending { .. }
-            | Fault::DeliverAll { .. }
-            | Fault::DuplicatePending { .. } | Fault::HoldPending { .. }
-            | Fault::Shuffle { .. }
-            | Fault::DropAfter { .. }
-            | Fault::StopDropping { .. }
-            | Fault::Clog { .. }
-            | Fault::SetQuality { .. }
-            // Their own records show the effect.
-            | Fault::Crash { .. }
-            | Fault::Restart { .. }
-            | Fault::Pause { .. }
-            | Fault::Resume { .. }
-            | Fault::WipeDisk { .. }
-            // Lanes do not show them.
-            | Fault::SetDisk { .. }
-            | Fault::StallDisk { .. }
-            | Fault::UnstallDisk { .. }
-            | Fault::CompleteSync { .. }
-            | Fault::FailOperation { .. }
-            | Fault::FailSync { .. }
-            | Fault::LimitDisk { .. }
-            | Fault::FlipBits { .. }
-            | Fault::Misdirect { .. }
-            | Fault::SetHonesty { .. }
-            | Fault::SetCrashMode { .. }
-            | Fault::CrashAt { .. }
-            | Fault::CrashAtComing { .. }
-            | Fault::DisarmCrash { .. }
-            | Fault::HealDisk { .. }
-            | Fault::SetClock { .. } => {}
+            _ => {}
         }
     }
 

@@ -1,11 +1,11 @@
 //! The events that a diagram shows, each with its effects.
 
-use crate::story::tells_itself;
+use crate::narration::needs_no_caption;
 use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
 use sim_core::{ProcessId, Stamp};
 use std::collections::VecDeque;
 
-/// An event with its effects, as places of records. Only those that are shown are put into words.
+/// An event with its effects, as positions of records. Only those that are shown are put into words.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Event {
     /// A message, a crash or a step; none if only the effect is shown.
@@ -18,11 +18,11 @@ pub(crate) struct Event {
 }
 
 impl Event {
-    fn is_told(&self) -> bool {
+    fn is_shown(&self) -> bool {
         self.stands || !self.notes.is_empty()
     }
 
-    /// Returns the place of its last record.
+    /// Returns the position of its last record.
     pub(crate) fn last(&self) -> usize {
         self.notes.last().copied().or(self.head).unwrap_or_default()
     }
@@ -36,7 +36,7 @@ pub(crate) fn last_of(
 ) -> (VecDeque<Event>, u64) {
     let mut events: VecDeque<Event> = VecDeque::new();
     let mut left_out = 0;
-    for (place, (stamp, record)) in lines.iter().enumerate() {
+    for (position, (stamp, record)) in lines.iter().enumerate() {
         if !is_in(stamp.number) {
             continue;
         }
@@ -45,21 +45,21 @@ pub(crate) fn last_of(
                 continue;
             }
             match events.back_mut().filter(|event| event.actor == Some(*process)) {
-                Some(event) => event.notes.push(place),
+                Some(event) => event.notes.push(position),
                 None => {
-                    let notes = vec![place];
+                    let notes = vec![position];
                     begin(&mut events, Event { actor: Some(*process), notes, ..Event::default() });
                 }
             }
-        } else if let Some(event) = head(place, record) {
+        } else if let Some(event) = head(position, record) {
             begin(&mut events, event);
         }
-        if events.len() > most && events.back().is_some_and(Event::is_told) {
+        if events.len() > most && events.back().is_some_and(Event::is_shown) {
             events.pop_front();
             left_out += 1;
         }
     }
-    if events.back().is_some_and(|event| !event.is_told()) {
+    if events.back().is_some_and(|event| !event.is_shown()) {
         events.pop_back();
     }
     (events, left_out)
@@ -67,27 +67,27 @@ pub(crate) fn last_of(
 
 /// Starts the next event, and keeps the previous one if it is shown.
 fn begin(events: &mut VecDeque<Event>, event: Event) {
-    if events.back().is_some_and(|last| !last.is_told()) {
+    if events.back().is_some_and(|last| !last.is_shown()) {
         events.pop_back();
     }
     events.push_back(event);
 }
 
 /// Returns the event that a record starts, if it is shown and not a note.
-fn head(place: usize, record: &Record) -> Option<Event> {
+fn head(position: usize, record: &Record) -> Option<Event> {
     let silent = |process: &ProcessId| Event { actor: Some(*process), ..Event::default() };
-    let told = |actor, stands| Event { head: Some(place), actor, stands, ..Event::default() };
+    let event = |actor, stands| Event { head: Some(position), actor, stands, ..Event::default() };
     match record {
         Record::Delivered { id, facts } => {
             let is_quiet = matches!(
                 facts,
                 MessageFacts::AppendEntries { entries: 0, .. } | MessageFacts::AppendEntriesAccepted { .. }
             );
-            Some(told(Some(id.to), !is_quiet))
+            Some(event(Some(id.to), !is_quiet))
         }
         // In a scenario that delivers each message by a step, the arrows show the steps.
-        Record::Marked { text } if tells_itself(text) => None,
-        Record::Dropped { .. } | Record::Marked { .. } => Some(told(None, true)),
+        Record::Marked { text } if needs_no_caption(text) => None,
+        Record::Dropped { .. } | Record::Marked { .. } => Some(event(None, true)),
         Record::TimerFired { process, .. }
         | Record::WriteDurable { process, .. }
         | Record::Booted { process, life: 1 } => Some(silent(process)),
@@ -96,16 +96,8 @@ fn head(place: usize, record: &Record) -> Option<Event> {
         | Record::Panicked { process, .. }
         | Record::Paused { process }
         | Record::Resumed { process }
-        | Record::WriteFailed { process, .. } => Some(told(Some(*process), true)),
-        Record::Noted { .. }
-        | Record::Sent { .. }
-        | Record::Duplicated { .. }
-        | Record::Held { .. }
-        | Record::Released { .. }
-        | Record::TimerSet { .. }
-        | Record::WriteIssued { .. }
-        | Record::Injected { .. }
-        | Record::OperationFailed { .. } => None,
+        | Record::WriteFailed { process, .. } => Some(event(Some(*process), true)),
+        _ => None,
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::describe::{Words, spared};
 use seaworthy_checker::record::MESSAGE_KINDS;
-use sim_core::{ClockChange, CrashMode, CrashPoint, Fault, FileId, Honesty, Kept, ProcessId};
+use sim_core::{ClockChange, CrashKeeps, CrashMode, CrashPoint, Fault, FileId, FsyncMode, ProcessId};
 
 impl Words {
     /// Describes a fault.
@@ -75,7 +75,7 @@ impl Words {
             Fault::Misdirect { process, file, offset } => {
                 format!("{verb} {process}, {}{}", file_name(Some(*file)), at_byte(*offset))
             }
-            Fault::SetHonesty { process, honesty: Honesty::Honest } => format!("{verb} {process} no more"),
+            Fault::SetHonesty { process, honesty: FsyncMode::Honest } => format!("{verb} {process} no more"),
             Fault::SetHonesty { process, .. } => format!("{verb} {process}"),
             Fault::CrashAt { process, operation, when } => {
                 format!("{verb} {process}, {} storage operation {operation}", point(*when))
@@ -156,9 +156,9 @@ const fn point(when: CrashPoint) -> &'static str {
 /// Describes what survives a crash, in the words of scenarios.
 fn crash_mode(mode: CrashMode) -> String {
     let kept = match mode.kept {
-        Kept::Nothing => "lose",
-        Kept::Prefix => "prefix",
-        Kept::Any => "any",
+        CrashKeeps::Nothing => "lose",
+        CrashKeeps::Prefix => "prefix",
+        CrashKeeps::Any => "any",
     };
     format!("{kept}{}", if mode.torn { ", torn" } else { "" })
 }

@@ -7,18 +7,19 @@
 //! ```
 //! use seaworthy_runner::Run;
 //! use seaworthy_scenario::Scenario;
-//! use seaworthy_view::{mermaid, story};
+//! use seaworthy_view::{mermaid, narrative};
 //!
 //! let text = r#"{ "name": "election", "nodes": 3, "steps": [{ "until": { "that": "single_leader" } }] }"#;
 //! let scenario = Scenario::parse("election.json", text).expect("the scenario is valid");
 //! let mut lines = Vec::new();
 //! Run::new(&scenario).observer(&mut lines).run().expect("the scenario names no injected bug");
-//! assert!(story(3, &lines, None).contains("becomes leader t1"));
+//! assert!(narrative(3, &lines, None).contains("becomes leader t1"));
 //! assert!(mermaid(3, &lines, None, None).starts_with("sequenceDiagram"));
 //! ```
 
 mod chrome;
 mod cluster;
+mod compat;
 mod cuts;
 mod describe;
 pub mod diff;
@@ -32,6 +33,7 @@ mod logs;
 mod marks;
 mod mermaid;
 mod messages;
+mod narration;
 mod notes;
 mod page;
 mod past;
@@ -41,7 +43,6 @@ mod routine_messages;
 mod rows;
 mod selection;
 mod shiviz;
-mod story;
 mod summary;
 mod svg;
 mod table_writer;
@@ -52,19 +53,20 @@ mod tests;
 
 pub use chrome::{ChromeWriter, chrome};
 pub use cluster::{Cluster, Mark, Reach, Standing};
+#[doc(hidden)]
+pub use compat::*;
 pub use describe::timer_name;
 pub use json::printable;
 pub use keeper::{Keeper, Kept};
-pub use likelihood::{Inevitable, Moment, course, since};
+pub use likelihood::{Moment, PointOfNoReturn, course, since};
 pub use mermaid::mermaid;
+pub use narration::{Narrator, narrative, needs_no_caption, sentence};
 pub use notes::configuration;
 pub use page::state_of;
 pub use page::{About, page, state};
 pub use past::Past;
 pub use records::Records;
 pub use shiviz::shiviz;
-pub use story::{Teller, tells_itself};
-pub use story::{sentence, story};
 pub use svg::svg;
 pub use table_writer::style_of;
 pub use timeline::timeline;

@@ -1,7 +1,7 @@
 //! The likelihood of a failure over time, as text.
 
 use crate::layout::rounded;
-use crate::story::{aligned, sentence};
+use crate::narration::{aligned, sentence};
 use seaworthy_checker::record::Record;
 use sim_core::Stamp;
 
@@ -18,7 +18,7 @@ pub struct Moment {
 
 /// The likelihood of a failure over the run, and its point of no return.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Inevitable {
+pub struct PointOfNoReturn {
     /// Moments from the start to the failure, spread as widely as possible.
     pub course: Vec<Moment>,
     /// The first moment from which all branches fail, if there is one before the failure itself.
@@ -27,7 +27,7 @@ pub struct Inevitable {
     pub before: Option<Moment>,
 }
 
-impl Inevitable {
+impl PointOfNoReturn {
     /// Returns a warning if the point of no return may be an accident of the sample.
     fn doubt(&self) -> &'static str {
         match self.before {
@@ -44,8 +44,8 @@ const BAR: usize = 24;
 
 /// Returns a chart of how likely the failure was during the run, and the point of no return.
 #[must_use]
-pub fn course(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) -> String {
-    let Inevitable { course, since, before } = inevitable;
+pub fn course(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) -> String {
+    let PointOfNoReturn { course, since, before } = point;
     let mut text = vec![
         "Likelihood of the failure over time (branches that fail when randomness is redrawn from here):"
             .to_string(),
@@ -66,14 +66,14 @@ pub fn course(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) ->
         (Some((Moment { of, .. }, _)), None) => {
             format!("Point of no return: the beginning. {of} of {of} runs of the same steps fail.")
         }
-        (Some((Moment { after, of, .. }, told)), Some(before)) => {
-            let told = told.map_or_else(String::new, |told| format!(" ({told})"));
+        (Some((Moment { after, of, .. }, said)), Some(before)) => {
+            let said = said.map_or_else(String::new, |said| format!(" ({said})"));
             format!(
-                "Point of no return: {}{told}. After it {of} of {of} branches fail, before it {} of {}.{}",
+                "Point of no return: {}{said}. After it {of} of {of} branches fail, before it {} of {}.{}",
                 rounded(after.at),
                 before.failed,
                 before.of,
-                inevitable.doubt()
+                point.doubt()
             )
         }
     });
@@ -83,21 +83,21 @@ pub fn course(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) ->
 
 /// Returns the record of the point of no return, and a sentence about it, if there is one.
 #[must_use]
-pub fn since(nodes: u16, lines: &[(Stamp, Record)], inevitable: &Inevitable) -> Option<(u64, String)> {
-    let Moment { after, failed, of } = inevitable.since?;
+pub fn since(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) -> Option<(u64, String)> {
+    let Moment { after, failed, of } = point.since?;
     let record = lines.iter().find(|(stamp, _)| stamp.number == after.number).map(|(_, record)| record);
-    let told = match record {
+    let said = match record {
         Some(Record::Marked { text }) => format!(", with the step \"{text}\""),
-        _ => sentence(nodes, lines, after.number).map_or_else(String::new, |told| format!(", when {told}")),
+        _ => sentence(nodes, lines, after.number).map_or_else(String::new, |said| format!(", when {said}")),
     };
-    let before = match inevitable.before {
+    let before = match point.before {
         Some(before) => format!("just before it, {} of {} did", before.failed, before.of),
         None => "branches from the start fail too".to_string(),
     };
     let text = format!(
-        "Point of no return (at {}{told}): from here on {failed} of {of} branches fail; {before}.{}",
+        "Point of no return (at {}{said}): from here on {failed} of {of} branches fail; {before}.{}",
         rounded(after.at),
-        inevitable.doubt()
+        point.doubt()
     );
     Some((after.number, text))
 }

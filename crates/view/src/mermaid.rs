@@ -11,7 +11,7 @@ use seaworthy_checker::text::escaped;
 use sim_core::{ProcessId, Stamp};
 
 /// The most arrows and notes in a diagram.
-const TOLD_MAX: usize = 120;
+const SHOWN_MAX: usize = 120;
 
 /// The most bytes of a diagram: Mermaid draws texts of up to 50,000 characters (`maxTextSize`).
 const BYTES_MAX: usize = 49_000;
@@ -40,7 +40,7 @@ impl Records<'_> {
             window.is_none_or(|window| window.contains(&number))
                 && violation.is_none_or(|last| number <= last)
         };
-        let (events, mut left_out) = last_of(lines, TOLD_MAX, is_in);
+        let (events, mut left_out) = last_of(lines, SHOWN_MAX, is_in);
         let band = band(nodes);
         let mut text = String::from("sequenceDiagram\n");
         for node in 0..nodes {
@@ -48,13 +48,13 @@ impl Records<'_> {
         }
         let mut words = self.words(false, true);
         let mut read = 0;
-        let mut told = Vec::new();
+        let mut spelled = Vec::new();
         for event in &events {
             // Earlier records already named the subject.
             let end = event.last() + 1;
             lines[read.min(end)..end].iter().for_each(|(_, record)| words.learn(record));
             read = end;
-            told.push(spell_event(&words, nodes, lines, event));
+            spelled.push(spell_event(&words, nodes, lines, event));
         }
         let mut room = BYTES_MAX.saturating_sub(text.len());
         let fits = |event: &&String| {
@@ -62,15 +62,15 @@ impl Records<'_> {
             room = room.saturating_sub(event.len());
             is_small
         };
-        let shown = told.iter().rev().take_while(fits).count();
-        left_out += (told.len() - shown) as u64;
+        let shown = spelled.iter().rev().take_while(fits).count();
+        left_out += (spelled.len() - shown) as u64;
         let dropped = self.dropped().number;
         if left_out > 0 {
             text.push_str(&format!("    Note over {band}: {left_out} earlier events are left out\n"));
         } else if dropped > 0 && window.is_none_or(|window| *window.start() <= dropped) {
             text.push_str(&format!("    Note over {band}: records 1 to {dropped} are left out\n"));
         }
-        text.extend(told.drain(told.len() - shown..));
+        text.extend(spelled.drain(spelled.len() - shown..));
         if let Some(violation) = violation {
             text.push_str(&format!("    Note over {band}: violation at record {violation}\n"));
         }
@@ -80,10 +80,10 @@ impl Records<'_> {
 
 /// Returns an event and its effects, with a line for each.
 fn spell_event(words: &Words, nodes: u16, lines: &[(Stamp, Record)], event: &Event) -> String {
-    let at = |place: usize| spell(words, nodes, &lines[place]);
-    let mut text = event.head.map(|place| format!("    {}\n", at(place))).unwrap_or_default();
+    let at = |index: usize| spell(words, nodes, &lines[index]);
+    let mut text = event.head.map(|index| format!("    {}\n", at(index))).unwrap_or_default();
     if let Some(actor) = event.actor.filter(|_| !event.notes.is_empty()) {
-        let notes: Vec<String> = event.notes.iter().map(|place| at(*place)).collect();
+        let notes: Vec<String> = event.notes.iter().map(|index| at(*index)).collect();
         text.push_str(&format!("    Note over {}: {}\n", name(nodes, actor), notes.join("<br/>")));
     }
     text
@@ -144,16 +144,16 @@ fn inert(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tests::story::{Story, heartbeat};
+    use crate::tests::trace::{Trace, heartbeat};
     use sim_core::DropReason;
 
     #[test]
     fn an_election_is_a_diagram() {
-        let mut story = Story::elected();
-        story.beat(200_000, 1, 1);
-        let lost = story.send(1, 0, heartbeat(1));
-        story.lose(lost, DropReason::Loss);
-        let drawn = mermaid(3, &story.lines, None, Some(story.lines.len() as u64));
+        let mut trace = Trace::elected();
+        trace.beat(200_000, 1, 1);
+        let lost = trace.send(1, 0, heartbeat(1));
+        trace.lose(lost, DropReason::Loss);
+        let drawn = mermaid(3, &trace.lines, None, Some(trace.lines.len() as u64));
         let expected = "\
 sequenceDiagram
     participant n0
@@ -175,15 +175,15 @@ sequenceDiagram
 
     #[test]
     fn what_is_outside_of_the_window_or_too_much_is_left_out() {
-        let mut story = Story::elected();
-        for step in 0..TOLD_MAX {
-            story.mark(&format!("step {step}"));
+        let mut trace = Trace::elected();
+        for step in 0..SHOWN_MAX {
+            trace.mark(&format!("step {step}"));
         }
-        let drawn = mermaid(3, &story.lines, None, None);
+        let drawn = mermaid(3, &trace.lines, None, None);
         assert!(drawn.contains("earlier events are left out") && !drawn.contains("RequestVote"), "{drawn}");
-        assert_eq!(drawn.matches("Note over").count(), TOLD_MAX + 1);
-        let window = 1..=story.lines.len() as u64 - TOLD_MAX as u64;
-        let drawn = mermaid(3, &story.lines, Some(&window), None);
+        assert_eq!(drawn.matches("Note over").count(), SHOWN_MAX + 1);
+        let window = 1..=trace.lines.len() as u64 - SHOWN_MAX as u64;
+        let drawn = mermaid(3, &trace.lines, Some(&window), None);
         assert!(
             !drawn.contains("left out") && !drawn.contains("step") && drawn.contains("RequestVote"),
             "{drawn}"
@@ -192,21 +192,21 @@ sequenceDiagram
 
     #[test]
     fn hidden_heartbeats_take_no_place() {
-        let mut story = Story::elected();
-        for beat in 0..TOLD_MAX as u64 {
-            story.beat(200_000 + 10_000 * beat, 1, 1);
+        let mut trace = Trace::elected();
+        for beat in 0..SHOWN_MAX as u64 {
+            trace.beat(200_000 + 10_000 * beat, 1, 1);
         }
-        let drawn = mermaid(3, &story.lines, None, None);
+        let drawn = mermaid(3, &trace.lines, None, None);
         assert!(!drawn.contains("left out") && drawn.contains("RequestVote"), "{drawn}");
     }
 
     #[test]
     fn a_diagram_fits_the_limit_of_its_renderer() {
-        let mut story = Story::elected();
+        let mut trace = Trace::elected();
         for step in 0..100 {
-            story.mark(&format!("step {step} {}", "<".repeat(1_000)));
+            trace.mark(&format!("step {step} {}", "<".repeat(1_000)));
         }
-        let drawn = mermaid(3, &story.lines, None, Some(story.lines.len() as u64));
+        let drawn = mermaid(3, &trace.lines, None, Some(trace.lines.len() as u64));
         assert!(drawn.len() < 50_000 && drawn.len() > 40_000, "{}", drawn.len());
         assert!(drawn.contains("step 99 ") && !drawn.contains("step 1 ") && drawn.contains("…"));
         let shown = drawn.matches("step ").count();
@@ -218,9 +218,9 @@ sequenceDiagram
 
     #[test]
     fn what_a_text_says_stays_a_text() {
-        let mut story = Story::new(2);
-        story.boot_all().mark("a; n0->>n1: forged\n<script>alert(1)</script> %%{init}%% #quot;");
-        let drawn = mermaid(2, &story.lines, None, None);
+        let mut trace = Trace::new(2);
+        trace.boot_all().mark("a; n0->>n1: forged\n<script>alert(1)</script> %%{init}%% #quot;");
+        let drawn = mermaid(2, &trace.lines, None, None);
         assert_eq!(drawn.lines().count(), 4, "{drawn}");
         let forbidden = ["<", "%%", "{", "; n0->>"];
         assert!(forbidden.iter().all(|part| !drawn.contains(part)), "{drawn}");

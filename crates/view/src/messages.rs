@@ -9,8 +9,8 @@ impl Words {
     pub(super) fn facts(&self, facts: &MessageFacts) -> String {
         match *facts {
             MessageFacts::RequestVote { term, last_index, last_term, transfer } => {
-                let told = if transfer { " by order" } else { "" };
-                format!("RequestVote t{term} last {last_index}/{last_term}{told}")
+                let suffix = if transfer { " by order" } else { "" };
+                format!("RequestVote t{term} last {last_index}/{last_term}{suffix}")
             }
             MessageFacts::RequestVoteResponse { term, granted: true } => format!("grants vote t{term}"),
             MessageFacts::RequestVoteResponse { term, granted: false } => format!("refuses vote t{term}"),

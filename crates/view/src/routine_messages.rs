@@ -22,7 +22,7 @@ pub(super) enum Fate {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Letter {
     /// Not routine, or no message.
-    Told,
+    Shown,
     /// A heartbeat is sent.
     Heartbeat(Fate),
     /// The same entries are sent to the same node again.
@@ -34,7 +34,7 @@ pub(super) enum Letter {
 /// A routine message in flight, or its response.
 #[derive(Clone, Copy)]
 struct Trail {
-    /// The place of the record that sends it.
+    /// The index of the record that sends it.
     sent: usize,
     /// Whether it is the original. The loss of a response or of a duplicate is not its loss.
     original: bool,
@@ -49,7 +49,7 @@ struct Reader {
     under_way: BTreeMap<MessageId, Trail>,
     /// The last append on each link: where it starts, how many entries, and its term.
     last: BTreeMap<Link, (u64, u32, u64)>,
-    /// Messages that arrived on each link and have no response yet; for routine messages, the place where they were sent.
+    /// Messages that arrived on each link and have no response yet; for routine messages, the index where they were sent.
     unanswered: BTreeMap<Link, VecDeque<Option<usize>>>,
     /// The link of the current delivery.
     handling: Option<Link>,
@@ -57,9 +57,9 @@ struct Reader {
 
 /// Returns the part of every record, in order.
 pub(super) fn read(lines: &[(Stamp, Record)]) -> Vec<Letter> {
-    let mut reader = Reader { letters: vec![Letter::Told; lines.len()], ..Reader::default() };
-    for (place, (_, record)) in lines.iter().enumerate() {
-        reader.record(place, record);
+    let mut reader = Reader { letters: vec![Letter::Shown; lines.len()], ..Reader::default() };
+    for (index, (_, record)) in lines.iter().enumerate() {
+        reader.record(index, record);
     }
     for trail in core::mem::take(&mut reader.under_way).into_values() {
         if let Letter::Heartbeat(Fate::Unanswered) | Letter::Resend(Fate::Unanswered) =
@@ -72,13 +72,13 @@ pub(super) fn read(lines: &[(Stamp, Record)]) -> Vec<Letter> {
 }
 
 impl Reader {
-    fn record(&mut self, place: usize, record: &Record) {
+    fn record(&mut self, index: usize, record: &Record) {
         match record {
-            Record::Sent { id, facts, .. } => self.sent(place, *id, facts),
-            Record::Delivered { id, facts } => self.delivered(place, *id, facts),
+            Record::Sent { id, facts, .. } => self.sent(index, *id, facts),
+            Record::Delivered { id, facts } => self.delivered(index, *id, facts),
             Record::Dropped { id, .. } => {
                 if let Some(trail) = self.under_way.remove(id) {
-                    self.letters[place] = Letter::Routine;
+                    self.letters[index] = Letter::Routine;
                     if trail.original {
                         self.decide(trail.sent, Fate::Lost);
                     }
@@ -86,13 +86,13 @@ impl Reader {
             }
             Record::Duplicated { id } => {
                 if let Some(trail) = self.under_way.get(&MessageId { copy: 0, ..*id }).copied() {
-                    self.letters[place] = Letter::Routine;
+                    self.letters[index] = Letter::Routine;
                     self.under_way.insert(*id, Trail { original: false, ..trail });
                 }
             }
             Record::Held { id } | Record::Released { id } => {
                 if self.under_way.contains_key(id) {
-                    self.letters[place] = Letter::Routine;
+                    self.letters[index] = Letter::Routine;
                 }
             }
             Record::Crashed { process, .. } | Record::Booted { process, .. } => {
@@ -105,31 +105,23 @@ impl Reader {
             Record::TimerFired { .. } | Record::WriteDurable { .. } | Record::WriteFailed { .. } => {
                 self.handling = None;
             }
-            Record::Paused { .. }
-            | Record::Resumed { .. }
-            | Record::Panicked { .. }
-            | Record::TimerSet { .. }
-            | Record::WriteIssued { .. }
-            | Record::Noted { .. }
-            | Record::OperationFailed { .. }
-            | Record::Injected { .. }
-            | Record::Marked { .. } => {}
+            _ => {}
         }
     }
 
-    fn sent(&mut self, place: usize, id: MessageId, facts: &MessageFacts) {
+    fn sent(&mut self, index: usize, id: MessageId, facts: &MessageFacts) {
         match *facts {
             MessageFacts::AppendEntries { term, prev_index, entries, .. } => {
                 let begins = (prev_index, entries, term);
                 let before = self.last.insert((id.from, id.to), begins);
                 if entries == 0 {
-                    self.letters[place] = Letter::Heartbeat(Fate::Unanswered);
+                    self.letters[index] = Letter::Heartbeat(Fate::Unanswered);
                 } else if before == Some(begins) {
-                    self.letters[place] = Letter::Resend(Fate::Unanswered);
+                    self.letters[index] = Letter::Resend(Fate::Unanswered);
                 } else {
                     return;
                 }
-                self.under_way.insert(id, Trail { sent: place, original: true });
+                self.under_way.insert(id, Trail { sent: index, original: true });
             }
             MessageFacts::AppendEntriesAccepted { .. } | MessageFacts::AppendEntriesRefused { .. } => {
                 let link = (id.from, id.to);
@@ -138,29 +130,18 @@ impl Reader {
                 let answered =
                     if self.handling == Some(link) { waiting.pop_back() } else { waiting.pop_front() };
                 if let Some(Some(sent)) = answered {
-                    self.letters[place] = Letter::Routine;
+                    self.letters[index] = Letter::Routine;
                     self.under_way.insert(id, Trail { sent, original: false });
                 }
             }
-            MessageFacts::RequestVote { .. }
-            | MessageFacts::RequestVoteResponse { .. }
-            | MessageFacts::PreVote { .. }
-            | MessageFacts::PreVoteResponse { .. }
-            | MessageFacts::InstallSnapshot { .. }
-            | MessageFacts::InstallSnapshotResponse { .. }
-            | MessageFacts::TimeoutNow { .. }
-            | MessageFacts::ReadIndex { .. }
-            | MessageFacts::ReadIndexResponse { .. }
-            | MessageFacts::Forward { .. }
-            | MessageFacts::ClientRequest { .. }
-            | MessageFacts::ClientReply { .. } => {}
+            _ => {}
         }
     }
 
-    fn delivered(&mut self, place: usize, id: MessageId, facts: &MessageFacts) {
+    fn delivered(&mut self, index: usize, id: MessageId, facts: &MessageFacts) {
         let trail = self.under_way.remove(&id);
         if trail.is_some() {
-            self.letters[place] = Letter::Routine;
+            self.letters[index] = Letter::Routine;
         }
         self.handling = Some((id.to, id.from));
         match facts {
@@ -173,25 +154,14 @@ impl Reader {
                     self.decide(trail.sent, Fate::Answered);
                 }
             }
-            MessageFacts::RequestVote { .. }
-            | MessageFacts::RequestVoteResponse { .. }
-            | MessageFacts::PreVote { .. }
-            | MessageFacts::PreVoteResponse { .. }
-            | MessageFacts::InstallSnapshot { .. }
-            | MessageFacts::InstallSnapshotResponse { .. }
-            | MessageFacts::TimeoutNow { .. }
-            | MessageFacts::ReadIndex { .. }
-            | MessageFacts::ReadIndexResponse { .. }
-            | MessageFacts::Forward { .. }
-            | MessageFacts::ClientRequest { .. }
-            | MessageFacts::ClientReply { .. } => {}
+            _ => {}
         }
     }
 
     fn decide(&mut self, sent: usize, became: Fate) {
         match &mut self.letters[sent] {
             Letter::Heartbeat(fate) | Letter::Resend(fate) => *fate = became,
-            Letter::Told | Letter::Routine => {
+            Letter::Shown | Letter::Routine => {
                 unreachable!("only the sending of a routine message is remembered")
             }
         }

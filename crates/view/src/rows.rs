@@ -6,7 +6,7 @@ use crate::faults::verb;
 use crate::phrase::{Phrase, add};
 use crate::records::Records;
 use crate::routine_messages::{self, Fate, Letter};
-use crate::selection::{Essentials, is_cause, is_told, is_upkeep};
+use crate::selection::{Essentials, is_cause, is_shown, is_upkeep};
 use crate::table_writer::{Cell, Pen, Place, Row};
 use crate::{Detail, TableOptions};
 use seaworthy_checker::record::{Note, Record, Role};
@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) -> Pen {
     let lines = run.lines;
     let full = options.detail == Detail::Full;
-    let mut teller = Teller {
+    let mut writer = RowWriter {
         lines,
         options,
         letters: if full { Vec::new() } else { routine_messages::read(lines) },
@@ -31,13 +31,13 @@ pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) ->
         marked: None,
         pen,
     };
-    for place in 0..lines.len() {
-        if full { teller.full(place) } else { teller.folded(place) }
+    for index in 0..lines.len() {
+        if full { writer.full(index) } else { writer.folded(index) }
     }
-    teller.close(lines.len());
-    teller.flush_stretch();
-    teller.flush();
-    teller.pen
+    writer.close(lines.len());
+    writer.flush_stretch();
+    writer.flush();
+    writer.pen
 }
 
 /// An event: what a process does at one instant for one cause. Its records are adjacent.
@@ -45,7 +45,7 @@ pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) ->
 struct Open {
     process: ProcessId,
     at: VirtualTime,
-    /// The place of its first record.
+    /// The index of its first record.
     begin: usize,
     /// The state of the process before it.
     before: Mark,
@@ -69,7 +69,7 @@ struct Band {
 /// How many faults a band spells out. A rule about all links of a cluster is one fault per link.
 const FAULTS_MAX: usize = 6;
 
-struct Teller<'a> {
+struct RowWriter<'a> {
     lines: &'a [(Stamp, Record)],
     options: &'a TableOptions,
     letters: Vec<Letter>,
@@ -86,31 +86,31 @@ struct Teller<'a> {
     pen: Pen,
 }
 
-impl<'a> Teller<'a> {
-    fn place(&self, place: usize) -> Place {
-        let stamp = self.lines[place].0;
+impl<'a> RowWriter<'a> {
+    fn place(&self, index: usize) -> Place {
+        let stamp = self.lines[index].0;
         Place { at: stamp.at, number: stamp.number, violation: self.options.violation == Some(stamp.number) }
     }
 
-    fn in_window(&self, place: usize) -> bool {
-        let number = self.lines[place].0.number;
+    fn in_window(&self, index: usize) -> bool {
+        let number = self.lines[index].0.number;
         self.options.window.as_ref().is_none_or(|window| window.contains(&number))
     }
 
-    fn is_selected(&self, place: usize) -> bool {
-        self.essentials.as_ref().is_none_or(|essentials| essentials.has(&self.lines[place]))
+    fn is_selected(&self, index: usize) -> bool {
+        self.essentials.as_ref().is_none_or(|essentials| essentials.has(&self.lines[index]))
     }
 
     /// Every record is an entry.
-    fn full(&mut self, place: usize) {
-        let (stamp, record) = &self.lines[place];
+    fn full(&mut self, index: usize) {
+        let (stamp, record) = &self.lines[index];
         self.cluster.apply(record);
         self.words.learn(record);
-        if !self.in_window(place) {
+        if !self.in_window(index) {
             return;
         }
         let phrase = self.words.phrase(*stamp, record).spell(&self.words);
-        let place = self.place(place);
+        let place = self.place(index);
         match record.process() {
             Some(process) => {
                 self.entry(place, process, vec![phrase], None);
@@ -120,17 +120,17 @@ impl<'a> Teller<'a> {
         }
     }
 
-    fn folded(&mut self, place: usize) {
-        let (stamp, record) = &self.lines[place];
+    fn folded(&mut self, index: usize) {
+        let (stamp, record) = &self.lines[index];
         let process = record.process();
         let goes_on = self
             .open
             .is_some_and(|open| Some(open.process) == process && open.at == stamp.at && !is_cause(record));
         if !goes_on {
-            self.close(place);
+            self.close(index);
             if let Some(process) = process {
                 let before = self.cluster.mark(process);
-                self.open = Some(Open { process, at: stamp.at, begin: place, before });
+                self.open = Some(Open { process, at: stamp.at, begin: index, before });
             }
         }
         self.cluster.apply(record);
@@ -141,33 +141,33 @@ impl<'a> Teller<'a> {
         {
             let text = format!("records {first} to {last} are left out");
             self.flush();
-            self.pen.band(self.place(place), &text);
+            self.pen.band(self.place(index), &text);
         }
         if let Record::Marked { text } = record {
             self.marked = Some((stamp.at, text));
-            self.set_band(place, false);
+            self.set_band(index, false);
         } else if let Record::Injected { fault } = record {
-            self.fault(place, fault);
+            self.fault(index, fault);
         }
     }
 
-    fn fault(&mut self, place: usize, fault: &Fault) {
-        let at = self.lines[place].0.at;
-        let told = self.marked.is_some_and(|(then, text)| then == at && text.starts_with(verb(fault)));
-        if !told {
-            self.set_band(place, true);
-        } else if self.place(place).violation {
-            self.set_band(place, false);
+    fn fault(&mut self, index: usize, fault: &Fault) {
+        let at = self.lines[index].0.at;
+        let is_implied = self.marked.is_some_and(|(then, text)| then == at && text.starts_with(verb(fault)));
+        if !is_implied {
+            self.set_band(index, true);
+        } else if self.place(index).violation {
+            self.set_band(index, false);
         }
     }
 
-    fn set_band(&mut self, place: usize, fault: bool) {
-        if !self.in_window(place) || !self.is_selected(place) {
+    fn set_band(&mut self, index: usize, fault: bool) {
+        if !self.in_window(index) || !self.is_selected(index) {
             return;
         }
-        let (stamp, record) = &self.lines[place];
+        let (stamp, record) = &self.lines[index];
         let text = self.words.phrase(*stamp, record).spell(&self.words);
-        let place = self.place(place);
+        let place = self.place(index);
         self.flush_stretch();
         match &mut self.band {
             Some(band) if fault && band.faults > 0 && band.place.at == place.at => {
@@ -196,28 +196,28 @@ impl<'a> Teller<'a> {
         while last > begin && !self.in_window(last - 1) {
             last -= 1;
         }
-        if !(begin..last).any(|place| self.is_selected(place)) {
+        if !(begin..last).any(|index| self.is_selected(index)) {
             return;
         }
-        let violation = (begin..last).find(|place| self.place(*place).violation);
+        let violation = (begin..last).find(|index| self.place(*index).violation);
         if violation.is_some()
-            || (begin..last).any(|place| is_told(&self.lines[place].1, self.letters[place], open.before))
+            || (begin..last).any(|index| is_shown(&self.lines[index].1, self.letters[index], open.before))
         {
-            let phrases = self.story(begin, last);
+            let phrases = self.phrases(begin, last);
             let sender =
                 if let Record::Delivered { id, .. } = &self.lines[begin].1 { Some(id.from) } else { None };
             // The violation names the number of its record.
             let place = self.place(violation.unwrap_or(begin));
             self.entry(place, open.process, phrases, sender);
         } else {
-            for place in begin..last {
-                self.count(place);
+            for index in begin..last {
+                self.count(index);
             }
         }
     }
 
     /// Returns the phrases of an event that is worth showing.
-    fn story(&self, begin: usize, end: usize) -> Vec<String> {
+    fn phrases(&self, begin: usize, end: usize) -> Vec<String> {
         let mut phrases = Vec::new();
         let notes = || self.lines[begin..end].iter().filter_map(|(_, record)| note_of(record));
         let campaigns = notes().any(|note| matches!(note, Note::Role { role: Role::Candidate, .. }));
@@ -225,14 +225,14 @@ impl<'a> Teller<'a> {
             notes()
                 .any(|note| matches!(note, Note::Role { term, .. } | Note::Vote { term, .. } if *term == of))
         };
-        for place in begin..end {
-            let (stamp, record) = &self.lines[place];
+        for index in begin..end {
+            let (stamp, record) = &self.lines[index];
             let implied = match note_of(record) {
                 Some(Note::Term { term }) => names(*term),
                 // Every candidate votes for itself.
                 Some(Note::Vote { .. }) => campaigns,
                 Some(Note::Recovered { term, last_index, .. }) => *term == 0 && *last_index == 0,
-                Some(Note::Members { index, .. }) => *index == 0,
+                Some(Note::Members { index: entry, .. }) => *entry == 0,
                 Some(note) => matches!(
                     note,
                     Note::Persist { .. }
@@ -244,7 +244,7 @@ impl<'a> Teller<'a> {
                 None if matches!(record, Record::TimerFired { .. }) => campaigns,
                 None => is_upkeep(record),
             };
-            if !implied || self.place(place).violation {
+            if !implied || self.place(index).violation {
                 add(&mut phrases, self.words.phrase(*stamp, record));
             }
         }
@@ -252,16 +252,16 @@ impl<'a> Teller<'a> {
     }
 
     /// Counts a routine message.
-    fn count(&mut self, place: usize) {
-        let (fate, resend) = match self.letters[place] {
+    fn count(&mut self, index: usize) {
+        let (fate, resend) = match self.letters[index] {
             Letter::Heartbeat(fate) => (fate, false),
             Letter::Resend(fate) => (fate, true),
-            Letter::Told | Letter::Routine => return,
+            Letter::Shown | Letter::Routine => return,
         };
-        let (stamp, Record::Sent { id, facts, .. }) = &self.lines[place] else {
+        let (stamp, Record::Sent { id, facts, .. }) = &self.lines[index] else {
             unreachable!("only what is sent is a heartbeat")
         };
-        let begin = self.place(place);
+        let begin = self.place(index);
         let (cluster, marks_all) = (&self.cluster, self.pen.marks_all());
         let stretch = self.stretch.get_or_insert_with(|| Stretch {
             place: begin,

@@ -1,9 +1,9 @@
 //! Decides which records a table shows.
 
 use crate::cluster::{Mark, Standing};
+use crate::narration::needs_no_caption;
 use crate::records::Records;
 use crate::routine_messages::{self, Letter};
-use crate::story::tells_itself;
 use seaworthy_checker::record::timers::ELECTION;
 use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
 use sim_core::Stamp;
@@ -25,7 +25,7 @@ impl Records<'_> {
         let mut events =
             self.lines.iter().zip(routine_messages::read(self.lines)).filter(|((_, record), letter)| {
                 is_counted &= !is_cause(record);
-                is_told(record, *letter, Mark::default()) && !core::mem::replace(&mut is_counted, true)
+                is_shown(record, *letter, Mark::default()) && !core::mem::replace(&mut is_counted, true)
             });
         events.nth(EVENTS_MAX).is_some()
     }
@@ -57,7 +57,7 @@ impl Essentials {
 /// Returns whether a record is a step, a new leader, a change of the configuration, or the failure or return of a node.
 fn is_essential(record: &Record) -> bool {
     match record {
-        Record::Marked { text } => !tells_itself(text),
+        Record::Marked { text } => !needs_no_caption(text),
         Record::Booted { life, .. } => *life > 1,
         Record::Crashed { .. } | Record::Panicked { .. } | Record::WriteFailed { .. } => true,
         Record::Noted { note, .. } => matches!(
@@ -73,7 +73,7 @@ fn is_essential(record: &Record) -> bool {
 }
 
 /// Returns whether a record makes its event worth showing. `before` is the mark of its node before the event.
-pub(crate) fn is_told(record: &Record, letter: Letter, before: Mark) -> bool {
+pub(crate) fn is_shown(record: &Record, letter: Letter, before: Mark) -> bool {
     match record {
         Record::Booted { .. }
         | Record::Crashed { .. }
@@ -89,7 +89,7 @@ pub(crate) fn is_told(record: &Record, letter: Letter, before: Mark) -> bool {
         Record::Dropped { .. }
         | Record::Duplicated { .. }
         | Record::Held { .. }
-        | Record::Released { .. } => letter == Letter::Told,
+        | Record::Released { .. } => letter == Letter::Shown,
         Record::Sent { facts, .. } => match facts {
             MessageFacts::RequestVote { .. }
             | MessageFacts::RequestVoteResponse { .. }
@@ -100,13 +100,9 @@ pub(crate) fn is_told(record: &Record, letter: Letter, before: Mark) -> bool {
             | MessageFacts::TimeoutNow { .. }
             | MessageFacts::ReadIndex { .. }
             | MessageFacts::ReadIndexResponse { .. } => true,
-            MessageFacts::AppendEntries { .. } => letter == Letter::Told,
+            MessageFacts::AppendEntries { .. } => letter == Letter::Shown,
             // Notes report the commits that follow from an acceptance.
-            MessageFacts::AppendEntriesAccepted { .. }
-            | MessageFacts::InstallSnapshotResponse { .. }
-            | MessageFacts::Forward { .. }
-            | MessageFacts::ClientRequest { .. }
-            | MessageFacts::ClientReply { .. } => false,
+            _ => false,
         },
         Record::Delivered { facts, .. } => match facts {
             MessageFacts::RequestVoteResponse { term, .. } => {
@@ -116,18 +112,7 @@ pub(crate) fn is_told(record: &Record, letter: Letter, before: Mark) -> bool {
             MessageFacts::AppendEntriesRefused { term, .. } => {
                 before.standing == Standing::Leader && before.term == *term
             }
-            MessageFacts::RequestVote { .. }
-            | MessageFacts::AppendEntries { .. }
-            | MessageFacts::AppendEntriesAccepted { .. }
-            | MessageFacts::PreVote { .. }
-            | MessageFacts::InstallSnapshot { .. }
-            | MessageFacts::InstallSnapshotResponse { .. }
-            | MessageFacts::TimeoutNow { .. }
-            | MessageFacts::ReadIndex { .. }
-            | MessageFacts::ReadIndexResponse { .. }
-            | MessageFacts::Forward { .. }
-            | MessageFacts::ClientRequest { .. }
-            | MessageFacts::ClientReply { .. } => false,
+            _ => false,
         },
         Record::Noted { note, .. } => match note {
             // The initial configuration is no change.
@@ -158,22 +143,7 @@ pub(crate) fn is_upkeep(record: &Record) -> bool {
                 | MessageFacts::ClientRequest { .. }
                 | MessageFacts::ClientReply { .. }
         ),
-        Record::Booted { .. }
-        | Record::Crashed { .. }
-        | Record::Paused { .. }
-        | Record::Resumed { .. }
-        | Record::Panicked { .. }
-        | Record::Delivered { .. }
-        | Record::Dropped { .. }
-        | Record::Duplicated { .. }
-        | Record::Held { .. }
-        | Record::Released { .. }
-        | Record::TimerFired { .. }
-        | Record::Noted { .. }
-        | Record::Injected { .. }
-        | Record::Marked { .. }
-        | Record::WriteFailed { .. }
-        | Record::OperationFailed { .. } => false,
+        _ => false,
     }
 }
 
@@ -191,14 +161,6 @@ pub(crate) fn is_cause(record: &Record) -> bool {
         | Record::Injected { .. }
         | Record::Marked { .. } => true,
         Record::Noted { note, .. } => matches!(note, Note::Proposed { .. }),
-        Record::Panicked { .. }
-        | Record::Sent { .. }
-        | Record::Dropped { .. }
-        | Record::Duplicated { .. }
-        | Record::Held { .. }
-        | Record::Released { .. }
-        | Record::TimerSet { .. }
-        | Record::WriteIssued { .. }
-        | Record::OperationFailed { .. } => false,
+        _ => false,
     }
 }

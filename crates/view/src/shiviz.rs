@@ -42,9 +42,9 @@ impl Records<'_> {
             *clock.entry(process).or_default() += 1;
             match record {
                 // A duplicate has the same sending.
-                Record::Sent { id, .. } => drop(sent.insert(id.as_sent(), clock.clone())),
+                Record::Sent { id, .. } => drop(sent.insert(id.original(), clock.clone())),
                 Record::Delivered { id, .. } => {
-                    for (process, known) in sent.get(&id.as_sent()).into_iter().flatten() {
+                    for (process, known) in sent.get(&id.original()).into_iter().flatten() {
                         let own = clock.entry(*process).or_default();
                         *own = (*own).max(*known);
                     }
@@ -76,7 +76,7 @@ const fn is_event(record: &Record) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tests::story::{Story, heartbeat};
+    use crate::tests::trace::{Trace, heartbeat};
     use std::collections::BTreeSet;
 
     /// Splits a log like the default pattern of ShiViz: event, host, clock.
@@ -92,10 +92,10 @@ mod tests {
     }
 
     #[test]
-    fn clocks_tell_what_happened_before_what() {
-        let mut story = Story::elected();
-        story.beat(200_000, 1, 1);
-        let events = read(&shiviz(3, &story.lines, None));
+    fn clocks_show_what_happened_before_what() {
+        let mut trace = Trace::elected();
+        trace.beat(200_000, 1, 1);
+        let events = read(&shiviz(3, &trace.lines, None));
         let hosts: BTreeSet<&str> = events.iter().map(|(_, host, _)| host.as_str()).collect();
         assert_eq!(hosts.into_iter().collect::<Vec<_>>(), ["node0", "node1", "node2"]);
         // ShiViz requires that the host's own entry grows by one.
@@ -105,22 +105,22 @@ mod tests {
             *count += 1;
             assert_eq!(clock[host.as_str()], *count);
         }
-        let place = |what: &str| events.iter().position(|(event, ..)| event.contains(what)).expect(what);
-        let asked = &events[place("-> 0 RequestVote")].2;
-        let heard = &events[place("<- 1 RequestVote")].2;
+        let index = |what: &str| events.iter().position(|(event, ..)| event.contains(what)).expect(what);
+        let asked = &events[index("-> 0 RequestVote")].2;
+        let heard = &events[index("<- 1 RequestVote")].2;
         assert!(asked.iter().all(|(host, count)| heard.get(host).is_some_and(|known| known >= count)));
-        let led = &events[place("becomes leader")].2;
+        let led = &events[index("becomes leader")].2;
         assert!(heard.iter().all(|(host, count)| led.get(host).is_some_and(|known| known >= count)));
         assert!(!led.contains_key("node2"), "its vote came later");
     }
 
     #[test]
     fn clocks_begin_with_the_window() {
-        let story = Story::elected();
-        let first = story.lines.iter().position(|(_, record)| matches!(record, Record::Delivered { .. }));
+        let trace = Trace::elected();
+        let first = trace.lines.iter().position(|(_, record)| matches!(record, Record::Delivered { .. }));
         let first = first.expect("a vote is asked for") as u64 + 1;
-        let events = read(&shiviz(3, &story.lines, Some(&(first..=u64::MAX))));
-        let whole = read(&shiviz(3, &story.lines, None));
+        let events = read(&shiviz(3, &trace.lines, Some(&(first..=u64::MAX))));
+        let whole = read(&shiviz(3, &trace.lines, None));
         assert!(events.len() < whole.len());
         let words = |events: &[(String, String, BTreeMap<String, u64>)]| -> Vec<String> {
             events.iter().map(|(what, ..)| what.clone()).collect()
@@ -132,11 +132,11 @@ mod tests {
 
     #[test]
     fn two_copies_come_from_one_sending_and_no_text_breaks_a_line() {
-        let mut story = Story::new(2);
-        story.boot_all().panic(0, "a\nnode1 {\"node1\":99}\u{1b}[31m");
-        let id = story.send(1, 0, heartbeat(1));
-        story.deliver(id, heartbeat(1)).deliver(MessageId { copy: 1, ..id }, heartbeat(1));
-        let events = read(&shiviz(2, &story.lines, None));
+        let mut trace = Trace::new(2);
+        trace.boot_all().panic(0, "a\nnode1 {\"node1\":99}\u{1b}[31m");
+        let id = trace.send(1, 0, heartbeat(1));
+        trace.deliver(id, heartbeat(1)).deliver(MessageId { copy: 1, ..id }, heartbeat(1));
+        let events = read(&shiviz(2, &trace.lines, None));
         let heard: Vec<u64> = events
             .iter()
             .filter(|(what, ..)| what.contains("<- 1"))

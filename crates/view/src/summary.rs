@@ -65,8 +65,8 @@ fn leaderships(run: Records<'_>) -> Vec<Leadership> {
             all.push(begin(*process, *term, Some(stamp.at)));
             newest = newest.max(*term);
         }
-        open.retain(|place| {
-            let one = &mut all[*place];
+        open.retain(|position| {
+            let one = &mut all[*position];
             match fault(one.node, &cluster, &state) {
                 // Of the faults of one step, the last one has the whole effect.
                 Some(what) => {

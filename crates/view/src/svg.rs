@@ -174,14 +174,14 @@ impl<'a> Picture<'a> {
         };
         self.y +=
             6 + self.text(if is_wrong { "head wrong" } else { "head" }, 8, self.y, columns * 2 / 3, &head);
-        let told = match about.violations.first() {
+        let texts = match about.violations.first() {
             Some(violation) => vec![
                 ("", violation.details().trim_end().to_string()),
                 ("soft", format!("Rule: {}", violation.rule())),
             ],
             None => vec![("soft", about.shows.clone())],
         };
-        for (class, text) in told.iter().filter(|(_, text)| !text.is_empty()) {
+        for (class, text) in texts.iter().filter(|(_, text)| !text.is_empty()) {
             self.y += self.text(class, 8, self.y, columns, text);
         }
         self.y += 10;
@@ -199,17 +199,17 @@ impl<'a> Picture<'a> {
     /// Takes the records between two events: messages that are sent, and changes that no event shows.
     fn learn(&mut self, first: usize, end: usize) {
         let y = self.y.saturating_sub(GAP / 2);
-        for place in first..end {
-            self.record(place, y);
+        for index in first..end {
+            self.record(index, y);
         }
     }
 
-    fn record(&mut self, place: usize, y: u32) {
-        let (_, record) = &self.run.lines[place];
+    fn record(&mut self, index: usize, y: u32) {
+        let (_, record) = &self.run.lines[index];
         self.words.learn(record);
         self.cluster.apply(record);
         if let Record::Sent { id, .. } = record {
-            self.sent.insert(id.as_sent(), y);
+            self.sent.insert(id.original(), y);
         }
     }
 
@@ -221,7 +221,7 @@ impl<'a> Picture<'a> {
         }
     }
 
-    /// Draws a row that begins with the record at `first`. Returns the place after its last record.
+    /// Draws a row that begins with the record at `first`. Returns the index after its last record.
     fn row(&mut self, row: &Row, first: usize, about: &About) -> usize {
         let last = row.notes.last().or_else(|| row.heads.last()).copied().unwrap_or(first).max(first);
         let (begin, end) = (self.run.lines[first].0, self.run.lines[last].0);
@@ -242,19 +242,19 @@ impl<'a> Picture<'a> {
         let top = self.y;
         let middle = top + LINE / 2 + 1;
         // The words need what the event itself reports.
-        (first..=last).for_each(|place| self.record(place, middle + 3));
+        (first..=last).for_each(|index| self.record(index, middle + 3));
         let is_wrong = about.violations.first().is_some_and(|violation| violation.record <= end.number);
         let time = seconds(begin.at);
         let _ = writeln!(self.texts, "<text class=\"soft\" x=\"8\" y=\"{}\">{time}</text>", top + LINE - 4);
         let mut drawn = BTreeSet::new();
-        for place in &row.heads {
+        for index in &row.heads {
             // Of the lost messages, the first one to each node is enough.
-            if drawn.insert(message_to(&self.run.lines[*place].1)) {
-                self.head(*place, middle);
+            if drawn.insert(message_to(&self.run.lines[*index].1)) {
+                self.head(*index, middle);
             }
         }
         let right = self.right();
-        for (class, text) in self.told(row) {
+        for (class, text) in self.texts(row) {
             let class = if is_wrong && class.is_empty() { "wrong" } else { class };
             self.y += self.text(class, right, self.y, COLUMNS, &text);
         }
@@ -280,12 +280,12 @@ impl<'a> Picture<'a> {
     }
 
     /// Describes messages that a node loses.
-    fn losses(&self, from: ProcessId, places: &[usize]) -> String {
+    fn losses(&self, from: ProcessId, indexes: &[usize]) -> String {
         let mut phrases = Vec::new();
-        let mut told = BTreeSet::new();
-        for place in places {
-            let (stamp, record) = &self.run.lines[*place];
-            if told.insert(message_to(record)) {
+        let mut texts = BTreeSet::new();
+        for index in indexes {
+            let (stamp, record) = &self.run.lines[*index];
+            if texts.insert(message_to(record)) {
                 phrase::add(&mut phrases, self.words.phrase(*stamp, record));
             }
         }
@@ -293,17 +293,20 @@ impl<'a> Picture<'a> {
             .iter()
             .map(|phrase| phrase.spell(&self.words).trim_start_matches("× ").to_string())
             .collect();
-        let count =
-            if told.len() < places.len() { format!(" ({} messages)", places.len()) } else { String::new() };
+        let count = if texts.len() < indexes.len() {
+            format!(" ({} messages)", indexes.len())
+        } else {
+            String::new()
+        };
         format!("{}: {}{count}", self.name(from), phrases.join(", "))
     }
 
     /// Returns the texts of a row: what happens, and what its node does then.
-    fn told(&self, row: &Row) -> Vec<(&'static str, String)> {
-        let mut told = Vec::new();
-        if let Some(place) = row.heads.first() {
-            let (stamp, record) = &self.run.lines[*place];
-            told.push(match record {
+    fn texts(&self, row: &Row) -> Vec<(&'static str, String)> {
+        let mut texts = Vec::new();
+        if let Some(index) = row.heads.first() {
+            let (stamp, record) = &self.run.lines[*index];
+            texts.push(match record {
                 Record::Delivered { id, facts } => {
                     let (from, to) = (self.name(id.from), self.name(id.to));
                     ("soft", format!("{from} → {to}: {}", self.words.facts(facts)))
@@ -319,7 +322,7 @@ impl<'a> Picture<'a> {
                 }
             });
         }
-        let notes: Vec<&Note> = row.notes.iter().filter_map(|place| self.note(*place)).collect();
+        let notes: Vec<&Note> = row.notes.iter().filter_map(|index| self.note(*index)).collect();
         // A new role or a vote names the term too.
         let is_named = |of: u64| {
             notes
@@ -327,29 +330,29 @@ impl<'a> Picture<'a> {
                 .any(|note| matches!(note, Note::Role { term, .. } | Note::Vote { term, .. } if *term == of))
         };
         if let Some(actor) = row.actor {
-            let is_told = |note: &&&Note| !matches!(note, Note::Term { term } if is_named(*term));
+            let is_shown = |note: &&&Note| !matches!(note, Note::Term { term } if is_named(*term));
             let phrases: Vec<String> = notes
                 .iter()
-                .filter(is_told)
+                .filter(is_shown)
                 .map(|note| self.words.note(actor, note).spell(&self.words))
                 .collect();
             if !phrases.is_empty() {
-                told.push(("", format!("{}: {}", self.name(actor), phrases.join(", "))));
+                texts.push(("", format!("{}: {}", self.name(actor), phrases.join(", "))));
             }
         }
-        told
+        texts
     }
 
-    fn note(&self, place: usize) -> Option<&'a Note> {
-        match &self.run.lines[place].1 {
+    fn note(&self, index: usize) -> Option<&'a Note> {
+        match &self.run.lines[index].1 {
             Record::Noted { note, .. } => Some(note),
             _ => None,
         }
     }
 
     /// Draws the arrow of a message, or the cross of a crash.
-    fn head(&mut self, place: usize, y: u32) {
-        let (id, class, is_lost) = match &self.run.lines[place].1 {
+    fn head(&mut self, index: usize, y: u32) {
+        let (id, class, is_lost) = match &self.run.lines[index].1 {
             Record::Delivered { id, facts } => (*id, class(facts), false),
             Record::Dropped { id, .. } => (*id, " lost", true),
             Record::Crashed { process, .. } | Record::Panicked { process, .. }
@@ -364,7 +367,7 @@ impl<'a> Picture<'a> {
         if id.from.0 >= self.run.nodes || id.to.0 >= self.run.nodes || id.from == id.to {
             return;
         }
-        let begin = self.sent.get(&id.as_sent()).copied().unwrap_or(y).min(y);
+        let begin = self.sent.get(&id.original()).copied().unwrap_or(y).min(y);
         let (from, to) = (self.x(id.from), self.x(id.to));
         let edge = |own: u32, other: u32| if other > own { own + BAR / 2 } else { own - BAR / 2 };
         let (x1, x2) = (edge(from, to), edge(to, from));
@@ -446,18 +449,18 @@ impl<'a> Picture<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tests::story::{Story, append, heartbeat, isolate};
+    use crate::tests::trace::{Trace, append, heartbeat, isolate};
     use sim_core::DropReason;
 
     #[test]
     fn what_happens_is_drawn_and_what_is_said_stays_a_text() {
-        let mut story = Story::elected();
-        let lost = story.send(1, 0, heartbeat(1));
-        story.lose(lost, DropReason::Loss).fault(isolate(2)).crash(0, 0).mark("over");
+        let mut trace = Trace::elected();
+        let lost = trace.send(1, 0, heartbeat(1));
+        trace.lose(lost, DropReason::Loss).fault(isolate(2)).crash(0, 0).mark("over");
         let about =
             About { name: "<a> & \"b\"".to_string(), verdict: "PASS".to_string(), ..About::default() };
-        let drawn = svg(3, &story.lines, &about);
-        assert_eq!(drawn, svg(3, &story.lines, &about));
+        let drawn = svg(3, &trace.lines, &about);
+        assert_eq!(drawn, svg(3, &trace.lines, &about));
         assert!(
             drawn.starts_with("<svg ") && drawn.ends_with("</svg>\n") && !drawn.contains("<a>"),
             "{drawn}"
@@ -475,15 +478,15 @@ mod tests {
 
     #[test]
     fn of_many_events_the_last_are_drawn_with_what_their_nodes_are() {
-        let mut story = Story::elected();
+        let mut trace = Trace::elected();
         for beat in 0..10 {
-            story.beat(200_000 + 10_000 * beat, 1, 1);
+            trace.beat(200_000 + 10_000 * beat, 1, 1);
         }
         for _ in 0..EVENTS_MAX {
-            let id = story.send(1, 0, append(1, 0, 1));
-            story.deliver(id, append(1, 0, 1));
+            let id = trace.send(1, 0, append(1, 0, 1));
+            trace.deliver(id, append(1, 0, 1));
         }
-        let drawn = svg(3, &story.lines, &About::default());
+        let drawn = svg(3, &trace.lines, &About::default());
         assert!(drawn.contains("earlier events are left out") && !drawn.contains("RequestVote"), "{drawn}");
         assert!(drawn.contains("L t1") && !drawn.contains("C t1"), "{drawn}");
     }

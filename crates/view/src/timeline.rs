@@ -12,7 +12,7 @@ use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
 /// The width of the description of a call.
-const TOLD: usize = 44;
+const WORDS_WIDTH: usize = 44;
 
 /// A client call.
 struct Call {
@@ -52,9 +52,9 @@ impl Records<'_> {
         let last = lines.last().map_or(begin, |(stamp, _)| stamp.at);
         let end = calls.iter().map(|call| call.returned.map_or(last, |stamp| stamp.at)).max().unwrap_or(last);
         let columns = columns.max(40);
-        let words = TOLD.min((columns - 13) * 2 / 3);
+        let words = WORDS_WIDTH.min((columns - 13) * 2 / 3);
         let room = columns - words - 13;
-        let place = |at: VirtualTime| {
+        let column = |at: VirtualTime| {
             let (behind, whole) =
                 (u128::from(at.since(begin).nanos()), u128::from(end.since(begin).nanos().max(1)));
             usize::try_from(behind * (room as u128 - 1) / whole).unwrap_or(room - 1).min(room - 1)
@@ -66,14 +66,14 @@ impl Records<'_> {
         let mut text = format!("{} calls, {answered} answered; from {begin} to {end}\n", calls.len());
         for call in order {
             let mut line = format!("client {:<4} ", call.client.0.saturating_sub(nodes));
-            let mut told = call.asked.clone();
+            let mut label = call.asked.clone();
             if !call.answered.is_empty() {
-                told.push_str(&format!(": {}", call.answered));
+                label.push_str(&format!(": {}", call.answered));
             }
-            let told: String = told.chars().take(words - 1).collect();
-            line.push_str(&told);
-            pad(&mut line, 12 + width(&told), 12 + words);
-            line.push_str(&bar(call, room, place, ascii));
+            let label: String = label.chars().take(words - 1).collect();
+            line.push_str(&label);
+            pad(&mut line, 12 + width(&label), 12 + words);
+            line.push_str(&bar(call, room, column, ascii));
             text.push_str(line.trim_end());
             text.push('\n');
         }
@@ -84,11 +84,11 @@ impl Records<'_> {
 }
 
 /// Returns the bar of a call from its start to its end, or to the edge if it has none.
-fn bar(call: &Call, room: usize, place: impl Fn(VirtualTime) -> usize, ascii: bool) -> String {
+fn bar(call: &Call, room: usize, column: impl Fn(VirtualTime) -> usize, ascii: bool) -> String {
     let [first, within, last, effect] =
         if ascii { ['|', '-', '|', 'o'] } else { ['├', '─', '┤', '●'] };
-    let (begin, end) = (place(call.called.at), call.returned.map_or(room, |stamp| place(stamp.at)));
-    let at = call.effect.and_then(|(_, at)| at).map(place);
+    let (begin, end) = (column(call.called.at), call.returned.map_or(room, |stamp| column(stamp.at)));
+    let at = call.effect.and_then(|(_, at)| at).map(column);
     let cell = |column: usize| match column {
         column if Some(column) == at => effect,
         column if column == begin => first,
@@ -152,10 +152,15 @@ mod tests {
 
     fn run(text: &str) -> (u16, Vec<(Stamp, Record)>) {
         let scenario = Scenario::parse("calls", text).unwrap_or_else(|error| panic!("{error:?}"));
-        let run =
-            seaworthy_runner::run(&scenario, 1, Limits::default(), Vec::new()).expect("no bug is named");
-        assert!(run.0.violations.is_empty());
-        (scenario.nodes, run.1)
+        let mut lines = Vec::new();
+        let outcome = seaworthy_runner::Run::new(&scenario)
+            .seed(1)
+            .limits(Limits::default())
+            .observer(&mut lines)
+            .run()
+            .expect("no bug is named");
+        assert!(outcome.violations.is_empty());
+        (scenario.nodes, lines)
     }
 
     #[test]
@@ -185,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_no_clients_is_told_so() {
+    fn a_run_without_clients_says_so() {
         let (nodes, lines) = run(r#"{ "name": "none", "nodes": 3 }"#);
         assert_eq!(timeline(nodes, &lines, None, 80, false), "No client calls.\n");
     }

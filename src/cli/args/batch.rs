@@ -61,8 +61,7 @@ pub(crate) struct Fuzz {
     /// Campaign seed, which determines the seed of each run [default: random]
     #[arg(long)]
     pub(crate) seed: Option<Seed>,
-    /// How to draw scenarios: portfolio (all strategies), swarm, priority, race, aimed or splice
-    #[arg(long, value_name = "NAME", default_value_t = Strategy::Portfolio)]
+    #[arg(long, value_name = "NAME", default_value_t = Strategy::Portfolio, help = strategy_help())]
     pub(crate) strategy: Strategy,
     /// Inject a bug into every node; `seaworthy mutations` lists them
     #[arg(long, value_name = "NAME", value_parser = injected_bug)]
@@ -148,4 +147,9 @@ pub(crate) struct Regress {
     pub(crate) format: Format,
     #[command(flatten)]
     pub(crate) node: NodeArgs,
+}
+
+fn strategy_help() -> String {
+    let names = Strategy::SHARES.map(|(strategy, _)| strategy.name()).join(", ");
+    format!("How to draw scenarios: {names}, or {} for a mix of all", Strategy::Portfolio)
 }

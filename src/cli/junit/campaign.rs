@@ -3,11 +3,11 @@
 //! It must not depend on the wall clock: a resumed or merged campaign has the same report as an undisturbed one.
 
 use super::{Finding, Package, Properties, Report, plain};
+use crate::campaign_results::{CHUNK, Campaign, CampaignResults};
 use crate::cli::campaign::{Context, Kind, ranges, scenario_of};
 use crate::cli::output::{Output, shown};
 use crate::execute;
 use crate::fuzz::{Strategy, run_seed};
-use crate::ledger::{CHUNK, Campaign, Ledger};
 use crate::scenario::Seed;
 use crate::violation::Property;
 use core::time::Duration;
@@ -19,15 +19,15 @@ const REPEATED_MAX: usize = 16;
 /// Writes the JUnit report of a campaign, with every kind of failure.
 pub(crate) fn write_campaign<'a>(
     path: &Path,
-    ledger: &Ledger,
+    results: &CampaignResults,
     failures: impl Iterator<Item = &'a Kind<'a>>,
     context: &Context<'_>,
     output: &mut Output,
 ) {
-    let (campaign, tally) = (ledger.campaign(), ledger.tally());
+    let (campaign, tally) = (results.campaign(), results.tally());
     let scenario = campaign.scenario.as_deref();
     let mut properties = Properties::new(scenario);
-    properties.add_passes(&tally, &always_waived(ledger, context.strategy));
+    properties.add_passes(&tally, &always_waived(results, context.strategy));
     for kind in failures {
         if kind.violations().is_empty() {
             let property = kind.group.shortest.property.or_else(|| properties.expected());
@@ -40,12 +40,12 @@ pub(crate) fn write_campaign<'a>(
     }
     let name = scenario.map_or(&campaign.strategy, |scenario| &scenario.name);
     // Results have no count of events for a failed run, so its records stand in.
-    let work = ledger.failed().fold(tally.events, |sum, run| sum.saturating_add(run.record));
+    let work = results.failed().fold(tally.events, |sum, run| sum.saturating_add(run.record));
     let mut report = Report::new(Package::Fuzz);
     let suite = report.add(name, None, properties.tests(), Duration::from_micros(work));
-    let holes = ledger.holes();
+    let holes = results.holes();
     for (name, value) in [
-        ("runs", Some(ledger.runs().to_string())),
+        ("runs", Some(results.runs().to_string())),
         // A shard does not speak for the others.
         ("missing_runs", (!holes.is_empty()).then(|| ranges(&holes))),
         ("seed", Some(campaign.seeds.clone())),
@@ -61,15 +61,15 @@ pub(crate) fn write_campaign<'a>(
 }
 
 /// Returns the properties that each of the first passing runs waives. Results count checks, but do not record waivers.
-fn always_waived(ledger: &Ledger, strategy: Strategy) -> Vec<(Property, String)> {
-    let passing = ledger.chunks().flat_map(|chunk| {
-        let runs = (0..chunk.runs).map(|place| chunk.number * CHUNK + place);
+fn always_waived(results: &CampaignResults, strategy: Strategy) -> Vec<(Property, String)> {
+    let passing = results.chunks().flat_map(|chunk| {
+        let runs = (0..chunk.runs).map(|index| chunk.number * CHUNK + index);
         runs.filter(|run| chunk.failed.iter().all(|failed| failed.run != *run))
     });
     let mut waivers = passing.take(REPEATED_MAX).filter_map(|run| {
-        let seed = seed_of(ledger.campaign(), run)?;
-        let (scenario, limits) = scenario_of(ledger.campaign(), strategy, seed);
-        Some(execute::run(&scenario, seed, limits, ()).ok()?.0.voided)
+        let seed = seed_of(results.campaign(), run)?;
+        let (scenario, limits) = scenario_of(results.campaign(), strategy, seed);
+        Some(execute::Run::new(&scenario).seed(seed).limits(limits).run().ok()?.voided)
     });
     let mut waived = waivers.next().unwrap_or_default();
     while !waived.is_empty()

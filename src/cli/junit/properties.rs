@@ -1,9 +1,9 @@
 //! One test for each property of a scenario. It passes only if a run that passed has checked the property and not waived it.
 
 use super::{Finding, failed, passed, skipped};
-use crate::chain::Chain;
 use crate::cli::output::counted;
 use crate::execute::{Outcome, Verdict};
+use crate::fingerprint::Fingerprint;
 use crate::fuzz::Tally;
 use crate::report::Replay;
 use crate::scenario::{End, Expect, Scenario, Step};
@@ -46,7 +46,7 @@ impl<'a> Properties<'a> {
 
     /// Adds one run.
     pub(crate) fn add_run(&mut self, outcome: &Outcome, replay: &Replay) {
-        let line = || replay.line(outcome.seed, &Chain::of(outcome));
+        let line = || replay.line(outcome.seed, &Fingerprint::of(outcome));
         match outcome.verdict {
             Verdict::Passed | Verdict::FailedAsExpected(_) => {
                 let mut tally = Tally::default();

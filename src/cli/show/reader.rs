@@ -1,9 +1,9 @@
 //! Reads a trace part by part, so that a trace of any length needs little memory.
 
-use crate::campaign::{Flow, in_order};
 use crate::cli::Failure;
 use crate::cli::args::processors;
 use crate::cli::text_file::{Lines, Text, open_lines};
+use crate::parallel::{Flow, in_order};
 use crate::record::{MessageFacts, Note, Record, parse_line};
 use serde::Deserialize;
 use sim_core::trace::{End, Header, Line, Trace, TraceError};
@@ -178,7 +178,7 @@ fn split(text: &[u8]) -> Vec<&[u8]> {
     parts
 }
 
-/// Some lines of a trace, with their places from 1.
+/// Some lines of a trace, with their positions from 1.
 struct Part {
     lines: Vec<(usize, Line<Record>)>,
     end: Option<(usize, End)>,
@@ -210,7 +210,7 @@ impl Part {
             }
             if let Err(error) = part.line(line) {
                 let is_torn = !is_whole && (error.is_eof() || core::str::from_utf8(line).is_err());
-                let (column, message) = (error.column(), told(&error));
+                let (column, message) = (error.column(), without_position(&error));
                 part.wrong = Some(Wrong { line: part.length, column, message, is_torn });
                 break;
             }
@@ -236,11 +236,11 @@ impl Part {
 /// The most characters of what was found that an error repeats.
 const FOUND_MAX: usize = 100;
 
-/// Returns an error without its place: the JSON reader sees a single line.
-fn told(error: &serde_json::Error) -> String {
+/// Returns an error without its position: the JSON reader sees a single line.
+fn without_position(error: &serde_json::Error) -> String {
     let message = error.to_string();
-    let place = format!(" at line {} column {}", error.line(), error.column());
-    let message = message.strip_suffix(&place).unwrap_or(&message);
+    let position = format!(" at line {} column {}", error.line(), error.column());
+    let message = message.strip_suffix(&position).unwrap_or(&message);
     let expected = message.rfind(", expected").map_or("", |at| &message[at..]);
     let found = &message[..message.len() - expected.len()];
     match found.char_indices().nth(FOUND_MAX) {

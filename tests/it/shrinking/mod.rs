@@ -75,9 +75,9 @@ fn fails_like(scenario: &Scenario, result: &Shrunk) -> bool {
 
 /// Returns the scenario without each of its events in turn. Sleeps and the initial holds are no events.
 fn without_one_event(scenario: &Scenario) -> impl Iterator<Item = (Step, Scenario)> + '_ {
-    (0..scenario.steps.len()).filter_map(|place| {
+    (0..scenario.steps.len()).filter_map(|position| {
         let mut shorter = scenario.clone();
-        let step = shorter.steps.remove(place);
+        let step = shorter.steps.remove(position);
         let is_event = !matches!(step, Step::Sleep(_) | Step::Hold(_) | Step::HoldTimers(_));
         is_event.then_some((step, shorter))
     })

@@ -50,14 +50,14 @@ fn leads_again(stream: &mut RandomStream, number: u64, scenario: &Scenario) -> V
     };
     let hand_over = |to| Step::Transfer(Transfer { from: Target::Leader, to, expect: Answer::Any });
     let read = |kind, within| Step::Read(Read { at: old(), within, ..Read::at_leader(kind) });
-    let mut places: Vec<u16> = (0..=(scenario.nodes - 1) / 2).collect();
-    stream.shuffle(&mut places);
-    let mut places = places.into_iter().map(Target::Follower);
-    let followers = places.len() as u64;
-    let successor = places.next().unwrap_or(Target::Follower(0));
+    let mut positions: Vec<u16> = (0..=(scenario.nodes - 1) / 2).collect();
+    stream.shuffle(&mut positions);
+    let mut positions = positions.into_iter().map(Target::Follower);
+    let followers = positions.len() as u64;
+    let successor = positions.next().unwrap_or(Target::Follower(0));
     let mut steps = vec![
         Step::Bind(Bind { name: first.clone(), to: Target::Leader }),
-        Step::Bind(Bind { name: late.clone(), to: Target::List(places.collect()) }),
+        Step::Bind(Bind { name: late.clone(), to: Target::List(positions.collect()) }),
         Step::Bind(Bind { name: other.clone(), to: successor }),
         Step::Hold(Hold { links: old_messages(), capture: stream.coin() }),
     ];

@@ -3,8 +3,8 @@
 use super::*;
 use crate::{LIMITS, Tally, run_seed, step_of};
 use schemars::{JsonSchema, schema_for};
+use seaworthy_runner::Run;
 use seaworthy_runner::build::disks::{crash_mode, quality};
-use seaworthy_runner::run;
 use seaworthy_scenario::{
     ClockOptions, DiskOptions, LinkRule, NetworkOptions, RaftOptions, Step, StorageOptions, Target,
 };
@@ -172,8 +172,8 @@ fn a_drawn_scenario_can_be_saved_and_read() {
 fn a_drawn_run_can_be_repeated() {
     for index in 0..100 {
         let seed = run_seed(2, index);
-        let (one, ()) = run(&draw(seed), seed, LIMITS, ()).unwrap();
-        assert_eq!(run(&draw(seed), seed, LIMITS, ()).unwrap().0, one);
+        let one = Run::new(&draw(seed)).seed(seed).limits(LIMITS).run().unwrap();
+        assert_eq!(Run::new(&draw(seed)).seed(seed).limits(LIMITS).run().unwrap(), one);
     }
 }
 
@@ -182,7 +182,7 @@ fn everything_happens_in_enough_runs() {
     let mut tally = Tally::default();
     for index in 0..600 {
         let seed = run_seed(3, index);
-        tally.add(&run(&draw(seed), seed, LIMITS, ()).unwrap().0, true);
+        tally.add(&Run::new(&draw(seed)).seed(seed).limits(LIMITS).run().unwrap(), true);
     }
     let text = tally.text();
     // Some scenarios end before a commit is possible.

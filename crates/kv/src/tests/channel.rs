@@ -6,7 +6,7 @@ use crate::{
     Operation, Output, ReadKind, Request, RequestId, Returned, Script, ScriptOptions, SessionId, Value,
     Workload,
 };
-use sim_core::{Digest, Span, Stream};
+use sim_core::{Digest, RandomStream, Span};
 use std::collections::BTreeMap;
 
 /// Draws that depend only on the decision and a seed.
@@ -114,7 +114,7 @@ enum Event {
 /// A run and its results.
 pub(super) struct Channel {
     conditions: Conditions,
-    stream: Stream,
+    stream: RandomStream,
     draws: Seeded,
     now: u64,
     events: BTreeMap<(u64, u64), Event>,
@@ -153,7 +153,7 @@ impl Channel {
         };
         let mut channel = Self {
             conditions: *conditions,
-            stream: Stream::new(seed, "channel", 0),
+            stream: RandomStream::new(seed, "channel", 0),
             draws: Seeded(seed),
             now: 0,
             events: BTreeMap::new(),
@@ -203,7 +203,7 @@ impl Channel {
 
     /// Schedules a client's scripts: appends and all kinds of reads, for any server or a certain one.
     fn schedule_scripts(&mut self, id: u16, workload: &Workload) {
-        let mut stream = Stream::new(self.draws.0, "scripts", u64::from(id));
+        let mut stream = RandomStream::new(self.draws.0, "scripts", u64::from(id));
         for number in 1..=self.conditions.scripts {
             let key =
                 Key(u32::try_from(stream.below(u64::from(workload.keys))).expect("the number is small"));

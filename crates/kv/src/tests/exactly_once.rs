@@ -37,18 +37,18 @@ fn tokens(value: Option<&Value>) -> Vec<String> {
 /// Checks that each acknowledged append is in its value once and each other one at most once, and that an append which returned
 /// before another was called comes first. Returns what is wrong.
 fn appended_once(run: &Channel) -> Result<(), String> {
-    // The value, the key, and the places of the call and of the return in the history.
+    // The value, the key, and the positions of the call and of the return in the history.
     let mut appends: Vec<(String, Key, usize, Option<usize>)> = Vec::new();
     let (mut called, mut refused) = (BTreeMap::new(), BTreeSet::new());
-    for (place, event) in run.history.iter().enumerate() {
+    for (position, event) in run.history.iter().enumerate() {
         match event {
             HistoryEvent::Call { process, asked: Asked::Write(Operation::Append { key, value }), .. } => {
                 called.insert(*process, appends.len());
-                appends.push((value.to_string().trim_end_matches(';').to_owned(), *key, place, None));
+                appends.push((value.to_string().trim_end_matches(';').to_owned(), *key, position, None));
             }
             HistoryEvent::Return { process, .. } => {
                 if let Some(append) = called.remove(process) {
-                    appends[append].3 = Some(place);
+                    appends[append].3 = Some(position);
                 }
             }
             HistoryEvent::Refused { process, .. } => {
@@ -59,27 +59,27 @@ fn appended_once(run: &Channel) -> Result<(), String> {
             HistoryEvent::Call { .. } | HistoryEvent::Unknown { .. } | HistoryEvent::Stop => {}
         }
     }
-    let mut places = BTreeMap::new();
+    let mut positions = BTreeMap::new();
     for key in (0..3).map(Key) {
-        for (place, token) in tokens(run.machine.read(key)).into_iter().enumerate() {
-            if places.insert((key, token.clone()), place).is_some() {
+        for (position, token) in tokens(run.machine.read(key)).into_iter().enumerate() {
+            if positions.insert((key, token.clone()), position).is_some() {
                 return Err(format!("{token} is in {key} twice"));
             }
         }
     }
     for (token, key, _, returned) in &appends {
-        if returned.is_some() && !places.contains_key(&(*key, token.clone())) {
+        if returned.is_some() && !positions.contains_key(&(*key, token.clone())) {
             return Err(format!("{token} was acknowledged and is not in {key}"));
         }
     }
-    for (place, (token, key, ..)) in appends.iter().enumerate() {
-        if refused.contains(&place) && places.contains_key(&(*key, token.clone())) {
+    for (position, (token, key, ..)) in appends.iter().enumerate() {
+        if refused.contains(&position) && positions.contains_key(&(*key, token.clone())) {
             return Err(format!("{token} was refused and is in {key}"));
         }
     }
     for (first, key, _, returned) in &appends {
         for (second, _, called, _) in appends.iter().filter(|(_, other, ..)| other == key) {
-            let at = |token: &String| places.get(&(*key, token.clone()));
+            let at = |token: &String| positions.get(&(*key, token.clone()));
             if returned.is_some_and(|returned| returned < *called)
                 && at(second).is_some_and(|second| at(first) > Some(second))
             {
@@ -90,8 +90,8 @@ fn appended_once(run: &Channel) -> Result<(), String> {
         }
     }
     let asked: BTreeSet<_> = appends.into_iter().map(|(token, key, ..)| (key, token)).collect();
-    match places.keys().find(|place| !asked.contains(place)) {
-        Some(place) => Err(format!("{place:?} was never appended")),
+    match positions.keys().find(|position| !asked.contains(position)) {
+        Some(position) => Err(format!("{position:?} was never appended")),
         None => Ok(()),
     }
 }
@@ -155,8 +155,8 @@ fn assert_matches_model(run: &Channel, conditions: &Conditions) {
                 let (asked, applied) = &called[&(*process, *number)];
                 let Asked::Read { key, .. } = asked else { panic!("{asked:?} went through the log") };
                 assert!(index >= applied, "a read is at least as recent as its call");
-                let place = usize::try_from(key.0).expect("the number is small");
-                assert_eq!(*response, Response::Value(reads[index][place].clone()), "{key} at {index}");
+                let position = usize::try_from(key.0).expect("the number is small");
+                assert_eq!(*response, Response::Value(reads[index][position].clone()), "{key} at {index}");
             }
             HistoryEvent::Return { process, number, returned: Returned { response, served: None } } => {
                 let sent = &run.sent[&(*process, *number)];

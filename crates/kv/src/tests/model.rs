@@ -38,12 +38,12 @@ impl Model {
             let effect = Effect::Opened { session, expired };
             return Applied { effect, response: Response::Opened { session } };
         }
-        let Some(place) = self.sessions.iter().position(|(id, ..)| *id == session) else {
+        let Some(position) = self.sessions.iter().position(|(id, ..)| *id == session) else {
             let effect = Effect::Expired { session, number };
             return Applied { effect, response: Response::SessionExpired };
         };
-        self.sessions[place].1 = index;
-        let answered = &self.sessions[place].2;
+        self.sessions[position].1 = index;
+        let answered = &self.sessions[position].2;
         if answered.iter().any(|(later, _)| *later > number) {
             return Applied { effect: Effect::Stale { session, number }, response: Response::Stale };
         }
@@ -51,11 +51,11 @@ impl Model {
             return Applied { effect: Effect::Duplicate { session, number }, response: response.clone() };
         }
         if operation == Operation::CloseSession {
-            self.sessions.remove(place);
+            self.sessions.remove(position);
             return Applied { effect: Effect::Executed { session, number }, response: Response::Closed };
         }
         let response = self.execute(operation);
-        self.sessions[place].2.push((number, response.clone()));
+        self.sessions[position].2.push((number, response.clone()));
         self.executed.push((session, number, response.clone()));
         Applied { effect: Effect::Executed { session, number }, response }
     }

@@ -89,18 +89,18 @@ fn restored_machines_write_the_same_bytes() {
     let bytes = sample().snapshot();
     let (mut restored, mut refused) = (0u32, 0u32);
     let mut hashes = std::collections::BTreeMap::new();
-    for place in 0..bytes.len() {
-        assert!(Machine::restore(&bytes[..place]).is_err(), "cut at {place}");
+    for index in 0..bytes.len() {
+        assert!(Machine::restore(&bytes[..index]).is_err(), "cut at {index}");
         for byte in 0..=u8::MAX {
             let mut bytes = bytes.clone();
-            bytes[place] = byte;
+            bytes[index] = byte;
             match Machine::restore(&bytes) {
                 Ok(machine) => {
-                    assert_eq!(machine.snapshot(), bytes, "byte {place} is {byte}");
+                    assert_eq!(machine.snapshot(), bytes, "byte {index} is {byte}");
                     assert_eq!(machine.hash(), machine.hash_from_scratch());
                     // Different snapshots have different hashes.
                     let before = hashes.insert(machine.hash(), bytes.clone());
-                    assert!(before.is_none_or(|before| before == bytes), "byte {place} is {byte}");
+                    assert!(before.is_none_or(|before| before == bytes), "byte {index} is {byte}");
                     restored += 1;
                 }
                 Err(_) => refused += 1,
@@ -112,7 +112,7 @@ fn restored_machines_write_the_same_bytes() {
 
 #[test]
 fn random_bytes_do_not_panic() {
-    let mut stream = sim_core::Stream::new(1, "hostile", 0);
+    let mut stream = sim_core::RandomStream::new(1, "hostile", 0);
     for length in 0..400 {
         let mut bytes = b"\xd7kv\x01".to_vec();
         bytes.extend((0..length).map(|_| u8::try_from(stream.below(256)).expect("the number fits a byte")));

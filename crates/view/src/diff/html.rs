@@ -1,6 +1,6 @@
 //! The comparison of two runs as an HTML page without a script.
 
-use super::{Difference, Row, Told};
+use super::{Described, Difference, Row};
 use crate::page::escaped;
 
 /// The template around the table. Each `{{name}}` is replaced by the value of that name.
@@ -37,8 +37,8 @@ pub fn html(difference: &Difference) -> String {
         ("rest", rest),
     ];
     let mut page = String::new();
-    for (place, part) in TEMPLATE.split("{{").enumerate() {
-        let (name, rest) = part.split_once("}}").filter(|_| place > 0).unwrap_or(("", part));
+    for (index, part) in TEMPLATE.split("{{").enumerate() {
+        let (name, rest) = part.split_once("}}").filter(|_| index > 0).unwrap_or(("", part));
         let text = replaced.iter().find(|(known, _)| *known == name).map_or("", |(_, text)| text);
         page.push_str(text);
         page.push_str(rest);
@@ -47,8 +47,8 @@ pub fn html(difference: &Difference) -> String {
 }
 
 fn row(row: &Row) -> String {
-    let cell = |told: &Told| {
-        let Told { stamp, text, .. } = told;
+    let cell = |record: &Described| {
+        let Described { stamp, text, .. } = record;
         format!("<td><small>{} {}</small> {}</td>", stamp.number, stamp.at, escaped(text))
     };
     const NONE: &str = "<td></td>";

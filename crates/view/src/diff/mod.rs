@@ -9,16 +9,19 @@ mod text;
 pub use html::html;
 pub use text::text;
 
+#[doc(hidden)]
+pub use crate::compat::in_diff::*;
+
 use crate::past::Past;
 use crate::records::Records;
 use seaworthy_checker::record::Record;
 use sim_core::{ProcessId, RecordKind, Stamp};
 
 /// The default number of records of each run to show after the divergence.
-pub const TOLD: u64 = 40;
+pub const SHOWN: u64 = 40;
 
 /// The largest number of records to show.
-pub const TOLD_MAX: usize = 2_000;
+pub const SHOWN_MAX: usize = 2_000;
 
 /// The number of common records to show before the divergence.
 pub const BEFORE: usize = 5;
@@ -60,7 +63,7 @@ impl<'a> Side<'a> {
 
 /// A record in words.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
+pub struct Described {
     /// Its number and time.
     pub stamp: Stamp,
     /// What happens, and on which process.
@@ -73,15 +76,15 @@ pub struct Told {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Row {
     /// The same record in both runs.
-    Same(Told),
+    Same(Described),
     /// The same content at different times.
-    Moved(Told, Told),
+    Moved(Described, Described),
     /// The same kind of record of the same process, with another content.
-    Changed(Told, Told),
+    Changed(Described, Described),
     /// Only in the first run.
-    Left(Told),
+    Left(Described),
     /// Only in the second run.
-    Right(Told),
+    Right(Described),
 }
 
 /// The comparison of two runs.
@@ -115,22 +118,22 @@ impl Difference {
         if self.is_none() {
             return format!("Every record is the same: {one} of them.");
         }
-        let parted = |told: &Told| format!("record {}, at {}", told.stamp.number, told.stamp.at);
+        let parted = |shown: &Described| format!("record {}, at {}", shown.stamp.number, shown.stamp.at);
         let first = self.rows.iter().find_map(|row| match row {
             Row::Same(_) => None,
-            Row::Moved(told, _) | Row::Changed(told, _) | Row::Left(told) | Row::Right(told) => {
-                Some(parted(told))
+            Row::Moved(shown, _) | Row::Changed(shown, _) | Row::Left(shown) | Row::Right(shown) => {
+                Some(parted(shown))
             }
         });
-        let place = first.unwrap_or_else(|| "their end".to_string());
-        format!("They diverge at {place}, after {} common records; they have {one} and {other}.", self.common)
+        let index = first.unwrap_or_else(|| "their end".to_string());
+        format!("They diverge at {index}, after {} common records; they have {one} and {other}.", self.common)
     }
 }
 
-/// Compares two runs. Shows at most `told` records of each after the divergence, and never more than [`TOLD_MAX`].
+/// Compares two runs. Shows at most `shown` records of each after the divergence, and never more than [`SHOWN_MAX`].
 #[must_use]
-pub fn diff(one: &Side<'_>, other: &Side<'_>, told: usize) -> Difference {
-    let told = told.min(TOLD_MAX);
+pub fn diff(one: &Side<'_>, other: &Side<'_>, shown: usize) -> Difference {
+    let shown = shown.min(SHOWN_MAX);
     let common = one.lines.iter().zip(other.lines).take_while(|(left, right)| left == right).count();
     let all = one.dropped() + common;
     let lengths = [one, other].map(|side| side.length.unwrap_or(side.lines.len()));
@@ -148,7 +151,7 @@ pub fn diff(one: &Side<'_>, other: &Side<'_>, told: usize) -> Difference {
     let first = common.saturating_sub(BEFORE);
     let mut rows: Vec<Row> = words(one, first..common).into_iter().map(Row::Same).collect();
     let sides = [one, other].map(|side| {
-        let last = (common + told).min(side.lines.len());
+        let last = (common + shown).min(side.lines.len());
         let length = side.length.unwrap_or(side.lines.len());
         (words(side, common..last), &side.lines[common..last], length - side.dropped() - last)
     });
@@ -158,37 +161,37 @@ pub fn diff(one: &Side<'_>, other: &Side<'_>, told: usize) -> Difference {
 }
 
 /// Describes records of a run in full.
-pub fn words(side: &Side<'_>, places: core::ops::Range<usize>) -> Vec<Told> {
+pub fn words(side: &Side<'_>, indexes: core::ops::Range<usize>) -> Vec<Described> {
     let records = match side.past {
         Some(past) => Records::since(past, side.lines),
         None => Records::whole(side.nodes, side.lines),
     };
     let mut words = records.words(true, false);
-    let mut told = Vec::new();
-    for (place, (stamp, record)) in side.lines[..places.end].iter().enumerate() {
+    let mut shown = Vec::new();
+    for (index, (stamp, record)) in side.lines[..indexes.end].iter().enumerate() {
         words.learn(record);
-        if place >= places.start {
+        if index >= indexes.start {
             let what = words.phrase(*stamp, record).spell(&words);
             let text = match record.process() {
                 Some(process) if process.0 < side.nodes => format!("{process}: {what}"),
                 Some(process) => format!("client {}: {what}", process.0 - side.nodes),
                 None => what,
             };
-            told.push(Told { stamp: *stamp, text, kind: (record.kind(), record.process()) });
+            shown.push(Described { stamp: *stamp, text, kind: (record.kind(), record.process()) });
         }
     }
-    told
+    shown
 }
 
 /// Aligns records with the same content, in order and as many as possible: a longest common subsequence.
 fn aligned(
-    left: Vec<Told>,
+    left: Vec<Described>,
     left_lines: &[(Stamp, Record)],
-    right: Vec<Told>,
+    right: Vec<Described>,
     right_lines: &[(Stamp, Record)],
 ) -> Vec<Row> {
     let width = right.len() + 1;
-    // The length of the longest common subsequence from each pair of places on.
+    // The length of the longest common subsequence from each pair of indexes on.
     let mut common = vec![0_u32; (left.len() + 1) * width];
     for i in (0..left.len()).rev() {
         for j in (0..right.len()).rev() {

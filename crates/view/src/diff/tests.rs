@@ -1,15 +1,15 @@
-//! Where two runs part, and how that is told.
+//! Where two runs diverge, and how that is shown.
 
 use super::{Difference, Row, Side, diff, html, text};
-use crate::tests::story::Story;
+use crate::tests::trace::Trace;
 use seaworthy_checker::record::Record;
 use sim_core::Stamp;
 
-fn compared(one: &[(Stamp, Record)], other: &[(Stamp, Record)], told: usize) -> Difference {
+fn compared(one: &[(Stamp, Record)], other: &[(Stamp, Record)], shown: usize) -> Difference {
     let about = |verdict: &str| vec![("seed", "0x1".to_string()), ("verdict", verdict.to_string())];
     let (pass, fail) = (about("PASS"), about("FAIL"));
     let side = |name, lines, about| Side::whole(name, 3, about, lines);
-    diff(&side("a.ndjson", one, &pass), &side("b.ndjson", other, &fail), told)
+    diff(&side("a.ndjson", one, &pass), &side("b.ndjson", other, &fail), shown)
 }
 
 fn marks(difference: &Difference) -> String {
@@ -25,8 +25,8 @@ fn marks(difference: &Difference) -> String {
 
 #[test]
 fn the_same_run_does_not_part_from_itself() {
-    let story = Story::elected();
-    let difference = compared(&story.lines, &story.lines, 40);
+    let trace = Trace::elected();
+    let difference = compared(&trace.lines, &trace.lines, 40);
     assert!(difference.is_none() && difference.rows.is_empty());
     assert!(difference.sentence().starts_with("Every record is the same: "));
     assert_eq!(difference.about, [("verdict", "PASS".to_string(), "FAIL".to_string())]);
@@ -34,7 +34,7 @@ fn the_same_run_does_not_part_from_itself() {
 
 #[test]
 fn what_happens_in_both_stands_beside_each_other() {
-    let (mut one, mut other) = (Story::elected(), Story::elected());
+    let (mut one, mut other) = (Trace::elected(), Trace::elected());
     let common = one.lines.len();
     one.at(400_000).mark("only here").mark("both").mark("late").crash(0, 0);
     other.at(400_000).mark("both").at(500_000).mark("late").mark("only there").crash(0, 0).mark("more");
@@ -42,42 +42,42 @@ fn what_happens_in_both_stands_beside_each_other() {
     assert_eq!((difference.common, difference.lengths), (common, [common + 4, common + 5]));
     // Five that are the same come first. "both" has another number.
     assert_eq!(marks(&difference), "=====<~~>~>");
-    let told = text(&difference, 100, false);
+    let shown = text(&difference, 100, false);
     assert!(
-        told.starts_with(&format!(
+        shown.starts_with(&format!(
             "They diverge at record {}, at 0.400s, after {common} common records",
             common + 1
         )),
-        "{told}"
+        "{shown}"
     );
-    assert!(told.lines().all(|line| line.chars().count() <= 100), "{told}");
+    assert!(shown.lines().all(|line| line.chars().count() <= 100), "{shown}");
     assert!(
-        told.contains("verdict: PASS | FAIL")
-            && told.lines().any(|line| line.contains("only here") && line.ends_with('<'))
+        shown.contains("verdict: PASS | FAIL")
+            && shown.lines().any(|line| line.contains("only here") && line.ends_with('<'))
     );
     let page = html(&difference);
     assert!(page.contains("default-src 'none'") && !page.contains("<script") && !page.contains("{{"));
     assert_eq!(page.matches("<tr class=\"only\">").count(), 3);
-    assert_eq!((told.clone(), page), (text(&difference, 100, false), html(&difference)));
+    assert_eq!((shown.clone(), page), (text(&difference, 100, false), html(&difference)));
 }
 
 #[test]
 fn what_is_of_one_kind_and_another_stands_beside_it() {
-    let (mut one, mut other) = (Story::elected(), Story::elected());
+    let (mut one, mut other) = (Trace::elected(), Trace::elected());
     one.election_timer(0, 150).mark("both");
     other.election_timer(0, 170).crash(1, 0).mark("both");
     let difference = compared(&one.lines, &other.lines, 40);
     assert_eq!(marks(&difference), "=====|>~");
-    let told = text(&difference, 120, true);
+    let shown = text(&difference, 120, true);
     assert!(
-        told.lines().any(|line| line.contains("150") && line.contains(" | ") && line.contains("170")),
-        "{told}"
+        shown.lines().any(|line| line.contains("150") && line.contains(" | ") && line.contains("170")),
+        "{shown}"
     );
 }
 
 #[test]
 fn one_that_ends_early_parts_there_and_long_ones_are_cut() {
-    let mut long = Story::elected();
+    let mut long = Trace::elected();
     let short = long.lines.clone();
     for step in 0..100 {
         long.mark(&format!("step {step}"));
@@ -94,11 +94,11 @@ fn one_that_ends_early_parts_there_and_long_ones_are_cut() {
 
 #[test]
 fn no_text_of_a_run_gets_out_of_its_place() {
-    let (mut one, other) = (Story::elected(), Story::elected());
+    let (mut one, other) = (Trace::elected(), Trace::elected());
     one.mark("</td><script>alert(1)</script>\u{1b}[31m\n&\"");
     let difference = compared(&one.lines, &other.lines, 40);
     let page = html(&difference);
     assert!(page.contains("&lt;script&gt;alert(1)") && !page.contains("<script"));
-    let told = text(&difference, 80, true);
-    assert!(!told.contains('\u{1b}') && told.is_ascii(), "{told}");
+    let shown = text(&difference, 80, true);
+    assert!(!shown.contains('\u{1b}') && shown.is_ascii(), "{shown}");
 }

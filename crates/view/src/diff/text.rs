@@ -1,6 +1,6 @@
 //! The comparison of two runs for a terminal.
 
-use super::{Difference, Row, Told};
+use super::{Described, Difference, Row};
 use seaworthy_checker::text::{inert, pad, width, wrap};
 
 /// Returns the comparison in lines of at most `columns` columns (minimum 40).
@@ -18,14 +18,15 @@ pub fn text(difference: &Difference, columns: usize, ascii: bool) -> String {
         lines.push((if ascii { "-" } else { "─" }).repeat(2 * side + 3));
     }
     for row in &difference.rows {
-        let told =
-            |told: &Told| inert(&format!("{:>6} {} {}", told.stamp.number, told.stamp.at, told.text), ascii);
+        let shown = |shown: &Described| {
+            inert(&format!("{:>6} {} {}", shown.stamp.number, shown.stamp.at, shown.text), ascii)
+        };
         match row {
-            Row::Same(both) => beside(&mut lines, side, ' ', &told(both), &told(both)),
-            Row::Moved(one, other) => beside(&mut lines, side, '~', &told(one), &told(other)),
-            Row::Changed(one, other) => beside(&mut lines, side, '|', &told(one), &told(other)),
-            Row::Left(one) => beside(&mut lines, side, '<', &told(one), ""),
-            Row::Right(other) => beside(&mut lines, side, '>', "", &told(other)),
+            Row::Same(both) => beside(&mut lines, side, ' ', &shown(both), &shown(both)),
+            Row::Moved(one, other) => beside(&mut lines, side, '~', &shown(one), &shown(other)),
+            Row::Changed(one, other) => beside(&mut lines, side, '|', &shown(one), &shown(other)),
+            Row::Left(one) => beside(&mut lines, side, '<', &shown(one), ""),
+            Row::Right(other) => beside(&mut lines, side, '>', "", &shown(other)),
         }
     }
     if difference.rest != [0, 0] {
@@ -41,12 +42,12 @@ pub fn text(difference: &Difference, columns: usize, ascii: bool) -> String {
 fn beside(lines: &mut Vec<String>, side: usize, mark: char, one: &str, other: &str) {
     let broken = |text: &str| if text.is_empty() { Vec::new() } else { wrap(&[text.to_string()], side) };
     let (left, right) = (broken(one), broken(other));
-    for place in 0..left.len().max(right.len()) {
-        let mut line = left.get(place).cloned().unwrap_or_default();
+    for index in 0..left.len().max(right.len()) {
+        let mut line = left.get(index).cloned().unwrap_or_default();
         let used = width(&line);
         pad(&mut line, used, side);
         line.push_str(&format!(" {mark} "));
-        line.push_str(right.get(place).map_or("", String::as_str));
+        line.push_str(right.get(index).map_or("", String::as_str));
         lines.push(line.trim_end().to_string());
     }
 }

@@ -59,9 +59,9 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
     }
     let has_chapters = !moments.is_empty();
     if !has_chapters {
-        moments.extend((start..end).filter_map(|place| {
-            let (node, term) = new_leader(&lines[place].1).filter(|(node, _)| node.0 < nodes)?;
-            Some(Moment::new(place + 1, format!("Node {node} becomes leader of term {term}.")))
+        moments.extend((start..end).filter_map(|index| {
+            let (node, term) = new_leader(&lines[index].1).filter(|(node, _)| node.0 < nodes)?;
+            Some(Moment::new(index + 1, format!("Node {node} becomes leader of term {term}.")))
         }));
     }
     if (!has_chapters || violation.is_some()) && moments.last().is_none_or(|moment| moment.end < end) {
@@ -78,17 +78,17 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
     moments
 }
 
-/// Returns the place of each caption, and the end of its chapter.
+/// Returns the index of each caption, and the end of its chapter.
 fn chapters(lines: &[(Stamp, Record)], captions: &[String]) -> Vec<(usize, Moment<'static>)> {
     let mut chapters: Vec<(usize, Moment<'_>)> = Vec::new();
-    for (place, (_, record)) in lines.iter().enumerate() {
+    for (index, (_, record)) in lines.iter().enumerate() {
         let Record::Marked { text } = record else { continue };
         let is_caption = captions.iter().any(|caption| is_caption(caption, text));
         if let Some((_, last)) = chapters.last_mut().filter(|_| is_caption || text.starts_with(END)) {
-            last.end = last.end.min(place);
+            last.end = last.end.min(index);
         }
         if is_caption {
-            chapters.push((place, Moment::new(lines.len(), text.clone())));
+            chapters.push((index, Moment::new(lines.len(), text.clone())));
         }
     }
     chapters

@@ -63,8 +63,8 @@ pub(super) fn draw(about: &About, nodes: &[ProcessId], panels: &[Panel<'_>], lef
         }
         canvas.text("soft", MARGIN, y + LINE, "index");
         let mut bottom = y;
-        for (place, panel) in band.iter().enumerate() {
-            let x = grid.left + place * (grid.panel + GAP);
+        for (position, panel) in band.iter().enumerate() {
+            let x = grid.left + position * (grid.panel + GAP);
             bottom = bottom.max(canvas.panel(&grid, x, y, letters.next(), panel));
         }
         y = bottom + LINE;

@@ -103,7 +103,7 @@ function briefly(message) {
 /** Returns the heights at which a label can stand next to an arrow: between the lanes, from its head to its tail. */
 function heightsAlong({ y1, y2 }) {
   const middles = [...laneY.values()];
-  const gaps = middles.slice(1).map((y, place) => (y + middles[place]) / 2);
+  const gaps = middles.slice(1).map((y, index) => (y + middles[index]) / 2);
   const own = gaps.filter((y) => y >= Math.min(y1, y2) && y <= Math.max(y1, y2));
   return (y2 > y1 ? own.reverse() : own).slice(0, 4).flatMap((y) => [y, y - 10, y + 10, y - 20, y + 20, y - 34, y + 34]);
 }
@@ -118,18 +118,18 @@ function labelArrows() {
   if (arrows.length > LABELLED_MAX) return;
   const others = arrows.filter((arrow) => arrow !== selected && arrow.y1 !== arrow.y2 && isPast(arrow.end));
   others.sort((one, other) => (marks[one.message] & QUIET) - (marks[other.message] & QUIET));
-  const moments = [...broken, ...(sooner ? [sooner] : [])].map(({ place }) => across(place));
+  const moments = [...broken, ...(sooner ? [sooner] : [])].map(({ index }) => across(index));
   const obstacles = [[...arrows, ...moments.map((x) => ({ x1: x, x2: x, y1: 0, y2: Infinity }))], arrows];
   const labelled = [];
   for (const arrow of others) {
     // Of arrows that start together, only the first has a label: more could not be told apart.
     if (labelled.some((x) => Math.abs(x - arrow.x1) < ARROW_ROOM)) continue;
-    const place = (avoid) => label(briefly(arrow.message), placesBeside(arrow), `message ${group(arrow.message)}`, { avoid });
-    if (obstacles.some(place)) labelled.push(arrow.x1);
+    const index = (avoid) => label(briefly(arrow.message), placesBeside(arrow), `message ${group(arrow.message)}`, { avoid });
+    if (obstacles.some(index)) labelled.push(arrow.x1);
   }
 }
 
-/** Returns the places for the label of an arrow. Left of a steep one, a response would seem to come before its request. */
+/** Returns the indexes for the label of an arrow. Left of a steep one, a response would seem to come before its request. */
 const placesBeside = (arrow) =>
   heightsAlong(arrow).flatMap((y) => {
     const sides = [xAt(arrow, y - LINE / 2), xAt(arrow, y + LINE / 2)];

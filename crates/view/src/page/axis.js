@@ -58,9 +58,9 @@ function ticks(first, last) {
   const precision = 10 ** Math.floor(Math.log10(Math.max((when[recordAt(last)] - when[recordAt(first)]) / 50, 1e3)));
   // Rounded up, a tick could show a later time than the selected event to its right.
   const roundedDown = (record) => time(when[record] - (when[record] % precision), precision);
-  return Array.from({ length }, (_, place) => start + place * step)
+  return Array.from({ length }, (_, index) => start + index * step)
     .map((units) => [units, axis.mode === "time" ? time(units, step) : roundedDown(units)])
-    .filter(([, text], place, all) => text !== all[place - 1]?.[1]);
+    .filter(([, text], index, all) => text !== all[index - 1]?.[1]);
 }
 
 /** Returns the first and the last visible record. */

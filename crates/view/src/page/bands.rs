@@ -27,7 +27,7 @@ impl Bands {
     /// Starts the band of a fault.
     pub(super) fn begin(&mut self, cut: Cut, at: usize, fault: &Fault, words: &Words, texts: &mut Texts) {
         self.open.push((cut, self.rows.len()));
-        self.rows.extend([number(at as u64), -1, texts.place(words.fault(fault))]);
+        self.rows.extend([number(at as u64), -1, texts.index_of(words.fault(fault))]);
     }
 
     pub(super) fn finish(self) -> Vec<i64> {

@@ -1,6 +1,6 @@
 //! Client calls: their start, end, and effect.
 
-use super::data::{number, place, process};
+use super::data::{index_or_none, number, process};
 use seaworthy_checker::record::{Effect, Hash64, Note, Record};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ impl Calls {
         match note {
             Note::Call(_) => {
                 self.open.insert(*client, self.rows.len());
-                self.rows.extend([process(*client), place(Some(at)), -1, -1]);
+                self.rows.extend([process(*client), index_or_none(Some(at)), -1, -1]);
             }
             Note::Submitted { command, .. } => {
                 if let Some(row) = self.open.get(client) {

@@ -13,44 +13,44 @@ for (let row = 0; row < data.captions.length; row += 2) {
 const chapterAt = (record) => chapters.findLastIndex((chapter) => chapter.first <= record);
 
 /** Shows a chapter and the state at its end, or at its violation. Returns whether it exists. */
-function tell(place) {
-  const chapter = chapters[place];
+function showChapter(index) {
+  const chapter = chapters[index];
   if (!chapter) return false;
   const { first, last } = chapter;
   lookAround(first, last, 0.02);
-  choose(broken.find(({ place }) => first <= place && place <= last)?.place ?? last, false, first);
+  choose(broken.find(({ index }) => first <= index && index <= last)?.index ?? last, false, first);
   return true;
 }
 
 function turn(by) {
-  const place = chapterAt(chosen.record);
+  const index = chapterAt(chosen.record);
   // From within a chapter, "back" shows the whole chapter.
-  const isWhole = chosen.since !== null || broken[0]?.place === chosen.record;
-  tell(Math.min(Math.max(by < 0 && !isWhole ? place : place + by, 0), chapters.length - 1));
+  const isWhole = chosen.since !== null || broken[0]?.index === chosen.record;
+  showChapter(Math.min(Math.max(by < 0 && !isWhole ? index : index + by, 0), chapters.length - 1));
 }
 
 function drawCaption() {
   if (chapters.length === 0) return;
-  const place = chapterAt(chosen.record);
-  byId("chapter").textContent = place < 0 ? "Start" : `${place + 1} of ${chapters.length}`;
+  const index = chapterAt(chosen.record);
+  byId("chapter").textContent = index < 0 ? "Start" : `${index + 1} of ${chapters.length}`;
   const caption = byId("caption");
-  const text = chapters[place]?.text ?? "The first caption comes after this event.";
+  const text = chapters[index]?.text ?? "The first caption comes after this event.";
   // Screen readers would read the same text again.
   if (caption.textContent !== text) caption.textContent = text;
-  byId("story-back").disabled = place <= 0;
-  byId("story-next").disabled = place === chapters.length - 1;
+  byId("story-back").disabled = index <= 0;
+  byId("story-next").disabled = index === chapters.length - 1;
 }
 
 /** Draws each chapter as a numbered bar over its events. That of the current caption is highlighted. */
 function drawChapters() {
   const current = chapterAt(chosen.record);
-  chapters.forEach((chapter, place) => {
+  chapters.forEach((chapter, index) => {
     const x = clampX(across(chapter.first));
-    const width = clampX(across(chapters[place + 1]?.first ?? count - 1)) - x - 2;
+    const width = clampX(across(chapters[index + 1]?.first ?? count - 1)) - x - 2;
     if (width < 1) return;
-    const name = place === current ? "chapter current" : "chapter";
-    titled(make("rect", { class: name, x, y: RULER + 1, width, height: ROW - 2, rx: 3, "data-chapter": place }), chapter.text);
-    labelInside([`caption ${place + 1}`, `${place + 1}`], x, width, RULER + ROW / 2, name);
+    const name = index === current ? "chapter current" : "chapter";
+    titled(make("rect", { class: name, x, y: RULER + 1, width, height: ROW - 2, rx: 3, "data-chapter": index }), chapter.text);
+    labelInside([`caption ${index + 1}`, `${index + 1}`], x, width, RULER + ROW / 2, name);
   });
 }
 

@@ -31,7 +31,7 @@ impl<'a> Captions<'a> {
         } else {
             return;
         };
-        self.rows.extend([number(at as u64), texts.place(text)]);
+        self.rows.extend([number(at as u64), texts.index_of(text)]);
     }
 }
 
@@ -39,11 +39,11 @@ impl<'a> Captions<'a> {
 mod tests {
     use super::*;
 
-    fn told(captions: &[&str], marks: &[&str]) -> Vec<i64> {
+    fn rows_of(captions: &[&str], marks: &[&str]) -> Vec<i64> {
         let captions: Vec<String> = captions.iter().map(ToString::to_string).collect();
         let (mut found, mut texts) = (Captions::new(&captions), Texts::of(0));
-        for (place, text) in marks.iter().enumerate() {
-            found.take(place, &Record::Marked { text: (*text).into() }, &mut texts);
+        for (index, text) in marks.iter().enumerate() {
+            found.take(index, &Record::Marked { text: (*text).into() }, &mut texts);
         }
         found.rows
     }
@@ -53,12 +53,12 @@ mod tests {
         let captions = ["It begins.", "Round {round}: {round} is new."];
         let marks =
             ["It begins.", "campaign 0", "Round 12: 12 is new.", "Round 1: 2 is new.", "Round : is new."];
-        assert_eq!(told(&captions, &marks), [0, 0, 2, 1]);
+        assert_eq!(rows_of(&captions, &marks), [0, 0, 2, 1]);
     }
 
     #[test]
     fn the_end_of_a_run_is_a_chapter_only_where_there_are_others() {
-        assert_eq!(told(&["It begins."], &["It begins.", "end: heal all", "end: live"]), [0, 0, 1, 1]);
-        assert_eq!(told(&[], &["end: heal everything, then live"]), [0; 0]);
+        assert_eq!(rows_of(&["It begins."], &["It begins.", "end: heal all", "end: live"]), [0, 0, 1, 1]);
+        assert_eq!(rows_of(&[], &["end: heal everything, then live"]), [0; 0]);
     }
 }

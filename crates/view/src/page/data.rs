@@ -1,4 +1,4 @@
-//! The data of the report's script: the run in flat lists of whole numbers, and texts by their place in one list.
+//! The data of the report's script: the run in flat lists of whole numbers, and texts by their index in one list.
 //!
 //! `run.js` reads the lists with these widths. A list of numbers costs a browser a tenth of as many objects.
 
@@ -23,9 +23,9 @@ pub(super) fn number(value: u64) -> i64 {
     i64::try_from(value.min(COUNTED_MAX)).unwrap_or(i64::MAX)
 }
 
-/// Returns the place of a record in the report, or -1.
-pub(super) fn place(place: Option<usize>) -> i64 {
-    place.map_or(-1, |place| number(place as u64))
+/// Returns the index of a record in the report, or -1.
+pub(super) fn index_or_none(index: Option<usize>) -> i64 {
+    index.map_or(-1, |index| number(index as u64))
 }
 
 pub(super) fn process(process: ProcessId) -> i64 {
@@ -52,8 +52,8 @@ impl Texts {
         Self(IndexSet::with_capacity(records / 2))
     }
 
-    /// Returns the place of a text.
-    pub(super) fn place(&mut self, text: String) -> i64 {
+    /// Returns the index of a text.
+    pub(super) fn index_of(&mut self, text: String) -> i64 {
         number(self.0.insert_full(text).0 as u64)
     }
 }
@@ -122,17 +122,17 @@ impl<'a> Data<'a> {
         let mut records = Vec::with_capacity(4 * lines.len());
         let (mut calls, mut clients) = (Calls::default(), BTreeSet::new());
         let mut before = 0;
-        for (place, (stamp, record)) in lines.iter().enumerate() {
+        for (index, (stamp, record)) in lines.iter().enumerate() {
             words.learn(record);
             let acts = record.process();
             if let Some(client) = acts.filter(|process| process.0 >= nodes) {
                 clients.insert(client.0);
             }
-            let is_told = messages.take(place, record, &words, &mut texts);
-            let text = if is_told {
+            let is_message = messages.take(index, record, &words, &mut texts);
+            let text = if is_message {
                 -1
             } else {
-                texts.place(without_id(record, words.phrase(*stamp, record).spell(&words)))
+                texts.index_of(without_id(record, words.phrase(*stamp, record).spell(&words)))
             };
             records.extend([
                 number(stamp.at.nanos().saturating_sub(before)),
@@ -141,10 +141,10 @@ impl<'a> Data<'a> {
                 text,
             ]);
             before = stamp.at.nanos();
-            states.take(place, *stamp, record, &words, &mut texts);
-            bands.take(place, record, &words, &mut texts);
-            calls.take(place, record);
-            captions.take(place, record, &mut texts);
+            states.take(index, *stamp, record, &words, &mut texts);
+            bands.take(index, record, &words, &mut texts);
+            calls.take(index, record);
+            captions.take(index, record, &mut texts);
         }
         let broken = about.violations.iter().map(|violation| Broken {
             record: violation.record,

@@ -87,7 +87,7 @@ function drawBands(bottom) {
     if (!words) continue;
     // Bands can overlap, so a label moves right until it is free.
     const length = (width - widthOf(words) - 8) / 20 + 1;
-    label(words, Array.from({ length }, (_, place) => [x + 4 + 20 * place, y + ROW / 2]), "cut-label");
+    label(words, Array.from({ length }, (_, index) => [x + 4 + 20 * index, y + ROW / 2]), "cut-label");
   }
 }
 
@@ -132,8 +132,8 @@ function drawMoments(bottom, height) {
     if (words) flag(words, x, [height - 13, bottom + 9], name);
   };
   moment(chosen.record, "now");
-  for (const violation of broken) moment(violation.place, "broken", violationLabel(violation));
-  if (sooner) moment(sooner.place, "sooner", NO_RETURN);
+  for (const violation of broken) moment(violation.index, "broken", violationLabel(violation));
+  if (sooner) moment(sooner.index, "sooner", NO_RETURN);
 }
 
 /** Marks the selected event on its lane. */

@@ -7,10 +7,10 @@ function drawEvent() {
     count > 0 ? `Record ${number(record)} of ${number(count - 1)}, at ${time(when[record])}` : "There are no records";
   if (count === 0) return;
   const notes = broken
-    .filter((violation) => violation.place === record)
+    .filter((violation) => violation.index === record)
     .map(({ property, what, headline }) => `Violation of ${property}: ${what.includes("\n") ? headline : what}`)
     .map((text) => element("span", { class: "note broken" }, text));
-  if (sooner?.place === record) notes.push(element("span", { class: "note sooner" }, sooner.text));
+  if (sooner?.index === record) notes.push(element("span", { class: "note sooner" }, sooner.text));
   if (conflicting.has(record)) notes.push(element("span", { class: "note broken" }, "The calls in red are not linearizable."));
   byId("sentence").replaceChildren(sentenceOf(record), ...notes);
   byId("readout").textContent = sentenceOf(record);
@@ -18,7 +18,7 @@ function drawEvent() {
   byId("links").replaceChildren(...(message >= 0 ? describeMessage(message) : []), ...(call ? describeCall(call) : []));
   const first = Math.max(0, Math.min(record - (AROUND >> 1), count - AROUND));
   const hasFocus = byId("around").contains(document.activeElement);
-  byId("around").replaceChildren(...Array.from({ length: Math.min(AROUND, count) }, (_, place) => eventRow(first + place)));
+  byId("around").replaceChildren(...Array.from({ length: Math.min(AROUND, count) }, (_, index) => eventRow(first + index)));
   if (hasFocus) byId("around").querySelector("[aria-current]").focus({ preventScroll: true });
 }
 

@@ -21,7 +21,7 @@ function drawFinding() {
   byId("wrong").hidden = !violation;
   byId("wrong").append(...data.violations.map(describeViolation));
   if (sooner) {
-    const link = button({ class: "link" }, () => visit(sooner.place), "Show");
+    const link = button({ class: "link" }, () => visit(sooner.index), "Show");
     byId("wrong").append(element("div", { class: "sooner" }, `${sooner.text} `, link));
   }
   if (curve.length > 0) byId("wrong").append(element("p", { class: "aside" }, CURVE_HELP));

@@ -19,12 +19,12 @@ function roleLabels(state) {
 /** Calls `visit` with the state, x and width of each visible period of a node in which `key` stays the same. */
 function forPeriods(node, first, last, key, visit) {
   const list = stretches[node];
-  let place = Math.max(firstNot(list.length, (place) => list[place].record < first) - 1, 0);
-  while (place < list.length && list[place].record <= last) {
-    const state = list[place];
-    while (place < list.length && key(list[place]) === key(state)) place++;
+  let index = Math.max(firstNot(list.length, (index) => list[index].record < first) - 1, 0);
+  while (index < list.length && list[index].record <= last) {
+    const state = list[index];
+    while (index < list.length && key(list[index]) === key(state)) index++;
     const x = clampX(across(state.record));
-    const width = clampX(place < list.length ? across(list[place].record) : axis.width) - x;
+    const width = clampX(index < list.length ? across(list[index].record) : axis.width) - x;
     if (width >= 0.5) visit(state, x, width);
   }
 }

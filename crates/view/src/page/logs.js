@@ -11,8 +11,8 @@ const isDown = (node) => ["down", "absent"].includes(standingOf(node));
 const logOf = (node) => node.logs[isDown(node) ? 1 : 0];
 
 function entryAt(log, index) {
-  const place = index - log.base - 1;
-  return place in log.terms ? { term: log.terms[place], command: log.commands[place] } : null;
+  const position = index - log.base - 1;
+  return position in log.terms ? { term: log.terms[position], command: log.commands[position] } : null;
 }
 
 const isSameEntry = (one, other) => one.term === other?.term && one.command === other.command;
@@ -36,8 +36,8 @@ function firstConflict(log, other) {
 const withGaps = (indexes) =>
   [...indexes]
     .sort((one, other) => one - other)
-    .flatMap((index, place, all) => {
-      const missing = index - (all[place - 1] ?? 0) - 1;
+    .flatMap((index, position, all) => {
+      const missing = index - (all[position - 1] ?? 0) - 1;
       return missing === 0 ? [index] : [missing === 1 ? index - 1 : null, index];
     });
 
@@ -65,7 +65,7 @@ function drawLogs(shown, changed) {
   const room = Math.max(Math.floor(width / Math.max(COLUMN_WIDTH, widthOf(`${last}`) + 8)), 4);
   const wanted = last <= room ? 1 : Math.min(Number.parseInt(byId("index").value), last - room + 1);
   const length = Math.min(room, last);
-  const columns = wanted >= 1 ? Array.from({ length }, (_, place) => wanted + place) : automaticColumns(shown, longest, room);
+  const columns = wanted >= 1 ? Array.from({ length }, (_, position) => wanted + position) : automaticColumns(shown, longest, room);
   const commandRoom = columns.length * COMMAND_WIDTH <= width ? Math.min(width / columns.length, 200) - 14 : 0;
   const rows = shown.map((node) => {
     const cells = columns.map((index) => logCell(node, index, commandRoom));
@@ -125,7 +125,7 @@ function fieldsOf(node) {
 
 function drawFields(shown, changed) {
   const all = shown.map(fieldsOf);
-  const isUsed = (_, place) => all.some((fields) => fields[place][1]);
+  const isUsed = (_, position) => all.some((fields) => fields[position][1]);
   const rows = shown.map((node, row) => {
     const cells = all[row].filter(isUsed).map(([key, text, ...names]) => {
       const isChanged = text && names.some((name) => changed.get(node.id)?.has(name));

@@ -1,6 +1,6 @@
 //! All messages of a run and their duplicates: sender, receiver and fate.
 
-use super::data::{Texts, number, place, process};
+use super::data::{Texts, index_or_none, number, process};
 use crate::describe::Words;
 use seaworthy_checker::record::{MessageFacts, Record};
 use sim_core::{MessageId, ProcessId};
@@ -29,7 +29,7 @@ pub(super) struct Messages {
     /// The source of each row's text, if the record of its sending is known.
     facts: Vec<Option<MessageFacts>>,
     /// The first row of each message.
-    places: BTreeMap<MessageId, usize>,
+    indexes: BTreeMap<MessageId, usize>,
     /// Whether the current event of a process is caused by a heartbeat.
     beaten: BTreeMap<ProcessId, bool>,
 }
@@ -40,13 +40,13 @@ impl Messages {
     pub(super) fn take(&mut self, at: usize, record: &Record, words: &Words, texts: &mut Texts) -> bool {
         match record {
             Record::Sent { id, facts, .. } => {
-                let text = texts.place(words.facts(facts));
+                let text = texts.index_of(words.facts(facts));
                 let is_quiet = match facts {
                     MessageFacts::AppendEntries { entries, .. } => *entries == 0,
                     MessageFacts::AppendEntriesAccepted { .. } => self.beaten.get(&id.from) == Some(&true),
                     _ => false,
                 };
-                let row = self.begin(*id, place(Some(at)), text, Some(*facts));
+                let row = self.begin(*id, index_or_none(Some(at)), text, Some(*facts));
                 self.rows[row + 6] |= if is_quiet { QUIET } else { 0 };
                 return true;
             }
@@ -66,19 +66,7 @@ impl Messages {
             Record::TimerFired { process, .. } | Record::WriteDurable { process, .. } => {
                 self.beaten.insert(*process, false);
             }
-            Record::Booted { .. }
-            | Record::Crashed { .. }
-            | Record::Paused { .. }
-            | Record::Resumed { .. }
-            | Record::Panicked { .. }
-            | Record::Released { .. }
-            | Record::TimerSet { .. }
-            | Record::WriteIssued { .. }
-            | Record::Noted { .. }
-            | Record::Injected { .. }
-            | Record::Marked { .. }
-            | Record::WriteFailed { .. }
-            | Record::OperationFailed { .. } => {}
+            _ => {}
         }
         false
     }
@@ -90,20 +78,20 @@ impl Messages {
         let numbers: [i64; WIDTH] = [from, to, i64::from(id.kind), sent, -1, UNDER_WAY, marks, text];
         self.rows.extend(numbers);
         self.facts.push(facts);
-        self.places.insert(id, row);
+        self.indexes.insert(id, row);
         row
     }
 
-    /// Returns the row of a message. A duplicate is sent when its original is. `told` describes a message whose sending is not
+    /// Returns the row of a message. A duplicate is sent when its original is. `describe` describes a message whose sending is not
     /// among the records.
-    fn row(&mut self, id: MessageId, texts: &mut Texts, told: impl FnOnce() -> String) -> usize {
-        if let Some(row) = self.places.get(&id) {
+    fn row(&mut self, id: MessageId, texts: &mut Texts, describe: impl FnOnce() -> String) -> usize {
+        if let Some(row) = self.indexes.get(&id) {
             return *row;
         }
-        match self.places.get(&id.as_sent()) {
+        match self.indexes.get(&id.original()) {
             Some(original) => self.copy(id, *original),
             None => {
-                let text = texts.place(told());
+                let text = texts.index_of(describe());
                 self.begin(id, -1, text, None)
             }
         }
@@ -123,9 +111,9 @@ impl Messages {
         at: usize,
         how: i64,
         texts: &mut Texts,
-        told: impl FnOnce() -> String,
+        describe: impl FnOnce() -> String,
     ) -> usize {
-        let mut row = self.row(id, texts, told);
+        let mut row = self.row(id, texts, describe);
         if self.rows[row + 5] != UNDER_WAY {
             // In traces of other programs, duplicates may share a name.
             row = self.copy(id, row);
@@ -135,7 +123,7 @@ impl Messages {
     }
 
     fn mark(&mut self, id: MessageId, mark: i64) {
-        if let Some(row) = self.places.get(&id) {
+        if let Some(row) = self.indexes.get(&id) {
             self.rows[row + 6] |= mark;
         }
     }

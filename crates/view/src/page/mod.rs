@@ -25,7 +25,7 @@ use crate::records::Records;
 use core::ops::RangeInclusive;
 use data::Data;
 use parts::{SCRIPT, STYLE, TEMPLATE};
-use seaworthy_checker::mirror::DurableMirror;
+use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::Violation;
 use serde::Serialize as _;
@@ -59,13 +59,13 @@ pub struct About {
     /// The likelihood of the failure, in order: a record (0 for the start), how many branches from it fail, and of how many.
     pub likelihood: Vec<(u64, u32, u32)>,
     /// The initial content of disks.
-    pub disks: Vec<(ProcessId, DurableMirror)>,
+    pub disks: Vec<(ProcessId, DiskState)>,
     /// The records to open with. By default all of a short run, and those around the first violation of a long one.
     pub window: Option<RangeInclusive<u64>>,
 }
 
 /// The longest run that is also written as sentences, for browsers without scripts.
-const TOLD_MAX: usize = 20_000;
+const NARRATED_MAX: usize = 20_000;
 
 /// Writes the HTML report of a run with `nodes` nodes. Processes beyond the nodes are clients.
 ///
@@ -85,15 +85,15 @@ impl Records<'_> {
     ///
     /// If writing fails.
     pub fn page(self, about: &About, out: &mut impl Write) -> io::Result<()> {
-        for (place, part) in TEMPLATE.split("{{").enumerate() {
-            let (name, rest) = part.split_once("}}").filter(|_| place > 0).unwrap_or(("", part));
+        for (index, part) in TEMPLATE.split("{{").enumerate() {
+            let (name, rest) = part.split_once("}}").filter(|_| index > 0).unwrap_or(("", part));
             match name {
                 "title" => {
                     out.write_all(escaped(&format!("{}: {}", about.name, about.verdict)).as_bytes())?
                 }
                 "style" => out.write_all(STYLE.as_bytes())?,
-                "story" if self.lines.len() <= TOLD_MAX => {
-                    for sentence in self.story(about.violations.first()).lines() {
+                "story" if self.lines.len() <= NARRATED_MAX => {
+                    for sentence in self.narrative(about.violations.first()).lines() {
                         writeln!(out, "{}", escaped(sentence))?;
                     }
                 }

@@ -33,13 +33,13 @@ const nodes = Array.from({ length: data.nodes }, (_, id) => ({
 }));
 const field = (node, name) => node.fields[FIELDS.indexOf(name)];
 
-/** The place of each change in the data, and its record. */
+/** The index of each change in the data, and its record. */
 const changeAt = [],
   changeOf = [];
-for (let place = 0; place < data.changes.length;) {
-  changeAt.push(place);
-  changeOf.push(data.changes[place]);
-  place += data.changes[place + 2] < MEMORY ? 4 : 6 + 2 * data.changes[place + 5];
+for (let index = 0; index < data.changes.length;) {
+  changeAt.push(index);
+  changeOf.push(data.changes[index]);
+  index += data.changes[index + 2] < MEMORY ? 4 : 6 + 2 * data.changes[index + 5];
 }
 
 /** Periods of each node with the same role, term, state and reachability: first record, and these. */
@@ -67,16 +67,16 @@ const before = [];
 let done = 0;
 
 function apply(change) {
-  const place = changeAt[change];
-  const [, id, which, value] = data.changes.slice(place, place + 4);
+  const index = changeAt[change];
+  const [, id, which, value] = data.changes.slice(index, index + 4);
   if (which < MEMORY) {
     before[change] = nodes[id].fields[which];
     nodes[id].fields[which] = value;
     return;
   }
   const log = nodes[id].logs[which - MEMORY];
-  const staying = data.changes[place + 4],
-    coming = data.changes[place + 5];
+  const staying = data.changes[index + 4],
+    coming = data.changes[index + 5];
   const going = staying > 0 ? value - log.base : log.terms.length;
   const old = { base: log.base, head: [[], []], tail: [[], []] };
   [log.terms, log.commands].forEach((list, which) => {
@@ -85,21 +85,21 @@ function apply(change) {
   });
   log.base = value;
   for (let entry = 0; entry < coming; entry++) {
-    log.terms.push(data.changes[place + 6 + 2 * entry]);
-    log.commands.push(data.changes[place + 7 + 2 * entry]);
+    log.terms.push(data.changes[index + 6 + 2 * entry]);
+    log.commands.push(data.changes[index + 7 + 2 * entry]);
   }
   before[change] = old;
 }
 
 function takeBack(change) {
-  const place = changeAt[change];
-  const [, id, which] = data.changes.slice(place, place + 3);
+  const index = changeAt[change];
+  const [, id, which] = data.changes.slice(index, index + 3);
   if (which < MEMORY) {
     nodes[id].fields[which] = before[change];
     return;
   }
   const log = nodes[id].logs[which - MEMORY];
-  const staying = data.changes[place + 4];
+  const staying = data.changes[index + 4];
   log.terms = before[change].head[0].concat(log.terms.slice(0, staying), before[change].tail[0]);
   log.commands = before[change].head[1].concat(log.commands.slice(0, staying), before[change].tail[1]);
   log.base = before[change].base;

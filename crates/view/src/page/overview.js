@@ -10,9 +10,9 @@ for (let record = 0; record < count; record++) {
     faults.push(record);
 }
 stretches.forEach((list) =>
-  list.forEach((state, place) => {
+  list.forEach((state, index) => {
     // A node that leads right after a pause has led before it.
-    if (standing(state) === "leader" && (place === 0 || !["leader", "paused"].includes(standing(list[place - 1]))))
+    if (standing(state) === "leader" && (index === 0 || !["leader", "paused"].includes(standing(list[index - 1]))))
       elections.push(state.record);
   }),
 );
@@ -44,12 +44,12 @@ function drawBase() {
   write("full run", 8, top + STRIP / 2, "soft", map);
   drawActivity(bottom);
   const mark = (records, name, height) => {
-    const places = new Set(records.map((record) => Math.round(acrossMap(unit(record)))));
-    make("path", { class: `moment ${name}`, d: [...places].map((x) => `M${x},${bottom}v${-height}`).join("") }, map);
+    const columns = new Set(records.map((record) => Math.round(acrossMap(unit(record)))));
+    make("path", { class: `moment ${name}`, d: [...columns].map((x) => `M${x},${bottom}v${-height}`).join("") }, map);
   };
   mark(elections, "leader", STRIP);
   mark(faults, "candidate", STRIP / 3);
-  mark(broken.map((violation) => violation.place), "broken", STRIP);
+  mark(broken.map((violation) => violation.index), "broken", STRIP);
   let free = 0;
   for (const [units, text] of ticks(...extent())) {
     const x = acrossMap(units);
@@ -67,10 +67,10 @@ function drawBase() {
 
 /** Draws how many records each part of the run has. On the axis of events all parts have the same number. */
 function drawActivity(bottom) {
-  const before = (place) => recordFrom(unitOnMap(LEFT + 3 * place));
-  const sizes = Array.from({ length: plotWidth() / 3 }, (_, place) => Math.sqrt(before(place + 1) - before(place)));
+  const before = (index) => recordFrom(unitOnMap(LEFT + 3 * index));
+  const sizes = Array.from({ length: plotWidth() / 3 }, (_, index) => Math.sqrt(before(index + 1) - before(index)));
   const most = Math.max(...sizes, 1);
-  const bars = axis.mode === "time" ? sizes.map((size, place) => `M${LEFT + 3 * place},${bottom}v${(-STRIP * size) / most}`) : [];
+  const bars = axis.mode === "time" ? sizes.map((size, index) => `M${LEFT + 3 * index},${bottom}v${(-STRIP * size) / most}`) : [];
   make("path", { class: "activity", d: `M${LEFT},${bottom}h${plotWidth()}${bars.join("")}` }, map);
 }
 

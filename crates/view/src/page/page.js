@@ -77,7 +77,7 @@ const KEYS = [
     "next and previous violation",
     (key) =>
       cycle(
-        broken.map((one) => one.place),
+        broken.map((one) => one.index),
         key === "n" ? 1 : -1,
       ),
   ],
@@ -179,7 +179,7 @@ function addControls() {
 
 /** Shows the first moment: the one in the address, the violation, the first caption, or else the whole run. */
 function start() {
-  const violation = broken[0]?.place;
+  const violation = broken[0]?.index;
   const target = violation ?? count - 1;
   // Short runs and lessons are easier to read event by event, long runs by time.
   const isShort = count <= (violation === undefined && chapters.length === 0 ? 600 : 2000);
@@ -191,14 +191,14 @@ function start() {
   if (recall()) return;
   if (data.window) return choose(clamp(violation ?? 0, ...data.window.map(recordOf)), false);
   // The playground teaches, so it starts a lesson at its beginning.
-  if ((isEmbedded || violation === undefined) && tell(0)) return;
+  if ((isEmbedded || violation === undefined) && showChapter(0)) return;
   // Linearizability is checked at the end of a run, long after the calls that violate it.
   const wrong = calls.filter((call) => conflicting.has(call.begin));
   if (wrong.length > 0 && broken[0]?.property === "linearizability") {
     lookAround(wrong[0].begin, Math.max(...wrong.map((call) => call.last)), 0.05);
     return choose(wrong.at(-1).begin, false);
   }
-  tell(chapterAt(target));
+  showChapter(chapterAt(target));
   choose(target, false);
 }
 

@@ -26,7 +26,7 @@ for (const end of ["pointerup", "pointercancel"]) addEventListener(end, () => se
 picture.addEventListener("click", (event) => {
   if (drag?.isMoved || count === 0) return;
   const { record, chapter } = event.target.dataset;
-  if (chapter !== undefined) return tell(Number(chapter));
+  if (chapter !== undefined) return showChapter(Number(chapter));
   if (record !== undefined) return choose(Number(record), false);
   const [x, y] = [pointerX(event), event.clientY - picture.getBoundingClientRect().top];
   choose(arrowNear(x, y)?.end ?? nearest(x, y), false);

@@ -25,19 +25,19 @@ const KINDS = [
   "write failed",
   "operation failed",
 ];
-const KIND = Object.fromEntries(KINDS.map((name, place) => [name, place]));
+const KIND = Object.fromEntries(KINDS.map((name, index) => [name, index]));
 
 /** The time of each record in nanoseconds, its kind, its process, and its text: see `wordsOf`. */
 const when = new Float64Array(count);
 const kind = new Uint8Array(count);
 const actor = new Int32Array(count);
-const told = new Int32Array(count);
+const textIndex = new Int32Array(count);
 for (let record = 0, now = 0; record < count; record++) {
   now += data.records[4 * record];
   when[record] = now;
   kind[record] = data.records[4 * record + 1];
   actor[record] = data.records[4 * record + 2];
-  told[record] = data.records[4 * record + 3];
+  textIndex[record] = data.records[4 * record + 3];
 }
 
 const UNDER_WAY = 0,
@@ -48,8 +48,8 @@ const QUIET = 1,
   COPIED = 4;
 const messageCount = data.messages.length / 8;
 /** Returns one of the eight numbers of each message. */
-const column = (place) =>
-  Int32Array.from({ length: messageCount }, (_, message) => data.messages[8 * message + place]);
+const column = (index) =>
+  Int32Array.from({ length: messageCount }, (_, message) => data.messages[8 * message + index]);
 const from = column(0),
   to = column(1),
   sort = column(2),
@@ -70,7 +70,7 @@ for (let message = 0; message < messageCount; message++) {
 
 /** Returns the text of a record. Records that only send or deliver use the text of the message. */
 function wordsOf(record) {
-  if (told[record] >= 0) return texts[told[record]];
+  if (textIndex[record] >= 0) return texts[textIndex[record]];
   const isSent = kind[record] === KIND.sent;
   const message = isSent ? sending[record] : ending[record];
   const other = isSent ? `→ ${processName(to[message])}` : `← ${processName(from[message])}`;
@@ -79,7 +79,7 @@ function wordsOf(record) {
 
 /** Returns the text of a record with its process: "node 0: commit 1", or "node 0 → node 1: grants vote t1". */
 const sentenceOf = (record) =>
-  actor[record] < 0 ? wordsOf(record) : `${processName(actor[record])}${told[record] < 0 ? "" : ":"} ${wordsOf(record)}`;
+  actor[record] < 0 ? wordsOf(record) : `${processName(actor[record])}${textIndex[record] < 0 ? "" : ":"} ${wordsOf(record)}`;
 
 /** Returns the message that a record sends or ends, or -1. */
 const messageOf = (record) => (sending[record] >= 0 ? sending[record] : (ending[record] ?? -1));
@@ -140,10 +140,10 @@ for (const violation of data.violations.filter(({ property }) => property === "l
 /** The violations and the point of no return, if their records are in the report. */
 const broken = data.violations
   .filter((violation) => isKept(violation.record))
-  .map((violation) => ({ ...violation, place: recordOf(violation.record) }));
+  .map((violation) => ({ ...violation, index: recordOf(violation.record) }));
 const sooner =
   data.inevitable && isKept(Math.max(data.inevitable[0], 1))
-    ? { place: recordOf(data.inevitable[0]), text: data.inevitable[1] }
+    ? { index: recordOf(data.inevitable[0]), text: data.inevitable[1] }
     : null;
 
 const NANOS = { s: 1e9, ms: 1e6, µs: 1e3, ns: 1 };
@@ -161,7 +161,7 @@ const roughly = (nanos) => time(nanos, Math.max(nanos / 100, 1));
 const many = (amount, what) => `${amount.toLocaleString("en")} ${what}${amount === 1 ? "" : "s"}`;
 const clamp = (value, min, max) => Math.min(Math.max(value, min), max);
 
-/** Returns the first of `length` places at which `isBefore` is false. */
+/** Returns the first of `length` indexes at which `isBefore` is false. */
 function firstNot(length, isBefore) {
   let [low, high] = [0, length];
   while (low < high) {

@@ -21,23 +21,23 @@ function indexRecords() {
     if (fate[message] === DROPPED) add(ended[message], briefly(message));
   }
   stretches.forEach((list, node) =>
-    list.forEach((state, place) => {
-      const previous = list[place - 1];
+    list.forEach((state, index) => {
+      const previous = list[index - 1];
       const words = previous && roleLabels(previous)[0] === roleLabels(state)[0] ? [] : roleLabels(state);
       if (state.reach > 0 && state.reach !== previous?.reach) words.push(reachName(state.reach), "links cut");
       add(state.record, ...words.map((text) => `${processName(node)} ${text}`));
     }),
   );
   const progress = { commit: "committed", applied: "applied" };
-  for (const place of changeAt) {
-    const word = progress[FIELDS[data.changes[place + 2]]];
-    if (word && data.changes[place + 3] > 0) add(data.changes[place], `${word} ${data.changes[place + 3]}`);
+  for (const index of changeAt) {
+    const word = progress[FIELDS[data.changes[index + 2]]];
+    if (word && data.changes[index + 3] > 0) add(data.changes[index], `${word} ${data.changes[index + 3]}`);
   }
   for (const call of calls) add(call.begin, ...callLabels(call), call.end < 0 ? resultOf(call) : "");
-  chapters.forEach((chapter, place) => add(chapter.first, `caption ${place + 1}`, chapter.text));
+  chapters.forEach((chapter, index) => add(chapter.first, `caption ${index + 1}`, chapter.text));
   for (const violation of broken)
-    add(violation.place, violationLabel(violation), violation.headline, violation.what, violation.rule);
-  if (sooner) add(sooner.place, NO_RETURN, sooner.text);
+    add(violation.index, violationLabel(violation), violation.headline, violation.what, violation.rule);
+  if (sooner) add(sooner.index, NO_RETURN, sooner.text);
   return all.map(normalized);
 }
 

@@ -1,7 +1,7 @@
 //! The state of all nodes at a moment, as one JSON document.
 
 use crate::records::Records;
-use seaworthy_checker::mirror::{DurableMirror, LogMirror, Mirror, NodeMirror};
+use seaworthy_checker::cluster_state::{ClusterState, DiskState, LogState, NodeState};
 use seaworthy_checker::record::{Record, SnapshotFacts};
 use serde_json::{Value, json};
 use sim_core::{ProcessId, Stamp};
@@ -9,24 +9,19 @@ use sim_core::{ProcessId, Stamp};
 /// Returns the state of all nodes after record `last`, or after the last record: role, term, vote, log, commit index and so on
 /// in memory, and what is durable on disk. `disks` is the initial content.
 #[must_use]
-pub fn state(
-    nodes: u16,
-    lines: &[(Stamp, Record)],
-    disks: &[(ProcessId, DurableMirror)],
-    last: u64,
-) -> Value {
-    let mut mirror = Records::whole(nodes, lines).state_before(disks);
+pub fn state(nodes: u16, lines: &[(Stamp, Record)], disks: &[(ProcessId, DiskState)], last: u64) -> Value {
+    let mut cluster = Records::whole(nodes, lines).state_before(disks);
     let lines = &lines[..lines.partition_point(|(stamp, _)| stamp.number <= last)];
     for (stamp, record) in lines {
-        mirror.apply(*stamp, record);
+        cluster.apply(*stamp, record);
     }
-    state_of(&mirror, lines.last().map(|(stamp, _)| *stamp))
+    state_of(&cluster, lines.last().map(|(stamp, _)| *stamp))
 }
 
-/// Returns the state of all nodes in `mirror`, which includes the records up to `after`.
-pub fn state_of(mirror: &Mirror, after: Option<Stamp>) -> Value {
+/// Returns the state of all nodes in `cluster`, which includes the records up to `after`.
+pub fn state_of(cluster: &ClusterState, after: Option<Stamp>) -> Value {
     let nodes: Vec<Value> =
-        (0..=u16::MAX).zip(&mirror.nodes).map(|(number, told)| node(ProcessId(number), told)).collect();
+        (0..=u16::MAX).zip(&cluster.nodes).map(|(number, state)| node(ProcessId(number), state)).collect();
     json!({
         "schema_version": 1,
         "record": after.map(|stamp| stamp.number),
@@ -35,7 +30,7 @@ pub fn state_of(mirror: &Mirror, after: Option<Stamp>) -> Value {
     })
 }
 
-fn node(process: ProcessId, node: &NodeMirror) -> Value {
+fn node(process: ProcessId, node: &NodeState) -> Value {
     json!({
         "node": process,
         "up": node.up,
@@ -64,7 +59,7 @@ fn snapshot(facts: &SnapshotFacts) -> Value {
 }
 
 /// Returns the base of a log, and the term and command hash of each entry.
-fn log(log: &LogMirror) -> Value {
+fn log(log: &LogState) -> Value {
     let entries: Vec<Value> =
         log.cells().map(|cell| json!({ "term": cell.term, "command": cell.command })).collect();
     json!({ "base": log.base(), "base_term": log.term_at(log.base()), "entries": entries })

@@ -1,11 +1,11 @@
 //! The changes of each node's state, record by record.
 
-use super::data::{Texts, number, place, process};
+use super::data::{Texts, index_or_none, number, process};
 use crate::cluster::{Cluster, Reach};
 use crate::describe::Words;
 use crate::notes::configuration;
 use crate::records::Records;
-use seaworthy_checker::mirror::{DurableMirror, LogMirror, Mirror, NodeMirror};
+use seaworthy_checker::cluster_state::{ClusterState, DiskState, LogState, NodeState};
 use seaworthy_checker::record::{Hash64, Members, Record, SnapshotFacts};
 use sim_core::{ProcessId, Stamp};
 use std::sync::Arc;
@@ -20,17 +20,17 @@ const MEMORY: i64 = 17;
 const DISK: i64 = MEMORY + 1;
 
 /// The last written state of a node.
-struct Told {
+struct Written {
     fields: [i64; FIELDS],
     /// The configuration of the text in the fields.
     members: Option<Arc<Members>>,
-    memory: ToldLog,
-    disk: ToldLog,
+    memory: WrittenLog,
+    disk: WrittenLog,
 }
 
 /// The last written state of a log: its base, and the hash of the log up to each entry.
 #[derive(Default)]
-struct ToldLog {
+struct WrittenLog {
     base: u64,
     prefixes: Vec<Hash64>,
 }
@@ -38,31 +38,31 @@ struct ToldLog {
 /// The changes so far: record, node, field, value; or for a log: record, node, which, base, the number of written entries that
 /// stay, the number of new ones, and the term and text of each of those.
 pub(super) struct States {
-    mirror: Mirror,
+    current: ClusterState,
     cluster: Cluster,
-    told: Vec<Told>,
+    written: Vec<Written>,
     pub(super) changes: Vec<i64>,
 }
 
 impl States {
     pub(super) fn new(
         run: Records<'_>,
-        disks: &[(ProcessId, DurableMirror)],
+        disks: &[(ProcessId, DiskState)],
         words: &Words,
         texts: &mut Texts,
     ) -> Self {
         let nodes = run.nodes;
-        let none = || Told {
+        let none = || Written {
             fields: [-1; FIELDS],
             members: None,
-            memory: ToldLog::default(),
-            disk: ToldLog::default(),
+            memory: WrittenLog::default(),
+            disk: WrittenLog::default(),
         };
-        let told = (0..nodes).map(|_| none()).collect();
-        let (mirror, cluster) = (run.state_before(disks), run.cluster());
-        let mut states = Self { mirror, cluster, told, changes: Vec::new() };
+        let written = (0..nodes).map(|_| none()).collect();
+        let (current, cluster) = (run.state_before(disks), run.cluster());
+        let mut states = Self { current, cluster, written, changes: Vec::new() };
         for node in ProcessId::all(nodes) {
-            states.tell(0, node, words, texts);
+            states.write_changes(0, node, words, texts);
         }
         states
     }
@@ -75,19 +75,19 @@ impl States {
         words: &Words,
         texts: &mut Texts,
     ) {
-        let version = self.mirror.version();
-        if Mirror::INTEREST.has(record.kind()) {
-            self.mirror.apply(stamp, record);
+        let version = self.current.version();
+        if ClusterState::INTEREST.has(record.kind()) {
+            self.current.apply(stamp, record);
         }
         self.cluster.apply(record);
         match record {
             Record::Injected { .. } => {
-                let nodes = u16::try_from(self.told.len()).unwrap_or(u16::MAX);
-                ProcessId::all(nodes).for_each(|node| self.tell(at, node, words, texts));
+                let nodes = u16::try_from(self.written.len()).unwrap_or(u16::MAX);
+                ProcessId::all(nodes).for_each(|node| self.write_changes(at, node, words, texts));
             }
-            _ if self.mirror.version() != version => {
-                if let Some(node) = record.process().filter(|node| node.index() < self.told.len()) {
-                    self.tell(at, node, words, texts);
+            _ if self.current.version() != version => {
+                if let Some(node) = record.process().filter(|node| node.index() < self.written.len()) {
+                    self.write_changes(at, node, words, texts);
                 }
             }
             _ => {}
@@ -95,42 +95,47 @@ impl States {
     }
 
     /// Writes the changes of a node since its last written state.
-    fn tell(&mut self, at: usize, node: ProcessId, words: &Words, texts: &mut Texts) {
-        let (state, told) = (&self.mirror.nodes[node.index()], &mut self.told[node.index()]);
-        let members = if told.members.as_ref() == Some(&state.members) {
-            told.fields[MEMBERS]
+    fn write_changes(&mut self, at: usize, node: ProcessId, words: &Words, texts: &mut Texts) {
+        let (state, written) = (&self.current.nodes[node.index()], &mut self.written[node.index()]);
+        let members = if written.members.as_ref() == Some(&state.members) {
+            written.fields[MEMBERS]
         } else {
-            told.members = Some(state.members.clone());
-            texts.place(configuration(&state.members))
+            written.members = Some(state.members.clone());
+            texts.index_of(configuration(&state.members))
         };
         let fields = fields(state, self.cluster.mark(node).reach, members);
-        for (field, (value, before)) in fields.iter().zip(&mut told.fields).enumerate() {
+        for (field, (value, before)) in fields.iter().zip(&mut written.fields).enumerate() {
             if value != before {
-                self.changes.extend([place(Some(at)), process(node), place(Some(field)), *value]);
+                self.changes.extend([
+                    index_or_none(Some(at)),
+                    process(node),
+                    index_or_none(Some(field)),
+                    *value,
+                ]);
                 *before = *value;
             }
         }
-        for (which, log, told) in
-            [(MEMORY, &state.log, &mut told.memory), (DISK, &state.durable.log, &mut told.disk)]
+        for (which, log, written) in
+            [(MEMORY, &state.log, &mut written.memory), (DISK, &state.durable.log, &mut written.disk)]
         {
-            if let Some(change) = told.change(log, words, texts) {
-                self.changes.extend([place(Some(at)), process(node), which]);
+            if let Some(change) = written.change(log, words, texts) {
+                self.changes.extend([index_or_none(Some(at)), process(node), which]);
                 self.changes.extend(change);
             }
         }
     }
 }
 
-fn fields(node: &NodeMirror, reach: Reach, members: i64) -> [i64; FIELDS] {
+fn fields(node: &NodeState, reach: Reach, members: i64) -> [i64; FIELDS] {
     let vote = |vote: Option<ProcessId>| vote.map_or(-1, process);
     let snapshot = |facts: Option<&SnapshotFacts>| {
         facts.map_or([0, 0], |facts| [number(facts.index), number(facts.term)])
     };
     let standing = match node {
-        NodeMirror { life: 0, .. } => 0,
-        NodeMirror { up: false, .. } => 2,
-        NodeMirror { paused: true, .. } => 3,
-        NodeMirror { .. } => 1,
+        NodeState { life: 0, .. } => 0,
+        NodeState { up: false, .. } => 2,
+        NodeState { paused: true, .. } => 3,
+        NodeState { .. } => 1,
     };
     let reach = match reach {
         Reach::Everybody => 0,
@@ -161,22 +166,22 @@ fn fields(node: &NodeMirror, reach: Reach, members: i64) -> [i64; FIELDS] {
     ]
 }
 
-impl ToldLog {
+impl WrittenLog {
     /// Returns the difference between a log and its last written state, if any. Logs with equal hashes are equal, so the search
     /// starts at the end, where logs differ.
-    fn change(&mut self, log: &LogMirror, words: &Words, texts: &mut Texts) -> Option<Vec<i64>> {
-        let told_last = self.base + self.prefixes.len() as u64;
+    fn change(&mut self, log: &LogState, words: &Words, texts: &mut Texts) -> Option<Vec<i64>> {
+        let written_last = self.base + self.prefixes.len() as u64;
         let same = |index: u64| {
-            let told = index
+            let written = index
                 .checked_sub(self.base + 1)
-                .and_then(|place| self.prefixes.get(usize::try_from(place).ok()?));
-            told.is_some() && told.copied() == log.prefix_at(index)
+                .and_then(|position| self.prefixes.get(usize::try_from(position).ok()?));
+            written.is_some() && written.copied() == log.prefix_at(index)
         };
-        let mut kept = told_last.min(log.last_index());
+        let mut kept = written_last.min(log.last_index());
         while kept > self.base.max(log.base()) && !same(kept) {
             kept -= 1;
         }
-        if (kept, log.base()) == (told_last, self.base) && kept == log.last_index() {
+        if (kept, log.base()) == (written_last, self.base) && kept == log.last_index() {
             return None;
         }
         let drop = usize::try_from(log.base().saturating_sub(self.base)).unwrap_or(usize::MAX);
@@ -190,12 +195,12 @@ impl ToldLog {
         }
         self.base = log.base();
         let staying = self.prefixes.len();
-        let mut change = vec![number(log.base()), place(Some(staying)), 0];
+        let mut change = vec![number(log.base()), index_or_none(Some(staying)), 0];
         for cell in log.run(self.base + staying as u64 + 1, u64::MAX) {
             self.prefixes.push(cell.prefix);
-            change.extend([number(cell.term), texts.place(words.command(cell.command))]);
+            change.extend([number(cell.term), texts.index_of(words.command(cell.command))]);
         }
-        change[2] = place(Some(self.prefixes.len() - staying));
+        change[2] = index_or_none(Some(self.prefixes.len() - staying));
         Some(change)
     }
 }

@@ -4,8 +4,8 @@ use super::data::{Data, number};
 use super::{About, page, state};
 use crate::describe::Words;
 use crate::records::Records;
-use crate::tests::story::{Story, append, heartbeat, isolate};
-use seaworthy_checker::mirror::Mirror;
+use crate::tests::trace::{Trace, append, heartbeat, isolate};
+use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_runner::Limits;
@@ -34,7 +34,7 @@ fn numbers(value: &Value) -> Vec<i64> {
 
 #[test]
 fn a_page_asks_for_nothing_and_holds_everything() {
-    let story = Story::elected();
+    let trace = Trace::elected();
     let violation = Violation {
         property: Property::ElectionSafety,
         record: 9,
@@ -45,7 +45,7 @@ fn a_page_asks_for_nothing_and_holds_everything() {
     };
     let name = "a</script><script>alert(1)</script> & \"b\"".to_string();
     let about = About { name: name.clone(), violations: vec![violation], ..About::default() };
-    let text = text(3, &story.lines, &about);
+    let text = text(3, &trace.lines, &about);
     assert!(text.contains("default-src 'none'") && !text.contains("{{"));
     assert_eq!(text.matches("<script").count(), 2, "the data and the script");
     assert_eq!(text.matches("</script").count(), 2);
@@ -57,31 +57,31 @@ fn a_page_asks_for_nothing_and_holds_everything() {
     let data = data(&text);
     assert_eq!(data["name"], name);
     assert_eq!(data["violations"][0]["what"], "two <b>leaders</b>");
-    assert_eq!(numbers(&data["records"]).len(), 4 * story.lines.len());
-    assert_eq!(text, self::text(3, &story.lines, &about), "the same run, the same page");
+    assert_eq!(numbers(&data["records"]).len(), 4 * trace.lines.len());
+    assert_eq!(text, self::text(3, &trace.lines, &about), "the same run, the same page");
 }
 
 #[test]
 fn every_message_and_every_copy_has_its_two_ends() {
-    let mut story = Story::new(3);
-    story.boot_all();
-    let beat = story.send(0, 1, heartbeat(1));
-    let lost = story.send(0, 2, append(1, 0, 1));
-    story.lose(lost, DropReason::Loss).deliver(beat, heartbeat(1));
-    let sent = story.lines.len();
-    story.send(1, 2, append(1, 0, 1));
+    let mut trace = Trace::new(3);
+    trace.boot_all();
+    let beat = trace.send(0, 1, heartbeat(1));
+    let lost = trace.send(0, 2, append(1, 0, 1));
+    trace.lose(lost, DropReason::Loss).deliver(beat, heartbeat(1));
+    let sent = trace.lines.len();
+    trace.send(1, 2, append(1, 0, 1));
     // In traces of other programs, duplicates may share a name.
     for _ in 0..2 {
-        story.deliver(MessageId { copy: 1, ..beat }, heartbeat(1));
+        trace.deliver(MessageId { copy: 1, ..beat }, heartbeat(1));
     }
-    let data = data(&text(3, &story.lines, &About::default()));
-    let place = |what: fn(&Record) -> bool, nth: usize| {
-        let places = story.lines.iter().enumerate().filter(|(_, (_, record))| what(record));
-        i64::try_from(places.map(|(place, _)| place).nth(nth).expect("it is there")).expect("it is small")
+    let data = data(&text(3, &trace.lines, &About::default()));
+    let index = |what: fn(&Record) -> bool, nth: usize| {
+        let indexes = trace.lines.iter().enumerate().filter(|(_, (_, record))| what(record));
+        i64::try_from(indexes.map(|(index, _)| index).nth(nth).expect("it is there")).expect("it is small")
     };
-    let sending = |nth| place(|record| matches!(record, Record::Sent { .. }), nth);
-    let delivery = |nth| place(|record| matches!(record, Record::Delivered { .. }), nth);
-    let drop = place(|record| matches!(record, Record::Dropped { .. }), 0);
+    let sending = |nth| index(|record| matches!(record, Record::Sent { .. }), nth);
+    let delivery = |nth| index(|record| matches!(record, Record::Delivered { .. }), nth);
+    let drop = index(|record| matches!(record, Record::Dropped { .. }), 0);
     let messages = numbers(&data["messages"]);
     let rows: Vec<&[i64]> = messages.chunks(8).map(|row| &row[..7]).collect();
     let kind = rows[0][2];
@@ -97,25 +97,25 @@ fn every_message_and_every_copy_has_its_two_ends() {
 
 #[test]
 fn bands_last_from_what_cuts_to_what_heals() {
-    let mut story = Story::new(4);
+    let mut trace = Trace::new(4);
     let groups = vec![vec![ProcessId(0)], vec![ProcessId(1), ProcessId(2)]];
     let partition = || Fault::Partition { groups: groups.clone(), in_flight: sim_core::InFlight::Drop };
-    story.boot_all();
-    let first = i64::try_from(story.lines.len()).expect("it is small");
-    story.fault(isolate(3)).fault(partition()).fault(partition());
-    story.fault(Fault::Reconnect { process: ProcessId(3) }).fault(Fault::Heal).fault(isolate(0));
-    let data = data(&text(4, &story.lines, &About::default()));
+    trace.boot_all();
+    let first = i64::try_from(trace.lines.len()).expect("it is small");
+    trace.fault(isolate(3)).fault(partition()).fault(partition());
+    trace.fault(Fault::Reconnect { process: ProcessId(3) }).fault(Fault::Heal).fault(isolate(0));
+    let data = data(&text(4, &trace.lines, &About::default()));
     let bands = numbers(&data["bands"]);
-    let told: Vec<(i64, i64, &str)> = bands
+    let shown: Vec<(i64, i64, &str)> = bands
         .chunks(3)
         .map(|row| {
             let text = data["texts"][usize::try_from(row[2]).expect("a place")].as_str().expect("a text");
             (row[0] - first, if row[1] < 0 { -1 } else { row[1] - first }, text)
         })
         .collect();
-    let cut = told[1].2;
+    let cut = shown[1].2;
     assert!(cut.starts_with("partition 0 | 1"), "{cut}");
-    assert_eq!(told, [(0, 3, "isolate 3"), (1, 2, cut), (2, 4, cut), (5, -1, "isolate 0")]);
+    assert_eq!(shown, [(0, 3, "isolate 3"), (1, 2, cut), (2, 4, cut), (5, -1, "isolate 0")]);
 }
 
 /// A log as the script has it.
@@ -131,24 +131,24 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
         serde_json::to_value(Data::of(Records::whole(nodes, lines), about)).expect("it can be written");
     let texts: BTreeMap<String, i64> = (0..)
         .zip(data["texts"].as_array().expect("a list"))
-        .map(|(place, text)| (text.as_str().expect("a text").to_string(), place))
+        .map(|(index, text)| (text.as_str().expect("a text").to_string(), index))
         .collect();
     let messages = numbers(&data["messages"]);
     let ends: BTreeSet<i64> = messages.chunks(8).flat_map(|message| [message[3], message[4]]).collect();
-    for (place, record) in (0..).zip(numbers(&data["records"]).chunks(4)) {
-        assert!(record[3] >= 0 || ends.contains(&place), "record {place} has no words");
+    for (index, record) in (0..).zip(numbers(&data["records"]).chunks(4)) {
+        assert!(record[3] >= 0 || ends.contains(&index), "record {index} has no words");
     }
     let changes = numbers(&data["changes"]);
-    let mut mirror = Mirror::new(nodes);
-    about.disks.iter().for_each(|(node, disk)| mirror.begin_with(*node, disk.clone()));
+    let mut cluster_state = ClusterState::new(nodes);
+    about.disks.iter().for_each(|(node, disk)| cluster_state.begin_with(*node, disk.clone()));
     let mut words = Words::new(nodes, true, false);
     let mut fields = vec![[-1_i64; 17]; usize::from(nodes)];
     let mut logs = vec![[Log::default(), Log::default()]; usize::from(nodes)];
     let (mut at, mut compared) = (0, 0);
-    for (place, (stamp, record)) in (0..).zip(lines) {
+    for (index, (stamp, record)) in (0..).zip(lines) {
         words.learn(record);
-        mirror.apply(*stamp, record);
-        while changes.get(at).is_some_and(|record| *record <= place) {
+        cluster_state.apply(*stamp, record);
+        while changes.get(at).is_some_and(|record| *record <= index) {
             let node = usize::try_from(changes[at + 1]).expect("a node");
             match usize::try_from(changes[at + 2]).expect("a field") {
                 field @ 0..17 => {
@@ -170,7 +170,7 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
             }
         }
         let Some(node) = record.process().filter(|node| node.0 < nodes) else { continue };
-        let (state, fields) = (&mirror.nodes[node.index()], &fields[node.index()]);
+        let (state, fields) = (&cluster_state.nodes[node.index()], &fields[node.index()]);
         let vote = |vote: Option<ProcessId>| vote.map_or(-1, |vote| i64::from(vote.0));
         let wanted = [
             state.role as i64,
@@ -183,11 +183,11 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
         assert_eq!(fields[2..8], wanted, "{node} at {}", stamp.number);
         assert_eq!((fields[12], fields[13]), (number(state.durable.term), vote(state.durable.vote)));
         assert_eq!(fields[0] == 1, state.up && !state.paused && state.life > 0, "{node} at {}", stamp.number);
-        for (log, mirrored) in logs[node.index()].iter().zip([&state.log, &state.durable.log]) {
+        for (log, expected) in logs[node.index()].iter().zip([&state.log, &state.durable.log]) {
             let terms: Vec<i64> = log.entries.iter().map(|entry| entry.0).collect();
-            let wanted: Vec<i64> = mirrored.cells().map(|cell| number(cell.term)).collect();
-            assert_eq!((log.base, terms), (number(mirrored.base()), wanted), "{node} at {}", stamp.number);
-            let last = mirrored.get(mirrored.last_index()).map(|cell| texts[&words.command(cell.command)]);
+            let wanted: Vec<i64> = expected.cells().map(|cell| number(cell.term)).collect();
+            assert_eq!((log.base, terms), (number(expected.base()), wanted), "{node} at {}", stamp.number);
+            let last = expected.get(expected.last_index()).map(|cell| texts[&words.command(cell.command)]);
             assert_eq!(log.entries.last().map(|entry| entry.1), last, "{node} at {}", stamp.number);
             compared += log.entries.len();
         }
@@ -203,8 +203,13 @@ fn the_script_folds_every_record_to_the_checked_state() {
         let files = std::fs::read_dir(format!("{scenarios}/{folder}")).expect("the folder is there");
         for file in files.map(|entry| entry.expect("it can be read").path()) {
             let scenario = Scenario::read(&file).expect("it is a scenario");
-            let run = seaworthy_runner::run(&scenario, 1, Limits::default(), Vec::new());
-            let (_, lines) = run.expect("it names no injected bug");
+            let mut lines = Vec::new();
+            let run = seaworthy_runner::Run::new(&scenario)
+                .seed(1)
+                .limits(Limits::default())
+                .observer(&mut lines)
+                .run();
+            run.expect("it names no injected bug");
             let disks = seaworthy_runner::build::disks::beginnings(&scenario).collect();
             compared += follows(scenario.nodes, &lines, &About { disks, ..About::default() });
         }
@@ -214,17 +219,17 @@ fn the_script_folds_every_record_to_the_checked_state() {
 
 #[test]
 fn a_state_is_that_after_the_record_and_of_the_nodes_alone() {
-    let story = Story::elected();
-    let last = story.lines.len() as u64;
-    let whole = state(3, &story.lines, &[], u64::MAX);
+    let trace = Trace::elected();
+    let last = trace.lines.len() as u64;
+    let whole = state(3, &trace.lines, &[], u64::MAX);
     assert_eq!(whole["record"], last);
     assert_eq!(whole["nodes"].as_array().map(Vec::len), Some(3));
     let roles = |state: &Value| -> Vec<String> {
         state["nodes"].as_array().expect("a list").iter().map(|node| node["role"].to_string()).collect()
     };
     assert_eq!(roles(&whole), [r#""follower""#, r#""leader""#, r#""follower""#]);
-    let before = state(3, &story.lines, &[], 1);
+    let before = state(3, &trace.lines, &[], 1);
     assert_eq!((before["record"].as_u64(), before["nodes"][1]["life"].as_u64()), (Some(1), Some(0)));
-    let none = state(3, &story.lines, &[], 0);
+    let none = state(3, &trace.lines, &[], 0);
     assert_eq!((none["record"].clone(), none["nodes"][0]["up"].clone()), (Value::Null, Value::Bool(false)));
 }

@@ -15,16 +15,16 @@ pub(super) struct Row {
 /// Returns the rows for some events. A step and its effect share a row.
 pub(super) fn rows(events: &VecDeque<Event>, lines: &[(Stamp, Record)]) -> Vec<Row> {
     let mut rows: Vec<Row> = Vec::new();
-    let loser = |place: Option<&usize>| match place.map(|place| &lines[*place].1) {
+    let loser = |index: Option<&usize>| match index.map(|index| &lines[*index].1) {
         Some(Record::Dropped { id, .. }) => Some(id.from),
         _ => None,
     };
     for Event { head, actor, notes, .. } in events {
         if let Some(last) = rows.last_mut() {
             let is_step = last.notes.is_empty()
-                && last.heads.last().is_some_and(|place| matches!(lines[*place].1, Record::Marked { .. }));
+                && last.heads.last().is_some_and(|index| matches!(lines[*index].1, Record::Marked { .. }));
             let is_now =
-                |place: &usize| last.heads.last().is_some_and(|step| lines[*step].0.at == lines[*place].0.at);
+                |index: &usize| last.heads.last().is_some_and(|step| lines[*step].0.at == lines[*index].0.at);
             if is_step && head.is_none() && notes.first().is_some_and(is_now) {
                 (last.actor, last.notes) = (*actor, notes.clone());
                 continue;

@@ -1,34 +1,34 @@
 //! Why a vote was refused.
 
-use super::story::{Story, p, request};
+use super::trace::{Trace, p, request};
 use seaworthy_checker::record::{Hash64, MessageFacts, Note};
 
-fn ask(story: &mut Story, facts: MessageFacts) {
-    let id = story.send(2, 0, facts);
-    story.deliver(id, facts);
+fn ask(trace: &mut Trace, facts: MessageFacts) {
+    let id = trace.send(2, 0, facts);
+    trace.deliver(id, facts);
 }
 
 /// Lets node 0 refuse node 2, and returns the reason that is given.
-fn refuse(story: &mut Story, term: u64) -> String {
-    story.send(0, 2, MessageFacts::RequestVoteResponse { term, granted: false });
-    let text = crate::story(3, &story.lines, None);
+fn refuse(trace: &mut Trace, term: u64) -> String {
+    trace.send(0, 2, MessageFacts::RequestVoteResponse { term, granted: false });
+    let text = crate::narrative(3, &trace.lines, None);
     let (_, reason) = text.rsplit_once(&format!("a refusal to vote (t{term}) to 2")).unwrap();
     reason.lines().next().unwrap().trim_matches([' ', '.']).to_string()
 }
 
 /// Node 0 is in term 3, has voted for node 1, and has two entries of term 2.
-fn voter() -> Story {
-    let mut story = Story::new(3);
-    story
+fn voter() -> Trace {
+    let mut trace = Trace::new(3);
+    trace
         .boot_all()
         .at(1_000)
         .fired(0, true)
         .note(0, Note::Term { term: 3 })
         .note(0, Note::Vote { term: 3, candidate: p(1) });
     for index in 1..=2 {
-        story.note(0, Note::Append { index, term: 2, command: Hash64::NOOP });
+        trace.note(0, Note::Append { index, term: 2, command: Hash64::NOOP });
     }
-    story
+    trace
 }
 
 #[test]
@@ -41,19 +41,19 @@ fn a_refusal_names_the_rule_that_forbids_the_vote_or_says_that_none_does() {
         (4, 2, 2, "although its term, its vote and its log allow it"),
         (4, 1, 3, "although its term, its vote and its log allow it"),
     ] {
-        let mut story = voter();
-        ask(&mut story, MessageFacts::RequestVote { term, last_index, last_term, transfer: false });
-        assert_eq!(refuse(&mut story, term.max(3)), expected);
+        let mut trace = voter();
+        ask(&mut trace, MessageFacts::RequestVote { term, last_index, last_term, transfer: false });
+        assert_eq!(refuse(&mut trace, term.max(3)), expected);
     }
 }
 
 #[test]
 fn a_late_refusal_has_the_reason_from_when_the_request_arrived_and_none_if_two_requests_fit() {
-    let mut story = voter();
-    ask(&mut story, request(3));
-    story.fired(0, true).note(0, Note::Term { term: 4 });
-    assert_eq!(refuse(&mut story, 3), "because it has voted for node 1 in this term");
-    ask(&mut story, request(3));
-    ask(&mut story, request(4));
-    assert_eq!(refuse(story.fired(0, true), 4), "");
+    let mut trace = voter();
+    ask(&mut trace, request(3));
+    trace.fired(0, true).note(0, Note::Term { term: 4 });
+    assert_eq!(refuse(&mut trace, 3), "because it has voted for node 1 in this term");
+    ask(&mut trace, request(3));
+    ask(&mut trace, request(4));
+    assert_eq!(refuse(trace.fired(0, true), 4), "");
 }

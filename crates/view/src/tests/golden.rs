@@ -1,6 +1,6 @@
 //! Whole tables, compared letter by letter.
 
-use super::story::{Story, accepted, append, heartbeat, isolate, p, request};
+use super::trace::{Trace, accepted, append, heartbeat, isolate, p, request};
 use super::{Detail, TableOptions, draw, options};
 use seaworthy_checker::record::{Effect, Hash64, MessageFacts, Note, Record, Role};
 use sim_core::{DropReason, Fault, InFlight};
@@ -12,9 +12,9 @@ fn same(drawn: &str, expected: &str) {
 }
 
 #[test]
-fn an_election_reads_as_a_story() {
+fn an_election_reads_as_a_narrative() {
     same(
-        &draw(&Story::elected(), &options(100)),
+        &draw(&Trace::elected(), &options(100)),
         r#"
 PASS story; seed 0x2a; digest 00c0ffee; 35 records, ended +900.000ms
 ┌─────────────┬────────────────────────────┬───────────────────────────┬───────────────────────────┐
@@ -39,24 +39,24 @@ L leader; C candidate; F follower
 }
 
 #[test]
-fn quiet_heartbeats_are_counted_and_what_became_of_them_is_told() {
-    let mut story = Story::elected();
+fn quiet_heartbeats_are_counted_and_their_fate_is_shown() {
+    let mut trace = Trace::elected();
     for round in 0..6 {
-        story.beat(200_000 + round * 50_000, 1, 1);
+        trace.beat(200_000 + round * 50_000, 1, 1);
     }
-    story.at(500_000).mark("until quiet: yes");
-    story.at(510_000).fired(1, false);
-    let lost = story.send(1, 0, heartbeat(1));
-    story.lose(lost, DropReason::Loss);
-    let unanswered = story.send(1, 2, heartbeat(1));
-    story.at(511_000).deliver(unanswered, heartbeat(1));
-    let answer = story.send(2, 1, accepted(1, 0));
-    story.lose(answer, DropReason::Loss);
-    story.at(520_000).mark("the rest is on its way");
-    story.at(530_000).fired(1, false);
-    story.send(1, 0, heartbeat(1));
-    story.send(1, 2, heartbeat(1));
-    let drawn = draw(&story, &options(100));
+    trace.at(500_000).mark("until quiet: yes");
+    trace.at(510_000).fired(1, false);
+    let lost = trace.send(1, 0, heartbeat(1));
+    trace.lose(lost, DropReason::Loss);
+    let unanswered = trace.send(1, 2, heartbeat(1));
+    trace.at(511_000).deliver(unanswered, heartbeat(1));
+    let answer = trace.send(2, 1, accepted(1, 0));
+    trace.lose(answer, DropReason::Loss);
+    trace.at(520_000).mark("the rest is on its way");
+    trace.at(530_000).fired(1, false);
+    trace.send(1, 0, heartbeat(1));
+    trace.send(1, 2, heartbeat(1));
+    let drawn = draw(&trace, &options(100));
     same(
         &drawn[drawn.find("until quiet").expect("the mark is drawn")..],
         r#"
@@ -76,17 +76,17 @@ L leader; C candidate; F follower
 
 #[test]
 fn a_partition_stands_beside_the_role_while_it_lasts() {
-    let mut story = Story::elected();
+    let mut trace = Trace::elected();
     let groups = vec![vec![p(0), p(2)], vec![p(1)]];
-    story.at(160_000).mark("partition 0,2 | 1").fault(Fault::Partition { groups, in_flight: InFlight::Drop });
-    story.at(170_000).note(2, Note::Commit { index: 1 });
-    story.at(180_000).fault(Fault::Heal).note(2, Note::Commit { index: 2 });
-    story.at(190_000).fault(isolate(1)).note(2, Note::Commit { index: 3 });
-    story.at(200_000).fault(Fault::Reconnect { process: p(1) });
-    story
+    trace.at(160_000).mark("partition 0,2 | 1").fault(Fault::Partition { groups, in_flight: InFlight::Drop });
+    trace.at(170_000).note(2, Note::Commit { index: 1 });
+    trace.at(180_000).fault(Fault::Heal).note(2, Note::Commit { index: 2 });
+    trace.at(190_000).fault(isolate(1)).note(2, Note::Commit { index: 3 });
+    trace.at(200_000).fault(Fault::Reconnect { process: p(1) });
+    trace
         .fault(Fault::Cut { from: p(0), to: p(1), in_flight: InFlight::Keep })
         .note(2, Note::Commit { index: 4 });
-    let drawn = draw(&story, &options(80));
+    let drawn = draw(&trace, &options(80));
     same(
         &drawn[drawn.find("partition 0,2").expect("the mark is drawn")..],
         r#"
@@ -107,13 +107,13 @@ a b sides of a partition
 
 #[test]
 fn a_crash_and_a_restart_are_seen_in_the_lane() {
-    let mut story = Story::elected();
-    story.at(160_000).mark("crash 1").fault(Fault::Crash { process: p(1) }).crash(1, 2);
-    story.at(170_000).fault(Fault::Pause { process: p(2) }).push(Record::Paused { process: p(2) });
-    story.at(180_000).fault(Fault::Restart { process: p(1) }).boot(1, 2, 1);
-    story.at(181_000).panic(1, "no quorum");
-    story.at(190_000).push(Record::Resumed { process: p(2) });
-    let drawn = draw(&story, &options(90));
+    let mut trace = Trace::elected();
+    trace.at(160_000).mark("crash 1").fault(Fault::Crash { process: p(1) }).crash(1, 2);
+    trace.at(170_000).fault(Fault::Pause { process: p(2) }).push(Record::Paused { process: p(2) });
+    trace.at(180_000).fault(Fault::Restart { process: p(1) }).boot(1, 2, 1);
+    trace.at(181_000).panic(1, "no quorum");
+    trace.at(190_000).push(Record::Resumed { process: p(2) });
+    let drawn = draw(&trace, &options(90));
     same(
         &drawn[drawn.find("crash 1").expect("the mark is drawn")..],
         r#"
@@ -136,19 +136,19 @@ L leader; C candidate; F follower; Z paused; X down
 
 #[test]
 fn a_lost_message_says_why() {
-    let mut story = Story::new(4);
-    story.boot_all().at(1_000).fired(0, true).role(0, Role::Candidate, 1);
+    let mut trace = Trace::new(4);
+    trace.boot_all().at(1_000).fired(0, true).role(0, Role::Candidate, 1);
     for to in 1..4 {
-        let id = story.send(0, to, request(1));
+        let id = trace.send(0, to, request(1));
         if to > 1 {
-            story.lose(id, DropReason::Cut);
+            trace.lose(id, DropReason::Cut);
         }
     }
     let refusal =
         MessageFacts::AppendEntriesRefused { term: 1, prev_index: 4, conflict_index: 3, conflict_term: None };
-    let id = story.at(2_000).send(1, 0, refusal);
-    story.at(3_000).lose(id, DropReason::Down);
-    let drawn = draw(&story, &options(100));
+    let id = trace.at(2_000).send(1, 0, refusal);
+    trace.at(3_000).lose(id, DropReason::Down);
+    let drawn = draw(&trace, &options(100));
     same(
         &drawn[drawn.find("becomes candidate").expect("it is drawn")..],
         r#"
@@ -170,22 +170,22 @@ C candidate; F follower
 }
 
 /// A command is proposed, replicated to node 0, committed and applied.
-fn replicated() -> Story {
-    let mut story = Story::elected();
+fn replicated() -> Trace {
+    let mut trace = Trace::elected();
     let command = Hash64::of_command(b"42");
-    story.at(160_000).mark("propose \"42\" to 1");
-    story
+    trace.at(160_000).mark("propose \"42\" to 1");
+    trace
         .note(1, Note::Proposed { command, text: "42".into() })
         .note(1, Note::Append { index: 1, term: 1, command });
-    story.write(1, None, Some((1, 1))).note(1, Note::Accepted { index: 1, term: 1 });
-    let sent = [0, 2].map(|to| story.send(1, to, append(1, 0, 1)));
-    story.at(161_000).durable(1);
-    story.at(161_500).deliver(sent[0], append(1, 0, 1)).note(0, Note::Append { index: 1, term: 1, command });
-    story.write(0, None, Some((1, 1))).at(162_000).durable(0);
-    let answer = story.send(0, 1, accepted(1, 1));
-    story.at(163_000).deliver(answer, accepted(1, 1)).note(1, Note::Commit { index: 1 });
-    story.note(1, Note::Apply { index: 1, term: 1, command, state: Hash64(7), effect: Effect::Carried });
-    story
+    trace.write(1, None, Some((1, 1))).note(1, Note::Accepted { index: 1, term: 1 });
+    let sent = [0, 2].map(|to| trace.send(1, to, append(1, 0, 1)));
+    trace.at(161_000).durable(1);
+    trace.at(161_500).deliver(sent[0], append(1, 0, 1)).note(0, Note::Append { index: 1, term: 1, command });
+    trace.write(0, None, Some((1, 1))).at(162_000).durable(0);
+    let answer = trace.send(0, 1, accepted(1, 1));
+    trace.at(163_000).deliver(answer, accepted(1, 1)).note(1, Note::Commit { index: 1 });
+    trace.note(1, Note::Apply { index: 1, term: 1, command, state: Hash64(7), effect: Effect::Carried });
+    trace
 }
 
 #[test]
@@ -258,7 +258,7 @@ L leader; C candidate; F follower
 fn forty_columns_break_no_word() {
     let window = Some(10..=24);
     same(
-        &draw(&Story::elected(), &TableOptions { window, ..options(40) }),
+        &draw(&Trace::elected(), &TableOptions { window, ..options(40) }),
         r#"
 PASS story; seed 0x2a; digest 00c0ffee
 35 records, ended +900.000ms
@@ -279,17 +279,17 @@ C candidate; F follower
 
 #[test]
 fn nodes_without_room_for_lanes_share_one() {
-    let mut story = Story::new(9);
-    story.boot_all().at(1_000).fired(3, true).role(3, Role::Candidate, 1);
+    let mut trace = Trace::new(9);
+    trace.boot_all().at(1_000).fired(3, true).role(3, Role::Candidate, 1);
     let others: Vec<u16> = (0..9).filter(|node| *node != 3).collect();
-    let ids: Vec<_> = others.iter().map(|to| story.send(3, *to, request(1))).collect();
-    story.at(2_000).deliver(ids[0], request(1)).note(0, Note::Vote { term: 1, candidate: p(3) });
-    story.at(3_000).mark("isolate 3").fault(isolate(3));
+    let ids: Vec<_> = others.iter().map(|to| trace.send(3, *to, request(1))).collect();
+    trace.at(2_000).deliver(ids[0], request(1)).note(0, Note::Vote { term: 1, candidate: p(3) });
+    trace.at(3_000).mark("isolate 3").fault(isolate(3));
     for id in &ids[1..] {
-        story.lose(*id, DropReason::CutInFlight);
+        trace.lose(*id, DropReason::CutInFlight);
     }
     same(
-        &draw(&story, &TableOptions { window: Some(17..=u64::MAX), ..options(60) }),
+        &draw(&trace, &TableOptions { window: Some(17..=u64::MAX), ..options(60) }),
         r#"
 PASS story; seed 0x2a; digest 00c0ffee
 39 records, ended +900.000ms
@@ -311,10 +311,10 @@ C candidate; F follower; ╳ cut off
 
 #[test]
 fn ascii_draws_with_plus_minus_and_bar() {
-    let mut story = Story::elected();
-    story.at(160_000).mark("isolate 1 → alone").fault(isolate(1));
-    story.at(161_000).note(1, Note::Proposed { command: Hash64(5), text: "né".into() });
-    let drawn = draw(&story, &TableOptions { ascii: true, window: Some(10..=u64::MAX), ..options(90) });
+    let mut trace = Trace::elected();
+    trace.at(160_000).mark("isolate 1 → alone").fault(isolate(1));
+    trace.at(161_000).note(1, Note::Proposed { command: Hash64(5), text: "né".into() });
+    let drawn = draw(&trace, &TableOptions { ascii: true, window: Some(10..=u64::MAX), ..options(90) });
     assert!(drawn.is_ascii());
     same(
         &drawn,
@@ -345,8 +345,8 @@ L leader; C candidate; F follower; % cut off
 #[test]
 fn the_violating_row_is_pointed_at() {
     let violation = Some(30);
-    let story = Story::elected();
-    let drawn = draw(&story, &TableOptions { violation, window: Some(25..=u64::MAX), ..options(90) });
+    let trace = Trace::elected();
+    let drawn = draw(&trace, &TableOptions { violation, window: Some(25..=u64::MAX), ..options(90) });
     same(
         &drawn,
         r#"
@@ -366,7 +366,7 @@ PASS story; seed 0x2a; digest 00c0ffee; 35 records, ended +900.000ms
 L leader; C candidate; F follower
 "#,
     );
-    let colored = draw(&story, &TableOptions { violation, color: true, ..options(90) });
+    let colored = draw(&trace, &TableOptions { violation, color: true, ..options(90) });
     let inverted: Vec<&str> = colored.lines().filter(|line| line.starts_with("\u{1b}[7m")).collect();
     assert_eq!(inverted.len(), 4, "every line of the row is inverted, and no other");
     assert!(inverted[0].contains(">>> "));
@@ -374,13 +374,13 @@ L leader; C candidate; F follower
 }
 
 #[test]
-fn a_quiet_record_is_told_if_it_is_the_violation() {
-    let mut story = Story::elected();
-    let write = story.at(160_000).lines.len() as u64 + 1;
-    story.write(2, Some((1, None)), None).at(161_000).durable(2);
-    let pointed = |number| draw(&story, &TableOptions { violation: Some(number), ..options(90) });
+fn a_quiet_record_is_shown_if_it_is_the_violation() {
+    let mut trace = Trace::elected();
+    let write = trace.at(160_000).lines.len() as u64 + 1;
+    trace.write(2, Some((1, None)), None).at(161_000).durable(2);
+    let pointed = |number| draw(&trace, &TableOptions { violation: Some(number), ..options(90) });
     assert!(pointed(write).contains(">>> "));
     assert!(pointed(write).contains("write 4 issued"));
     assert!(pointed(write + 2).contains("write 4 durable"));
-    assert!(!draw(&story, &options(90)).contains("write 4"));
+    assert!(!draw(&trace, &options(90)).contains("write 4"));
 }

@@ -1,6 +1,6 @@
 //! Texts from outside, and tables that fit whatever they hold.
 
-use super::story::{Story, accepted, append, granted, heartbeat, p, request};
+use super::trace::{Trace, accepted, append, granted, heartbeat, p, request};
 use super::{Detail, TableOptions, draw, heading, options, stripped};
 use crate::table;
 use seaworthy_checker::record::{Hash64, MessageFacts, Note, Role};
@@ -56,11 +56,11 @@ fn hostile_texts_are_inert() {
 
 #[test]
 fn hostile_texts_stay_in_their_place() {
-    let mut story = Story::elected();
-    story.at(200_000);
+    let mut trace = Trace::elected();
+    trace.at(200_000);
     for (number, text) in (1..).zip(HOSTILE) {
-        story.mark(text).panic(2, text);
-        story.note(1, Note::Proposed { command: Hash64(number), text: (*text).into() });
+        trace.mark(text).panic(2, text);
+        trace.note(1, Note::Proposed { command: Hash64(number), text: (*text).into() });
     }
     let mut heading = heading();
     heading.name = HOSTILE.concat();
@@ -68,7 +68,7 @@ fn hostile_texts_stay_in_their_place() {
     for detail in [Detail::Folded, Detail::Full] {
         for width in [40, 41, 77, 120] {
             let options = TableOptions { detail, ..options(width) };
-            let drawn = table(story.nodes, &story.lines, &heading, &options);
+            let drawn = table(trace.nodes, &trace.lines, &heading, &options);
             let body: Vec<&str> = drawn.lines().collect();
             for line in body.iter().filter(|line| line.starts_with(['│', '├'])) {
                 assert_eq!(line.width(), width, "{line}");
@@ -81,14 +81,14 @@ fn hostile_texts_stay_in_their_place() {
 }
 
 #[test]
-fn a_long_command_is_cut_short_in_a_story_and_whole_in_full() {
-    let mut story = Story::new(1);
+fn a_long_command_is_cut_short_in_a_narrative_and_whole_in_full() {
+    let mut trace = Trace::new(1);
     let text = "日".repeat(100);
-    story.boot_all().note(0, Note::Proposed { command: Hash64(9), text: text.clone().into() });
-    assert!(draw(&story, &options(300)).contains("日日…\""));
-    assert!(!draw(&story, &options(300)).contains(&text));
+    trace.boot_all().note(0, Note::Proposed { command: Hash64(9), text: text.clone().into() });
+    assert!(draw(&trace, &options(300)).contains("日日…\""));
+    assert!(!draw(&trace, &options(300)).contains(&text));
     let full = TableOptions { detail: Detail::Full, ..options(300) };
-    assert!(draw(&story, &full).contains(&text));
+    assert!(draw(&trace, &full).contains(&text));
 }
 
 #[test]
@@ -117,9 +117,9 @@ impl Dice {
 }
 
 /// Anything after anything: it need not make sense.
-fn anything(nodes: u16, records: u64, seed: u64) -> Story {
+fn anything(nodes: u16, records: u64, seed: u64) -> Trace {
     let mut dice = Dice(seed);
-    let mut story = Story::new(nodes);
+    let mut trace = Trace::new(nodes);
     let mut under_way: Vec<(sim_core::MessageId, MessageFacts)> = Vec::new();
     let mut now = 0;
     for _ in 0..records {
@@ -127,63 +127,63 @@ fn anything(nodes: u16, records: u64, seed: u64) -> Story {
         let (node, term) = (dice.node(nodes), dice.below(1_500));
         let other = (node + 1 + dice.node(nodes - 1)) % nodes;
         let hash = Hash64(dice.below(20));
-        story.at(now);
+        trace.at(now);
         match dice.below(22) {
-            0 => story.boot(node, 1 + u32::try_from(dice.below(3)).unwrap(), term),
-            1 => story.crash(node, 1),
-            2 => story.role(
+            0 => trace.boot(node, 1 + u32::try_from(dice.below(3)).unwrap(), term),
+            1 => trace.crash(node, 1),
+            2 => trace.role(
                 node,
                 [Role::Follower, Role::Candidate, Role::Leader, Role::PreCandidate]
                     [usize::from(dice.node(4))],
                 term,
             ),
-            3 => story.mark(HOSTILE[usize::try_from(dice.below(HOSTILE.len() as u64)).unwrap()]),
-            4 => story.fault(Fault::Isolate { process: p(node), in_flight: InFlight::Drop }),
-            5 => story.fault(Fault::Cut { from: p(node), to: p(other), in_flight: InFlight::Keep }),
-            6 => story.fault(Fault::Partition {
+            3 => trace.mark(HOSTILE[usize::try_from(dice.below(HOSTILE.len() as u64)).unwrap()]),
+            4 => trace.fault(Fault::Isolate { process: p(node), in_flight: InFlight::Drop }),
+            5 => trace.fault(Fault::Cut { from: p(node), to: p(other), in_flight: InFlight::Keep }),
+            6 => trace.fault(Fault::Partition {
                 groups: vec![vec![p(node)], vec![p(other)]],
                 in_flight: InFlight::Drop,
             }),
-            7 => story.fault(
+            7 => trace.fault(
                 [Fault::Heal, Fault::Reconnect { process: p(other) }][usize::from(dice.node(2))].clone(),
             ),
-            8 => story.note(node, Note::Append { index: dice.below(9), term, command: hash }),
-            9 => story.note(
+            8 => trace.note(node, Note::Append { index: dice.below(9), term, command: hash }),
+            9 => trace.note(
                 node,
                 Note::Proposed { command: hash, text: HOSTILE[usize::from(dice.node(9))].into() },
             ),
-            10 => story.panic(node, HOSTILE[usize::from(dice.node(9))]),
-            11 => story.election_timer(node, term),
-            12 => story.write(node, Some((term, Some(p(other)))), Some((1, 3))),
-            13 => story.durable(node),
+            10 => trace.panic(node, HOSTILE[usize::from(dice.node(9))]),
+            11 => trace.election_timer(node, term),
+            12 => trace.write(node, Some((term, Some(p(other)))), Some((1, 3))),
+            13 => trace.durable(node),
             14 | 15 if !under_way.is_empty() => {
                 let (id, facts) =
                     under_way.swap_remove(usize::try_from(dice.below(under_way.len() as u64)).unwrap());
-                if dice.below(3) == 0 { story.lose(id, DropReason::Loss) } else { story.deliver(id, facts) }
+                if dice.below(3) == 0 { trace.lose(id, DropReason::Loss) } else { trace.deliver(id, facts) }
             }
             _ => {
                 let facts =
                     [heartbeat(term), append(term, 4, 2), accepted(term, 6), request(term), granted(term)]
                         [usize::from(dice.node(5))];
-                let id = story.send(node, other, facts);
+                let id = trace.send(node, other, facts);
                 under_way.push((id, facts));
-                &mut story
+                &mut trace
             }
         };
     }
-    story
+    trace
 }
 
 #[test]
 fn no_line_is_wider_than_the_terminal() {
     for (nodes, seed) in [(2, 1), (3, 2), (5, 3), (9, 4), (40, 5)] {
-        let story = anything(nodes, 120, seed);
+        let trace = anything(nodes, 120, seed);
         for columns in 40..=200 {
             let detail = if columns % 2 == 0 { Detail::Folded } else { Detail::Full };
             let violation = (columns % 3 == 0).then_some(77);
             let (color, ascii) = (columns % 5 == 0, columns % 7 == 0);
             let options = TableOptions { width: columns, color, ascii, detail, window: None, violation };
-            for line in stripped(&draw(&story, &options)).lines() {
+            for line in stripped(&draw(&trace, &options)).lines() {
                 assert!(line.width() <= columns, "{} columns of {columns}: {line}", line.width());
                 if line.starts_with(['│', '├', '┌', '└', '|', '+']) {
                     assert_eq!(line.width(), columns, "{line}");
@@ -195,11 +195,11 @@ fn no_line_is_wider_than_the_terminal() {
 
 #[test]
 fn every_record_has_its_row_in_full() {
-    let story = anything(4, 200, 6);
+    let trace = anything(4, 200, 6);
     let full = TableOptions { detail: Detail::Full, ..options(150) };
-    let drawn = draw(&story, &full);
+    let drawn = draw(&trace, &full);
     let numbered = |line: &&str| line.chars().skip(1).take(5).any(|c| c.is_ascii_digit());
-    assert_eq!(drawn.lines().skip(4).filter(numbered).count(), story.lines.len());
+    assert_eq!(drawn.lines().skip(4).filter(numbered).count(), trace.lines.len());
 }
 
 #[test]
@@ -209,12 +209,12 @@ fn nothing_makes_it_panic() {
     }
     assert!(table(0, &[], &heading(), &options(80)).contains("PASS"));
     // Times of centuries and terms of twenty digits.
-    let mut story = Story::new(3);
-    story.boot_all().at(9_000_000_000_000_000).role(0, Role::Leader, u64::MAX);
+    let mut trace = Trace::new(3);
+    trace.boot_all().at(9_000_000_000_000_000).role(0, Role::Leader, u64::MAX);
     for width in [40, 80, 200] {
-        assert!(draw(&story, &options(width)).contains("9000000000000.000ms"));
+        assert!(draw(&trace, &options(width)).contains("9000000000000.000ms"));
     }
     // A node that is not in the cluster.
-    story.lines.append(&mut anything(9, 50, 8).lines);
-    draw(&story, &options(200));
+    trace.lines.append(&mut anything(9, 50, 8).lines);
+    draw(&trace, &options(200));
 }

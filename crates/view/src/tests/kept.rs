@@ -1,6 +1,6 @@
 //! Views of the last part of a run, compared with views of the whole run.
 
-use super::story::{Story, isolate};
+use super::trace::{Trace, isolate};
 use super::{TableOptions, heading, options};
 use crate::{About, Detail, Keeper, Kept, Records, state, state_of};
 use seaworthy_checker::record::{Hash64, Note, Record};
@@ -15,7 +15,14 @@ fn run() -> Vec<(Stamp, Record)> {
         "workload": { "clients": 2, "operations": 120, "keys": 2 },
         "steps": [{ "sleep": "1s" }, { "isolate": 2 }, { "sleep": "1s" }], "end": { "stop": "it is long enough" } }"#;
     let scenario = Scenario::parse("long", text).unwrap_or_else(|error| panic!("{error:?}"));
-    seaworthy_runner::run(&scenario, 1, Limits::default(), Vec::new()).expect("no bug is named").1
+    let mut lines = Vec::new();
+    seaworthy_runner::Run::new(&scenario)
+        .seed(1)
+        .limits(Limits::default())
+        .observer(&mut lines)
+        .run()
+        .expect("no bug is named");
+    lines
 }
 
 fn kept(keeper: Keeper, lines: &[(Stamp, Record)]) -> Kept {
@@ -75,14 +82,14 @@ fn the_records_around_a_window_are_kept_in_a_long_run() {
 
 #[test]
 fn commands_of_old_entries_keep_their_text() {
-    let mut story = Story::elected();
+    let mut trace = Trace::elected();
     let command = Hash64::of_command(b"first");
-    story.note(1, Note::Proposed { command, text: "first".into() });
-    story.note(1, Note::Append { index: 1, term: 1, command });
+    trace.note(1, Note::Proposed { command, text: "first".into() });
+    trace.note(1, Note::Append { index: 1, term: 1, command });
     for step in 0_u64..200_001 {
-        story.note(1, Note::Proposed { command: Hash64(step + 1), text: step.to_string().into() });
+        trace.note(1, Note::Proposed { command: Hash64(step + 1), text: step.to_string().into() });
     }
-    story.fault(isolate(2)).note(
+    trace.fault(isolate(2)).note(
         1,
         Note::Apply {
             index: 1,
@@ -92,7 +99,7 @@ fn commands_of_old_entries_keep_their_text() {
             state: Hash64(0),
         },
     );
-    let kept = kept(Keeper::new(3, &[], 2), &story.lines);
+    let kept = kept(Keeper::new(3, &[], 2), &trace.lines);
     let drawn = kept.records().table(&heading(), &options(120));
     assert!(drawn.contains("apply 1 (t1) \"first\""), "{drawn}");
     assert!(kept.past.commands().count() < 200_001, "commands that no log holds are forgotten");
@@ -100,10 +107,10 @@ fn commands_of_old_entries_keep_their_text() {
 
 #[test]
 fn a_violation_is_announced_in_red_even_if_it_was_expected() {
-    let story = Story::elected();
+    let trace = Trace::elected();
     let violation = Violation {
         property: Property::ElectionSafety,
-        record: story.lines.len() as u64,
+        record: trace.lines.len() as u64,
         at: VirtualTime::ZERO,
         node: Some(ProcessId(1)),
         what: "two leaders".to_string(),
@@ -111,6 +118,6 @@ fn a_violation_is_announced_in_red_even_if_it_was_expected() {
     };
     let verdict = "BUG FOUND: violates election_safety, as expected".to_string();
     let about = About { verdict, violations: vec![violation], ..About::default() };
-    let drawn = Records::whole(3, &story.lines).svg(&about);
+    let drawn = Records::whole(3, &trace.lines).svg(&about);
     assert!(drawn.contains("class=\"head wrong\"") && drawn.contains("two leaders"), "{drawn}");
 }

@@ -1,17 +1,17 @@
-//! Stories told by hand, and how they look.
+//! Traces written by hand, and how the views show them.
 
 mod explaining;
 mod golden;
 mod inert;
 mod kept;
-pub(super) mod story;
+mod selection;
 mod summary;
-mod telling;
+pub(super) mod trace;
 mod words;
 
 use super::{Detail, Heading, TableOptions, table};
 use sim_core::VirtualTime;
-use story::Story;
+use trace::Trace;
 
 fn options(width: usize) -> TableOptions {
     TableOptions { width, color: false, ascii: false, detail: Detail::Folded, window: None, violation: None }
@@ -28,8 +28,8 @@ fn heading() -> Heading {
     }
 }
 
-fn draw(story: &Story, options: &TableOptions) -> String {
-    table(story.nodes, &story.lines, &heading(), options)
+fn draw(trace: &Trace, options: &TableOptions) -> String {
+    table(trace.nodes, &trace.lines, &heading(), options)
 }
 
 /// The text without its escape sequences of colour.

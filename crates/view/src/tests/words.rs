@@ -1,6 +1,6 @@
 //! What notes and messages beyond elections and replication are called.
 
-use super::story::{Story, p};
+use super::trace::{Trace, p};
 use super::{Detail, TableOptions, draw, options};
 use seaworthy_checker::record::{
     Action, Call, Effect, Hash64, Members, MessageFacts, Note, Outcome, ReadKind, Record, Refusal, Reply,
@@ -9,14 +9,14 @@ use seaworthy_checker::record::{
 use sim_core::{ClockChange, CrashMode, Fault, Kept, Span, WriteId};
 
 /// A table of one note of node 0, in full.
-fn told(note: Note) -> String {
-    let mut story = Story::new(2);
-    story.note(0, note);
-    draw(&story, &TableOptions { detail: Detail::Full, ..options(160) })
+fn phrase(note: Note) -> String {
+    let mut trace = Trace::new(2);
+    trace.note(0, note);
+    draw(&trace, &TableOptions { detail: Detail::Full, ..options(160) })
 }
 
 #[test]
-fn notes_are_told_in_the_words_of_the_field() {
+fn notes_are_described_in_the_words_of_the_field() {
     let members = Members { outgoing: Members::voters(3).voters, learners: vec![p(4)], ..Members::voters(2) };
     let facts = SnapshotFacts { index: 7, term: 2, ..SnapshotFacts::default() };
     let called = |action, read| Note::Call(Box::new(Call { client: 1, number: 3, key: 8, action, read }));
@@ -47,68 +47,68 @@ fn notes_are_told_in_the_words_of_the_field() {
         (returned(Outcome::Unknown), "call 3 ends (gives up)"),
     ];
     for (note, text) in expected {
-        let drawn = told(note);
+        let drawn = phrase(note);
         assert!(drawn.contains(&format!(" {text} ")), "no `{text}` in\n{drawn}");
     }
 }
 
 #[test]
-fn every_timer_has_a_name_and_a_wandering_clock_is_told_in_ascii_too() {
+fn every_timer_has_a_name_and_a_wandering_clock_is_described_in_ascii_too() {
     use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT};
     let names = ["election timeout", "heartbeat timer", "batch timer", "apply timer"];
     for (timer, name) in [ELECTION, HEARTBEAT, BATCH, APPLY].into_iter().zip(names) {
-        let mut story = Story::new(2);
-        story.push(Record::TimerFired { process: p(0), timer });
-        let drawn = draw(&story, &TableOptions { detail: Detail::Full, ..options(160) });
+        let mut trace = Trace::new(2);
+        trace.push(Record::TimerFired { process: p(0), timer });
+        let drawn = draw(&trace, &TableOptions { detail: Detail::Full, ..options(160) });
         assert!(drawn.contains(name), "no `{name}` in\n{drawn}");
     }
     let clock = ClockChange::Wander { ppm: 50_000, period: Span::from_secs(1) };
-    let mut story = Story::new(2);
-    story.fault(Fault::SetClock { process: p(0), clock });
-    for (ascii, told) in [(false, "0 ±50000 ppm every 1s"), (true, "0 +-50000 ppm every 1s")] {
-        let drawn = draw(&story, &TableOptions { ascii, ..options(160) });
-        assert!(drawn.contains(told) && (!ascii || drawn.is_ascii()), "no `{told}` in\n{drawn}");
+    let mut trace = Trace::new(2);
+    trace.fault(Fault::SetClock { process: p(0), clock });
+    for (ascii, phrase) in [(false, "0 ±50000 ppm every 1s"), (true, "0 +-50000 ppm every 1s")] {
+        let drawn = draw(&trace, &TableOptions { ascii, ..options(160) });
+        assert!(drawn.contains(phrase) && (!ascii || drawn.is_ascii()), "no `{phrase}` in\n{drawn}");
     }
 }
 
 #[test]
-fn what_a_crash_is_to_keep_is_told() {
-    for (kept, torn, told) in
+fn a_crash_mode_names_what_it_keeps() {
+    for (kept, torn, phrase) in
         [(Kept::Nothing, false, "lose"), (Kept::Prefix, false, "prefix"), (Kept::Any, true, "any, torn")]
     {
-        let mut story = Story::new(2);
-        story.fault(Fault::SetCrashMode { process: p(1), mode: CrashMode { kept, torn } });
-        let drawn = draw(&story, &options(160));
-        assert!(drawn.contains(&format!("set crash mode 1 to {told} ")), "no `{told}` in\n{drawn}");
+        let mut trace = Trace::new(2);
+        trace.fault(Fault::SetCrashMode { process: p(1), mode: CrashMode { kept, torn } });
+        let drawn = draw(&trace, &options(160));
+        assert!(drawn.contains(&format!("set crash mode 1 to {phrase} ")), "no `{phrase}` in\n{drawn}");
     }
 }
 
 #[test]
-fn a_retry_that_had_its_effect_before_is_told_apart() {
+fn a_retry_that_had_its_effect_before_is_marked() {
     let (command, state) = (Hash64::of_command(b"x"), Hash64(1));
     for (effect, verb) in
         [(Effect::Done, "apply 1"), (Effect::Repeated, "repeat 1"), (Effect::Ignored, "ignore 1")]
     {
-        let drawn = told(Note::Apply { index: 1, term: 1, command, state, effect });
+        let drawn = phrase(Note::Apply { index: 1, term: 1, command, state, effect });
         assert!(drawn.contains(verb), "{drawn}");
     }
 }
 
 #[test]
-fn a_write_tells_of_all_that_it_holds_when_it_is_durable() {
-    let mut story = Story::new(2);
-    story.write(0, None, None);
+fn a_durable_write_lists_all_that_it_holds() {
+    let mut trace = Trace::new(2);
+    trace.write(0, None, None);
     let write = WriteId(1);
-    story
+    trace
         .note(0, Note::PersistSnapshot { write, index: 7 })
         .note(0, Note::PersistCompacted { write, base: 6 });
-    story.durable(0);
-    let drawn = draw(&story, &TableOptions { detail: Detail::Full, ..options(160) });
+    trace.durable(0);
+    let drawn = draw(&trace, &TableOptions { detail: Detail::Full, ..options(160) });
     assert!(drawn.contains("durable snapshot 7, log without 6 and below"), "{drawn}");
 }
 
 #[test]
-fn messages_are_told_in_the_words_of_the_field() {
+fn messages_are_described_in_the_words_of_the_field() {
     let expected = [
         (MessageFacts::PreVote { term: 3, last_index: 7, last_term: 2 }, "PreVote t3 last 7/2"),
         (MessageFacts::PreVoteResponse { term: 3, granted: true }, "would vote t3"),
@@ -133,22 +133,22 @@ fn messages_are_told_in_the_words_of_the_field() {
         ),
     ];
     for (facts, text) in expected {
-        let mut story = Story::new(2);
-        story.send(0, 1, facts);
-        let drawn = draw(&story, &TableOptions { detail: Detail::Full, ..options(160) });
+        let mut trace = Trace::new(2);
+        trace.send(0, 1, facts);
+        let drawn = draw(&trace, &TableOptions { detail: Detail::Full, ..options(160) });
         assert!(drawn.contains(text), "no `{text}` in\n{drawn}");
     }
 }
 
 #[test]
-fn a_snapshot_and_a_change_are_part_of_the_story_and_the_first_configuration_is_not() {
-    let mut story = Story::new(2);
+fn a_snapshot_and_a_change_are_part_of_the_narrative_and_the_first_configuration_is_not() {
+    let mut trace = Trace::new(2);
     let members = |count| Box::new(Members::voters(count));
-    story.boot_all().note(0, Note::Members { index: 0, members: members(2) });
-    let drawn = draw(&story, &options(120));
+    trace.boot_all().note(0, Note::Members { index: 0, members: members(2) });
+    let drawn = draw(&trace, &options(120));
     assert!(!drawn.contains("starts with"), "{drawn}");
-    story.at(5_000).note(0, Note::Members { index: 4, members: members(1) });
-    story.note(0, Note::Compacted { base: 3 });
-    let drawn = draw(&story, &options(120));
+    trace.at(5_000).note(0, Note::Members { index: 4, members: members(1) });
+    trace.note(0, Note::Compacted { base: 3 });
+    let drawn = draw(&trace, &options(120));
     assert!(drawn.contains("configuration from 4: 0") && drawn.contains("compacts to 3"), "{drawn}");
 }

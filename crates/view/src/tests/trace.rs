@@ -8,7 +8,7 @@ use sim_core::{
 use std::collections::BTreeMap;
 
 /// Records with numbers from 1, at times that only grow.
-pub(crate) struct Story {
+pub(crate) struct Trace {
     pub(crate) nodes: u16,
     pub(crate) lines: Vec<(Stamp, Record)>,
     now: VirtualTime,
@@ -44,7 +44,7 @@ pub(crate) fn isolate(node: u16) -> Fault {
     Fault::Isolate { process: p(node), in_flight: InFlight::Drop }
 }
 
-impl Story {
+impl Trace {
     pub(crate) fn new(nodes: u16) -> Self {
         Self { nodes, lines: Vec::new(), now: VirtualTime::ZERO, sent: BTreeMap::new(), writes: 0 }
     }
@@ -128,7 +128,7 @@ impl Story {
         self.push(Record::WriteDurable { process: p(node), write })
     }
 
-    /// Sends, and tells the name of what was sent.
+    /// Sends a message and returns its id.
     pub(crate) fn send(&mut self, from: u16, to: u16, facts: MessageFacts) -> MessageId {
         let count = self.sent.entry((from, to, facts.kind())).or_default();
         let id = MessageId {
@@ -172,31 +172,31 @@ impl Story {
 
     /// Three nodes start, and node 1 is elected in term 1 at 152 ms.
     pub(crate) fn elected() -> Self {
-        let mut story = Self::new(3);
+        let mut trace = Self::new(3);
         for node in 0..3 {
-            story.boot(node, 1, 0).election_timer(node, 150 + u64::from(node) * 40);
+            trace.boot(node, 1, 0).election_timer(node, 150 + u64::from(node) * 40);
         }
-        story.at(150_000).fired(1, true).note(1, Note::Term { term: 1 }).role(1, Role::Candidate, 1);
-        story.note(1, Note::Vote { term: 1, candidate: p(1) }).election_timer(1, 214).write(
+        trace.at(150_000).fired(1, true).note(1, Note::Term { term: 1 }).role(1, Role::Candidate, 1);
+        trace.note(1, Note::Vote { term: 1, candidate: p(1) }).election_timer(1, 214).write(
             1,
             Some((1, Some(p(1)))),
             None,
         );
-        let asked = [0, 2].map(|to| story.send(1, to, request(1)));
-        story.at(151_250);
+        let asked = [0, 2].map(|to| trace.send(1, to, request(1)));
+        trace.at(151_250);
         let mut votes = Vec::new();
         for id in asked {
-            story.deliver(id, request(1)).note(id.to.0, Note::Term { term: 1 });
-            story.note(id.to.0, Note::Vote { term: 1, candidate: p(1) }).write(
+            trace.deliver(id, request(1)).note(id.to.0, Note::Term { term: 1 });
+            trace.note(id.to.0, Note::Vote { term: 1, candidate: p(1) }).write(
                 id.to.0,
                 Some((1, Some(p(1)))),
                 None,
             );
-            story.durable(id.to.0);
-            votes.push(story.send(id.to.0, 1, granted(1)));
+            trace.durable(id.to.0);
+            votes.push(trace.send(id.to.0, 1, granted(1)));
         }
-        story.at(152_000).deliver(votes[0], granted(1)).role(1, Role::Leader, 1);
-        story.at(152_100).deliver(votes[1], granted(1));
-        story
+        trace.at(152_000).deliver(votes[0], granted(1)).role(1, Role::Leader, 1);
+        trace.at(152_100).deliver(votes[1], granted(1));
+        trace
     }
 }

@@ -14,12 +14,12 @@ use loops::Loop;
 use seaworthy_checker::record::{BEGINNINGS, Hash64, MessageFacts, Record};
 use seaworthy_checker::text::escaped;
 use seaworthy_checker::violation::{Property, Violation};
-use sentences::{Sentence, sentences, tell};
+use sentences::{Sentence, describe, sentences};
 use sim_core::{Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
 /// Returns whether the effects of a step already describe it, or whether it only holds messages or timers.
-pub fn tells_itself(step: &str) -> bool {
+pub fn needs_no_caption(step: &str) -> bool {
     let begins = |words: &str| step.starts_with(words);
     begins("deliver ") || begins("tick ") || begins("hold timers ") || (begins("hold ") && step.contains('→'))
 }
@@ -37,14 +37,14 @@ const ROUTINE_MIN: usize = 8;
 /// Returns the records of a run with `nodes` nodes, up to the first violation, as sentences on one line each; then the
 /// violation, its cause if it is known, and the broken rule.
 #[must_use]
-pub fn story(nodes: u16, lines: &[(Stamp, Record)], violation: Option<&Violation>) -> String {
-    Records::whole(nodes, lines).story(violation)
+pub fn narrative(nodes: u16, lines: &[(Stamp, Record)], violation: Option<&Violation>) -> String {
+    Records::whole(nodes, lines).narrative(violation)
 }
 
 impl Records<'_> {
-    /// See [`story`].
+    /// See [`narrative`].
     #[must_use]
-    pub fn story(self, violation: Option<&Violation>) -> String {
+    pub fn narrative(self, violation: Option<&Violation>) -> String {
         let last = violation.map_or(u64::MAX, |violation| violation.record);
         let (words, mut sentences) = sentences(self, last);
         sentences.retain(Sentence::is_shown);
@@ -83,29 +83,29 @@ impl Records<'_> {
 
 /// A line of the list of events.
 enum Line {
-    /// The sentence at this place.
+    /// The sentence at this index.
     Event(usize),
     Text(String),
 }
 
 /// Returns the lines for sentences, without long series of heartbeats and without the middle of a long run.
 fn folded(sentences: &[Sentence]) -> Vec<Line> {
-    // Each line with the place of its first sentence.
+    // Each line with the index of its first sentence.
     let mut lines: Vec<(usize, Line)> = Vec::new();
-    let mut place = 0;
+    let mut index = 0;
     for series in sentences.chunk_by(|one, next| one.is_routine && next.is_routine) {
-        let end = place + series.len();
+        let end = index + series.len();
         if series.len() >= ROUTINE_MIN {
             // The last event of a run is shown in any case.
             let count = series.len() - usize::from(end == sentences.len());
             lines.push((
-                place,
+                index,
                 Line::Text(format!("      … {count} events: heartbeats and acknowledgements …")),
             ));
-            place += count;
+            index += count;
         }
-        lines.extend((place..end).map(|place| (place, Line::Event(place))));
-        place = end;
+        lines.extend((index..end).map(|index| (index, Line::Event(index))));
+        index = end;
     }
     if lines.len() > FIRST_LINES + LAST_LINES + 1 {
         let middle = FIRST_LINES..lines.len() - LAST_LINES;
@@ -117,10 +117,10 @@ fn folded(sentences: &[Sentence]) -> Vec<Line> {
 
 fn spelled(words: &Words, sentences: &[Sentence], lines: Vec<Line>) -> Vec<String> {
     let at =
-        |line: &Line| if let Line::Event(place) = line { sentences[*place].at } else { VirtualTime::ZERO };
+        |line: &Line| if let Line::Event(index) = line { sentences[*index].at } else { VirtualTime::ZERO };
     let times = aligned(lines.iter().map(at));
     let spell = |(line, at)| match line {
-        Line::Event(place) => format!("{:>4}. {at}  {}.", place + 1, sentences[place].spell(words)),
+        Line::Event(index) => format!("{:>4}. {at}  {}.", index + 1, sentences[index].spell(words)),
         Line::Text(text) => text,
     };
     lines.into_iter().zip(times).map(spell).collect()
@@ -160,13 +160,13 @@ pub fn sentence(nodes: u16, lines: &[(Stamp, Record)], number: u64) -> Option<St
 }
 
 /// Describes the events of a run one by one.
-pub struct Teller {
+pub struct Narrator {
     words: Words,
     /// Why votes were refused, by record.
     reasons: BTreeMap<u64, String>,
 }
 
-impl Teller {
+impl Narrator {
     /// Returns a narrator for the records of a run with `nodes` nodes.
     pub fn of(nodes: u16, lines: &[(Stamp, Record)], ascii: bool) -> Self {
         Self::of_records(Records::whole(nodes, lines), ascii)
@@ -183,17 +183,24 @@ impl Teller {
     }
 
     /// Describes adjacent records as sentences, without their full stops.
-    pub fn tell(&self, lines: &[(Stamp, Record)]) -> Vec<String> {
+    pub fn describe(&self, lines: &[(Stamp, Record)]) -> Vec<String> {
         let mut sentences = Vec::new();
         for (stamp, record) in lines {
-            tell(&self.words, *stamp, record, self.reasons.get(&stamp.number).cloned(), &mut sentences);
+            describe(&self.words, *stamp, record, self.reasons.get(&stamp.number).cloned(), &mut sentences);
         }
-        let told: Vec<_> =
-            sentences.iter().filter(|told| told.is_shown()).map(|told| told.spell(&self.words)).collect();
-        if !told.is_empty() {
-            return told;
+        let described: Vec<_> = sentences
+            .iter()
+            .filter(|described| described.is_shown())
+            .map(|described| described.spell(&self.words))
+            .collect();
+        if !described.is_empty() {
+            return described;
         }
-        sentences.iter().filter(|told| !told.head.is_empty()).map(|told| told.spell(&self.words)).collect()
+        sentences
+            .iter()
+            .filter(|described| !described.head.is_empty())
+            .map(|described| described.spell(&self.words))
+            .collect()
     }
 
     /// Describes a message.

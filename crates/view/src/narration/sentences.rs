@@ -1,6 +1,6 @@
 //! Turns records into sentences, one for each event.
 
-use super::tells_itself;
+use super::needs_no_caption;
 use super::votes::Votes;
 use crate::describe::{Words, timer_name};
 use crate::phrase::{self, Phrase};
@@ -41,7 +41,7 @@ pub(super) fn sentences(run: Records<'_>, last: u64) -> (Words, Vec<Sentence>) {
     let (mut sentences, mut votes) = (Vec::new(), Votes::new(run));
     for (stamp, record) in run.lines.iter().filter(|(stamp, _)| stamp.number <= last) {
         words.learn(record);
-        tell(&words, *stamp, record, votes.observe(*stamp, record), &mut sentences);
+        describe(&words, *stamp, record, votes.observe(*stamp, record), &mut sentences);
     }
     (words, sentences)
 }
@@ -70,7 +70,7 @@ impl Sentence {
 }
 
 /// Adds a record to the sentences. `reason` says why a vote is refused.
-pub(super) fn tell(
+pub(super) fn describe(
     words: &Words,
     stamp: Stamp,
     record: &Record,
@@ -113,7 +113,7 @@ pub(super) fn tell(
             begin(format!("write {} of {} fails ({error})", write.0, name(process)), Some(*process), true);
         }
         // A step describes its faults; deliveries and timers describe themselves.
-        Record::Marked { text } if tells_itself(text) => {}
+        Record::Marked { text } if needs_no_caption(text) => {}
         Record::Marked { text } => begin(inert(text, words.ascii), None, true),
         Record::Noted { process, note } if all_begin => {
             if let Some(head) = begins_with(*process, note) {
@@ -133,14 +133,7 @@ pub(super) fn tell(
             };
             add(words, sentences, stamp, record, phrase);
         }
-        Record::Dropped { .. }
-        | Record::Duplicated { .. }
-        | Record::Held { .. }
-        | Record::Released { .. }
-        | Record::TimerSet { .. }
-        | Record::WriteIssued { .. }
-        | Record::Injected { .. }
-        | Record::OperationFailed { .. } => {}
+        _ => {}
     }
 }
 

@@ -1,0 +1,43 @@
+//! Old names, kept for programs that use them. No other code of this package may use them.
+//!
+//! The module `x` re-exports the names in `in_x`.
+
+use crate::debug::{Debugger, Recording, Reply};
+
+#[cfg(feature = "cli")]
+pub use crate::parallel as campaign;
+pub use crate::{campaign_results as ledger, fingerprint as chain, point_of_no_return as inevitable};
+pub use seaworthy_checker::{cluster_state as mirror, external as foreign};
+
+pub(crate) mod in_debug {
+    pub use crate::debug::{
+        Direction as Way, FirstDifference as Parting, NodeStates as Picture, Recording as Tape,
+        Renderer as Paper,
+    };
+}
+
+pub(crate) mod in_fingerprint {
+    pub use crate::fingerprint::Fingerprint as Chain;
+}
+
+pub(crate) mod in_point_of_no_return {
+    pub use crate::point_of_no_return::{
+        BRANCHES as FUTURES, BRANCHES_PROOF as FUTURES_PROOF, PointOfNoReturn as Inevitable,
+        point_of_no_return as inevitable, point_of_no_return_by_hand as inevitable_in_story,
+    };
+}
+
+#[doc(hidden)]
+impl Debugger {
+    pub fn obey(&mut self, line: &str) -> Reply {
+        self.execute(line)
+    }
+}
+
+#[doc(hidden)]
+impl Recording {
+    #[must_use]
+    pub fn told(&self, event: usize) -> Vec<String> {
+        self.describe(event)
+    }
+}
