@@ -3,6 +3,7 @@
 use super::{CAPSULE_VERSION, Capsule, MinimalReproduction};
 use crate::SIM_VERSION;
 use crate::scenario::{EVENTS_MAX, Expect, Scenario, document, without_mark};
+use crate::violation::{Facts, Violation};
 use core::fmt;
 use serde::Deserialize;
 use serde_json::Value;
@@ -65,6 +66,10 @@ impl Capsule {
         if !(1..=EVENTS_MAX).contains(&capsule.events_max) {
             return wrong(format!("its `events_max` is {}, expected 1 to {EVENTS_MAX}", capsule.events_max));
         }
+        let Violation { property, facts, .. } = &capsule.violation;
+        if let Some(rule) = facts.as_deref().map(Facts::rule_id).filter(|rule| rule.property() != *property) {
+            return wrong(format!("its `violation` has the rule {rule}, expected one of {property}"));
+        }
         if capsule.sim_version != SIM_VERSION {
             // The rules for signatures may have changed since.
             capsule.signature = capsule.violation.signature();
@@ -102,7 +107,7 @@ impl Capsule {
             Err(format!("does not expect a violation of {property}"))
         } else if self.sim_version == SIM_VERSION && story.violation.signature() != self.violation.signature()
         {
-            // Another version may word violations differently.
+            // Another version may have other rules.
             let broke = story.violation.first_line();
             Err(format!("has another violation ({}: {broke})", story.violation.property))
         } else {

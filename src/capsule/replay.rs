@@ -63,12 +63,6 @@ pub enum Answer {
     },
 }
 
-/// Returns whether two violations are equal. Lines after the first may have changed their wording.
-fn is_same(one: &Violation, other: &Violation) -> bool {
-    let place = |violation: &Violation| (violation.property, violation.record, violation.at, violation.node);
-    place(one) == place(other) && one.first_line() == other.first_line() && one.cause == other.cause
-}
-
 impl Capsule {
     /// Replays the failure. If this build has the capsule's [`SIM_VERSION`] and version of the node, compares digests. Otherwise
     /// replays by nearest match, as [`Capsule::replay_nearly`] does.
@@ -100,7 +94,10 @@ impl Capsule {
     /// Returns a field that does not match the run, although the digest does.
     fn not_its_own(&self, rerun: &Rerun) -> Option<&'static str> {
         let fields = [
-            ("violation", rerun.outcome.violation().is_some_and(|found| is_same(found, &self.violation))),
+            (
+                "violation",
+                rerun.outcome.violation().is_some_and(|found| found.has_same_facts(&self.violation)),
+            ),
             ("size", rerun.size == self.size),
             ("schedule", rerun.schedule == self.schedule),
         ];
@@ -111,7 +108,7 @@ impl Capsule {
     fn replay_story(&self) -> Result<Answer, Unavailable> {
         let Some(story) = &self.story else { return Ok(Answer::Reproduced) };
         let (outcome, size) = run_reproduction(&story.scenario, self.limits())?;
-        let found = outcome.violation().filter(|found| is_same(found, &story.violation));
+        let found = outcome.violation().filter(|found| found.has_same_facts(&story.violation));
         Ok(match story.digest.check(&outcome) {
             Ok(()) if !self.breaks(&outcome) => Answer::OtherViolation,
             Ok(()) if found.is_none() => Answer::Edited { field: "story.violation" },
@@ -191,17 +188,14 @@ impl Capsule {
     }
 
     /// Returns whether a violation is the failure of this capsule: its signature is equal. Another [`SIM_VERSION`] may have other
-    /// texts. Then the same property is enough, and for expectations the same step, by its place or by its words.
+    /// rules. Then the same property is enough, and for expectations the same step.
     #[must_use]
     pub fn is_same_failure(&self, found: &Violation) -> bool {
         if found.signature() == self.signature {
             return true;
         }
         let is_older = self.sim_version != SIM_VERSION && found.property == self.violation.property;
-        // `steps[3]: assert no_leader: node 1 leads term 1`
-        let part = |violation: &Violation, place| violation.what.split(": ").nth(place).map(str::to_owned);
-        let is_same_step = || (0..2).any(|place| part(found, place) == part(&self.violation, place));
-        is_older && (found.property != Property::Expectation || is_same_step())
+        is_older && (found.property != Property::Expectation || found.has_same_step(&self.violation))
     }
 
     /// Returns why the capsule is replayed by nearest match, if it has another [`SIM_VERSION`] or version of the node.

@@ -4,10 +4,11 @@ use super::{Answer, Capsule, MinimalReproduction};
 use crate::execute::{Limits, run};
 use crate::fingerprint::Fingerprint;
 use crate::scenario::{Expect, Scenario};
-use crate::violation::Property;
+use crate::violation::{Facts, Property, Violation};
+use sim_core::ProcessId;
 
 /// A short failure: a node votes twice because it does not persist its vote.
-const STORY: &str = r#"{ "name": "two_votes", "nodes": 3, "seed": 5, "mutation": "vote_not_persisted",
+const TWO_VOTES: &str = r#"{ "name": "two_votes", "nodes": 3, "seed": 5, "mutation": "vote_not_persisted",
     "steps": [{ "campaign": 0 }, { "sleep": "30ms" }, { "propose": "x" }, { "sleep": "100ms" }] }"#;
 
 fn capsule_of(text: &str) -> Capsule {
@@ -18,11 +19,21 @@ fn capsule_of(text: &str) -> Capsule {
 }
 
 fn capsule() -> Capsule {
-    capsule_of(STORY)
+    capsule_of(TWO_VOTES)
 }
 
 fn answer(capsule: &Capsule) -> Answer {
     capsule.replay().expect("the build has the bug").answer
+}
+
+/// Returns facts of the same property as [`capsule`] violates, but of another rule.
+fn other_facts() -> Option<Box<Facts>> {
+    Some(Box::new(Facts::VotedTwice { term: 1, first: ProcessId(0), second: ProcessId(1) }))
+}
+
+/// Makes a violation look like one of an earlier version, which stored only a text.
+fn set_text(violation: &mut Violation, what: &str) {
+    (violation.what, violation.facts, violation.step) = (what.to_string(), None, None);
 }
 
 /// Returns the capsule as JSON with one part replaced.
@@ -39,7 +50,7 @@ fn a_capsule_can_be_written_and_read() {
     assert_eq!(capsule.shrink(), Ok(true));
     assert_eq!(Capsule::parse(&capsule.to_json()), Ok(capsule.clone()));
     assert!(Capsule::is_meant_by(&capsule.to_json()));
-    assert!(!Capsule::is_meant_by(STORY));
+    assert!(!Capsule::is_meant_by(TWO_VOTES));
     assert!(capsule.file_name().starts_with("durable_vote-"));
 }
 
@@ -79,7 +90,7 @@ fn a_capsule_of_an_older_version_still_fails_if_only_the_text_of_the_violation_c
     let mut capsule = capsule();
     assert_eq!(capsule.version_note(), None);
     capsule.sim_version -= 1;
-    capsule.violation.what = "the same failure in the words of an older version".to_string();
+    set_text(&mut capsule.violation, "the same failure in the words of an older version");
     let mut read = Capsule::parse(&capsule.to_json()).expect("older versions are accepted");
     assert!(
         read.version_note()
@@ -88,6 +99,26 @@ fn a_capsule_of_an_older_version_still_fails_if_only_the_text_of_the_violation_c
     assert_eq!(answer(&read), Answer::StillFails);
     assert_eq!(read.shrink(), Ok(true));
     assert_eq!(Capsule::parse(&read.to_json()), Ok(read));
+}
+
+#[test]
+fn a_capsule_is_reproduced_whatever_its_sentences_say() {
+    let mut capsule = capsule();
+    assert_eq!(capsule.shrink(), Ok(true));
+    capsule.violation.what = "1 gave two votes in term 1: to 0 and to 2".to_string();
+    capsule.story.as_mut().expect("the search found it").violation.what = "other words".to_string();
+    let read = Capsule::parse(&capsule.to_json()).expect("no signature depends on a sentence");
+    assert_eq!(answer(&read), Answer::Reproduced);
+}
+
+#[test]
+fn a_capsule_that_has_only_texts_is_reproduced() {
+    let mut json: serde_json::Value = serde_json::from_str(&capsule().to_json()).expect("it is JSON");
+    json["violation"].as_object_mut().expect("an object").remove("facts").expect("it has facts");
+    json["signature"] = "durable_vote: # gave its vote in term # to # before it was durable (its disk held no vote in that term)".into();
+    let read = Capsule::parse(&json.to_string()).expect("the old signature is that of the old text");
+    assert_eq!(read.signature, capsule().signature);
+    assert_eq!(answer(&read), Answer::Reproduced);
 }
 
 #[test]
@@ -126,7 +157,7 @@ fn another_violation_is_not_reported_as_fixed() {
     capsule.sim_version -= 1;
     // Simulates that another oracle finds the failure, or that there is a new bug.
     capsule.violation.property = Property::ElectionSafety;
-    capsule.violation.what = "0 leads term 7 with the votes of 0 of 3 voters only (none)".to_string();
+    set_text(&mut capsule.violation, "0 leads term 7 with the votes of 0 of 3 voters only (none)");
     capsule.signature = capsule.violation.signature();
     match answer(&capsule) {
         Answer::FailsOtherwise { violation } => assert_eq!(violation.property, Property::DurableVote),
@@ -144,7 +175,7 @@ fn failed_expectations_count_only_if_one_was_the_failure() {
     assert_eq!(capsule.violation.property, Property::Expectation);
     capsule.sim_version -= 1;
     assert_eq!(answer(&capsule), Answer::StillFails);
-    capsule.violation.what = "the file demanded something else".to_string();
+    set_text(&mut capsule.violation, "the file demanded something else");
     capsule.signature = capsule.violation.signature();
     assert!(matches!(answer(&capsule), Answer::FailsOtherwise { .. }), "{:?}", answer(&capsule));
     capsule.violation.property = Property::DurableVote;
@@ -157,7 +188,7 @@ fn failed_expectations_count_only_if_one_was_the_failure() {
 fn the_signature_is_recomputed_for_a_capsule_of_another_version() {
     let mut capsule = capsule();
     let own = capsule.signature.clone();
-    capsule.violation.what.push_str(" and more");
+    capsule.violation.facts = other_facts();
     assert!(Capsule::parse(&capsule.to_json()).is_err(), "this build makes another one");
     capsule.sim_version -= 1;
     let read = Capsule::parse(&capsule.to_json()).expect("it is of another build");
@@ -191,7 +222,7 @@ fn a_minimal_reproduction_of_another_failure_is_rejected() {
         "has no injected bug, expected the injected bug vote_not_persisted",
     );
     refused(|story| story.scenario.expect = Expect::Pass, "does not expect a violation of durable_vote");
-    refused(|story| story.violation.what.push_str(" and more"), "has another violation (durable_vote: ");
+    refused(|story| story.violation.facts = other_facts(), "has another violation (durable_vote: ");
     // The scenario expects the violation, but does nothing that causes it.
     let mut other = capsule.clone();
     let story = other.story.as_mut().expect("the search found it");

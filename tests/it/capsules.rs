@@ -266,9 +266,12 @@ fn capsules_with_the_wrong_property_are_not_reproduced() {
     let (path, _) = find_capsule("edited", "vote_not_persisted", &["--no-shrink"]);
     let whole = std::fs::read_to_string(&path).expect("the file exists");
     let mut capsule: Value = serde_json::from_str(&whole).expect("JSON");
-    let signature = capsule["signature"].as_str().expect("a text").replace("durable_vote: ", "no_panic: ");
     capsule["violation"]["property"] = "no_panic".into();
-    capsule["signature"] = signature.into();
+    std::fs::write(&path, capsule.to_string()).expect("the file can be written");
+    expect(&["replay", as_text(&path)], 3, "has the rule vote_not_durable, expected one of no_panic");
+    capsule["violation"]["facts"] =
+        serde_json::json!({ "rule": "panicked", "message": "oh", "location": "here" });
+    capsule["signature"] = "no_panic: panicked: oh (here)".into();
     std::fs::write(&path, capsule.to_string()).expect("the file can be written");
     expect(&["replay", as_text(&path)], 5, "violates something other than the capsule says");
     expect(&["regress", as_text(&path)], 5, "1 capsule checked, 1 unexpected result");

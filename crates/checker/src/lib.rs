@@ -48,7 +48,6 @@
 pub mod cluster_state;
 mod compat;
 pub mod external;
-mod finding;
 pub mod inference;
 mod json;
 pub mod linear;

@@ -15,26 +15,6 @@ const ERRORS_MAX: usize = 64 << 10;
 /// The longest single wait. In between, an exit is noticed even if another process keeps the pipes open.
 const SLICE: Duration = Duration::from_millis(50);
 
-/// The ways to lose a process. Each takes far longer than an event, so searches count them against their budgets.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Loss {
-    /// It did not answer in time.
-    Hang,
-    /// It ended, or broke the protocol.
-    Other,
-}
-
-const HANG: &str = "did not answer within --node-timeout: it hangs, or does not end its line and flush it";
-
-impl Loss {
-    /// Returns the loss that the text of a violation reports, if any.
-    #[must_use]
-    pub fn in_violation(what: &str) -> Option<Self> {
-        let (_, rest) = what.split_once("panicked: the program ")?;
-        Some(if rest.starts_with(HANG) { Self::Hang } else { Self::Other })
-    }
-}
-
 /// Why there is no valid answer. The process is of no use afterwards.
 #[derive(Debug)]
 pub(crate) enum Fault {
@@ -48,7 +28,10 @@ impl Fault {
     /// Returns the text of the finding. It enters the digest, so it must not depend on the machine or the time limit.
     pub(crate) fn message(&self) -> String {
         let what = match self {
-            Self::Hang => HANG.to_string(),
+            Self::Hang => {
+                "did not answer within --node-timeout: it hangs, or does not end its line and flush it"
+                    .to_string()
+            }
             Self::Invalid(what, _) => what.clone(),
             // Some shells wait for the program, and report its signal as a code above 128.
             Self::Exit(status) => match status.code() {
@@ -80,7 +63,7 @@ impl Child {
         let (mut searched, mut exit) = (0, None);
         loop {
             let output = &mut self.received.output;
-            let end = output[searched..].iter().position(|byte| *byte == b'\n').map(|place| searched + place);
+            let end = output[searched..].iter().position(|byte| *byte == b'\n').map(|index| searched + index);
             searched = output.len();
             if end.unwrap_or(searched) > LINE_MAX {
                 let what = format!("wrote a line of more than {} MiB", LINE_MAX >> 20);

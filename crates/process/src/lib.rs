@@ -3,12 +3,14 @@
 //! Owns the child processes and their time limits. Must not know scenarios or the command line.
 
 mod child;
+mod compat;
 mod console;
 mod group;
+mod loss;
 mod node;
 mod pipes;
 mod program;
 mod wire;
 
-pub use child::Loss;
+pub use loss::Loss;
 pub use program::Program;

@@ -5,6 +5,7 @@
 
 use crate::child::{Child, Fault};
 use crate::console::details;
+use crate::loss::{LOSSES_MAX, Loss};
 use crate::program::{Problem, Program, Worker, lock};
 use crate::wire::{self, Answer, Message, excerpt};
 use seaworthy_node::{Event, Host, MessageFacts, Node, NodeId, Start, Term};
@@ -13,9 +14,6 @@ use std::sync::{Arc, Mutex};
 
 /// A node with more bytes of events forgets them, and can no longer be rebuilt.
 const JOURNAL_MAX: usize = 32 << 20;
-
-/// The most losses that a program remembers.
-const LOSSES_MAX: usize = 10_000;
 
 /// A node that forwards each event to its slot in a process.
 pub(crate) struct ProcessNode {
@@ -35,6 +33,7 @@ pub(crate) struct ProcessNode {
 /// An event without a valid answer.
 struct Failed {
     problem: Problem,
+    loss: Loss,
     /// Whether something else than this node may be the cause.
     is_doubtful: bool,
 }
@@ -45,7 +44,9 @@ impl ProcessNode {
         let known = lock(&self.program.losses).get(&self.history.value()).cloned();
         match known.map_or_else(|| self.ask(event), Err) {
             Ok(answer) => self.leader = answer.perform(host),
-            Err(message) => std::panic::resume_unwind(Box::new(PanicReport { message, place: place(event) })),
+            Err(message) => {
+                std::panic::resume_unwind(Box::new(PanicReport { message, place: location(event) }))
+            }
         }
         self.journal.take_if(|journal| journal.len() + event.len() > JOURNAL_MAX);
         if let Some(journal) = &mut self.journal {
@@ -57,7 +58,7 @@ impl ProcessNode {
     fn ask(&mut self, event: &str) -> Result<Answer, String> {
         let mut result = self.attempt(event);
         if self.journal.is_some()
-            && let Err(Failed { problem: (what, details), is_doubtful: true }) = result
+            && let Err(Failed { problem: (what, details), is_doubtful: true, .. }) = result
         {
             result = self.attempt(event);
             if result.is_ok() {
@@ -68,7 +69,8 @@ impl ProcessNode {
                 );
             }
         }
-        let (answer, errors) = result.map_err(|Failed { problem: (what, details), .. }| {
+        let (answer, errors) = result.map_err(|Failed { problem: (what, details), loss, .. }| {
+            loss.report(&what);
             self.show(&what, event, &details);
             let mut losses = lock(&self.program.losses);
             if losses.len() < LOSSES_MAX {
@@ -93,7 +95,11 @@ impl ProcessNode {
         let mut worker = lock(&self.worker);
         let mut child = match worker.child.take() {
             Some(child) => child,
-            None => self.program.spawn().map_err(|problem| Failed { problem, is_doubtful: false })?,
+            None => self.program.spawn().map_err(|problem| Failed {
+                problem,
+                loss: Loss::Other,
+                is_doubtful: false,
+            })?,
         };
         let is_there = core::mem::replace(&mut self.generation, worker.generation) == worker.generation;
         let rebuilt = if is_there { Ok(()) } else { self.rebuild(&mut child) };
@@ -113,7 +119,8 @@ impl ProcessNode {
                         (line.as_slice(), self.slot == 0 && self.journal.as_deref() == Some(""))
                     }
                 };
-                Err(Failed { problem: (fault.message(), details(output, &errors)), is_doubtful })
+                let loss = if matches!(fault, Fault::Hang) { Loss::Hang } else { Loss::Other };
+                Err(Failed { problem: (fault.message(), details(output, &errors)), loss, is_doubtful })
             }
         }
     }
@@ -141,13 +148,13 @@ impl ProcessNode {
     }
 
     fn show(&self, what: &str, event: &str, details: &str) {
-        let heading = format!("node {}: {what} ({})", self.id, place(event));
+        let heading = format!("node {}: {what} ({})", self.id, location(event));
         lock(&self.program.console).failure(&heading, &format!("\n  event  | {}{details}", excerpt(event)));
     }
 }
 
 /// Names an event. It stands where a panic in Rust has its file and line.
-fn place(event: &str) -> String {
+fn location(event: &str) -> String {
     let event: serde_json::Value = serde_json::from_str(event).unwrap_or_default();
     match (event["message"]["type"].as_str(), event["timer"].as_str()) {
         (Some(kind), _) => format!("on {kind}"),

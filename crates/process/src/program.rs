@@ -98,12 +98,12 @@ impl Program {
         let (mut workers, thread) = (lock(&self.workers), this_thread());
         let own = workers.iter().position(|(user, _)| *user == thread);
         let idle = || workers.iter().position(|(_, worker)| Arc::strong_count(worker) == 1);
-        let place = own.or_else(idle).unwrap_or(workers.len());
-        if place == workers.len() {
+        let index = own.or_else(idle).unwrap_or(workers.len());
+        if index == workers.len() {
             workers.push((thread, Arc::default()));
         }
-        workers[place].0 = thread;
-        Arc::clone(&workers[place].1)
+        workers[index].0 = thread;
+        Arc::clone(&workers[index].1)
     }
 
     /// Starts one more process, in at most two attempts. After a failure it starts none any more.

@@ -109,7 +109,7 @@ fn check_named(
 ) -> Result<Judged, EventError> {
     let mut judge = Judge::new(header.count());
     for property in Judge::SAFETY {
-        if coverage::untold(property, header).is_some() {
+        if coverage::why_unchecked(property, header).is_some() {
             judge.disable(property);
         }
     }
@@ -136,10 +136,10 @@ fn check_named(
     }
     let silent_boots = converter.silent_boots();
     let how = |(property, times)| {
-        let how = match (coverage::untold(property, header), times) {
+        let how = match (coverage::why_unchecked(property, header), times) {
             (Some(why), _) => How::Untold { why },
             (None, 0) => How::Idle,
-            (None, times) => How::Judged { times, but: coverage::but(property, header, silent_boots) },
+            (None, times) => How::Judged { times, but: coverage::limitation(property, header, silent_boots) },
         };
         Checked { property, how }
     };

@@ -18,9 +18,6 @@ fn judged(nodes: u16, history: &[(Stamp, Record)]) -> [Option<u64>; SAFETY.len()
             judge.observe(*stamp, record);
         }
     }
-    for violation in judge.violations() {
-        assert!(!violation.lacks_case(), "`finding.rs` has no case for {violation:?}");
-    }
     let first = |property: Property| {
         judge
             .violations()

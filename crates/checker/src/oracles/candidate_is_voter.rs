@@ -10,9 +10,10 @@
 //!
 //! Cost: one comparison per change of role, and a search in the configuration per election.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Note, Record, Role};
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::CandidateIsVoter`].
@@ -27,6 +28,8 @@ impl CandidateIsVoter {
 
 impl Oracle for CandidateIsVoter {
     const PROPERTY: Property = Property::CandidateIsVoter;
+    const NEEDS: Needs =
+        Needs::all(&[EventKind::Role, EventKind::Append, EventKind::Commit, EventKind::Config]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeRole];
 
@@ -44,12 +47,8 @@ impl Oracle for CandidateIsVoter {
             return;
         }
         if index <= node.commit {
-            violations.report(Self::PROPERTY, stamp, *process, || {
-                format!(
-                    "{process} campaigns in term {term} without a vote: it is no voter in the configuration at {index}, \
-                     which it knows to be committed"
-                )
-            });
+            violations
+                .add(Self::PROPERTY, stamp, *process, || Facts::CandidateNotVoter { term: *term, index });
         } else if seen.canon.agrees(&node.log, node.commit)
             && seen.canon.members_at(node.commit).is_some_and(|members| !members.is_voter(*process))
             && seen
@@ -57,12 +56,9 @@ impl Oracle for CandidateIsVoter {
                 .configurations_in(&node.log, node.commit)
                 .all(|(_, members)| !members.is_voter(*process))
         {
-            violations.report(Self::PROPERTY, stamp, *process, || {
-                format!(
-                    "{process} campaigns in term {term} without a vote: it is no voter in any configuration from its commit \
-                     index {} on",
-                    node.commit
-                )
+            violations.add(Self::PROPERTY, stamp, *process, || Facts::CandidateNotVoterSinceCommit {
+                term: *term,
+                commit: node.commit,
             });
         }
     }

@@ -15,11 +15,12 @@
 //!
 //! Cost: two hash comparisons per `Commit`, and one per node when the committed log grows.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::NodeState;
+use crate::external::EventKind;
 use crate::record::{Hash64, Note, Record};
-use crate::violation::Property;
-use sim_core::{Interest, ProcessId, RecordKind, Stamp};
+use crate::violation::{Facts, Property, Quorum};
+use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::CommitLegality`].
 #[derive(Clone, Debug, Hash)]
@@ -33,6 +34,7 @@ impl CommitLegality {
 
 impl Oracle for CommitLegality {
     const PROPERTY: Property = Property::CommitLegality;
+    const NEEDS: Needs = Needs::all(&[EventKind::Role, EventKind::Append, EventKind::Commit]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeCommit];
     const RUNS_LAST: bool = true;
@@ -52,13 +54,12 @@ impl Oracle for CommitLegality {
             if is_inherited && seen.mirror.differences.inherited_commit_index {
                 return;
             }
-            violations
-                .report(Self::PROPERTY, stamp, *process, || breach.describe(*process, *index, node, seen));
+            violations.add(Self::PROPERTY, stamp, *process, || breach.facts(*index, node, seen));
         }
     }
 }
 
-/// A violation of commit legality.
+/// A violation of commit legality, before its facts are collected.
 enum Breach {
     BeyondLog,
     OtherLog,
@@ -106,38 +107,26 @@ fn holds(node: &NodeState, index: u64, prefix: Option<Hash64>) -> bool {
 
 impl Breach {
     #[cold]
-    fn describe(
+    fn facts(
         &self,
-        process: ProcessId,
         index: u64,
         node: &NodeState,
         Seen { mirror: cluster, canon: committed }: Seen<'_>,
-    ) -> String {
-        match self {
-            Self::BeyondLog => {
-                format!("{process} committed up to {index}, but its log ends at {}", node.log.last_index())
-            }
+    ) -> Facts {
+        match *self {
+            Self::BeyondLog => Facts::CommitBeyondLog { index, last: node.log.last_index() },
             Self::OtherLog => {
                 let shared = index.min(committed.last_index());
-                let first = committed.first_difference(&node.log, shared).unwrap_or(shared);
-                format!(
-                    "{process} committed up to {index}, but its entry at {first} is not the one committed there"
-                )
+                let differs_at = committed.first_difference(&node.log, shared).unwrap_or(shared);
+                Facts::CommitOfOtherLog { index, differs_at }
             }
-            Self::OtherTerm { term } => format!(
-                "{process}, leader of term {}, committed up to {index}, an entry of term {term}, by counting replicas",
-                node.term
-            ),
+            Self::OtherTerm { term } => Facts::CommitOfOlderTerm { index, term: node.term, entry_term: term },
             Self::NoQuorum => {
                 let prefix = node.log.prefix_at(index);
                 let holds = |process| cluster.node(process).is_some_and(|node| holds(node, index, prefix));
-                let (count, names) = node.members.describe_quorum(holds);
-                format!("{process} committed up to {index} with the entry durable on {count} only ({names})")
+                Facts::CommitWithoutQuorum { index, disks: Quorum::of(&node.members, holds) }
             }
-            Self::NotByLeader => format!(
-                "{process}, not leading, committed up to {index}, where no leader has committed beyond {}",
-                committed.last_index()
-            ),
+            Self::NotByLeader => Facts::CommitWithoutLeader { index, committed: committed.last_index() },
         }
     }
 }

@@ -6,9 +6,10 @@
 //!
 //! Cost: one comparison per `Commit`.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Note, Record};
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::CommitMonotonic`].
@@ -23,6 +24,7 @@ impl CommitMonotonic {
 
 impl Oracle for CommitMonotonic {
     const PROPERTY: Property = Property::CommitMonotonic;
+    const NEEDS: Needs = Needs::all(&[EventKind::Commit]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeCommit];
 
@@ -32,8 +34,9 @@ impl Oracle for CommitMonotonic {
         let Some(node) = seen.mirror.node(*process) else { return };
         violations.count_check(Self::PROPERTY);
         if *index < node.commit {
-            violations.report(Self::PROPERTY, stamp, *process, || {
-                format!("{process} took its commit index back from {} to {index}", node.commit)
+            violations.add(Self::PROPERTY, stamp, *process, || Facts::CommitDecreased {
+                before: node.commit,
+                after: *index,
             });
         }
     }

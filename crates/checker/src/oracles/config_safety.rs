@@ -26,10 +26,11 @@
 
 mod on_apply;
 
-use super::{CommittedLog, Moment, Oracle, Seen, Violations};
+use super::{Check, CommittedLog, Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::NodeState;
+use crate::external::EventKind;
 use crate::record::{Members, Note, Record, Role};
-use crate::violation::Property;
+use crate::violation::{Facts, NodeAction, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::ConfigSafety`].
@@ -75,18 +76,17 @@ impl ConfigSafety {
         index: u64,
         members: &Members,
         Seen { mirror: cluster, canon: committed }: Seen<'_>,
-    ) -> Result<(), String> {
+    ) -> Check {
         let Some(start) = self.starting_points.get_mut(process.index()) else { return Ok(()) };
         start.has_reported = true;
         if cluster.differences.configuration_on_apply {
-            return on_apply::check_report(process, node, (index, members), start.covered, committed);
+            return on_apply::check_report(node, (index, members), start.covered, committed);
         }
         if index == 0 && start.snapshot.is_none() && start.initial.is_none() {
             start.initial = Some(members.clone());
         }
         if index > node.log.last_index() {
-            let last = node.log.last_index();
-            return Err(format!("{process} holds the configuration at {index}, but its log ends at {last}"));
+            return Err(Facts::ConfigBeyondLog { index, last: node.log.last_index() }.into());
         }
         let prefix = node.log.prefix_at(index).filter(|_| index > start.covered);
         let known = prefix.and_then(|prefix| committed.configuration(index, prefix));
@@ -94,17 +94,15 @@ impl ConfigSafety {
         if prefix.is_some() && known.is_none() && before.is_none_or(|(last, _)| index > last) {
             return match before {
                 Some((last, before)) if node.leads() && node.log.term_at(index) == Some(node.term) => {
-                    check_change(process, node, (last, before), (index, members))
+                    check_change(node, (last, before), (index, members))
                 }
                 Some(_) | None => Ok(()),
             };
         }
         match before {
-            Some((_, expected)) if expected != members => {
-                Err(format!("{process} holds another configuration at {index} than its log says"))
-            }
+            Some((_, expected)) if expected != members => Err(Facts::ConfigDiffersFromLog { index }.into()),
             Some((last, _)) if last > index.max(start.covered) => {
-                Err(format!("{process} holds the configuration at {index}, though its log has one at {last}"))
+                Err(Facts::ConfigNotLatest { index, latest: last }.into())
             }
             Some(_) | None => Ok(()),
         }
@@ -115,17 +113,16 @@ impl ConfigSafety {
         &self,
         process: ProcessId,
         node: &NodeState,
-        action: &str,
+        action: NodeAction,
         Seen { mirror: cluster, canon: committed }: Seen<'_>,
-    ) -> Result<(), String> {
+    ) -> Check {
         if cluster.differences.configuration_on_apply {
-            return on_apply::check_action(process, node, action, committed);
+            return on_apply::check_action(node, action, committed);
         }
         let Some(start) = self.starting_points.get(process.index()) else { return Ok(()) };
         match start.expected(node, committed) {
             Some((_, expected)) if *expected != *node.members => {
-                let index = node.members_index;
-                Err(format!("{process} {action} with the configuration at {index}, but its log says another"))
+                Err(Facts::ActedWithOtherConfig { action, index: node.members_index }.into())
             }
             Some(_) | None => Ok(()),
         }
@@ -134,28 +131,22 @@ impl ConfigSafety {
 
 /// Checks whether a leader may replace one configuration by another.
 fn check_change(
-    process: ProcessId,
     node: &NodeState,
     (last, before): (u64, &Members),
     (index, members): (u64, &Members),
-) -> Result<(), String> {
+) -> Check {
     let commit = node.commit;
     if last > commit {
-        return Err(format!(
-            "{process} made a configuration at {index}, while the one at {last} is not committed"
-        ));
+        return Err(Facts::ChangeDuringChange { index, pending: last }.into());
     }
     let leaves_joint = before.is_joint() && !members.is_joint();
     if !leaves_joint && node.log.term_at(commit) != Some(node.term) {
-        return Err(format!(
-            "{process} made a configuration at {index} before it committed an entry of its term {}",
-            node.term
-        ));
+        return Err(Facts::ChangeBeforeCommit { index, term: node.term }.into());
     }
     if overlap(before, members) {
         return Ok(());
     }
-    Err(format!("{process} made a configuration at {index} that need not overlap with the one before"))
+    Err(Facts::ChangeWithoutOverlap { index }.into())
 }
 
 /// Returns whether every quorum of one configuration overlaps every quorum of the other, by the rules for changes.
@@ -176,6 +167,8 @@ fn overlap(before: &Members, after: &Members) -> bool {
 
 impl Oracle for ConfigSafety {
     const PROPERTY: Property = Property::ConfigSafety;
+    const NEEDS: Needs =
+        Needs::all(&[EventKind::Role, EventKind::Append, EventKind::Commit, EventKind::Config]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[
         Moment::BeforeRole,
@@ -197,10 +190,10 @@ impl Oracle for ConfigSafety {
         let verdict = match note {
             Note::Members { index, members } => self.check_report(*process, node, *index, members, seen),
             Note::Role { role: Role::Candidate | Role::Leader, .. } if start.has_reported => {
-                self.check_action(*process, node, "starts an election", seen)
+                self.check_action(*process, node, NodeAction::Election, seen)
             }
             Note::Commit { .. } if start.has_reported && node.leads() => {
-                self.check_action(*process, node, "commits", seen)
+                self.check_action(*process, node, NodeAction::Commit, seen)
             }
             Note::Snapshot(facts) | Note::Installed(facts) => {
                 start.cover(facts.index, Some(&facts.members));

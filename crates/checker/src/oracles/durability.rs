@@ -19,10 +19,11 @@
 //!
 //! Cost: one comparison per voter at each crash, recovery and durable truncation.
 
-use super::{Moment, Oracle, Seen, Violations};
-use crate::cluster_state::{Finding, NodeState};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::cluster_state::{DiskState, Finding};
+use crate::external::EventKind;
 use crate::record::{Note, Record};
-use crate::violation::Property;
+use crate::violation::{Facts, Property, Quorum};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeSet;
 
@@ -49,33 +50,32 @@ impl Durability {
     }
 }
 
-/// Describes a recovery that no disk in the model could have caused.
+/// Returns the first difference between what a node found and what its disk held.
 #[cold]
-fn describe(process: ProcessId, node: &NodeState, note: &Note) -> String {
-    let Note::Recovered { term, vote, last_index, last_hash, snapshot } = note else { return String::new() };
-    let (durable, covered) = (&node.durable, snapshot.as_ref().map_or(0, |facts| facts.index));
-    let names = |vote: Option<ProcessId>| vote.map_or_else(|| "none".to_string(), |vote| vote.to_string());
-    let held = durable.snapshot.as_ref().map_or(0, |facts| facts.index);
+fn difference(note: &Note, durable: &DiskState) -> Facts {
+    let Note::Recovered { term, vote, last_index, last_hash, snapshot } = note else {
+        unreachable!("only a recovery finds a disk")
+    };
     if *last_index != durable.log.last_index() {
-        let last = durable.log.last_index();
-        format!("{process} found a log up to {last_index} on its disk, which held one up to {last}")
+        Facts::RecoveredOtherLength { found: *last_index, durable: durable.log.last_index() }
     } else if *last_hash != durable.log.last_prefix() {
-        format!("{process} found a log up to {last_index} on its disk, which held another")
+        Facts::RecoveredOtherLog { index: *last_index }
     } else if *term != durable.term {
-        format!("{process} found term {term} on its disk, which held {}", durable.term)
+        Facts::RecoveredOtherTerm { found: *term, durable: durable.term }
     } else if *vote != durable.vote {
-        format!(
-            "{process} found a vote for {} on its disk, which held one for {}",
-            names(*vote),
-            names(durable.vote)
-        )
+        Facts::RecoveredOtherVote { found: *vote, durable: durable.vote }
     } else {
-        format!("{process} found a snapshot up to {covered} on its disk, which held one up to {held}")
+        let found = snapshot.as_ref().map_or(0, |facts| facts.index);
+        Facts::RecoveredOtherSnapshot {
+            found,
+            durable: durable.snapshot.as_ref().map_or(0, |facts| facts.index),
+        }
     }
 }
 
 impl Oracle for Durability {
     const PROPERTY: Property = Property::Durability;
+    const NEEDS: Needs = Needs::all(&[EventKind::Boot, EventKind::Term, EventKind::Vote, EventKind::Append]);
     const INTEREST: Interest =
         Interest::of(&[RecordKind::Noted, RecordKind::Crashed, RecordKind::WriteDurable]);
     const MOMENTS: &[Moment] =
@@ -97,8 +97,8 @@ impl Oracle for Durability {
             Record::Noted { process, note: Note::StorageCorrupt { what } } => {
                 violations.count_check(Self::PROPERTY);
                 if !self.damaged.contains(process) {
-                    violations.report(Self::PROPERTY, stamp, *process, || {
-                        format!("{process} does not start from its disk, which is undamaged: {what}")
+                    violations.add(Self::PROPERTY, stamp, *process, || Facts::CannotStart {
+                        error: what.to_string(),
                     });
                 }
                 return;
@@ -110,16 +110,16 @@ impl Oracle for Durability {
         if let Record::Noted { note, .. } = record
             && node.found != Finding::Expected
         {
-            violations.report(Self::PROPERTY, stamp, process, || describe(process, node, note));
+            violations.add(Self::PROPERTY, stamp, process, || difference(note, &node.durable));
             return;
         }
         let (end, members) = (committed.last_index(), committed.committed_under());
         let holds =
             |process| cluster.node(process).is_some_and(|node| committed.agrees(&node.durable.log, end));
         if end > 0 && !members.is_quorum(holds) {
-            violations.report(Self::PROPERTY, stamp, process, || {
-                let (_, names) = members.describe_quorum(holds);
-                format!("what was committed up to {end} is on the disks of {names} only")
+            violations.add(Self::PROPERTY, stamp, process, || Facts::CommittedNotOnQuorum {
+                index: end,
+                disks: Quorum::of(members, holds),
             });
         }
     }

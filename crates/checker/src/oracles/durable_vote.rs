@@ -17,10 +17,11 @@
 //! Cost: one branch per message of a stable leader; 48 bytes for each of at least the last 256 terms in which a node voted.
 //! Older terms are ignored.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Check, Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::ClusterState;
+use crate::external::EventKind;
 use crate::record::{MessageFacts, Note, Record};
-use crate::violation::Property;
+use crate::violation::{DiskVote, Facts, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::DurableVote`].
@@ -71,19 +72,19 @@ impl DurableVote {
             ballots.drain(..Self::BALLOTS_MAX / 2);
         }
         // A node's terms increase, so this is usually the last ballot or a new one.
-        let place = match ballots.last() {
+        let index = match ballots.last() {
             Some(last) if last.term == term => Ok(ballots.len() - 1),
             Some(last) if last.term > term => ballots.binary_search_by_key(&term, |ballot| ballot.term),
             Some(_) | None => Err(ballots.len()),
         };
-        let place = place.unwrap_or_else(|place| {
-            ballots.insert(place, Ballot { term, noted: None, noted_life: 0, durable: None, given: None });
-            place
+        let index = index.unwrap_or_else(|index| {
+            ballots.insert(index, Ballot { term, noted: None, noted_life: 0, durable: None, given: None });
+            index
         });
-        &mut ballots[place]
+        &mut ballots[index]
     }
 
-    fn decide(&mut self, voter: ProcessId, term: u64, candidate: ProcessId, life: u32) -> Result<(), String> {
+    fn decide(&mut self, voter: ProcessId, term: u64, candidate: ProcessId, life: u32) -> Check {
         if self.is_forgotten(voter, term) {
             return Ok(());
         }
@@ -93,46 +94,33 @@ impl DurableVote {
         ballot.noted_life = life;
         let other = |vote: &ProcessId| *vote != candidate;
         if let Some(first) = ballot.given.filter(other) {
-            Err(format!(
-                "{voter} voted for {candidate} in term {term}, though it had given its vote to {first}"
-            ))
+            Err(Facts::VoteAfterSentVote { term, first, second: candidate }.into())
         } else if let Some(first) = ballot.durable.filter(other) {
-            Err(format!(
-                "{voter} voted for {candidate} in term {term}, though its disk held a vote for {first}"
-            ))
+            Err(Facts::VoteAfterDurableVote { term, first, second: candidate }.into())
         } else if let Some(first) = in_this_life.filter(other) {
-            Err(format!("{voter} voted twice in term {term}: for {first}, then for {candidate}"))
+            Err(Facts::VotedTwice { term, first, second: candidate }.into())
         } else {
             Ok(())
         }
     }
 
-    fn give(
-        &mut self,
-        voter: ProcessId,
-        term: u64,
-        candidate: ProcessId,
-        cluster: &ClusterState,
-    ) -> Result<(), String> {
+    fn give(&mut self, voter: ProcessId, term: u64, candidate: ProcessId, cluster: &ClusterState) -> Check {
         let Some(node) = cluster.node(voter).filter(|_| !self.is_forgotten(voter, term)) else {
             return Ok(());
         };
         let ballot = self.ballot(voter, term);
         let first = *ballot.given.get_or_insert(candidate);
         if first != candidate {
-            return Err(format!("{voter} gave two votes in term {term}: to {first} and to {candidate}"));
+            return Err(Facts::SentTwoVotes { term, first, second: candidate }.into());
         }
         if node.durable.term < term || ballot.durable != Some(candidate) {
-            let durable = ballot.durable;
-            let holds = match durable {
+            let disk = match ballot.durable {
                 None if cluster.differences.late_sends && node.durable.term > term => return Ok(()),
-                Some(other) if node.durable.term >= term => format!("a vote for {other}"),
-                _ if node.durable.term >= term => "no vote in that term".to_string(),
-                _ => format!("term {}", node.durable.term),
+                Some(other) if node.durable.term >= term => DiskVote::OtherVote(other),
+                _ if node.durable.term >= term => DiskVote::NoVote,
+                _ => DiskVote::OlderTerm(node.durable.term),
             };
-            return Err(format!(
-                "{voter} gave its vote in term {term} to {candidate} before it was durable (its disk held {holds})"
-            ));
+            return Err(Facts::VoteNotDurable { term, candidate, disk }.into());
         }
         Ok(())
     }
@@ -140,6 +128,7 @@ impl DurableVote {
 
 impl Oracle for DurableVote {
     const PROPERTY: Property = Property::DurableVote;
+    const NEEDS: Needs = Needs::all(&[EventKind::Vote]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Sent, RecordKind::WriteDurable, RecordKind::Noted]);
     const MOMENTS: &[Moment] =
         &[Moment::VoteSent, Moment::AfterVote, Moment::AfterWrite, Moment::AfterRecovery];

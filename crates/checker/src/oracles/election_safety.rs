@@ -13,14 +13,14 @@
 //! Cost: one lookup and insertion per election and per vote. An election also looks at every voter. Memory: 24 bytes for each
 //! of the last 4,096 terms with a leader, 8 bytes for each vote of the last 256 terms with votes.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, NodeState};
+use crate::external::EventKind;
 use crate::record::{Members, Note, Record, Role};
-use crate::violation::Property;
+use crate::violation::{Facts, Property, Quorum, SecondLeader};
 use core::hash::{Hash, Hasher};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp, VirtualTime};
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 /// The oracle for [`Property::ElectionSafety`].
 #[derive(Clone, Debug, Default, Hash)]
@@ -48,6 +48,7 @@ impl ElectionSafety {
 
 impl Oracle for ElectionSafety {
     const PROPERTY: Property = Property::ElectionSafety;
+    const NEEDS: Needs = Needs::all(&[EventKind::Role]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeRole, Moment::BeforeVote, Moment::AfterRecovery];
 
@@ -66,19 +67,18 @@ impl Oracle for ElectionSafety {
                 }
                 let (votes, ignores_votes) = (&self.votes, self.ignores_votes);
                 if first != *process {
-                    violations.report_with_cause(Self::PROPERTY, stamp, *process, || {
-                        let what =
-                            format!("two leaders in term {term}: {first} (since {since}) and {process}");
-                        let cause = votes.explain(term, [first, *process], seen.mirror);
-                        (what, cause.filter(|_| !ignores_votes))
+                    violations.add(Self::PROPERTY, stamp, *process, || {
+                        let why =
+                            votes.explain(term, [first, *process], seen.mirror).filter(|_| !ignores_votes);
+                        Facts::TwoLeaders { term, first, since, why }
                     });
                 } else if !ignores_votes
                     && let Some(node) = seen.mirror.node(*process)
                     && !votes.are_enough(term, *process, node)
                 {
-                    violations.report(Self::PROPERTY, stamp, *process, || {
-                        let (count, names) = votes.describe(term, *process, &node.members);
-                        format!("{process} leads term {term} with the votes of {count} only ({names})")
+                    violations.add(Self::PROPERTY, stamp, *process, || Facts::TooFewVotes {
+                        term,
+                        votes: votes.quorum(term, *process, &node.members),
                     });
                 }
             }
@@ -142,8 +142,8 @@ impl Votes {
             || node.members.is_quorum(|voter| self.has_voted(term, voter, leader))
     }
 
-    fn describe(&self, term: u64, candidate: ProcessId, members: &Members) -> (String, String) {
-        members.describe_quorum(|voter| self.has_voted(term, voter, candidate))
+    fn quorum(&self, term: u64, candidate: ProcessId, members: &Members) -> Quorum {
+        Quorum::of(members, |voter| self.has_voted(term, voter, candidate))
     }
 
     fn has_voted(&self, term: u64, voter: ProcessId, candidate: ProcessId) -> bool {
@@ -151,31 +151,25 @@ impl Votes {
     }
 
     /// Explains why `term` has two leaders, as far as the votes show it.
-    fn explain(&self, term: u64, leaders: [ProcessId; 2], cluster: &ClusterState) -> Option<String> {
+    fn explain(&self, term: u64, leaders: [ProcessId; 2], cluster: &ClusterState) -> Option<SecondLeader> {
         let votes = self.of(term);
         for (k, second) in votes.iter().enumerate() {
             let first = votes[..k].iter().find(|first| first.voter == second.voter);
             if let Some(first) = first {
-                let mut text = format!(
-                    "{} voted twice in term {term} (for {}, then {}",
-                    first.voter, first.candidate, second.candidate
-                );
-                text.push_str(if first.life == second.life { ")" } else { " after a restart)" });
-                return Some(text);
+                return Some(SecondLeader::VotedTwice {
+                    voter: first.voter,
+                    candidates: [first.candidate, second.candidate],
+                    restarted: first.life != second.life,
+                });
             }
         }
         // No node voted twice, so one of the leaders had too few votes.
-        let mut text = String::new();
-        for leader in leaders {
-            let Some(node) = cluster.node(leader) else { continue };
-            if !self.are_enough(term, leader, node) {
-                let separator = if text.is_empty() { "" } else { "; " };
-                let (count, _) = self.describe(term, leader, &node.members);
-                write!(text, "{separator}{leader} had the votes of {count} in term {term}")
-                    .expect("a String takes all that is written to it");
-            }
-        }
-        (!text.is_empty()).then_some(text)
+        let if_too_few = |leader| {
+            let node = cluster.node(leader).filter(|node| !self.are_enough(term, leader, node))?;
+            Some((leader, self.quorum(term, leader, &node.members)))
+        };
+        let leaders: Vec<_> = leaders.into_iter().filter_map(if_too_few).collect();
+        (!leaders.is_empty()).then_some(SecondLeader::TooFewVotes(leaders))
     }
 }
 

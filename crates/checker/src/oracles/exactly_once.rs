@@ -12,10 +12,11 @@
 //! Cost: one lookup per applied entry, and one tree lookup for each index where a command was done. All commands above the
 //! floor are remembered, and the last 8,192 below it.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Check, Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Effect, Hash64, Note, Record};
-use crate::violation::Property;
-use sim_core::{Interest, ProcessId, RecordKind, Stamp};
+use crate::violation::{Facts, Property};
+use sim_core::{Interest, RecordKind, Stamp};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The oracle for [`Property::ExactlyOnce`].
@@ -34,7 +35,7 @@ impl ExactlyOnce {
 
     const DONE_MAX: usize = 8_192;
 
-    fn finish(&mut self, process: ProcessId, index: u64, command: Hash64) -> Result<(), String> {
+    fn finish(&mut self, index: u64, command: Hash64) -> Check {
         let first = *self.done.entry(command).or_insert_with(|| {
             self.order.push_back((index, command));
             index
@@ -42,7 +43,7 @@ impl ExactlyOnce {
         if first == index {
             return Ok(());
         }
-        Err(format!("{process} did command {command} at {index}, which had its effect at {first} already"))
+        Err(Facts::ExecutedTwice { command, index, first }.into())
     }
 
     /// Forgets the commands up to `floor`, except the last ones.
@@ -57,26 +58,9 @@ impl ExactlyOnce {
     }
 }
 
-const fn name(effect: Effect) -> &'static str {
-    match effect {
-        Effect::Carried => "carried along",
-        Effect::Done => "done",
-        Effect::Repeated => "answered again",
-        Effect::Ignored => "ignored",
-    }
-}
-
-fn did(effect: Effect, command: Hash64) -> String {
-    match effect {
-        Effect::Carried => format!("carried {command} along"),
-        Effect::Done => format!("did command {command}"),
-        Effect::Repeated => format!("answered command {command} again"),
-        Effect::Ignored => format!("ignored command {command}"),
-    }
-}
-
 impl Oracle for ExactlyOnce {
     const PROPERTY: Property = Property::ExactlyOnce;
+    const NEEDS: Needs = Needs::all(&[EventKind::Apply]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeApply];
 
@@ -93,14 +77,14 @@ impl Oracle for ExactlyOnce {
             return;
         }
         let verdict = match first {
-            Some(first) if first.effect != *effect => Err(format!(
-                "{process} {} at {index}, where it was {} before",
-                did(*effect, *command),
-                name(first.effect)
-            )),
-            None if *effect == Effect::Done && *index >= seen.canon.base() => {
-                self.finish(*process, *index, *command)
+            Some(first) if first.effect != *effect => Err(Facts::EffectsDiffer {
+                command: *command,
+                index: *index,
+                effect: *effect,
+                first: first.effect,
             }
+            .into()),
+            None if *effect == Effect::Done && *index >= seen.canon.base() => self.finish(*index, *command),
             Some(_) | None => Ok(()),
         };
         violations.record_check(Self::PROPERTY, stamp, *process, verdict);
@@ -113,7 +97,6 @@ mod tests {
     use crate::oracles::testing::{Run, compacted, run};
     use crate::record::{Effect, Hash64};
     use crate::violation::Property::ExactlyOnce;
-    use sim_core::ProcessId;
 
     /// 0 and 1 know that a, b and a second a are committed.
     fn retried() -> Run {
@@ -155,12 +138,12 @@ mod tests {
         let mut oracle = Oracle::default();
         let count = 3 * Oracle::DONE_MAX as u64;
         for index in 1..=count {
-            assert_eq!(oracle.finish(ProcessId(0), index, Hash64(index)), Ok(()));
+            assert_eq!(oracle.finish(index, Hash64(index)), Ok(()));
             oracle.forget(index);
         }
         assert_eq!((oracle.done.len(), oracle.order.len()), (Oracle::DONE_MAX, Oracle::DONE_MAX));
         let old = Hash64(count - 1_000);
-        assert!(oracle.finish(ProcessId(0), count + 1, old).is_err());
+        assert!(oracle.finish(count + 1, old).is_err());
     }
 
     #[test]

@@ -13,7 +13,7 @@
 use super::Violations;
 use crate::cluster_state::ClusterState;
 use crate::record::MessageFacts;
-use crate::violation::Property;
+use crate::violation::{Data, Facts, Limit, Property};
 use sim_core::{MessageId, ProcessId, Span, Stamp, VirtualTime};
 use std::collections::VecDeque;
 
@@ -139,20 +139,20 @@ impl FlowControl {
                 if is_repeat {
                     stream.forget_in_flight();
                 }
-                let excess =
-                    stream.excess(limits).map(|excess| format!("{from} sent more entries to {to} {excess}"));
-                violations.record_check(Property::InFlightLimit, stamp, from, excess.map_or(Ok(()), Err));
+                let excess = |(limit, max)| Err(Facts::TooMuchInFlight { to, limit, max }.into());
+                let check = stream.excess(limits).map_or(Ok(()), excess);
+                violations.record_check(Property::InFlightLimit, stamp, from, check);
                 let bytes = u64::from(size).saturating_sub(FRAMING.0 + FRAMING.1 * u64::from(entries));
                 stream.entries_end = prev_index.saturating_add(entries.into());
                 stream.in_flight.push_back((stream.entries_end, bytes));
                 stream.bytes += bytes;
-                (is_repeat, "entries")
+                (is_repeat, Data::Entries)
             }
             MessageFacts::InstallSnapshot { index, offset, bytes, .. } => {
                 let is_repeat = index == stream.chunk_end.0 && offset < stream.chunk_end.1;
                 (stream.chunk_end, stream.entries_end) = ((index, offset.saturating_add(bytes.into())), 0);
                 stream.forget_in_flight();
-                (is_repeat, "a snapshot chunk")
+                (is_repeat, Data::Chunk)
             }
             _ => return,
         };
@@ -161,8 +161,10 @@ impl FlowControl {
         violations.count_check(Property::ResendLimit);
         if stream.repeats > stream.reasons + FREE_REPEATS {
             let count = stream.repeats - stream.reasons;
-            violations.report(Property::ResendLimit, stamp, from, || {
-                format!("{from} sent {data} to {to} again, {count} times without a rejection or a timeout")
+            violations.add(Property::ResendLimit, stamp, from, || Facts::ResentWithoutReason {
+                to,
+                data,
+                count,
             });
         }
     }
@@ -180,17 +182,17 @@ impl Stream {
         self.bytes = 0;
     }
 
-    /// Drops what is acknowledged. Returns the limit that the rest has reached, in words.
+    /// Drops what is acknowledged. Returns the limit that the rest has reached, and its value.
     #[inline]
-    fn excess(&mut self, limits: SendLimits) -> Option<String> {
+    fn excess(&mut self, limits: SendLimits) -> Option<(Limit, u64)> {
         while let Some((_, bytes)) = self.in_flight.front().filter(|(last, _)| *last <= self.acknowledged) {
             self.bytes -= bytes;
             self.in_flight.pop_front();
         }
         if self.in_flight.len() as u64 >= limits.messages {
-            Some(format!("although `in_flight_messages` ({}) was reached", limits.messages))
+            Some((Limit::Messages, limits.messages))
         } else if self.bytes >= limits.bytes {
-            Some(format!("although `in_flight_bytes` ({}) was reached", limits.bytes))
+            Some((Limit::Bytes, limits.bytes))
         } else {
             None
         }

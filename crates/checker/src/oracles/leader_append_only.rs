@@ -10,9 +10,10 @@
 //!
 //! Cost: two comparisons per `Truncate` and `Append`.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Note, Record};
-use crate::violation::Property;
+use crate::violation::{Facts, LogChange, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::LeaderAppendOnly`].
@@ -27,6 +28,7 @@ impl LeaderAppendOnly {
 
 impl Oracle for LeaderAppendOnly {
     const PROPERTY: Property = Property::LeaderAppendOnly;
+    const NEEDS: Needs = Needs::all(&[EventKind::Role, EventKind::Append]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeOverwrite, Moment::BeforeTruncate, Moment::BeforeSnapshot];
 
@@ -35,18 +37,21 @@ impl Oracle for LeaderAppendOnly {
         let Record::Noted { process, note } = record else { return };
         let Some(node) = seen.mirror.node(*process) else { return };
         let last = node.log.last_index();
-        let (verb, index) = match note {
-            Note::Truncate { from } => ("removed", *from),
-            Note::Append { index, .. } => ("overwrote", *index),
-            Note::Installed(_) => ("replaced", last),
+        let (change, index) = match note {
+            Note::Truncate { from } => (LogChange::Truncate, *from),
+            Note::Append { index, .. } => (LogChange::Overwrite, *index),
+            Note::Installed(_) => (LogChange::Install, last),
             _ => return,
         };
         violations.count_check(Self::PROPERTY);
         // Index 0 is before the first entry: truncating from there removes everything.
         let index = index.max(1);
         if index <= last && node.leads() {
-            violations.report(Self::PROPERTY, stamp, *process, || {
-                format!("{process}, leader of term {}, {verb} its own log at {index} of {last}", node.term)
+            violations.add(Self::PROPERTY, stamp, *process, || Facts::LeaderDroppedEntries {
+                term: node.term,
+                change,
+                index,
+                last,
             });
         }
     }

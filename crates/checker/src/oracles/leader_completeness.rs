@@ -10,9 +10,10 @@
 //!
 //! Cost: one hash comparison per election.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Note, Record, Role};
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::LeaderCompleteness`].
@@ -27,6 +28,7 @@ impl LeaderCompleteness {
 
 impl Oracle for LeaderCompleteness {
     const PROPERTY: Property = Property::LeaderCompleteness;
+    const NEEDS: Needs = Needs::all(&[EventKind::Role, EventKind::Append, EventKind::Commit]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeRole];
 
@@ -36,12 +38,10 @@ impl Oracle for LeaderCompleteness {
         violations.count_check(Self::PROPERTY);
         let due = seen.canon.last_index_committed_below(*term);
         if !seen.canon.agrees(&node.log, due) {
-            violations.report(Self::PROPERTY, stamp, *process, || {
+            violations.add(Self::PROPERTY, stamp, *process, || {
                 let lacks = seen.canon.first_difference(&node.log, due).unwrap_or(due);
                 let committed_in = seen.canon.committed_in(lacks).unwrap_or(0);
-                format!(
-                    "{process} leads term {term} without the entry at {lacks}, which was committed in term {committed_in}"
-                )
+                Facts::LeaderLacksEntry { term: *term, index: lacks, committed_in }
             });
         }
     }

@@ -17,7 +17,7 @@
 use super::Violations;
 use crate::linear::{self, BUDGET_DEFAULT, History, Model, Verdict, check_with_certificate};
 use crate::record::{Action, Bytes, Effect, Hash64, Note, Outcome, ReadKind, Record};
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use core::hash::{Hash, Hasher};
 use sim_core::Stamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -131,29 +131,22 @@ impl Linearizability {
 
     /// Checks everything that clients saw, unless the property is disabled: a search may take long.
     pub fn conclude(&mut self, stamp: Stamp, violations: &mut Violations) {
-        if let Some(what) = self.invalid_history.take() {
-            violations.report(Property::Linearizability, stamp, None, || what);
+        if let Some(error) = self.invalid_history.take() {
+            violations.add(Property::Linearizability, stamp, None, || Facts::InvalidHistory { error });
         }
         if self.history.operations().is_empty() || violations.is_closed(Property::Linearizability) {
             return;
         }
         let checked = check_with_certificate(&self.history, &Model::kv(), &self.positions, BUDGET_DEFAULT);
-        let refused = checked.refused.map(|refused| {
-            format!("in the order of application, {}", refused.render(&self.history, &self.positions))
-        });
-        match checked.verdict {
-            Verdict::Linearizable => {}
+        let applied = checked.refused.map(|refused| refused.render(&self.history, &self.positions));
+        let facts = match checked.verdict {
+            Verdict::Linearizable => return,
             Verdict::Violation(explanation) => {
-                violations.report_with_cause(Property::Linearizability, stamp, None, || {
-                    (explanation.render(&self.history), refused)
-                });
+                Facts::NotLinearizable { operations: explanation.render(&self.history), applied }
             }
-            Verdict::Undecided { steps, .. } => {
-                violations.report_with_cause(Property::Linearizability, stamp, None, || {
-                    (format!("undecided after {steps} steps: neither a pass nor a violation"), refused)
-                });
-            }
-        }
+            Verdict::Undecided { steps, .. } => Facts::Undecided { steps, applied },
+        };
+        violations.add(Property::Linearizability, stamp, None, || facts);
     }
 }
 

@@ -17,10 +17,11 @@
 //! entries. Entries below the floor are ignored.
 
 use super::log_window::LogWindow;
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Check, Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, LogCell, NodeState};
+use crate::external::EventKind;
 use crate::record::{Hash64, Note, Record, Role};
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -61,8 +62,8 @@ impl LogMatching {
             }
             Some(_) => match self.others.entry((index, term)) {
                 std::collections::btree_map::Entry::Occupied(known) => Some(*known.get()),
-                std::collections::btree_map::Entry::Vacant(place) => {
-                    place.insert(seen);
+                std::collections::btree_map::Entry::Vacant(entry) => {
+                    entry.insert(seen);
                     None
                 }
             },
@@ -70,29 +71,22 @@ impl LogMatching {
     }
 
     #[inline]
-    fn append(&mut self, process: ProcessId, node: &NodeState, index: u64) -> Result<(), String> {
+    fn append(&mut self, process: ProcessId, node: &NodeState, index: u64) -> Check {
         let Some(cell) = node.log.get(index).filter(|_| index == node.log.last_index()) else {
             let (base, last) = (node.log.base(), node.log.last_index());
             if (1..=base).contains(&index) {
-                return Err(format!("{process} appended at {index}, which a snapshot up to {base} covers"));
+                return Err(Facts::AppendBelowSnapshot { index, base }.into());
             }
-            return Err(format!(
-                "{process} appended at {index}, leaving a gap behind {last}, the end of its log"
-            ));
+            return Err(Facts::GapInLog { index, last }.into());
         };
         let LogCell { term, prefix, .. } = *cell;
         let known = self.first_seen(index, term, FirstSeen { prefix, node: process });
         let below = node.log.term_at(index - 1).unwrap_or(0);
         if term < below {
-            return Err(format!(
-                "{process} appended an entry of term {term} behind one of term {below}, at {index}"
-            ));
+            return Err(Facts::EntryTermDecreased { index, term, previous_term: below }.into());
         }
         if term > node.term {
-            return Err(format!(
-                "{process} appended an entry of term {term} at {index}, but is in term {}",
-                node.term
-            ));
+            return Err(Facts::EntryFromFutureTerm { index, term, node_term: node.term }.into());
         }
         match known {
             Some(known) if known.prefix != prefix => Err(differs(process, index, term, known)),
@@ -100,9 +94,7 @@ impl LogMatching {
                 && node.leader_of != Some(term)
                 && self.led_terms.contains(&term) =>
             {
-                Err(format!(
-                    "{process} made an entry of term {term} at {index} that no leader of that term had made"
-                ))
+                Err(Facts::EntryWithoutLeader { index, term }.into())
             }
             Some(_) | None => Ok(()),
         }
@@ -124,13 +116,7 @@ impl LogMatching {
     }
 
     /// Checks the last entry of a log that was found on a disk or came with a snapshot.
-    fn check_last_entry(
-        &mut self,
-        process: ProcessId,
-        index: u64,
-        term: u64,
-        prefix: Hash64,
-    ) -> Result<(), String> {
+    fn check_last_entry(&mut self, process: ProcessId, index: u64, term: u64, prefix: Hash64) -> Check {
         match self.first_seen(index, term, FirstSeen { prefix, node: process }) {
             Some(known) if known.prefix != prefix => Err(differs(process, index, term, known)),
             Some(_) | None => Ok(()),
@@ -149,21 +135,18 @@ impl LogMatching {
     }
 }
 
-fn differs(process: ProcessId, index: u64, term: u64, known: FirstSeen) -> String {
-    if known.node == process {
-        format!(
-            "{process} has an entry of term {term} at {index}, but another log up to it than it had before"
-        )
+#[cold]
+fn differs(process: ProcessId, index: u64, term: u64, known: FirstSeen) -> Box<Facts> {
+    Box::new(if known.node == process {
+        Facts::LogChanged { index, term }
     } else {
-        format!(
-            "{process} and {} have an entry of term {term} at {index}, but different logs up to it",
-            known.node
-        )
-    }
+        Facts::LogsDiffer { index, term, other: known.node }
+    })
 }
 
 impl Oracle for LogMatching {
     const PROPERTY: Property = Property::LogMatching;
+    const NEEDS: Needs = Needs::all(&[EventKind::Append]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::AfterRole, Moment::AfterSnapshot, Moment::AfterRecovery];
 

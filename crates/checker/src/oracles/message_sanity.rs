@@ -23,11 +23,12 @@
 //!
 //! Cost: three loads and comparisons per message; 16 bytes for each of the last 64 candidacies since a node started.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::NodeState;
+use crate::external::EventKind;
 use crate::record::{MESSAGE_KINDS, MessageFacts, Note, Record, Reply, Role};
-use crate::violation::Property;
-use sim_core::{Interest, MessageId, ProcessId, RecordKind, Stamp};
+use crate::violation::{Facts, Property};
+use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::MessageSanity`].
 #[derive(Clone, Debug, Hash)]
@@ -170,6 +171,13 @@ impl MessageSanity {
 
 impl Oracle for MessageSanity {
     const PROPERTY: Property = Property::MessageSanity;
+    const NEEDS: Needs = Needs::all(&[
+        EventKind::Role,
+        EventKind::Term,
+        EventKind::Append,
+        EventKind::Commit,
+        EventKind::Send,
+    ]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Sent, RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::Sent, Moment::BeforeRole];
 
@@ -186,8 +194,7 @@ impl Oracle for MessageSanity {
                 if !is_sane {
                     let length = self.claimable_length(id.from, node, facts.term());
                     let led = self.led(id.from, node, facts.term());
-                    violations
-                        .report(Self::PROPERTY, stamp, id.from, || describe(node, id, facts, length, led));
+                    violations.add(Self::PROPERTY, stamp, id.from, || flaw(node, id.to, facts, length, led));
                 }
             }
             Record::Noted { process, note: Note::Role { role: Role::Candidate, term } } => {
@@ -226,60 +233,40 @@ const fn binds(facts: &MessageFacts) -> bool {
     }
 }
 
-/// Describes what is wrong with a message.
+/// Returns what is wrong with a message.
 #[cold]
-fn describe(node: &NodeState, id: &MessageId, facts: &MessageFacts, length: u64, led: bool) -> String {
-    let (from, to) = (id.from, id.to);
-    let durable = &node.durable;
+fn flaw(node: &NodeState, to: ProcessId, facts: &MessageFacts, length: u64, led: bool) -> Facts {
+    let (durable, commit) = (&node.durable, node.commit);
     if facts.term() > durable.term && binds(facts) {
-        return format!(
-            "{from} told {to} of term {}, but its disk knows only term {}",
-            facts.term(),
-            durable.term
-        );
+        return Facts::TermNotDurable { to, term: facts.term(), durable_term: durable.term };
     }
-    let kind = MESSAGE_KINDS[usize::from(facts.kind())];
     match *facts {
         MessageFacts::AppendEntries { term, commit: index, .. }
         | MessageFacts::InstallSnapshot { term, index, .. }
             if node.leader_of == Some(term) && node.leads() =>
         {
-            format!("{from} told {to} that {index} is committed, but knows it only up to {}", node.commit)
+            Facts::AnnouncedUncommitted { to, index, commit }
         }
         MessageFacts::ReadIndexResponse { index: Some(index), .. } if led => {
-            format!("{from} told {to} that {index} is committed, but knows it only up to {}", node.commit)
+            Facts::AnnouncedUncommitted { to, index, commit }
         }
         MessageFacts::AppendEntries { term, .. }
         | MessageFacts::InstallSnapshot { term, .. }
         | MessageFacts::ReadIndexResponse { term, .. }
         | MessageFacts::TimeoutNow { term } => {
-            format!("{from} sent {kind} of term {term} to {to}, but does not lead that term")
+            Facts::SenderNotLeader { to, message: MESSAGE_KINDS[usize::from(facts.kind())].to_string(), term }
         }
         MessageFacts::AppendEntriesAccepted { match_index: index, .. }
         | MessageFacts::InstallSnapshotResponse { index, .. } => {
-            format!(
-                "{from} vouched to {to} for its log up to {index}, but its disk ends at {}",
-                durable.log.last_index()
-            )
+            Facts::AckNotDurable { to, index, durable: durable.log.last_index() }
         }
         MessageFacts::ClientReply { reply: Reply::Done(index), .. } => {
-            format!("{from} answered {to} as of {index}, but has applied only up to {}", node.applied)
+            Facts::AnswerBeforeApply { to, index, applied: node.applied }
         }
         MessageFacts::RequestVote { last_index, .. } => {
-            format!(
-                "{from} claimed to {to} a log up to {last_index}, but had one up to {length} when it stood"
-            )
+            Facts::ClaimedLongerLog { to, index: last_index, last: length }
         }
-        MessageFacts::RequestVoteResponse { .. }
-        | MessageFacts::AppendEntriesRefused { .. }
-        | MessageFacts::PreVote { .. }
-        | MessageFacts::PreVoteResponse { .. }
-        | MessageFacts::ReadIndex { .. }
-        | MessageFacts::Forward { .. }
-        | MessageFacts::ClientRequest { .. }
-        | MessageFacts::ClientReply { .. } => {
-            unreachable!("a message without a promise can only be wrong in its term")
-        }
+        _ => unreachable!("a message without a promise can only be wrong in its term"),
     }
 }
 
@@ -300,7 +287,7 @@ mod tests {
         let run = leader_of_term_2().term(2, 5).persist_hard(2);
         run.clone().durable(2).send(2, 0, refused).holds();
         let violation = run.send(2, 0, refused).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "2 told 0 of term 5, but its disk knows only term 0");
+        assert_eq!(violation.what, "2 sent term 5 to 0 before it was durable (its disk held term 0)");
     }
 
     #[test]
@@ -308,7 +295,7 @@ mod tests {
         let run = leader_of_term_2().lead(0, "b").receive(0, 1, 2).send(1, 0, accepted(2, 1)).holds();
         run.clone().durable(1).send(1, 0, accepted(2, 2)).holds();
         let violation = run.send(1, 0, accepted(2, 2)).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "1 vouched to 0 for its log up to 2, but its disk ends at 1");
+        assert_eq!(violation.what, "1 acknowledged entries up to 2 to leader 0, but its disk ends at 1");
     }
 
     #[test]
@@ -317,13 +304,13 @@ mod tests {
         run.clone().durable(1).send(1, 0, accepted(2, 2)).holds();
         run.clone().send(1, 0, accepted(2, 1)).holds();
         let violation = run.send(1, 0, accepted(2, 2)).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "1 vouched to 0 for its log up to 2, but its disk ends at 1");
+        assert_eq!(violation.what, "1 acknowledged entries up to 2 to leader 0, but its disk ends at 1");
         // Neither does its term.
         let run = leader_of_term_2().term(2, 5).persist_hard(2).crash(2).boot_mending(2, 1);
         let refused = MessageFacts::RequestVoteResponse { term: 5, granted: false };
         run.clone().durable(2).send(2, 0, refused).holds();
         let violation = run.send(2, 0, refused).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "2 told 0 of term 5, but its disk knows only term 0");
+        assert_eq!(violation.what, "2 sent term 5 to 0 before it was durable (its disk held term 0)");
     }
 
     #[test]
@@ -349,7 +336,10 @@ mod tests {
         let run = leader_of_term_2().candidate(1, 3);
         run.clone().send(1, 2, request_vote(3, 1, 2)).holds();
         let violation = run.send(1, 2, request_vote(3, 2, 2)).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "1 claimed to 2 a log up to 2, but had one up to 1 when it stood");
+        assert_eq!(
+            violation.what,
+            "1 claimed to 2 a log up to 2, but had one up to 1 when it started the election"
+        );
     }
 
     #[test]
@@ -436,7 +426,7 @@ mod tests {
         let run = run.install(2, facts).send(2, 0, under_way);
         run.clone().durable(2).send(2, 0, done).holds();
         let violation = run.send(2, 0, done).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "2 vouched to 0 for its log up to 1, but its disk ends at 0");
+        assert_eq!(violation.what, "2 acknowledged entries up to 1 to leader 0, but its disk ends at 0");
     }
 
     #[test]

@@ -45,6 +45,7 @@ mod log_matching;
 mod log_window;
 mod message_sanity;
 mod monotonic_durable_term;
+mod needs;
 mod no_panic;
 mod no_truncation_below_commit;
 #[cfg(test)]
@@ -64,6 +65,7 @@ pub use committed_log::{Applied, Committed, CommittedLog};
 pub use flow_control::SendLimits;
 pub use judge::Judge;
 pub use linearizability::Linearizability;
+pub use needs::{Lack, Needs, Reports};
 pub use violations::Violations;
 
 #[doc(hidden)]
@@ -75,13 +77,14 @@ use crate::cluster_state::ClusterState;
 use crate::record::Record;
 use crate::violation::Property;
 use sim_core::{Interest, Stamp};
+use violations::Check;
 
 /// The table of properties: name in Rust, name in files, the oracle's module if it has one, and the rule.
 ///
 /// To add an oracle, write its file in this directory (start from `commit_monotonic.rs`), declare the module above, and add a row
 /// here. The property, its place in [`Judge`], its calls, its counter and its place in reports follow from the row. If the file
-/// lacks something, the compiler says what. Its slow version in `reference` and its illegal moves in `random_history` are what
-/// the tests ask for next.
+/// lacks something, the compiler says what. Its rules go into `violation/facts.rs`. Its slow version in `reference` and its
+/// illegal moves in `random_history` are what the tests ask for next.
 ///
 /// The order of the rows is that of the properties in reports and in saved results: add new rows at the end.
 macro_rules! properties {
@@ -171,6 +174,8 @@ pub struct Seen<'a> {
 pub trait Oracle {
     /// The property.
     const PROPERTY: Property;
+    /// What a node must report for the property to be checked, whether it is simulated or wrote an event file.
+    const NEEDS: Needs = Needs::all(&[]);
     /// The kinds of record that can break the property, or that the oracle must remember.
     const INTEREST: Interest;
     /// When [`Judge`] calls the oracle. Oracles outside this crate, which no judge calls, leave it empty.

@@ -8,9 +8,10 @@
 //!
 //! Cost: one comparison per durable write.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Note, Record};
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::MonotonicDurableTerm`].
@@ -28,6 +29,7 @@ impl MonotonicDurableTerm {
 
 impl Oracle for MonotonicDurableTerm {
     const PROPERTY: Property = Property::MonotonicDurableTerm;
+    const NEEDS: Needs = Needs::all(&[EventKind::Term, EventKind::Vote]);
     const INTEREST: Interest = Interest::of(&[RecordKind::WriteDurable, RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::AfterWrite, Moment::AfterRecovery];
 
@@ -46,13 +48,15 @@ impl Oracle for MonotonicDurableTerm {
             return;
         }
         if now.0 < before.0 {
-            violations.report(Self::PROPERTY, stamp, *process, || {
-                format!("the term on {process}'s disk went back from {} to {}", before.0, now.0)
+            violations.add(Self::PROPERTY, stamp, *process, || Facts::DurableTermDecreased {
+                before: before.0,
+                after: now.0,
             });
         } else if let (true, Some(vote)) = (now.0 == before.0, before.1) {
-            violations.report(Self::PROPERTY, stamp, *process, || {
-                let now = now.1.map_or_else(|| "none".to_string(), |vote| vote.to_string());
-                format!("the vote on {process}'s disk for term {} changed from {vote} to {now}", before.0)
+            violations.add(Self::PROPERTY, stamp, *process, || Facts::DurableVoteChanged {
+                term: now.0,
+                before: vote,
+                after: now.1,
             });
         }
     }

@@ -9,9 +9,10 @@
 //!
 //! Cost: nothing until a process starts or panics.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::Record;
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::NoPanic`].
@@ -26,14 +27,16 @@ impl NoPanic {
 
 impl Oracle for NoPanic {
     const PROPERTY: Property = Property::NoPanic;
+    const NEEDS: Needs = Needs::all(&[EventKind::Panic]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Booted, RecordKind::Panicked]);
     const MOMENTS: &[Moment] = &[Moment::Panicked, Moment::Booted];
 
     fn observe(&mut self, stamp: Stamp, record: &Record, _: Seen<'_>, violations: &mut Violations) {
         violations.count_check(Self::PROPERTY);
         if let Record::Panicked { process, report, .. } = record {
-            violations.report(Self::PROPERTY, stamp, *process, || {
-                format!("{process} panicked: {} ({})", report.message, report.place)
+            violations.add(Self::PROPERTY, stamp, *process, || Facts::Panicked {
+                message: report.message.clone(),
+                location: report.place.clone(),
             });
         }
     }

@@ -12,9 +12,10 @@
 //!
 //! Cost: one comparison per `Truncate` and `Append`.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Note, Record};
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::NoTruncationBelowCommit`].
@@ -29,6 +30,7 @@ impl NoTruncationBelowCommit {
 
 impl Oracle for NoTruncationBelowCommit {
     const PROPERTY: Property = Property::NoTruncationBelowCommit;
+    const NEEDS: Needs = Needs::all(&[EventKind::Append, EventKind::Commit]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeOverwrite, Moment::BeforeTruncate, Moment::BeforeSnapshot];
 
@@ -44,17 +46,16 @@ impl Oracle for NoTruncationBelowCommit {
                 let index = (*index).max(1);
                 // If the log ends before the commit index, there is nothing to remove. Commit legality reports that.
                 if index <= commit && index <= node.log.last_index() {
-                    violations.report(Self::PROPERTY, stamp, *process, || {
-                        format!("{process} removed its log from {index} on, though it knew {commit} to be committed")
-                    });
+                    violations
+                        .add(Self::PROPERTY, stamp, *process, || Facts::RemovedCommitted { index, commit });
                 }
             }
             Note::Installed(facts) => {
                 violations.count_check(Self::PROPERTY);
                 if facts.index < commit {
-                    violations.report(Self::PROPERTY, stamp, *process, || {
-                        let index = facts.index;
-                        format!("{process} installed a snapshot up to {index}, though it knew {commit} to be committed")
+                    violations.add(Self::PROPERTY, stamp, *process, || Facts::SnapshotBelowCommit {
+                        index: facts.index,
+                        commit,
                     });
                 }
             }

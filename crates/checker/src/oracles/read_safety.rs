@@ -13,9 +13,10 @@
 //!
 //! Cost: 16 bytes for each of the last 1,024 pending reads of a node.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Note, ReadKind, Record};
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::VecDeque;
 
@@ -36,8 +37,8 @@ impl ReadSafety {
     /// Removes a read. Returns the length of the committed log when it was requested.
     fn take(&mut self, process: ProcessId, read: u64) -> Option<u64> {
         let asked = self.asked.get_mut(process.index())?;
-        let place = asked.iter().position(|(name, _)| *name == read)?;
-        asked.remove(place).map(|(_, due)| due)
+        let index = asked.iter().position(|(name, _)| *name == read)?;
+        asked.remove(index).map(|(_, due)| due)
     }
 
     #[cfg(test)]
@@ -48,6 +49,8 @@ impl ReadSafety {
 
 impl Oracle for ReadSafety {
     const PROPERTY: Property = Property::ReadSafety;
+    const NEEDS: Needs =
+        Needs::all(&[EventKind::Append, EventKind::Commit, EventKind::ReadAsked, EventKind::ReadReady]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted, RecordKind::Booted]);
     const MOMENTS: &[Moment] = &[Moment::Read, Moment::Booted];
     const RUNS_LAST: bool = true;
@@ -74,10 +77,10 @@ impl Oracle for ReadSafety {
                 let Some(due) = self.take(*process, *read) else { return };
                 violations.count_check(Self::PROPERTY);
                 if *index < due {
-                    violations.report(Self::PROPERTY, stamp, *process, || {
-                        format!(
-                            "{process} serves read {read} from {index}, though {due} was committed when it was asked"
-                        )
+                    violations.add(Self::PROPERTY, stamp, *process, || Facts::StaleRead {
+                        read: *read,
+                        index: *index,
+                        committed: due,
                     });
                 }
             }

@@ -13,9 +13,10 @@
 //!
 //! Cost: a few comparisons per snapshot.
 
-use super::{Applied, Moment, Oracle, Seen, Violations};
+use super::{Applied, Check, Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Note, Record, SnapshotFacts};
-use crate::violation::Property;
+use crate::violation::{Facts, Property, SnapshotSource};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::SnapshotConsistency`].
@@ -28,30 +29,32 @@ impl SnapshotConsistency {
     }
 }
 
-fn check(facts: &SnapshotFacts, Seen { canon: committed, .. }: Seen<'_>) -> Result<(), String> {
+fn check(source: SnapshotSource, facts: &SnapshotFacts, Seen { canon: committed, .. }: Seen<'_>) -> Check {
     let SnapshotFacts { index, term, log, state, ref members } = *facts;
     if index > committed.last_index() {
-        return Err(format!("though only {} is committed", committed.last_index()));
+        return Err(Facts::SnapshotUncommitted { source, index, committed: committed.last_index() }.into());
     }
     if let Some(other) = committed.term_at(index).filter(|other| *other != term) {
-        return Err(format!("of term {term}, where an entry of term {other} is committed"));
+        return Err(Facts::SnapshotTerm { source, index, term, committed_term: other }.into());
     }
     if committed.prefix_at(index).is_some_and(|other| other != log) {
-        return Err("of another log than was committed up to there".to_string());
+        return Err(Facts::SnapshotLog { source, index }.into());
     }
     if let Some(Applied { state: other, by, .. }) =
         committed.applied(index).filter(|other| other.state != state)
     {
-        return Err(format!("with the state {state}, but that of {by} was {other} there"));
+        return Err(Facts::SnapshotState { source, index, state, other: *by, other_state: *other }.into());
     }
     if committed.members_at(index).is_some_and(|other| other != members) {
-        return Err("with another configuration than is in force there".to_string());
+        return Err(Facts::SnapshotConfig { source, index }.into());
     }
     Ok(())
 }
 
 impl Oracle for SnapshotConsistency {
     const PROPERTY: Property = Property::SnapshotConsistency;
+    const NEEDS: Needs = Needs::all(&[EventKind::Append, EventKind::Commit])
+        .and_one_of(&[EventKind::Snapshot, EventKind::Install]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeSnapshot];
 
@@ -60,18 +63,12 @@ impl Oracle for SnapshotConsistency {
         if seen.mirror.node(*process).is_none() {
             return;
         }
-        let (verb, facts) = match note {
-            Note::Snapshot(facts) => ("took", facts),
-            Note::Installed(facts) => ("installed", facts),
+        let (source, facts) = match note {
+            Note::Snapshot(facts) => (SnapshotSource::Taken, facts),
+            Note::Installed(facts) => (SnapshotSource::Installed, facts),
             _ => return,
         };
-        violations.count_check(Self::PROPERTY);
-        if let Err(what) = check(facts, seen) {
-            let index = facts.index;
-            violations.report(Self::PROPERTY, stamp, *process, || {
-                format!("{process} {verb} a snapshot up to {index} {what}")
-            });
-        }
+        violations.record_check(Self::PROPERTY, stamp, *process, check(source, facts, seen));
     }
 }
 

@@ -12,9 +12,10 @@
 //!
 //! Cost: a few loads and comparisons per applied entry. The committed log holds the states, and forgets those below the floor.
 
-use super::{Applied, Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::external::EventKind;
 use crate::record::{Note, Record};
-use crate::violation::Property;
+use crate::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::StateMachineSafety`].
@@ -29,6 +30,7 @@ impl StateMachineSafety {
 
 impl Oracle for StateMachineSafety {
     const PROPERTY: Property = Property::StateMachineSafety;
+    const NEEDS: Needs = Needs::all(&[EventKind::Apply]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted]);
     const MOMENTS: &[Moment] = &[Moment::BeforeApply];
 
@@ -40,33 +42,21 @@ impl Oracle for StateMachineSafety {
         let Some(node) = seen.mirror.node(*process) else { return };
         let (index, due) = (*index, node.applied.saturating_add(1));
         violations.count_check(Self::PROPERTY);
-        let mut report = |what: &dyn Fn() -> String| violations.report(Self::PROPERTY, stamp, *process, what);
-        if index != due {
-            report(&|| format!("{process} applied {index}, where {due} was next"));
-            return;
-        }
-        if index > node.commit {
-            report(&|| format!("{process} applied {index}, but knows only {} to be committed", node.commit));
-            return;
-        }
-        if let Some(entry) =
+        let facts = if index != due {
+            Facts::AppliedOutOfOrder { index, next: due }
+        } else if index > node.commit {
+            Facts::AppliedUncommitted { index, commit: node.commit }
+        } else if let Some(entry) =
             seen.canon.get(index).filter(|entry| (entry.term, entry.command) != (*term, *command))
         {
-            report(&|| {
-                format!(
-                    "{process} applied {command} of term {term} at {index}, where {} of term {} is committed",
-                    entry.command, entry.term
-                )
-            });
+            let (committed_term, committed) = (entry.term, entry.command);
+            Facts::AppliedOtherCommand { index, term: *term, command: *command, committed_term, committed }
+        } else if let Some(first) = seen.canon.applied(index).filter(|first| first.state != *state) {
+            Facts::StatesDiffer { index, state: *state, other: first.by, other_state: first.state }
+        } else {
             return;
-        }
-        if let Some(Applied { state: first, by, .. }) =
-            seen.canon.applied(index).filter(|first| first.state != *state)
-        {
-            report(&|| {
-                format!("after {index} the state of {process} is {state}, but that of {by} was {first}")
-            });
-        }
+        };
+        violations.add(Self::PROPERTY, stamp, *process, || facts);
     }
 }
 

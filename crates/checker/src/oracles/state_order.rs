@@ -15,10 +15,11 @@
 //!
 //! Cost: four comparisons per snapshot, compaction or recovery; one per durable write.
 
-use super::{Moment, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{DiskState, NodeState};
+use crate::external::EventKind;
 use crate::record::{Note, Record};
-use crate::violation::Property;
+use crate::violation::{Facts, Mark, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::StateOrder`].
@@ -32,15 +33,15 @@ impl StateOrder {
 }
 
 /// Returns the first two indexes that are in the wrong order.
-fn disorder(node: &NodeState) -> Option<[(&'static str, u64); 2]> {
+fn disorder(node: &NodeState) -> Option<[(Mark, u64); 2]> {
     let order = [
-        ("compacted", node.log.base()),
-        ("snapshot", node.snapshot.as_ref().map_or(0, |facts| facts.index)),
-        ("applied", node.applied),
-        ("committed", node.commit),
-        ("last", node.log.last_index()),
+        (Mark::Compacted, node.log.base()),
+        (Mark::Snapshot, node.snapshot.as_ref().map_or(0, |facts| facts.index)),
+        (Mark::Applied, node.applied),
+        (Mark::Committed, node.commit),
+        (Mark::Last, node.log.last_index()),
     ];
-    order.windows(2).find(|pair| pair[0].1 > pair[1].1).map(|pair| [pair[0], pair[1]])
+    order.windows(2).find(|pair| pair[0].1 > pair[1].1).map(|pair| [pair[0].clone(), pair[1].clone()])
 }
 
 fn covered(durable: &DiskState) -> u64 {
@@ -49,6 +50,9 @@ fn covered(durable: &DiskState) -> u64 {
 
 impl Oracle for StateOrder {
     const PROPERTY: Property = Property::StateOrder;
+    // Without snapshots, every compaction would seem to have none.
+    const NEEDS: Needs =
+        Needs::all(&[EventKind::Append, EventKind::Commit, EventKind::Apply, EventKind::Snapshot]);
     const INTEREST: Interest = Interest::of(&[RecordKind::Noted, RecordKind::WriteDurable]);
     const MOMENTS: &[Moment] = &[Moment::AfterCompaction, Moment::AfterSnapshot, Moment::AfterRecovery];
     const RUNS_LAST: bool = true;
@@ -68,15 +72,18 @@ impl Oracle for StateOrder {
             } => {
                 violations.count_check(Self::PROPERTY);
                 if let Some([(lower, low), (upper, up)]) = disorder(node) {
-                    violations.report(Self::PROPERTY, stamp, process, || {
-                        format!("{process} has {lower} at {low}, above {upper} at {up}")
+                    violations.add(Self::PROPERTY, stamp, process, || Facts::IndexesOutOfOrder {
+                        lower,
+                        low,
+                        upper,
+                        up,
                     });
                 } else if let Note::Compacted { base } = note
                     && *base > node.log.base()
                 {
-                    violations.report(Self::PROPERTY, stamp, process, || {
-                        let last = node.log.last_index();
-                        format!("{process} compacted up to {base}, but its log ends at {last}")
+                    violations.add(Self::PROPERTY, stamp, process, || Facts::CompactedBeyondLog {
+                        base: *base,
+                        last: node.log.last_index(),
                     });
                 }
             }
@@ -87,9 +94,9 @@ impl Oracle for StateOrder {
         if durable.log.base() > 0 {
             violations.count_check(Self::PROPERTY);
             if durable.log.base() > covered(durable) {
-                violations.report(Self::PROPERTY, stamp, process, || {
-                    let (base, covered) = (durable.log.base(), covered(durable));
-                    format!("the disk of {process} has compacted at {base}, above snapshot at {covered}")
+                violations.add(Self::PROPERTY, stamp, process, || Facts::DiskCompactedBeyondSnapshot {
+                    base: durable.log.base(),
+                    snapshot: covered(durable),
                 });
             }
         }

@@ -1,8 +1,11 @@
 //! The violations that were found: the first of each property.
 
-use crate::violation::{Property, Violation};
+use crate::violation::{Facts, Property, Violation};
 use core::hash::{Hash, Hasher};
 use sim_core::{ProcessId, Stamp};
+
+/// The result of one check. The facts are boxed, so that a check that passes returns one word.
+pub(super) type Check = Result<(), Box<Facts>>;
 
 /// Collects what the oracles report.
 #[derive(Clone, Debug)]
@@ -52,18 +55,12 @@ impl Violations {
         self.closed |= Self::bit(property);
     }
 
-    /// Counts a check of `property`, and reports a violation if `verdict` is an error.
+    /// Counts a check of `property`, and reports a violation if it failed.
     #[inline]
-    pub(super) fn record_check(
-        &mut self,
-        property: Property,
-        stamp: Stamp,
-        node: ProcessId,
-        verdict: Result<(), String>,
-    ) {
+    pub(super) fn record_check(&mut self, property: Property, stamp: Stamp, node: ProcessId, check: Check) {
         self.count_check(property);
-        if let Err(what) = verdict {
-            self.report(property, stamp, node, || what);
+        if let Err(facts) = check {
+            self.add(property, stamp, node, || *facts);
         }
     }
 
@@ -75,6 +72,25 @@ impl Violations {
     /// Reports that the record at `stamp` violates `property`.
     ///
     /// Only the first report of each property counts, because later ones are usually consequences.
+    ///
+    /// # Panics
+    ///
+    /// If the facts are those of another property.
+    #[cold]
+    #[inline(never)]
+    pub fn add(
+        &mut self,
+        property: Property,
+        stamp: Stamp,
+        node: impl Into<Option<ProcessId>>,
+        facts: impl FnOnce() -> Facts,
+    ) {
+        if !self.is_closed(property) {
+            self.push(property, Violation::of(facts(), stamp, node.into()));
+        }
+    }
+
+    /// Reports a violation that has only a text, as [`Violations::add`] does. For checks of your own.
     #[cold]
     pub fn report(
         &mut self,
@@ -86,7 +102,7 @@ impl Violations {
         self.report_with_cause(property, stamp, node, || (what(), None));
     }
 
-    /// Reports a violation with its cause, if the cause is known.
+    /// Reports a violation that has only a text, with its cause, if the cause is known.
     #[cold]
     pub fn report_with_cause(
         &mut self,
@@ -96,10 +112,15 @@ impl Violations {
         describe: impl FnOnce() -> (String, Option<String>),
     ) {
         if !self.is_closed(property) {
-            self.closed |= Self::bit(property);
             let (what, cause) = describe();
-            self.violations.push(Violation { cause, ..Violation::new(property, stamp, node.into(), what) });
+            self.push(property, Violation { cause, ..Violation::new(property, stamp, node.into(), what) });
         }
+    }
+
+    fn push(&mut self, property: Property, violation: Violation) {
+        assert_eq!(violation.property, property, "an oracle reports the rules of its own property");
+        self.closed |= Self::bit(property);
+        self.violations.push(violation);
     }
 
     const fn bit(property: Property) -> u64 {

@@ -42,6 +42,8 @@ fn a_page_asks_for_nothing_and_holds_everything() {
         node: Some(ProcessId(1)),
         what: "two <b>leaders</b>".to_string(),
         cause: None,
+        step: None,
+        facts: None,
     };
     let name = "a</script><script>alert(1)</script> & \"b\"".to_string();
     let about = About { name: name.clone(), violations: vec![violation], ..About::default() };

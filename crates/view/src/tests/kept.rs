@@ -115,6 +115,8 @@ fn a_violation_is_announced_in_red_even_if_it_was_expected() {
         node: Some(ProcessId(1)),
         what: "two leaders".to_string(),
         cause: None,
+        step: None,
+        facts: None,
     };
     let verdict = "BUG FOUND: violates election_safety, as expected".to_string();
     let about = About { verdict, violations: vec![violation], ..About::default() };

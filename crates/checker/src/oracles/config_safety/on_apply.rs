@@ -9,48 +9,35 @@
 
 use super::overlap;
 use crate::cluster_state::NodeState;
-use crate::oracles::CommittedLog;
+use crate::oracles::{Check, CommittedLog};
 use crate::record::Members;
-use sim_core::ProcessId;
+use crate::violation::{Facts, NodeAction};
 
 pub(super) fn check_report(
-    process: ProcessId,
     node: &NodeState,
     (index, members): (u64, &Members),
     covered: u64,
     committed: &CommittedLog,
-) -> Result<(), String> {
+) -> Check {
     if index > node.commit {
-        return Err(format!(
-            "{process} uses the configuration at {index}, but has committed only up to {}",
-            node.commit
-        ));
+        return Err(Facts::ConfigUncommitted { index, commit: node.commit }.into());
     }
     // Snapshot consistency checks the configuration of a snapshot.
     let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return Ok(()) };
     match (committed.configuration(index, prefix), committed.members_at(index - 1)) {
-        (Some(known), _) if known != members => {
-            Err(format!("{process} has another configuration at {index} than the node that applied it first"))
+        (Some(known), _) if known != members => Err(Facts::ConfigsDiffer { index }.into()),
+        (None, Some(before)) if before != members && !overlap(before, members) => {
+            Err(Facts::AppliedWithoutOverlap { index }.into())
         }
-        (None, Some(before)) if before != members && !overlap(before, members) => Err(format!(
-            "{process} applied a configuration at {index} that need not overlap with the one before"
-        )),
         _ => Ok(()),
     }
 }
 
-pub(super) fn check_action(
-    process: ProcessId,
-    node: &NodeState,
-    action: &str,
-    committed: &CommittedLog,
-) -> Result<(), String> {
+pub(super) fn check_action(node: &NodeState, action: NodeAction, committed: &CommittedLog) -> Check {
     let index = node.members_index;
     match committed.configurations_in(&node.log, index).count() {
         0 | 1 => Ok(()),
-        later => Err(format!(
-            "{process} {action} with the configuration at {index}, but its log has {later} later ones"
-        )),
+        later => Err(Facts::ActedWithOldConfig { action, index, later }.into()),
     }
 }
 

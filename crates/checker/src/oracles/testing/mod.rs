@@ -446,8 +446,6 @@ impl Run {
             Some(last),
             "the reference disagrees"
         );
-        #[cfg(test)]
-        assert!(!violation.unwrap().lacks_case(), "`finding.rs` has no case for {violation:?}");
         violation.unwrap().clone()
     }
 

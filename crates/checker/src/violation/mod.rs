@@ -1,0 +1,169 @@
+//! The properties that are checked, and the violations that are reported.
+//!
+//! A violation is data. Its [`Facts`] name one rule of a [`Property`] by a stable [`RuleId`], and hold the nodes, terms and
+//! indexes. All else is made from them, so code must never search [`Violation::what`].
+//!
+//! ```
+//! use seaworthy_checker::violation::{Facts, Goal, Property, RuleId, Violation};
+//! use sim_core::{Span, Stamp, VirtualTime};
+//!
+//! let obstacle = "no node leads".to_string();
+//! let facts = Facts::NoProgress { goal: Goal::Elect, within: Span::from_millis(900), obstacle };
+//! let stamp = Stamp { number: 7, at: VirtualTime::ZERO };
+//! let violation = Violation::of(facts, stamp, None).in_step("end");
+//!
+//! assert_eq!((violation.property, violation.rule_id()), (Property::Convergence, Some(RuleId::NoProgress)));
+//! assert_eq!(violation.signature().as_str(), "convergence: no_progress elect in end");
+//! assert_eq!(violation.headline(), "The cluster cannot agree on a leader");
+//! ```
+//!
+//! To add a rule, add its row to `facts.rs`; the compiler and the tests then ask for the rest:
+//!
+//! | file | decides | may change |
+//! |---|---|---|
+//! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
+//! | `signature.rs` | which facts separate failures | no: files store signatures |
+//! | `headline.rs` | the headline and the rule in words | yes |
+//! | `sentence.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
+//! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
+//!
+//! A digest must therefore take the signature of a violation, not its sentence.
+
+mod facts;
+mod headline;
+mod old_texts;
+mod parts;
+mod property;
+mod sentence;
+mod signature;
+#[cfg(test)]
+mod tests;
+
+pub use facts::{Facts, RuleId};
+pub use parts::{
+    Data, DiskVote, Goal, Kept, Limit, LogChange, Mark, NodeAction, Quorum, Response, SecondLeader,
+    SnapshotSource,
+};
+pub use property::Property;
+pub use signature::Signature;
+
+use serde::{Deserialize, Serialize};
+use signature::Kind;
+use sim_core::{ProcessId, Stamp, VirtualTime};
+
+/// A violation of a property.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Violation {
+    /// The property.
+    pub property: Property,
+    /// The number of the record that broke it.
+    pub record: u64,
+    /// The time of that record, in nanoseconds.
+    pub at: VirtualTime,
+    /// The node that broke it, if it was a single node.
+    pub node: Option<ProcessId>,
+    /// What is wrong, in a sentence: "two leaders in term 7: 1 (since 3.990s) and 3".
+    pub what: String,
+    /// The cause, in a sentence, if the checker knows it: "3 voted twice in term 7".
+    pub cause: Option<String>,
+    /// The path of the scenario's step that found it: `steps[3].then[0]`, `end` or `drill idle`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub step: Option<String>,
+    /// The rule and what broke it. `None` if only the text is known: in older files, and after [`Violation::new`].
+    #[serde(default, skip_serializing_if = "Option::is_none", with = "facts::as_value")]
+    pub facts: Option<Box<Facts>>,
+}
+
+impl Violation {
+    /// Creates a violation at `stamp`. `node` is the node that the facts are about, if there is one.
+    #[cold]
+    #[must_use]
+    pub fn of(facts: Facts, stamp: Stamp, node: Option<ProcessId>) -> Self {
+        let text = Self::new(facts.rule_id().property(), stamp, node, facts.sentence(node));
+        Self { cause: facts.cause(), facts: Some(Box::new(facts)), ..text }
+    }
+
+    /// Creates a violation that has only a text, for checks of your own. Prefer [`Violation::of`] if a rule fits.
+    #[must_use]
+    pub fn new(property: Property, stamp: Stamp, node: Option<ProcessId>, what: String) -> Self {
+        let (record, at) = (stamp.number, stamp.at);
+        Self { property, record, at, node, what, cause: None, step: None, facts: None }
+    }
+
+    /// Sets the step that found the violation, and starts the sentence with it. An empty path changes nothing.
+    #[must_use]
+    pub fn in_step(self, path: &str) -> Self {
+        if path.is_empty() {
+            return self;
+        }
+        Self { what: format!("{path}: {}", self.what_without_step()), step: Some(path.to_string()), ..self }
+    }
+
+    /// Returns [`Self::what`] without the path of the step.
+    #[must_use]
+    pub fn what_without_step(&self) -> &str {
+        let rest = self.step_path().and_then(|path| self.what.strip_prefix(path)?.strip_prefix(": "));
+        rest.unwrap_or(&self.what)
+    }
+
+    /// Returns the rule that was broken, or `None` if there is only a text that no check of this crate wrote.
+    #[must_use]
+    pub fn rule_id(&self) -> Option<RuleId> {
+        self.kind().map(|kind| kind.rule)
+    }
+
+    /// Returns the violation without the details that differ between runs.
+    #[must_use]
+    pub fn signature(&self) -> Signature {
+        self.kind().map_or_else(|| Signature(old_texts::signature(self)), |kind| kind.signature())
+    }
+
+    /// Returns whether the same step found both violations: a step at the same path, or one that asks for the same.
+    #[must_use]
+    pub fn has_same_step(&self, other: &Self) -> bool {
+        let demand = |violation: &Self| violation.kind().map(Kind::demand);
+        self.step_path() == other.step_path() || demand(self).is_some_and(|own| Some(own) == demand(other))
+    }
+
+    /// Returns whether two violations are equal except for their wording.
+    #[must_use]
+    pub fn has_same_facts(&self, other: &Self) -> bool {
+        let origin = |it: &Self| (it.property, it.record, it.at, it.node);
+        let facts = self.facts.as_ref().zip(other.facts.as_ref());
+        origin(self) == origin(other)
+            && self.step_path() == other.step_path()
+            && self.signature() == other.signature()
+            && facts.is_none_or(|(own, other)| own.without_prose() == other.without_prose())
+    }
+
+    /// Returns the first line of the text, without control characters.
+    #[must_use]
+    pub fn first_line(&self) -> String {
+        first_line(&self.what)
+    }
+
+    /// Returns the facts, unless a caller has changed the property since.
+    fn own_facts(&self) -> Option<&Facts> {
+        self.facts.as_deref().filter(|facts| facts.rule_id().property() == self.property)
+    }
+
+    fn step_path(&self) -> Option<&str> {
+        match self.own_facts() {
+            Some(_) => self.step.as_deref(),
+            None => old_texts::split_step(self.property, &self.what).0,
+        }
+    }
+
+    fn kind(&self) -> Option<Kind> {
+        match self.own_facts() {
+            Some(facts) => Some(Kind::of(facts, self.step.as_deref())),
+            None => old_texts::kind_of_violation(self),
+        }
+    }
+}
+
+fn first_line(text: &str) -> String {
+    let line = text.lines().next().unwrap_or_default();
+    line.chars().map(|c| if c.is_control() { ' ' } else { c }).collect()
+}

@@ -1,0 +1,161 @@
+//! The types of the fields of [`Facts`](super::Facts). Files and signatures store the names of their variants.
+
+use crate::record::Members;
+use serde::{Deserialize, Serialize};
+use sim_core::ProcessId;
+use std::collections::BTreeSet;
+
+/// Declares enums that files store by the names of their variants.
+macro_rules! stored {
+    ($($item:item)*) => {$(
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(rename_all = "snake_case", deny_unknown_fields)]
+        $item
+    )*};
+}
+
+stored! {
+    /// The voters that have done something, among all voters of a configuration.
+    pub struct Quorum {
+        /// The voters that have done it, in ascending order.
+        pub nodes: Vec<ProcessId>,
+        /// The number of all voters.
+        pub voters: usize,
+        /// Whether the configuration is joint.
+        pub joint: bool,
+    }
+
+    /// Why a term has a second leader.
+    pub enum SecondLeader {
+        /// A node voted for both.
+        VotedTwice {
+            /// That node.
+            voter: ProcessId,
+            /// The candidates, in the order of its votes.
+            candidates: [ProcessId; 2],
+            /// Whether it restarted in between.
+            restarted: bool,
+        },
+        /// These leaders had only these votes.
+        TooFewVotes(Vec<(ProcessId, Quorum)>),
+    }
+
+    /// What a disk held in place of a vote.
+    pub enum DiskVote {
+        /// A vote for this node in that term.
+        OtherVote(ProcessId),
+        /// No vote in that term.
+        NoVote,
+        /// This lower term.
+        OlderTerm(u64),
+    }
+
+    /// How a node dropped entries.
+    pub enum LogChange {
+        /// It truncated its log.
+        Truncate,
+        /// It appended in the middle of its log.
+        Overwrite,
+        /// It installed a snapshot.
+        Install,
+    }
+
+    /// What a node did with a configuration.
+    pub enum NodeAction {
+        /// It became a candidate or leader.
+        Election,
+        /// It committed as leader.
+        Commit,
+    }
+
+    /// Where a node has a snapshot from.
+    pub enum SnapshotSource {
+        /// It took it.
+        Taken,
+        /// It installed the leader's.
+        Installed,
+    }
+
+    /// The indexes of a node, in the order that they must have.
+    pub enum Mark {
+        /// The last compacted index.
+        Compacted,
+        /// The index of the snapshot.
+        Snapshot,
+        /// The last applied index.
+        Applied,
+        /// The commit index.
+        Committed,
+        /// The last index of the log.
+        Last,
+    }
+
+    /// What the liveness check waits for.
+    pub enum Goal {
+        /// A leader that all nodes follow.
+        Elect,
+        /// The leader appends a command.
+        Accept,
+        /// The command is committed, all nodes agree, and all clients have answers.
+        Commit,
+        /// One leader stays.
+        KeepLeader,
+        /// The nodes send only heartbeats.
+        Idle,
+    }
+
+    /// What an idle node keeps.
+    pub enum Kept {
+        /// Entries in memory after a snapshot.
+        EntriesInMemory,
+        /// Entries on disk after a snapshot.
+        EntriesOnDisk,
+        /// Unanswered reads.
+        Reads,
+        /// Client sessions.
+        Sessions,
+    }
+
+    /// What a leader sends to a follower.
+    pub enum Data {
+        /// Log entries.
+        Entries,
+        /// A chunk of a snapshot.
+        Chunk,
+    }
+
+    /// A limit of flow control.
+    pub enum Limit {
+        /// The option `in_flight_messages`.
+        Messages,
+        /// The option `in_flight_bytes`.
+        Bytes,
+    }
+
+    /// How a node responded to the request of a step.
+    pub enum Response {
+        /// It is down.
+        Down,
+        /// It is paused.
+        Paused,
+        /// It did not reply at once.
+        Silent,
+        /// It accepted the request.
+        Accepted,
+        /// It forwarded the request.
+        Forwarded,
+        /// It refused the request, for this reason.
+        Refused(String),
+    }
+}
+
+impl Quorum {
+    /// Collects the voters for which `holds` is true.
+    #[cold]
+    #[must_use]
+    pub fn of(members: &Members, holds: impl Fn(ProcessId) -> bool) -> Self {
+        let voters: BTreeSet<ProcessId> = members.voters.iter().chain(&members.outgoing).copied().collect();
+        let nodes = voters.iter().copied().filter(|voter| holds(*voter)).collect();
+        Self { nodes, voters: voters.len(), joint: members.is_joint() }
+    }
+}

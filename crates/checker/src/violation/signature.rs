@@ -1,0 +1,183 @@
+//! Decides which facts separate one failure from another. Shrinking and the groups of a campaign rest on it.
+
+use super::{Facts, Property, Response, RuleId, SecondLeader, old_texts};
+use core::fmt;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// A violation without the details that differ between runs. Failures with the same signature most likely have the same cause.
+///
+/// It has the property, the rule, the variants among the facts, the step, and quoted text without numbers:
+/// `durable_vote: vote_not_durable older_term`, or `expectation: assert_failed in steps[#]: no_leader: # leads term #`.
+/// A signature of an earlier version takes this form when it is read.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(from = "String")]
+pub struct Signature(pub(super) String);
+
+impl Signature {
+    /// Returns the signature as text.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// Returns the rule, or `None` for a violation without one, and for linearizability, whose rules share a signature.
+    #[must_use]
+    pub fn rule_id(&self) -> Option<RuleId> {
+        let (property, rest) = self.0.split_once(": ")?;
+        let rule: RuleId = rest.split([' ', ':']).next()?.parse().ok()?;
+        (rule.property().name() == property).then_some(rule)
+    }
+}
+
+impl From<String> for Signature {
+    fn from(text: String) -> Self {
+        let stored = Self(text);
+        match stored.rule_id() {
+            Some(_) => stored,
+            None => old_texts::kind_of_signature(&stored.0).map_or(stored, |kind| kind.signature()),
+        }
+    }
+}
+
+impl fmt::Display for Signature {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// The parts of a signature.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Kind {
+    pub(super) rule: RuleId,
+    /// The names of variants among the facts.
+    pub(super) words: Vec<String>,
+    /// The path of the step, without numbers.
+    pub(super) step: Option<String>,
+    /// Text that the violation only quotes, such as the message of a panic, without numbers.
+    pub(super) quoted: String,
+}
+
+impl Kind {
+    pub(super) fn of(facts: &Facts, step: Option<&str>) -> Self {
+        let (step, quoted) = (step.map(without_numbers), without_numbers(&quoted(facts)));
+        Self { rule: facts.rule_id(), words: words(facts), step, quoted }
+    }
+
+    pub(super) fn signature(&self) -> Signature {
+        let (rule, property) = (self.rule, self.rule.property());
+        // The operations differ in every run, and so does whether the search ends in time.
+        if property == Property::Linearizability {
+            return Signature(property.to_string());
+        }
+        let mut text = format!("{property}: {rule}");
+        self.words.iter().for_each(|word| text.extend([" ", word]));
+        self.step.iter().for_each(|step| text.extend([" in ", step]));
+        if !self.quoted.is_empty() {
+            text.extend([": ", &self.quoted]);
+        }
+        Signature(text)
+    }
+
+    /// Returns what a step asked for: the rule, and the first part of the quoted text, such as the predicate.
+    pub(super) fn demand(mut self) -> (RuleId, Vec<String>, String) {
+        self.quoted.truncate(self.quoted.find(": ").unwrap_or(self.quoted.len()));
+        (self.rule, self.words, self.quoted)
+    }
+}
+
+/// Returns the name of a variant in files.
+pub(super) fn word(variant: &impl Serialize) -> String {
+    match serde_json::to_value(variant) {
+        Ok(Value::String(name)) => name,
+        Ok(Value::Object(fields)) => fields.keys().cloned().collect(),
+        other => unreachable!("only an enum has a name, not {other:?}"),
+    }
+}
+
+fn words(facts: &Facts) -> Vec<String> {
+    let flag = |is_set: bool, name: &str| is_set.then(|| name.to_string());
+    match facts {
+        Facts::TwoLeaders { why: Some(why @ SecondLeader::VotedTwice { restarted, .. }), .. } => {
+            [word(why)].into_iter().chain(flag(*restarted, "restarted")).collect()
+        }
+        Facts::TwoLeaders { why: Some(why @ SecondLeader::TooFewVotes(leaders)), .. } => {
+            let each = leaders.iter().flat_map(|(_, votes)| [Some(word(why)), flag(votes.joint, "joint")]);
+            each.flatten().collect()
+        }
+        Facts::TooFewVotes { votes: quorum, .. } | Facts::CommitWithoutQuorum { disks: quorum, .. } => {
+            Vec::from_iter(flag(quorum.joint, "joint"))
+        }
+        Facts::VoteNotDurable { disk, .. } => vec![word(disk)],
+        Facts::LeaderDroppedEntries { change, .. } => vec![word(change)],
+        Facts::SenderNotLeader { message, .. } => vec![message.clone()],
+        Facts::ActedWithOtherConfig { action, .. } | Facts::ActedWithOldConfig { action, .. } => {
+            vec![word(action)]
+        }
+        Facts::SnapshotUncommitted { source, .. }
+        | Facts::SnapshotTerm { source, .. }
+        | Facts::SnapshotLog { source, .. }
+        | Facts::SnapshotState { source, .. }
+        | Facts::SnapshotConfig { source, .. } => vec![word(source)],
+        Facts::IndexesOutOfOrder { lower, upper, .. } => vec![word(lower), word(upper)],
+        Facts::EffectsDiffer { effect, first, .. } => vec![word(effect), word(first)],
+        // The nodes that prevent progress differ; what the cluster failed to do is the same.
+        Facts::NoProgress { goal, .. } => vec![word(goal)],
+        Facts::UnexpectedReadResult { at_least, .. } => Vec::from_iter(flag(at_least.is_some(), "at_least")),
+        Facts::UnexpectedResponse { response, .. } => vec![word(response)],
+        Facts::ReadNotServed { kind, .. } => vec![word(kind)],
+        Facts::KeepsTooMuch { kept, .. } => vec![word(kept)],
+        Facts::ResentWithoutReason { data, .. } => vec![word(data)],
+        Facts::TooMuchInFlight { limit, .. } => vec![word(limit)],
+        _ => Vec::new(),
+    }
+}
+
+fn quoted(facts: &Facts) -> String {
+    match facts {
+        Facts::Panicked { message, location } => format!("{message} ({location})"),
+        Facts::AssertFailed { predicate: first, reason: second }
+        | Facts::UntilTimedOut { predicate: first, reason: second, .. }
+        | Facts::AlwaysFailed { predicate: first, reason: second }
+        | Facts::UnexpectedCallResult { returned: first, expected: second }
+        | Facts::UnexpectedResponse { request: first, response: Response::Refused(second) } => {
+            format!("{first}: {second}")
+        }
+        // The node has not seen the request.
+        Facts::UnexpectedResponse { response: Response::Down | Response::Paused, .. } => String::new(),
+        Facts::CannotStart { error: text }
+        | Facts::ClientsNotDone { reason: text, .. }
+        | Facts::UnexpectedReadResult { result: text, .. }
+        | Facts::UnexpectedResponse { request: text, .. }
+        | Facts::StepImpossible { reason: text } => text.clone(),
+        _ => String::new(),
+    }
+}
+
+/// Replaces every word with a digit (`12`, `1.5ms`, `fb61`), `none`, and lists of them by `#`, and quoted text by `""`.
+pub(super) fn without_numbers(text: &str) -> String {
+    let is_separator = |c: char| !(c.is_ascii_alphanumeric() || c == '.');
+    let mut plain = String::new();
+    for (index, part) in text.split('"').enumerate() {
+        if index > 0 {
+            plain.push('"');
+        }
+        // Every second part is quoted.
+        if index % 2 == 1 {
+            continue;
+        }
+        for word in part.split_inclusive(is_separator) {
+            let (letters, rest) = word.split_at(word.find(is_separator).unwrap_or(word.len()));
+            // `none` is an empty list of nodes.
+            let varies = letters.bytes().any(|b| b.is_ascii_digit()) || letters == "none";
+            plain.push_str(if varies { "#" } else { letters });
+            plain.push_str(rest);
+        }
+    }
+    for list in ["#, #", "# and #", "#,#", "##"] {
+        while plain.contains(list) {
+            plain = plain.replace(list, "#");
+        }
+    }
+    plain
+}
