@@ -1,16 +1,19 @@
 //! Opens the files in `files/`, which the first version wrote.
 
-use crate::program::{directory, expect_exit, matches, run};
+use crate::program::{Version, expect_exit, matches, run};
 use seaworthy::capsule::Capsule;
 use seaworthy::ledger::Ledger;
 use seaworthy::scenario::Scenario;
 use serde_json::{Value, json};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 fn read(name: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/files").join(name);
-    fs::read_to_string(&path).unwrap_or_else(|error| panic!("{name}: {error}"))
+    Version::First.read(name)
+}
+
+fn directory(name: &str) -> PathBuf {
+    Version::First.directory(name)
 }
 
 fn scenario(name: &str) -> Scenario {

@@ -1,4 +1,5 @@
-//! What worked with the first version (commit 499fc97, `sim_version` 7) must keep working.
+//! What worked with earlier versions must keep working. `second/` has what the second version added. The rest is of the first
+//! (commit 499fc97, `sim_version` 7):
 //!
 //! - `api/`: every public item, checked by the compiler.
 //! - `examples/`: the programs of its documentation.
@@ -7,9 +8,11 @@
 //!
 //! A failure here means that programs, scripts or files of users break: fix the product, not the test.
 
+#[macro_use]
 mod api;
 #[cfg(feature = "mutations")]
 mod commands;
 mod examples;
 mod files;
 mod program;
+mod second;

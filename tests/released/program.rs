@@ -65,23 +65,45 @@ pub(crate) fn matches(template: &Value, found: &Value, templates: &Value, place:
     if is_match { Ok(()) } else { Err(format!("{place} is {found}, expected {template}")) }
 }
 
-/// Makes a directory with a copy of `files/`.
-pub(crate) fn directory(name: &str) -> PathBuf {
-    fn copy(from: &Path, to: &Path) {
-        fs::create_dir_all(to).expect("a directory can be made");
-        for entry in fs::read_dir(from).expect("the directory can be read") {
-            let path = entry.expect("the directory can be read").path();
-            let to = to.join(path.file_name().expect("an entry has a name"));
-            if path.is_dir() {
-                copy(&path, &to);
-            } else {
-                fs::copy(&path, &to).expect("a file can be copied");
-            }
+/// A released version.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Version {
+    First,
+    Second,
+}
+
+impl Version {
+    fn files(self) -> PathBuf {
+        Path::new(env!("CARGO_MANIFEST_DIR")).join(match self {
+            Self::First => "tests/released/files",
+            Self::Second => "tests/released/second/files",
+        })
+    }
+
+    /// Returns one of its files.
+    pub(crate) fn read(self, name: &str) -> String {
+        fs::read_to_string(self.files().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+    }
+
+    /// Makes a directory with a copy of its files.
+    pub(crate) fn directory(self, name: &str) -> PathBuf {
+        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("released/{self:?}/{name}"));
+        // It may be left from an earlier test run.
+        let _ = fs::remove_dir_all(&directory);
+        copy(&self.files(), &directory);
+        directory
+    }
+}
+
+fn copy(from: &Path, to: &Path) {
+    fs::create_dir_all(to).expect("a directory can be made");
+    for entry in fs::read_dir(from).expect("the directory can be read") {
+        let path = entry.expect("the directory can be read").path();
+        let to = to.join(path.file_name().expect("an entry has a name"));
+        if path.is_dir() {
+            copy(&path, &to);
+        } else {
+            fs::copy(&path, &to).expect("a file can be copied");
         }
     }
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("released").join(name);
-    // It may be left from an earlier test run.
-    let _ = fs::remove_dir_all(&directory);
-    copy(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/files"), &directory);
-    directory
 }

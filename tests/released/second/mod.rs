@@ -1,0 +1,36 @@
+//! What the second version (commit 899b87a, `sim_version` 14) added.
+//!
+//! - `api/`: the new public items.
+//! - `small_raft.rs`, `files/raft.py`: its examples of the trait `Node` and of node protocol 1, as they were.
+//! - `commands.txt`, `python_commands.txt`: the command lines of its manual; `output.json` has templates of their JSON output.
+//! - `files/`: scenarios that it read, and capsules, campaign results, traces and scorecards that it wrote.
+
+mod api;
+mod files;
+mod nodes;
+mod small_raft;
+
+#[cfg(feature = "mutations")]
+use crate::commands::assert_work;
+use crate::program::Version;
+
+#[cfg(feature = "mutations")]
+#[test]
+fn command_lines_work() {
+    assert_work(Version::Second, include_str!("commands.txt"), include_str!("output.json"));
+}
+
+#[cfg(all(unix, feature = "mutations"))]
+#[test]
+fn a_program_for_node_protocol_1_works() {
+    let python = std::process::Command::new("python3").arg("--version").output();
+    if !python.is_ok_and(|output| output.status.success()) {
+        eprintln!("SKIPPED: python3 is not installed");
+        return;
+    }
+    assert_work(Version::Second, include_str!("python_commands.txt"), "{}");
+}
+
+fn read(name: &str) -> String {
+    Version::Second.read(name)
+}
