@@ -1,4 +1,4 @@
-//! The rows of the page, and the page itself.
+//! The rows of the two sections, and their text.
 
 use crate::inputs::Inputs;
 use crate::measure::{self, Cost, ONE};
@@ -7,7 +7,7 @@ use std::io;
 use std::process::ExitCode;
 
 const LIMITS: &str = "\
-# Limits
+## Limits
 
 A command refuses input beyond its limits, and names the limit.
 
@@ -15,12 +15,12 @@ A command refuses input beyond its limits, and names the limit.
 |---|---|";
 
 const COSTS: &str = "
-## Time and memory
+## Time and memory of each command
 
 Each command with input of a usual size, and with 10 and 100 times as much: wall time and peak memory on a 2-core AMD EPYC. This
-command measures them and writes this page:
+command prints this section and the one above:
 
-    cargo bench --profile release --bench limits > docs/limits.md
+    cargo bench --profile release --bench limits
 
 | command | usual size | 1 × | 10 × | 100 × |
 |---|---|---|---|---|";

@@ -189,7 +189,7 @@ fn every_command_in_the_documentation_is_valid() {
             let end = [" #", " |", " >", "`"].iter().filter_map(|end| command.find(end)).min();
             // Every second part is in quotes, and is one word.
             let parts = command[..end.unwrap_or(command.len())].split('"').enumerate();
-            let words = parts.flat_map(|(place, part)| part.split(move |c| c == ' ' && place % 2 == 0));
+            let words = parts.flat_map(|(index, part)| part.split(move |c| c == ' ' && index % 2 == 0));
             let words = words.filter(|word| !["", "…"].contains(word));
             // Replace placeholders by values, and remove the brackets around optional arguments.
             let words = words.map(|word| match word.trim_matches(['[', ']', '.']) {
@@ -212,12 +212,73 @@ fn every_command_in_the_documentation_is_valid() {
 }
 
 #[test]
-fn the_page_of_limits_is_current() {
-    let page = read("docs/limits.md");
+fn the_table_of_limits_is_current() {
+    let page = read("docs/performance.md");
     for (command, limit) in seaworthy::cli::limits::rows() {
         assert!(
             page.contains(&format!("| {command} | {limit} |")),
             "`cargo bench --bench limits` writes: {limit}"
         );
     }
+}
+
+#[test]
+fn the_exit_codes_are_those_of_the_help() {
+    let help = text(&program().arg("--help").output().expect("the program starts").stdout);
+    let (_, help) = help.split_once("Exit codes:").expect("the help has exit codes");
+    let page = read("docs/ci.md");
+    let (_, section) =
+        page.split_once("| code | meaning | JUnit |\n|---|---|---|\n").expect("the table exists");
+    // A row is | code | meaning | JUnit |.
+    let rows = section.lines().take_while(|line| line.starts_with('|'));
+    let documented: Vec<&str> =
+        rows.flat_map(|row| row.split('|').skip(1).take(2)).flat_map(str::split_whitespace).collect();
+    assert_eq!(documented.join(" "), help.split_whitespace().collect::<Vec<_>>().join(" "));
+}
+
+/// Returns the words that look like a commit hash, short or in full.
+fn commit_hashes(text: &str) -> Vec<&str> {
+    let is_hash = |word: &&str| {
+        matches!(word.len(), 7..=12 | 40)
+            && word.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+            && word.contains(char::is_alphabetic)
+            && word.contains(char::is_numeric)
+    };
+    text.split(|c: char| !c.is_alphanumeric()).filter(is_hash).collect()
+}
+
+#[test]
+fn commit_hashes_are_told_from_numbers_words_and_digests() {
+    let text =
+        "at 499fc97, scorecard/a84b4d6.json: 1048576 bytes defaced, digest 8543ef5a7cc2944f, seed 0x47ed913";
+    assert_eq!(commit_hashes(text), ["499fc97", "a84b4d6"]);
+}
+
+/// The manual describes the present. History belongs in commits and in the changelog.
+#[test]
+fn the_manual_has_no_history() {
+    let is_manual =
+        |path: &str| path.starts_with("docs/") || ["README.md", "scenarios/README.md"].contains(&path);
+    let mut found = Vec::new();
+    for (path, document) in texts(&[".md", ".json", ".svg"]).into_iter().filter(|(path, _)| is_manual(path)) {
+        found.extend(commit_hashes(&path).iter().map(|_| format!("the name of {path}")));
+        // The findings in etcd name the commits of its repository that fix them.
+        let ours = document.split("Commits are those of\n[etcd-io/raft]").next().unwrap_or(&document);
+        for (number, line) in (1..).zip(ours.lines()) {
+            let phrases = ["first version", "earlier version", "previous version"];
+            let phrases = phrases.into_iter().filter(|phrase| line.contains(phrase));
+            found.extend(phrases.chain(commit_hashes(line)).map(|what| format!("{path}:{number}: {what}")));
+        }
+    }
+    assert!(found.is_empty(), "describe the present instead: {found:#?}");
+}
+
+#[test]
+fn the_index_of_the_manual_lists_every_page() {
+    let index = read("docs/README.md") + &read("docs/other-rafts.md");
+    let pages =
+        texts(&[".md"]).into_iter().filter_map(|(path, _)| Some(path.strip_prefix("docs/")?.to_string()));
+    let missing: Vec<String> =
+        pages.filter(|page| page != "README.md" && !index.contains(&format!("]({page})"))).collect();
+    assert!(missing.is_empty(), "add these to docs/README.md: {missing:?}");
 }
