@@ -50,7 +50,9 @@ fn old_violations_are_grouped_and_named_like_new_ones() {
         let (old, new) = (&capsule.violation, replayed.outcome.violation().expect("it fails"));
         assert_eq!(capsule.signature, new.signature(), "{name}");
         assert_eq!((old.signature(), old.rule()), (new.signature(), new.rule()), "{name}");
-        assert_eq!(old.headline(), new.headline(), "{name}");
+        // The headline of a panic ends with its position in the source, which moves.
+        let headlines = [old, new].map(|one| one.headline().split(" (raft-node/").next().map(String::from));
+        assert_eq!(headlines[0], headlines[1], "{name}");
     }
 }
 
