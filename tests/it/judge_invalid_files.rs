@@ -61,7 +61,7 @@ fn other_files_are_refused() {
         "line 1, column 1: not a JSON object: found `<`: expected an object",
     );
     refused(b"[1,2]", "not a JSON object: found `[`: expected an object");
-    refused(&HEADER.as_bytes()[..60], "line 1, column 60: not a JSON object: EOF while parsing");
+    refused(&HEADER.as_bytes()[..60], "line 1, column 60: not a JSON object: found a text without an end");
     let nested = "[".repeat(60_000);
     refused(format!("{{\"format\":{nested}").as_bytes(), "not a JSON object: found the end of the line");
 }

@@ -71,6 +71,30 @@ fn every_line_that_a_message_proposes_can_be_read() {
     }
 }
 
+#[test]
+fn a_proposed_line_never_changes_a_value() {
+    let advice = |fields: &str| {
+        let error =
+            Scenario::parse("typed.json", &format!("{{ \"name\": \"x\", {fields} }}")).expect_err(fields);
+        error.problems()[0].advice().unwrap_or_default().lines().next().unwrap_or_default().to_owned()
+    };
+    assert_eq!(advice(r#""nodes": 5.0"#), r#"write "nodes": 5"#);
+    assert_eq!(advice(r#""nodes": 5.5"#), r#"for example "nodes": 5"#);
+    for (step, expected) in [
+        (r#"{ "sleep": { "ms": 5 } }"#, r#"write { "sleep": "5ms" }"#),
+        (r#"{ "sleep": { "minutes": 5 } }"#, r#"write { "sleep": "5min" }"#),
+        (r#"{ "sleep_ms": 5 }"#, r#"write { "sleep": "5ms" }"#),
+        (r#"{ "remove_learner": 2 }"#, r#"write { "change": "-2" }"#),
+        (r#"{ "sleep": "1,000ms" }"#, "for example"),
+        (r#"{ "isolate": { "except": 1 } }"#, "for example"),
+        (r#"{ "heal": false }"#, "for example"),
+        (r#"{ "never": { "that": "no_leader", "during": "1s" } }"#, "for example"),
+    ] {
+        let advice = advice(&format!(r#""nodes": 5, "steps": [{step}]"#));
+        assert!(advice.starts_with(expected), "{step}: {advice}");
+    }
+}
+
 /// What only differs in spelling is read as if it were written as usual.
 #[test]
 fn common_spellings_are_read() {
@@ -97,7 +121,7 @@ fn common_spellings_are_read() {
 }
 
 #[test]
-fn errors_after_a_common_spelling_are_reported_at_their_place() {
+fn errors_after_a_common_spelling_are_reported_at_their_position() {
     let text = "{\n  \"name\": \"x\", \"nodes\": \"3\",\n  \"steps\": [{ \"sleep\": \"10 ms\" }, { \"crash\": 7 }]\n}";
     let error = Scenario::parse("spelt.json", text).expect_err("there is no node 7");
     assert_eq!((error.problems()[0].line(), error.problems()[0].column()), (3, 46), "{error}");

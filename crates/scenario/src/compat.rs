@@ -1,5 +1,6 @@
 //! Old names of public items, kept so that existing programs compile. New code uses the current names.
 
+pub use crate::ExtraCheck as Also;
 use crate::Step;
 
 #[doc(hidden)]

@@ -76,10 +76,13 @@ pub use predicate::{
 };
 pub use raft::{RaftChange, RaftOptions};
 pub use read::SIZE_MAX;
-pub use read::{Also, document, without_mark};
+pub use read::{ExtraCheck, document, without_mark};
 pub use reference::{LibraryFile, reference};
 pub use schema::schema;
-pub use seaworthy_checker::diagnostics::{Problem, ScenarioError};
+pub use seaworthy_text::diagnostics::{FileError as ScenarioError, Problem};
+
+#[doc(hidden)]
+pub use compat::Also;
 pub use seed::Seed;
 pub use signed::{Drift, Jump};
 pub use steps::*;

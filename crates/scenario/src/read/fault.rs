@@ -4,6 +4,7 @@ use crate::path::{Path, Segment};
 use crate::read::{Clue, advice};
 use core::fmt;
 use jsonc_parser::common::Range;
+use seaworthy_text::short;
 use serde::de::{Error, Expected, Unexpected};
 
 /// The first value that does not fit, and where it is.
@@ -18,7 +19,7 @@ pub(crate) struct Fault {
 }
 
 impl Fault {
-    /// Sets the place of the fault, unless a more exact one is known.
+    /// Sets the position of the fault, unless a more exact one is known.
     pub(crate) fn at(mut self, range: Range) -> Self {
         self.range.get_or_insert(range);
         self
@@ -32,14 +33,6 @@ impl Fault {
 
     pub(crate) fn path(&self) -> Path {
         Path(self.reversed.iter().rev().cloned().collect())
-    }
-
-    /// Returns at most 60 characters of a text from the file.
-    pub(crate) fn short(text: &str) -> String {
-        match text.char_indices().nth(60) {
-            Some((end, _)) => format!("{}…", &text[..end]),
-            None => text.to_owned(),
-        }
     }
 
     /// Returns "`a`, `b` or `c`".
@@ -83,7 +76,7 @@ impl Fault {
             Unexpected::Bool(truth) => truth.to_string(),
             Unexpected::Unsigned(number) => format!("the number {number}"),
             Unexpected::Signed(number) => format!("the number {number}"),
-            Unexpected::Str(text) => format!("the text \"{}\"", Self::short(text)),
+            Unexpected::Str(text) => format!("the text \"{}\"", short(text)),
             Unexpected::Unit | Unexpected::Option => "null".to_owned(),
             Unexpected::Seq => "a list".to_owned(),
             Unexpected::Map => "an object".to_owned(),
@@ -107,7 +100,9 @@ impl Error for Fault {
     }
 
     fn invalid_type(unexpected: Unexpected<'_>, expected: &dyn Expected) -> Self {
-        Self::custom(format!("found {}: expected {}", Self::found(&unexpected), Self::expected(expected)))
+        let expected = Self::expected(expected);
+        let clue = if expected.starts_with("an object") { Clue::Object } else { Clue::None };
+        Self { clue, ..Self::custom(format!("found {}: expected {expected}", Self::found(&unexpected))) }
     }
 
     fn invalid_value(unexpected: Unexpected<'_>, expected: &dyn Expected) -> Self {
@@ -143,7 +138,7 @@ impl Error for Fault {
 impl Fault {
     fn unknown(what: &str, word: &str, expected: &'static [&'static str]) -> Self {
         let listed = advice::listed(what, advice::best(word, expected), expected);
-        let fault = Self::custom(format!("unknown {what} `{}`: expected {listed}", Self::short(word)));
+        let fault = Self::custom(format!("unknown {what} `{}`: expected {listed}", short(word)));
         Self { clue: Clue::Words(expected), ..fault }
     }
 }

@@ -1,10 +1,12 @@
 //! Deserializes a syntax tree, and remembers where the first value that does not fit is.
 
 use crate::path::Segment;
+use crate::read::Clue;
 use crate::read::fault::Fault;
 use crate::shorthand::{Single, Word};
 use jsonc_parser::ast::{Array, Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
+use seaworthy_text::short;
 use serde::de::value::StrDeserializer;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Unexpected, Visitor};
 use serde::forward_to_deserialize_any;
@@ -15,8 +17,8 @@ pub(crate) struct Located<'t, 'a>(pub(crate) &'t Value<'a>);
 /// Describes a value.
 pub(crate) fn found(value: &Value<'_>) -> String {
     match value {
-        Value::StringLit(text) => format!("the text \"{}\"", Fault::short(&text.value)),
-        Value::NumberLit(number) => format!("the number {}", Fault::short(number.value)),
+        Value::StringLit(text) => format!("the text \"{}\"", short(&text.value)),
+        Value::NumberLit(number) => format!("the number {}", short(number.value)),
         Value::BooleanLit(truth) => truth.value.to_string(),
         Value::Object(_) => "an object".to_owned(),
         Value::Array(_) => "a list".to_owned(),
@@ -70,7 +72,10 @@ impl<'de> Deserializer<'de> for Located<'_, '_> {
             Value::StringLit(text) => visitor.visit_enum(Word::new(&text.value)),
             Value::Object(object) => visitor.visit_enum(Single::new(Entries::new(object), "one key")),
             Value::NumberLit(_) | Value::BooleanLit(_) | Value::Array(_) | Value::NullKeyword(_) => {
-                Err(Fault::custom(format!("found {}: expected {}", found(self.0), Fault::one_of(variants))))
+                let mut fault =
+                    Fault::custom(format!("found {}: expected {}", found(self.0), Fault::one_of(variants)));
+                fault.clue = Clue::Words(variants);
+                Err(fault)
             }
         };
         result.map_err(|fault| fault.at(range))

@@ -9,12 +9,11 @@ mod syntax;
 use crate::check;
 use crate::document::Scenario;
 use crate::read::advice::{Advisor, Respelt};
-use crate::{Predicate, Step};
+use crate::{Predicate, ScenarioError, Step};
 use core::ops::Range;
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;
-use seaworthy_checker::diagnostics::Excerpt;
-use seaworthy_checker::diagnostics::{Problem, ScenarioError};
+use seaworthy_text::diagnostics::{Excerpt, Problem};
 use serde::de::DeserializeOwned;
 use std::fs::File;
 use std::io::Read;
@@ -34,7 +33,7 @@ pub(crate) enum Stage {
     Sense,
 }
 
-/// What was expected, for the search for a better text.
+/// What the reader expected. Advice starts from it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Clue {
     #[default]
@@ -43,9 +42,17 @@ pub(crate) enum Clue {
     Words(&'static [&'static str]),
     /// An object with this field.
     Missing(&'static str),
+    /// An object.
+    Object,
 }
 
-/// Something wrong at a place in the text.
+impl Clue {
+    const fn words(self) -> &'static [&'static str] {
+        if let Self::Words(expected) = self { expected } else { &[] }
+    }
+}
+
+/// Something wrong at a position in the text.
 #[derive(Clone, Debug)]
 pub(crate) struct Flaw {
     range: Range<usize>,
@@ -98,7 +105,7 @@ pub fn without_mark(text: &str) -> &str {
 }
 
 /// A check of the caller: returns the field that is wrong, and why.
-pub type Also = fn(&Scenario) -> Option<(&'static str, String)>;
+pub type ExtraCheck = fn(&Scenario) -> Option<(&'static str, String)>;
 
 impl Scenario {
     /// Reads the scenario file at `path`.
@@ -122,12 +129,12 @@ impl Scenario {
     /// # Errors
     ///
     /// See [`Scenario::parse`].
-    pub fn of_bytes(path: &Path, bytes: &[u8], also: Also) -> Result<Self, ScenarioError> {
+    pub fn of_bytes(path: &Path, bytes: &[u8], extra: ExtraCheck) -> Result<Self, ScenarioError> {
         let name = path.display().to_string();
         if bytes.len() > SIZE_MAX {
             return Err(whole_file(&name, &too_large(bytes.len() as u64)));
         }
-        Self::parse_and(&name, text_of(&name, bytes)?, also)
+        Self::parse_with(&name, text_of(&name, bytes)?, extra)
     }
 
     /// Reads a scenario from `text`; `name` stands for the file in errors.
@@ -137,36 +144,34 @@ impl Scenario {
     /// If the text is too large, is not JSON with comments, does not have the form of a scenario, or contradicts itself.
     /// Contradictions are reported together, at most the first hundred.
     pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioError> {
-        Self::parse_and(name, text, |_| None)
+        Self::parse_with(name, text, |_| None)
     }
 
-    fn parse_and(name: &str, text: &str, also: Also) -> Result<Self, ScenarioError> {
+    fn parse_with(name: &str, text: &str, extra: ExtraCheck) -> Result<Self, ScenarioError> {
         if text.len() > SIZE_MAX {
             return Err(whole_file(name, &too_large(text.len() as u64)));
         }
         let text = without_mark(text);
-        let (mut flaws, mut untold) = match read_once(text, also) {
+        let (mut flaws, mut omitted) = match read_once(text, extra) {
             Ok(scenario) => return Ok(scenario),
             Err(wrong) => wrong,
         };
-        let read = |text: &str| read_once(text, also).err().map(|(flaws, _)| flaws).unwrap_or_default();
+        let read = |text: &str| read_once(text, extra).err().map(|(flaws, _)| flaws).unwrap_or_default();
         let mut advisor = Advisor::new(&read);
-        let (mut respelt, mut places) = (text.to_owned(), Respelt::default());
-        while let Some(fixed) = advisor.respell(&respelt, &flaws) {
-            places.add(&fixed);
-            respelt = fixed.text;
-            (flaws, untold) = match read_once(&respelt, also) {
+        let mut respelt = Respelt::new(text);
+        while respelt.respell(&flaws[0], &mut advisor) {
+            (flaws, omitted) = match read_once(&respelt.text, extra) {
                 Ok(scenario) => return Ok(scenario),
                 Err(wrong) => wrong,
             };
         }
-        let problem = |(place, flaw): (usize, &Flaw)| {
-            let help = (place < HELPED_MAX).then(|| advisor.help(&respelt, &flaws, place)).flatten();
-            let range = places.original(&flaw.range);
+        let problem = |(index, flaw): (usize, &Flaw)| {
+            let help = (index < HELPED_MAX).then(|| advisor.help(&respelt.text, &flaws, index)).flatten();
+            let range = respelt.original(&flaw.range);
             Flaw { range, ..flaw.clone() }.helped(help).problem(name, text)
         };
         let problems = flaws.iter().enumerate().take(check::TOLD_MAX).map(problem).collect();
-        Err(ScenarioError::new(problems, untold + flaws.len().saturating_sub(check::TOLD_MAX)))
+        Err(ScenarioError::new(problems, omitted + flaws.len().saturating_sub(check::TOLD_MAX)))
     }
 
     /// Checks a scenario that was built rather than read. Each text of the error says where and what.
@@ -184,7 +189,7 @@ impl Scenario {
 const HELPED_MAX: usize = 10;
 
 /// Reads a text as it is. Returns what is wrong, and the number of further problems.
-fn read_once(text: &str, also: Also) -> Result<Scenario, (Vec<Flaw>, usize)> {
+fn read_once(text: &str, extra: ExtraCheck) -> Result<Scenario, (Vec<Flaw>, usize)> {
     let tree = syntax::parse(text, lexical::DEPTH_MAX).map_err(|flaw| (vec![flaw], 0))?;
     let mut flaws = Vec::new();
     syntax::repeated_keys(&tree, &mut flaws);
@@ -193,10 +198,10 @@ fn read_once(text: &str, also: Also) -> Result<Scenario, (Vec<Flaw>, usize)> {
     }
     let mut scenario: Scenario = typed(&tree).map_err(|flaw| (vec![flaw], 0))?;
     one_session_each(&mut scenario, &tree);
-    let (mut findings, untold) = check::check(&scenario);
-    findings.extend(also(&scenario).map(|(field, message)| check::Finding::of_field(field, message)));
-    let flaws: Vec<Flaw> = findings.iter().map(|finding| placed(finding, &tree)).collect();
-    if flaws.is_empty() { Ok(scenario) } else { Err((flaws, untold)) }
+    let (mut findings, omitted) = check::check(&scenario);
+    findings.extend(extra(&scenario).map(|(field, message)| check::Finding::of_field(field, message)));
+    let flaws: Vec<Flaw> = findings.iter().map(|finding| located_flaw(finding, &tree)).collect();
+    if flaws.is_empty() { Ok(scenario) } else { Err((flaws, omitted)) }
 }
 
 /// Gives each client a session if the workload has more clients than there are sessions by default. Otherwise clients would end
@@ -223,18 +228,18 @@ const WITHIN: usize = 8;
 ///
 /// What is wrong, and at which line and column.
 pub fn document<T: DeserializeOwned>(text: &str) -> Result<T, String> {
-    let told = |flaw: &Flaw| {
+    let describe = |flaw: &Flaw| {
         let Excerpt { line, column, .. } = Excerpt::new("", text, flaw.range.start, flaw.range.end);
         let within = if flaw.label.is_empty() { String::new() } else { format!("{}: ", flaw.label) };
         let message = flaw.message.replace('\n', "; ");
         format!("{within}{message} (line {line}, column {column})")
     };
-    let tree = syntax::parse(text, lexical::DEPTH_MAX + WITHIN).map_err(|flaw| told(&flaw))?;
+    let tree = syntax::parse(text, lexical::DEPTH_MAX + WITHIN).map_err(|flaw| describe(&flaw))?;
     let mut flaws = Vec::new();
     syntax::repeated_keys(&tree, &mut flaws);
     match flaws.first() {
-        Some(flaw) => Err(told(flaw)),
-        None => typed(&tree).map_err(|flaw| told(&flaw)),
+        Some(flaw) => Err(describe(flaw)),
+        None => typed(&tree).map_err(|flaw| describe(&flaw)),
     }
 }
 
@@ -263,7 +268,7 @@ fn typed<T: DeserializeOwned>(tree: &Value<'_>) -> Result<T, Flaw> {
     })
 }
 
-fn placed(finding: &check::Finding, tree: &Value<'_>) -> Flaw {
+fn located_flaw(finding: &check::Finding, tree: &Value<'_>) -> Flaw {
     let (range, written) = finding.path.locate(tree, finding.at_key);
     let flaw = Flaw::new(range.start..range.end, finding.message.clone()).label(written.to_string());
     flaw.at(Stage::Sense)

@@ -1,4 +1,4 @@
-//! An example of each step, predicate and field, for errors that no edit repairs.
+//! An example of each step, predicate and field, for errors that no fix repairs.
 
 use super::site::written;
 use jsonc_parser::ast::Value;
@@ -166,25 +166,34 @@ const EVERYWHERE: &[(&str, &str)] = &[
     ("put", "{ \"key\": \"x\", \"value\": \"1\" }"),
     ("cas", "{ \"key\": \"x\", \"expected\": \"1\", \"value\": \"2\" }"),
     ("append", "{ \"key\": \"x\", \"value\": \"1\" }"),
+    ("live", "{ \"within\": \"20s\" }"),
     ("core", "{ \"quorum\": { \"connectivity\": \"chain\" } }"),
     ("snapshot", "{ \"index\": 3, \"term\": 1 }"),
 ];
 
 /// Returns an example of what stands under `key`. `around` is the nearest key outside of it, if there is one.
 pub(super) fn of(key: &str, around: Option<&str>) -> Option<String> {
-    let value =
-        |table: &'static [(&str, &str)]| table.iter().find(|(name, _)| *name == key).map(|(_, value)| *value);
-    match around {
-        None => value(FIELDS).map(|value| format!("\"{key}\": {value}")),
-        Some("steps" | "then" | "else") => value(STEPS).map(|value| format!("{{ \"{key}\": {value} }}")),
-        Some("assert") => {
-            value(PREDICATES).map(|value| format!("{{ \"assert\": {{ \"{key}\": {value} }} }}"))
-        }
-        Some("that" | "all" | "any" | "not") => {
-            value(PREDICATES).map(|value| format!("{{ \"{key}\": {value} }}"))
-        }
-        Some(_) => value(EVERYWHERE).map(|value| format!("\"{key}\": {value}")),
-    }
+    let entry = format!("\"{key}\": {}", value(key, around)?);
+    Some(match around {
+        Some("assert") => format!("{{ \"assert\": {{ {entry} }} }}"),
+        Some("steps" | "then" | "else" | "that" | "all" | "any" | "not") => format!("{{ {entry} }}"),
+        _ => entry,
+    })
+}
+
+fn value(key: &str, around: Option<&str>) -> Option<&'static str> {
+    let table = match around {
+        None => FIELDS,
+        Some("steps" | "then" | "else") => STEPS,
+        Some("assert" | "that" | "all" | "any" | "not") => PREDICATES,
+        Some(_) => EVERYWHERE,
+    };
+    table.iter().find(|(name, _)| *name == key).map(|(_, value)| *value)
+}
+
+/// Returns the first field in the example for `key`, if that is an object. A value without a key most likely belongs there.
+pub(super) fn first_field(key: &str, around: Option<&str>) -> Option<&'static str> {
+    value(key, around)?.strip_prefix("{ \"")?.split('"').next()
 }
 
 /// Returns the entry of `field` in an example, with its key.

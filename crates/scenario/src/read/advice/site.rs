@@ -1,4 +1,4 @@
-//! Finds a place in the syntax tree, the step or field around it, and writes parts of the tree on one line.
+//! Finds a position in the syntax tree, the step or field around it, and writes parts of the tree on one line.
 
 use super::{examples, words};
 use crate::read::Clue;
@@ -26,42 +26,43 @@ pub(super) fn parse(text: &str) -> Option<Value<'_>> {
     parse_to_ast(text, &CollectOptions::default(), &LOOSE).ok()?.value
 }
 
-/// A value on the way from the document to a place, with its key if it has one.
+/// A value on the way from the document to a position, with its key if it has one.
 #[derive(Clone, Copy)]
 pub(super) struct Link<'t, 'a> {
     pub(super) value: &'t Value<'a>,
     pub(super) property: Option<&'t ObjectProp<'a>>,
 }
 
-/// A place in the tree.
+/// A position in the tree.
 pub(super) struct Site<'t, 'a> {
-    /// The values around the place, from the document to the value itself.
+    /// The values around the position, from the document to the value itself.
     pub(super) links: Vec<Link<'t, 'a>>,
-    /// Whether the place is the key of the last value.
-    pub(super) is_key: bool,
+    /// Whether the position is the key of the last value.
+    is_key: bool,
 }
 
-fn covers(outer: jsonc_parser::common::Range, place: &Range<usize>) -> bool {
-    outer.start <= place.start && place.end <= outer.end
+fn covers(outer: jsonc_parser::common::Range, position: &Range<usize>) -> bool {
+    outer.start <= position.start && position.end <= outer.end
 }
 
 impl<'t, 'a> Site<'t, 'a> {
-    /// Returns the innermost value or key that covers `place`.
-    pub(super) fn find(root: &'t Value<'a>, place: &Range<usize>) -> Self {
+    /// Returns the innermost value or key that covers `position`.
+    pub(super) fn find(root: &'t Value<'a>, position: &Range<usize>) -> Self {
         let mut links = vec![Link { value: root, property: None }];
         let mut is_key = false;
         loop {
             let value = links[links.len() - 1].value;
-            if value.range().start == place.start && value.range().end == place.end {
+            if value.range().start == position.start && value.range().end == position.end {
                 break;
             }
             let next = match value {
                 Value::Object(object) => {
-                    let property = object.properties.iter().find(|property| covers(property.range(), place));
+                    let property =
+                        object.properties.iter().find(|property| covers(property.range(), position));
                     property.map(|property| Link { value: &property.value, property: Some(property) })
                 }
                 Value::Array(array) => {
-                    let element = array.elements.iter().find(|element| covers(element.range(), place));
+                    let element = array.elements.iter().find(|element| covers(element.range(), position));
                     element.map(|value| Link { value, property: None })
                 }
                 _ => None,
@@ -69,12 +70,12 @@ impl<'t, 'a> Site<'t, 'a> {
             let Some(link) = next else { break };
             links.push(link);
             if let Some(property) = link.property
-                && covers(property.name.range(), place)
+                && covers(property.name.range(), position)
             {
                 is_key = true;
                 break;
             }
-            if !covers(link.value.range(), place) {
+            if !covers(link.value.range(), position) {
                 links.pop();
                 break;
             }
@@ -82,12 +83,17 @@ impl<'t, 'a> Site<'t, 'a> {
         Self { links, is_key }
     }
 
-    /// Returns the value at the place, or the value of the key there.
+    /// Returns the value at the position, or the value of the key there.
     pub(super) fn last(&self) -> Link<'t, 'a> {
         self.links[self.links.len() - 1]
     }
 
-    /// Returns the object that contains the key at the place.
+    /// Returns the field whose key is at the position.
+    pub(super) fn as_key(&self) -> Option<&'t ObjectProp<'a>> {
+        self.last().property.filter(|_| self.is_key)
+    }
+
+    /// Returns the object that contains the key at the position.
     pub(super) fn parent(&self) -> Option<&'t Object<'a>> {
         match self.links.len().checked_sub(2).map(|index| self.links[index].value) {
             Some(Value::Object(object)) => Some(object),
@@ -95,13 +101,18 @@ impl<'t, 'a> Site<'t, 'a> {
         }
     }
 
-    /// Returns the nearest key around the place, without the one at the place itself.
+    /// Returns the nearest key around the position, without the one at the position itself.
     pub(super) fn key(&self) -> Option<&'t str> {
         let links = &self.links[..self.links.len() - usize::from(self.is_key)];
         links.iter().rev().find_map(|link| link.property).map(|property| property.name.as_str())
     }
 
-    /// Returns an example of the innermost step, predicate or field around the place that has one.
+    /// Returns the last key but one on the way to the position.
+    pub(super) fn outer_key(&self) -> Option<&'t str> {
+        self.links.iter().rev().filter_map(|link| link.property).nth(1).map(|property| property.name.as_str())
+    }
+
+    /// Returns an example of the innermost step, predicate or field around the position that has one.
     pub(super) fn example(&self, clue: Clue) -> Option<String> {
         let keys: Vec<&str> =
             self.links.iter().filter_map(|link| link.property).map(|one| one.name.as_str()).collect();
@@ -123,7 +134,7 @@ impl<'t, 'a> Site<'t, 'a> {
             Value::StringLit(text) if !self.is_key => examples::of(&text.value, keys.last().copied()),
             _ => None,
         };
-        let of_key = |place: usize| examples::of(keys[place], place.checked_sub(1).map(|outer| keys[outer]));
+        let of_key = |index: usize| examples::of(keys[index], index.checked_sub(1).map(|outer| keys[outer]));
         word.or_else(|| (0..keys.len()).rev().find_map(of_key))
     }
 }
@@ -134,19 +145,19 @@ const SHOWN_MAX: usize = 120;
 /// Keys whose values are lists of steps. One step of them is shown, not all.
 const LISTS: [&str; 4] = ["steps", "then", "else", "choose"];
 
-/// Returns the step or the field around a place that is to be shown: the outermost one that is short.
-pub(super) fn unit(text: &str, place: &Range<usize>) -> Option<Range<usize>> {
+/// Returns the step or the field around a position that is to be shown: the outermost one that is short.
+pub(super) fn unit(text: &str, position: &Range<usize>) -> Option<Range<usize>> {
     let Some(tree) = parse(text) else {
-        return Some(line_around(text, place));
+        return Some(line_around(text, position));
     };
-    let site = Site::find(&tree, place);
+    let site = Site::find(&tree, position);
     let mut innermost = None;
     let mut in_list = false;
     for link in &site.links[1..] {
         let range = match link.property {
             Some(property) if LISTS.contains(&property.name.as_str()) => {
                 in_list = true;
-                // The list itself is wrong if the place is not inside of it.
+                // The list itself is wrong if the position is not inside of it.
                 let range = property.range();
                 innermost = Some(range.start..range.end);
                 continue;
@@ -160,36 +171,13 @@ pub(super) fn unit(text: &str, place: &Range<usize>) -> Option<Range<usize>> {
             break;
         }
     }
-    // Only the document itself is around the place.
+    // Only the document itself is around the position.
     innermost.or_else(|| (text.len() <= SHOWN_MAX).then_some(tree.range().start..tree.range().end))
 }
 
-/// Returns a scenario with nothing but the step or the field around a place.
-pub(super) fn alone(text: &str, place: &Range<usize>) -> Option<String> {
-    let tree = parse(text)?;
-    let Site { links, is_key } = Site::find(&tree, place);
-    if is_key && links.len() == 2 {
-        // The other fields of the scenario matter.
-        return None;
-    }
-    let is_list = |link: &Link<'_, '_>| {
-        link.property.is_some_and(|property| ["steps", "then", "else"].contains(&property.name.as_str()))
-    };
-    let step =
-        (1..links.len()).rev().find(|&index| links[index].property.is_none() && is_list(&links[index - 1]));
-    if let Some(step) = step {
-        let range = links[step].value.range();
-        let step = &text[range.start..range.end];
-        return Some(format!("{{ \"name\": \"x\", \"nodes\": 255, \"steps\": [{step}] }}"));
-    }
-    let field = links.get(1)?.property.filter(|field| !["name", "nodes"].contains(&field.name.as_str()))?;
-    let range = field.range();
-    Some(format!("{{ \"name\": \"x\", \"nodes\": 255, {} }}", &text[range.start..range.end]))
-}
-
-/// Returns the line of a place, without the spaces around it.
-pub(super) fn line_around(text: &str, place: &Range<usize>) -> Range<usize> {
-    let at = place.start.min(text.len());
+/// Returns the line of a position, without the spaces around it.
+pub(super) fn line_around(text: &str, position: &Range<usize>) -> Range<usize> {
+    let at = position.start.min(text.len());
     let start = text[..at].rfind('\n').map_or(0, |newline| newline + 1);
     let end = text[at..].find('\n').map_or(text.len(), |newline| at + newline);
     let line = &text[start..end];
@@ -229,14 +217,18 @@ pub(super) fn written(value: &Value<'_>) -> String {
         Value::Array(array) => {
             format!("[{}]", array.elements.iter().map(written).collect::<Vec<_>>().join(", "))
         }
-        Value::Object(object) if object.properties.is_empty() => "{}".to_owned(),
-        Value::Object(object) => {
-            let entry = |property: &ObjectProp<'_>| {
-                format!("{}: {}", quoted(property.name.as_str()), written(&property.value))
-            };
-            format!("{{ {} }}", object.properties.iter().map(entry).collect::<Vec<_>>().join(", "))
-        }
+        Value::Object(fields) => object(&fields.properties.iter().map(entry).collect::<Vec<_>>()),
     }
+}
+
+/// Returns a field as JSON on one line.
+pub(super) fn entry(property: &ObjectProp<'_>) -> String {
+    format!("{}: {}", quoted(property.name.as_str()), written(&property.value))
+}
+
+/// Returns an object of these entries.
+pub(super) fn object(entries: &[String]) -> String {
+    if entries.is_empty() { "{}".to_owned() } else { format!("{{ {} }}", entries.join(", ")) }
 }
 
 /// Returns a number as JSON allows it: decimal, without a plus, with a digit before the point.

@@ -1,4 +1,4 @@
-//! Edits of texts that are no JSON at all, and the recognition of YAML and TOML.
+//! Fixes for texts that are not JSON at all, and the recognition of YAML and TOML.
 
 use super::Edit;
 use super::site::{line_around, parse, quoted, written};
@@ -29,8 +29,8 @@ pub(super) fn line(text: &str, flaw: &Flaw) -> Option<String> {
     (!closed.is_empty() && closed.len() < 400).then(|| format!("write {closed}{comma}"))
 }
 
-/// Returns edits at the place where parsing ended.
-pub(super) fn edits(text: &str, flaw: &Flaw) -> Vec<Edit> {
+/// Returns fixes at the position where parsing ended.
+pub(super) fn fixes(text: &str, flaw: &Flaw) -> Vec<Edit> {
     let mut edits = Vec::new();
     let start = flaw.range.start.min(text.len());
     let rest = &text[start..];

@@ -45,6 +45,10 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
             }
             _ => return None,
         };
+        // The comma in `1,000` may separate thousands or decimals.
+        if number.split_once(',').is_some_and(|(_, digits)| digits.len() == 3) {
+            return None;
+        }
         is_certain &= !number.contains(',');
         let number = number.replace('_', "").replace(',', ".");
         let number = if number.starts_with('.') { format!("0{number}") } else { number };
@@ -57,6 +61,14 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
         [only] => Some((format!("{sign}{only}"), is_certain)),
         _ => Some((format!("{sign}{}", spans.into_iter().fold(Span::ZERO, Span::plus)), false)),
     }
+}
+
+/// Returns a bare number as a duration, if `unit` is a unit of time.
+pub(super) fn with_unit(number: &str, unit: &str) -> Option<String> {
+    let is_bare = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+    duration(&format!("{number}{unit}"))
+        .filter(|(_, is_certain)| is_bare && *is_certain)
+        .map(|(span, _)| span)
 }
 
 /// Returns a percentage as it should be written, and whether only the spelling differs. `0.1` means 10%.
@@ -122,7 +134,7 @@ pub(super) fn nodes(text: &str) -> Option<String> {
 
 /// Returns two durations written as one text: `10ms-50ms`, `10..50ms` or `10ms to 50ms`.
 pub(super) fn range(text: &str) -> Option<String> {
-    let (from, to) = ["..=", "..", " to ", "-", ",", ":"].iter().find_map(|by| text.split_once(by))?;
+    let (from, to) = ["..=", "..", " to ", "-", ", ", ":"].iter().find_map(|by| text.split_once(by))?;
     let (to, _) = duration(to)?;
     let unit = to.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
     let from = if from.trim().ends_with(char::is_alphabetic) {
@@ -173,7 +185,7 @@ mod tests {
         for (text, written) in [("5m", "5min"), ("300", "300ms"), ("1m30s", "90s"), ("1,5s", "1.5s")] {
             assert_eq!(duration(text), Some((written.to_owned(), false)), "{text}");
         }
-        for text in ["", "fast", "_", "5 parsecs", "1..2", "99999999999999999999s"] {
+        for text in ["", "fast", "_", "5 parsecs", "1..2", "1,000ms", "99999999999999999999s"] {
             assert_eq!(duration(text), None, "{text}");
         }
     }

@@ -1,6 +1,6 @@
 //! Words that people use for ours: synonyms, and the names of other tools (Jepsen, turmoil, madsim, TigerBeetle, etcd).
 
-use seaworthy_checker::diagnostics::nearest;
+use seaworthy_text::diagnostics::nearest;
 
 /// Our words, each with others for it. They are compared without case and punctuation.
 const OTHERS: &[(&str, &str)] = &[
@@ -153,45 +153,33 @@ const OTHERS: &[(&str, &str)] = &[
     ("log", "wal journal"),
 ];
 
+/// A longer text is not a misspelt word.
+const WORD_MAX: usize = 64;
+
 /// Returns a word in lower case, without punctuation.
 fn squeezed(word: &str) -> String {
     word.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-/// Returns the words of `expected` that `word` may stand for, the likeliest first, each with whether only its spelling differs.
-pub(super) fn ours<'e>(word: &str, expected: &[&'e str]) -> Vec<(&'e str, bool)> {
-    let plain = squeezed(word);
-    if plain.is_empty() || word.len() > 64 {
-        return Vec::new();
-    }
-    let same = expected.iter().copied().filter(|one| squeezed(one) == plain).map(|one| (one, true));
-    // In the order of the table, which has the likelier word first.
-    let known = OTHERS.iter().filter_map(|(ours, others)| {
-        let one = expected.iter().copied().find(|one| one == ours)?;
-        others.split(' ').any(|other| other == plain).then_some(one)
-    });
-    let singular = |word: &str| word.strip_suffix("es").or_else(|| word.strip_suffix('s')).map(str::to_owned);
-    let number = expected.iter().copied().filter(|one| {
-        let one = squeezed(one);
-        singular(&plain).is_some_and(|word| one == word || one == format!("{word}e"))
-            || singular(&one) == Some(plain.clone())
-    });
-    // `AppendEntriesRequest` for `AppendEntries`.
-    let starts = expected.iter().copied().filter(|one| one.len() > 4 && plain.starts_with(&squeezed(one)));
-    let near = nearest(word, expected.iter().copied());
-    let mut found: Vec<(&str, bool)> = Vec::new();
-    for (one, is_certain) in same.chain(number.chain(known).chain(near).chain(starts).map(|one| (one, false)))
-    {
-        if !found.iter().any(|(earlier, _)| *earlier == one) {
-            found.push((one, is_certain));
-        }
-    }
-    found
+/// Returns the word of `expected` that differs from `word` only in case and punctuation.
+pub(super) fn same<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
+    let plain = Some(squeezed(word)).filter(|plain| !plain.is_empty() && word.len() <= WORD_MAX)?;
+    expected.iter().copied().find(|one| squeezed(one) == plain)
 }
 
-/// Returns the likeliest of the `expected` words for `word`.
+/// Returns the word of `expected` that `word` most likely stands for.
 pub(in crate::read) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
-    ours(word, expected).first().map(|(word, _)| *word)
+    let plain = Some(squeezed(word)).filter(|plain| !plain.is_empty() && word.len() <= WORD_MAX)?;
+    let find = |is_it: &dyn Fn(&str) -> bool| expected.iter().copied().find(|one| is_it(one));
+    let is_plural = |plural: &str, word: &str| matches!(plural.strip_prefix(word), Some("s" | "es"));
+    // The table has the likelier word first.
+    let mut synonyms = OTHERS.iter().filter(|(_, others)| others.split(' ').any(|other| other == plain));
+    same(word, expected)
+        .or_else(|| find(&|one| is_plural(&plain, &squeezed(one)) || is_plural(&squeezed(one), &plain)))
+        .or_else(|| synonyms.find_map(|(ours, _)| find(&|one| one == *ours)))
+        .or_else(|| nearest(word, expected.iter().copied()))
+        // `AppendEntriesRequest` for `AppendEntries`.
+        .or_else(|| find(&|one| one.len() > 4 && plain.starts_with(&squeezed(one))))
 }
 
 /// The longest list of words in an error. A longer one hides the line that helps.
@@ -237,7 +225,7 @@ mod tests {
             assert_eq!(best(word, &verbs), Some(our), "{word}");
         }
         assert_eq!(best("frobnicate", &verbs), None);
-        assert_eq!(ours("drop-pending", &verbs)[0], ("drop_pending", true));
-        assert!(!ours("kill", &verbs)[0].1);
+        assert_eq!(same("drop-pending", &verbs), Some("drop_pending"));
+        assert_eq!(same("kill", &verbs), None);
     }
 }

@@ -1,0 +1,290 @@
+//! The fixes for each kind of mistake, the likeliest first.
+//!
+//! A fix may change the notation of a value, or move it. It must not change what the value means.
+
+use super::site::{Site, entry, object, parse, quoted, written};
+use super::{Edit, examples, spelling, syntax, text, words};
+use crate::read::{Clue, Flaw, Stage};
+use jsonc_parser::ast::{Object, ObjectProp, Value};
+
+/// Objects that fields are often written outside of: `"latency"` for `"network": { "latency": … }`.
+const OUTER: [&str; 10] =
+    ["that", "op", "live", "live core", "core", "quorum", "network", "raft", "storage", "workload"];
+
+/// Keys that hold the verb in the formats of other tools: `{"type": "crash", "node": 0}`.
+const TAGS: [&str; 10] = ["type", "step", "action", "do", "event", "op", "kind", "verb", "fault", "f"];
+
+/// Keys that add no meaning to their value: `{"node": 1}` for `1`.
+const PLAIN_KEYS: [&str; 10] =
+    ["node", "nodes", "id", "target", "server", "value", "count", "duration", "time", "for"];
+
+/// Returns the fixes for a flaw.
+pub(super) fn of(source: &str, flaw: &Flaw) -> Vec<Edit> {
+    let Some(tree) = parse(source) else { return syntax::fixes(source, flaw) };
+    if flaw.stage == Stage::Syntax {
+        // The text is close to JSON: written as JSON, it is right.
+        return vec![Edit::of(&tree, written(&tree))];
+    }
+    let site = Site::find(&tree, &flaw.range);
+    let mut fixes = match (site.as_key(), site.parent()) {
+        (Some(property), Some(parent)) => of_key(&site, property, parent, flaw.clue.words()),
+        _ => of_value(&site, flaw).into_iter().map(|text| Edit::of(site.last().value, text)).collect(),
+    };
+    if flaw.stage == Stage::Types {
+        // A list around the value comes last: the reader accepts its shape whatever is in it.
+        let (lists, others): (Vec<_>, Vec<_>) =
+            spelling::of(&site, flaw).into_iter().partition(|edit| edit.text.starts_with('['));
+        fixes.splice(0..0, others);
+        fixes.extend(lists);
+    }
+    fixes
+}
+
+fn of_key(
+    site: &Site<'_, '_>,
+    property: &ObjectProp<'_>,
+    parent: &Object<'_>,
+    expected: &[&str],
+) -> Vec<Edit> {
+    let key = text::snake(property.name.as_str());
+    let rename = |word: &str| Edit::of(&property.name, quoted(word));
+    if expected.is_empty() {
+        // The key is the number of a node, or the second verb of a step.
+        let node = text::node(&key).map(|(number, _)| rename(&number));
+        return node.into_iter().chain(one_key_too_many(site, parent)).collect();
+    }
+    let value = written(&property.value);
+    let mut fixes = Vec::from_iter(of_tagged(parent, expected).map(|text| Edit::of(parent, text)));
+    fixes.extend(
+        of_request(&key, &value)
+            .filter(|_| expected.contains(&"change"))
+            .map(|text| Edit::of(property, text)),
+    );
+    // `timeout_ms` has the unit of its value.
+    let with_unit =
+        key.rsplit_once('_').and_then(|(name, unit)| Some((name, text::with_unit(&value, unit)?)));
+    match with_unit {
+        Some((name, span)) => {
+            let word = words::best(name, expected);
+            fixes.extend(word.map(|word| Edit::of(property, format!("\"{word}\": \"{span}\""))));
+        }
+        // `never` is close to `always`, but would need the opposite predicate.
+        None if key == "never" => {}
+        None => fixes.extend(words::best(&key, expected).map(rename)),
+    }
+    fixes.extend(ranges(parent).into_iter().map(|range| Edit::of(parent, range)));
+    for path in
+        OUTER.iter().filter(|path| path.split(' ').next().is_some_and(|outer| expected.contains(&outer)))
+    {
+        let nested =
+            path.rsplit(' ').fold(entry(property), |inner, outer| format!("\"{outer}\": {{ {inner} }}"));
+        fixes.push(Edit::of(property, nested));
+    }
+    fixes
+}
+
+/// Fixes steps whose verb is the value of one of ours: `{"put": …}` and `{"add_node": 3}`.
+fn of_request(key: &str, value: &str) -> Option<String> {
+    if ["get", "put", "cas", "append", "delete"].contains(&key) && value.starts_with('{') {
+        return Some(format!("\"call\": {{ \"op\": {{ \"{key}\": {value} }} }}"));
+    }
+    let sign = match key.split_once('_')? {
+        ("add", "learner") => "learner +",
+        ("add", _) => "+",
+        ("remove", _) => "-",
+        _ => return None,
+    };
+    Some(format!("\"change\": {}", change(sign, value.trim_matches('"'))))
+}
+
+fn change(sign: &str, node: &str) -> String {
+    quoted(&format!("{sign}{}", text::node(node).map_or_else(|| node.to_owned(), |(number, _)| number)))
+}
+
+/// Fixes `{"min": …, "max": …}`.
+fn ranges(object: &Object<'_>) -> Vec<String> {
+    let bound =
+        |names: [&str; 3]| names.iter().find_map(|name| object.get(name)).map(|bound| written(&bound.value));
+    match (bound(["min", "from", "low"]), bound(["max", "to", "high"]), object.properties.len()) {
+        (Some(low), Some(high), 2) => range_forms(format!("[{low}, {high}]")).into(),
+        _ => Vec::new(),
+    }
+}
+
+fn range_forms(range: String) -> [String; 2] {
+    [format!("{{ \"uniform\": {range} }}"), range]
+}
+
+/// Fixes `{"until": …, "within": "2s"}` and `{"crash": 0, "restart": 1}`.
+fn one_key_too_many(site: &Site<'_, '_>, parent: &Object<'_>) -> Vec<Edit> {
+    let [first, others @ ..] = parent.properties.as_slice() else { return Vec::new() };
+    let under = |key: &str| vec![format!("\"{key}\": {}", written(&first.value))];
+    let verb = first.name.as_str();
+    let insides = match &first.value {
+        Value::Object(object) => [Some(object.properties.iter().map(entry).collect()), Some(under("that"))],
+        _ => [examples::first_field(verb, site.outer_key()).map(under), Some(under("nodes"))],
+    };
+    let inside = |mut entries: Vec<String>| {
+        entries.extend(others.iter().map(entry));
+        format!("{{ {}: {} }}", quoted(verb), object(&entries))
+    };
+    let steps: Vec<String> = parent.properties.iter().map(|property| object(&[entry(property)])).collect();
+    insides
+        .into_iter()
+        .flatten()
+        .map(inside)
+        .chain([steps.join(", ")])
+        .map(|text| Edit::of(parent, text))
+        .collect()
+}
+
+/// Fixes `{"type": "crash", "node": 0}`.
+fn of_tagged(parent: &Object<'_>, expected: &[&str]) -> Option<String> {
+    let (tags, rest): (Vec<_>, Vec<_>) = parent
+        .properties
+        .iter()
+        .partition(|property| TAGS.contains(&text::snake(property.name.as_str()).as_str()));
+    let verb = quoted(tags.iter().find_map(|tag| words::best(&tag.value.as_string_lit()?.value, expected))?);
+    Some(match rest.as_slice() {
+        [] => verb,
+        [only] if PLAIN_KEYS.contains(&only.name.as_str()) => {
+            format!("{{ {verb}: {} }}", written(&only.value))
+        }
+        _ => format!("{{ {verb}: {} }}", object(&rest.into_iter().map(entry).collect::<Vec<_>>())),
+    })
+}
+
+/// Returns JSON to write instead of the value at `site`.
+fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
+    let (value, key) = (site.last().value, site.key().unwrap_or_default());
+    if let Clue::Missing(field) = flaw.clue {
+        return completed(site, field).into_iter().collect();
+    }
+    let plain = written(value);
+    let mut fixes = match value {
+        Value::StringLit(text) => of_text(&text.value, flaw),
+        _ if flaw.stage == Stage::Sense => reversed(value).into_iter().collect(),
+        Value::NumberLit(number) => of_number(number.value, key),
+        Value::BooleanLit(truth) if truth.value => vec!["{}".to_owned()],
+        Value::BooleanLit(_) => Vec::new(),
+        Value::NullKeyword(_) => vec!["{}".to_owned()],
+        Value::Array(_) if site.links.len() == 1 => {
+            vec![format!("{{ \"name\": \"x\", \"nodes\": 3, \"steps\": {plain} }}")]
+        }
+        Value::Array(array) => match array.elements.as_slice() {
+            [one, other] if key == "cut" || key == "join" => {
+                vec![format!("{{ \"between\": {}, \"and\": {} }}", written(one), written(other))]
+            }
+            [only] => vec![written(only)],
+            // The nodes of the cluster are listed by name.
+            names if key == "nodes" && site.links.len() == 2 => vec![names.len().to_string()],
+            _ => Vec::new(),
+        },
+        Value::Object(object) => match object.properties.as_slice() {
+            [only] if PLAIN_KEYS.contains(&only.name.as_str()) => vec![written(&only.value)],
+            // `{"seconds": 5}`
+            [only] => Vec::from_iter(
+                text::with_unit(&written(&only.value), only.name.as_str()).map(|span| quoted(&span)),
+            ),
+            _ => ranges(object),
+        },
+    };
+    // The value may lack the key that it belongs under.
+    let outer = match flaw.clue {
+        Clue::Object => examples::first_field(key, site.outer_key()),
+        Clue::Words(expected) => {
+            let keys: &[&str] = match key {
+                "expect" => &["violation", "value"],
+                "end" if plain.starts_with('"') && plain.contains(' ') => &["stop"],
+                _ if matches!(value, Value::Array(_)) => &["uniform"],
+                _ => &["constant"],
+            };
+            keys.iter().copied().find(|key| expected.contains(key))
+        }
+        Clue::Missing(_) | Clue::None => None,
+    };
+    fixes.extend(outer.map(|outer| format!("{{ \"{outer}\": {plain} }}")));
+    fixes
+}
+
+/// Returns a range of durations in the other order.
+fn reversed(value: &Value<'_>) -> Option<String> {
+    let [one, other] = value.as_array()?.elements.as_slice() else { return None };
+    text::duration(&one.as_string_lit()?.value)?;
+    Some(format!("[{}, {}]", written(other), written(one)))
+}
+
+/// Returns the object at `site` with a missing field, which has the value of the example.
+fn completed(site: &Site<'_, '_>, field: &str) -> Option<String> {
+    let example = site.example(Clue::None)?;
+    // Some examples are fields, without an object around them.
+    let example = if example.starts_with('{') { example } else { format!("{{ {example} }}") };
+    let mut entries: Vec<String> = site.last().value.as_object()?.properties.iter().map(entry).collect();
+    entries.push(examples::find(&parse(&example)?, field)?);
+    Some(object(&entries))
+}
+
+fn of_number(number: &str, key: &str) -> Vec<String> {
+    // People count short waits in seconds, and all other times in milliseconds.
+    let is_wait = ["sleep", "within", "during", "for"].contains(&key);
+    let is_short =
+        number.parse::<u64>().map_or_else(|_| number.contains('.'), |number| is_wait && number < 60);
+    let voters = |count: u16| (0..count).map(|node| node.to_string()).collect::<Vec<_>>().join(", ");
+    let count = number.parse().ok().filter(|count| key == "members" && (1..=16).contains(count));
+    let fixes = [
+        number
+            .split_once('.')
+            .filter(|(_, fraction)| fraction.bytes().all(|digit| digit == b'0'))
+            .map(|(whole, _)| whole.to_owned()),
+        text::with_unit(number, if is_short { "s" } else { "ms" }).map(|span| quoted(&span)),
+        text::percentage(number).map(|(share, _)| quoted(&share)),
+        ["0", "1"].contains(&number).then(|| (number == "1").to_string()),
+        count.map(|count| format!("{{ \"voters\": [{}] }}", voters(count))),
+        (key == "change").then(|| change("+", number)),
+    ];
+    fixes.into_iter().flatten().collect()
+}
+
+fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
+    let lower = source.trim().to_lowercase();
+    let mut fixes = Vec::new();
+    if flaw.stage == Stage::Types {
+        if let Some((verb, rest)) = source.trim().split_once([' ', ':', '('])
+            && words::best(verb, flaw.clue.words()).is_some()
+        {
+            // A whole step as one text: `crash leader`.
+            let rest = rest.trim().trim_end_matches(')');
+            let rest = if rest.parse::<u64>().is_ok() { rest.to_owned() } else { quoted(rest) };
+            fixes.push(format!("{{ {}: {rest} }}", quoted(verb)));
+        }
+        fixes.extend(words::best(source, flaw.clue.words()).map(quoted));
+        fixes.extend(["yes", "on"].contains(&&*lower).then(|| "true".to_owned()));
+        fixes.extend(["no", "off"].contains(&&*lower).then(|| "false".to_owned()));
+        let span = text::duration(source).map(|(span, _)| quoted(&span));
+        fixes.extend(span.clone());
+        fixes.extend(text::percentage(source).map(|(share, _)| quoted(&share)));
+        // A single duration is both the shortest and the longest.
+        let single = span.filter(|_| flaw.clue == Clue::None).map(|span| format!("[{span}, {span}]"));
+        fixes.extend(text::range(source).map(range_forms).into_iter().flatten().chain(single));
+        fixes.extend(
+            words::best(source, crate::name::RESERVED)
+                .into_iter()
+                .flat_map(|word| [quoted(word), quoted(&format!("{word} 0"))]),
+        );
+    }
+    let rank = lower.strip_prefix("follower").map(|rest| rest.trim_matches(|c: char| !c.is_ascii_digit()));
+    let changes = [("add ", "+"), ("join ", "+"), ("remove ", "-"), ("delete ", "-")];
+    let nodes = [
+        text::node(source).map(|(number, _)| number),
+        text::nodes(source),
+        rank.filter(|rank| rank.parse::<u16>().is_ok()).map(|rank| quoted(&format!("follower {rank}"))),
+        changes.iter().find_map(|(verb, sign)| Some(change(sign, lower.strip_prefix(verb)?))),
+    ];
+    fixes.splice(0..0, nodes.into_iter().flatten());
+    fixes.extend(
+        Some(text::snake(source))
+            .filter(|snake| snake != source && !snake.is_empty())
+            .map(|snake| quoted(&snake)),
+    );
+    fixes
+}

@@ -1,0 +1,96 @@
+//! Reads spellings that can mean only one thing, such as `"10 ms"`, `"node 1"` and `dropPending`.
+//!
+//! A spelling is replaced only where the reader rejects it: in a note, `"10 ms"` must stay as it is.
+
+use super::site::{Site, parse, quoted, written};
+use super::{Advisor, Edit, text, words};
+use crate::read::{Flaw, Stage};
+use core::ops::Range;
+use jsonc_parser::ast::Value;
+
+/// The maximum number of replacements for one value: `"2"` needs two to become `[2]`.
+const CHAIN_MAX: usize = 3;
+
+/// A text with the usual spellings, and the way back to positions in the file.
+pub(in crate::read) struct Respelt {
+    pub(in crate::read) text: String,
+    edits: Vec<Edit>,
+}
+
+impl Respelt {
+    pub(in crate::read) fn new(text: &str) -> Self {
+        Self { text: text.to_owned(), edits: Vec::new() }
+    }
+
+    /// Removes `flaw` if only the spelling is wrong. Returns whether it did.
+    pub(in crate::read) fn respell(&mut self, flaw: &Flaw, advisor: &mut Advisor<'_>) -> bool {
+        let Some(edits) = chain(&self.text, flaw, CHAIN_MAX, advisor) else { return false };
+        self.text = edits.iter().fold(core::mem::take(&mut self.text), |text, edit| edit.apply(&text));
+        self.edits.extend(edits);
+        true
+    }
+
+    /// Returns the range in the file that became `range`.
+    pub(in crate::read) fn original(&self, range: &Range<usize>) -> Range<usize> {
+        let before = |at: usize, is_end: bool| {
+            self.edits.iter().rev().fold(at, |at, edit| match edit.new_range() {
+                new if at >= new.end => at - new.end + edit.range.end,
+                new if at > new.start && is_end => edit.range.end,
+                new => at.min(new.start),
+            })
+        };
+        before(range.start, false)..before(range.end, true)
+    }
+}
+
+/// Returns at most `length` replacements that together remove `flaw`.
+fn chain(text: &str, flaw: &Flaw, length: usize, advisor: &mut Advisor<'_>) -> Option<Vec<Edit>> {
+    let tree = parse(text).filter(|_| length > 0 && flaw.stage == Stage::Types)?;
+    let mut partial = Vec::new();
+    for edit in of(&Site::find(&tree, &flaw.range), flaw) {
+        let edited = advisor.reread(text, edit)?;
+        if edited.removes(flaw, 1) {
+            return Some(vec![edited.edit]);
+        }
+        partial.push(edited);
+    }
+    partial.iter().find_map(|edited| {
+        let next = edited.inner_flaw().filter(|next| next.message != flaw.message)?;
+        let rest = chain(&edited.text, next, length - 1, advisor)?;
+        Some([vec![edited.edit.clone()], rest].concat())
+    })
+}
+
+/// Returns the other ways to write the key or value at `site`.
+pub(super) fn of(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<Edit> {
+    let certain =
+        |spelt: Option<(String, bool)>| spelt.filter(|(_, is_certain)| *is_certain).map(|(text, _)| text);
+    let expected = flaw.clue.words();
+    if let Some(key) = site.as_key() {
+        let name = key.name.as_str();
+        let word = words::same(name, expected).map(str::to_owned);
+        let node = certain(text::node(name)).filter(|_| expected.is_empty());
+        return word.or(node).map(|name| Edit::of(&key.name, quoted(&name))).into_iter().collect();
+    }
+    let value = site.last().value;
+    let mut spellings = match value {
+        Value::StringLit(literal) => {
+            let (source, lower) = (&*literal.value, literal.value.to_lowercase());
+            vec![
+                words::same(source, expected).map(quoted),
+                (source.parse::<u64>().is_ok() || lower == "true" || lower == "false").then_some(lower),
+                certain(text::duration(source)).as_deref().map(quoted),
+                certain(text::percentage(source)).as_deref().map(quoted),
+                certain(text::node(source)),
+                words::same(source, crate::name::RESERVED).map(quoted),
+            ]
+        }
+        Value::NumberLit(number) => vec![Some(quoted(number.value))],
+        _ => Vec::new(),
+    };
+    let wants_list = flaw.message.contains("a list") || flaw.message.contains("groups");
+    if wants_list && !matches!(value, Value::Array(_) | Value::NullKeyword(_)) {
+        spellings.push(Some(format!("[{}]", written(value))));
+    }
+    spellings.into_iter().flatten().map(|text| Edit::of(value, text)).collect()
+}
