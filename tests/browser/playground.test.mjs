@@ -19,7 +19,7 @@ import {
   selectedEvent,
 } from "./support.mjs";
 
-const build = "cargo run --manifest-path docs/playground/Cargo.toml -- playground.html";
+const build = "cargo xtask playground";
 const skip = !browserPath
   ? "no browser found: install chromium, or set SEAWORTHY_BROWSER to one"
   : existsSync(playground)

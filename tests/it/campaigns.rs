@@ -129,42 +129,6 @@ fn campaigns_can_be_resumed_from_truncated_results() {
     assert_eq!(document(&arguments), whole, "an empty file");
 }
 
-#[cfg(unix)]
-#[expect(clippy::disallowed_methods, reason = "the test kills another process at an arbitrary time")]
-#[test]
-fn killed_campaigns_can_be_resumed() {
-    let path = new_file("sigkill.ndjson");
-    let name = path.to_str().expect("the path is UTF-8");
-    let resumable = ["--seed", "11", "--jobs", "2", "--results", name];
-    let lines = || std::fs::read_to_string(&path).map_or(0, |results| results.lines().count());
-    let sleep = |millis| std::thread::sleep(core::time::Duration::from_millis(millis));
-    for millis in [0, 50, 150] {
-        // The first two lines are no chunks.
-        let before = lines().max(2);
-        let mut child = program()
-            .args(["fuzz", "--runs", "1000000"])
-            .args(resumable)
-            .stdout(std::process::Stdio::null())
-            .stderr(std::process::Stdio::null())
-            .spawn()
-            .expect("the program starts");
-        let has_written = (0..6_000).any(|_| {
-            sleep(10);
-            lines() > before
-        });
-        sleep(millis);
-        let _ = child.kill();
-        let _ = child.wait();
-        assert!(has_written, "there is no new chunk after a minute");
-    }
-    // Each chunk has a line, so some runs are left however fast the machine is.
-    let runs = (seaworthy::campaign_results::CHUNK * lines() as u64 + 100).to_string();
-    let mut rest = document(&[&["--runs", &runs], &resumable[..]].concat());
-    // The results remember that a million runs were planned.
-    assert_eq!(rest["holes"].as_array_mut().map(|holes| core::mem::take(holes).len()), Some(1));
-    assert_eq!(rest, document(&["--runs", &runs, "--seed", "11"]));
-}
-
 #[test]
 fn control_characters_are_removed_from_reports_for_build_servers() {
     let scenario = new_file("hostile.json");

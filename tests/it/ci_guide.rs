@@ -1,5 +1,5 @@
 //! Sets up CI and a nightly campaign with the commands of `docs/ci.md`, and runs the shards of `docs/clusters.md`. Only the
-//! lengths of campaigns are changed. `.ci/install` and `.ci/slurm` run the commands that need Cargo or Slurm.
+//! lengths of campaigns are changed. `cargo xtask install slurm` runs the commands that need Cargo or Slurm.
 
 use crate::support::{program, rest_after, root, text};
 use std::fs;

@@ -1,38 +1,43 @@
-//! The example scenarios: each gives the expected result, and the table in their README is current.
+//! The example scenarios: each gives the expected result and digests, and the table in their README is current.
 
-use crate::support::{assert_current, can_run, example_scenarios, root};
+use crate::support::{assert_current, bulk, can_run, example_scenarios, root};
 use seaworthy::execute::{Limits, run};
 use seaworthy::fingerprint::Fingerprint;
 use seaworthy::scenario::Expect;
 
-/// The number of seeds for each file. `.ci/run` and `.ci/soak` run more.
-const SEEDS: u64 = 10;
+/// The number of seeds whose digests are committed.
+const COMMITTED_SEEDS: usize = 3;
 
+/// Another process wrote `example_digests.txt`, so this also shows that runs are reproducible. `tests/wasm/check.mjs` reads the
+/// file too. A digest of an unchanged scenario may change only together with `SIM_VERSION`.
 #[test]
-fn every_scenario_gives_the_expected_result() {
-    for (path, scenario) in example_scenarios() {
-        if !can_run(&scenario) {
-            continue;
-        }
-        for seed in 0..SEEDS {
+fn every_scenario_gives_the_expected_result_and_the_committed_digests() {
+    let mut lines = String::new();
+    for (path, scenario) in example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario)) {
+        let path = path.to_string_lossy().replace('\\', "/");
+        let digest = |seed| {
             let (outcome, ()) = run(&scenario, seed, Limits::default(), ()).expect("the build has the bug");
-            let path = path.display();
             assert!(outcome.verdict.as_expected(), "{path} with seed {seed}: {:?}", outcome.violations);
-        }
+            format!("{:016x}", outcome.digest)
+        };
+        let digests: Vec<String> = (0..bulk(3, 10)).map(digest).collect();
+        lines += &format!("{path} {}\n", digests[..COMMITTED_SEEDS].join(" "));
+    }
+    if cfg!(feature = "mutations") {
+        assert_current("tests/it/example_digests.txt", &lines);
     }
 }
 
 #[test]
 fn runs_are_reproducible_and_depend_on_the_seed() {
-    for (path, scenario) in example_scenarios() {
-        if !can_run(&scenario) {
-            continue;
-        }
+    let examples = example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario));
+    for (path, scenario) in examples.step_by(bulk(10, 1)) {
         let fingerprint = |seed| {
             Fingerprint::of(&run(&scenario, seed, Limits::default(), ()).expect("the build has the bug").0)
         };
-        assert_eq!(fingerprint(3), fingerprint(3), "{}", path.display());
-        assert_ne!(fingerprint(3), fingerprint(4), "{}: the seed changes nothing", path.display());
+        let first = fingerprint(3);
+        assert_eq!(first, fingerprint(3), "{}", path.display());
+        assert_ne!(first, fingerprint(4), "{}: the seed changes nothing", path.display());
     }
 }
 

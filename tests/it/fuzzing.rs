@@ -1,5 +1,6 @@
 //! The search finds every injected bug, and no violation of the correct node.
 
+use crate::support::bulk;
 use seaworthy::execute::run;
 use seaworthy::fuzz::{LIMITS, Strategy, draw_by, run_seed};
 
@@ -14,23 +15,14 @@ fn first_failure(mutation: &str, campaign: u64, runs: u64) -> Option<u64> {
     })
 }
 
+/// `cargo xtask search` searches from five other seeds.
 #[cfg(feature = "mutations")]
 #[test]
-fn every_injected_bug_is_found_from_two_seeds() {
-    use seaworthy::adapter::Mutation;
-    use seaworthy::parallel::{Flow, in_order};
-    let campaigns: Vec<(&str, u64)> =
-        Mutation::ALL.iter().flat_map(|bug| (0..2).map(|campaign| (bug.name(), campaign))).collect();
-    // docs/contributing/scoreboard.md has the longest searches.
-    let search = |index: u64| {
-        let (name, campaign) = campaigns[usize::try_from(index).expect("they are few")];
-        Some((name, campaign, first_failure(name, campaign, 20_000)))
-    };
-    let jobs = std::thread::available_parallelism().map_or(1, usize::from);
-    in_order(campaigns.len() as u64, jobs, search, |_, (name, campaign, runs)| {
-        assert!(runs.is_some(), "{name} is not found in 20,000 runs of campaign {campaign}");
-        Flow::Continue
-    });
+fn every_injected_bug_is_found() {
+    for name in seaworthy::adapter::Mutation::ALL.map(|bug| bug.name()) {
+        // docs/contributing/scoreboard.md has the longest searches.
+        assert!(first_failure(name, 0, 20_000).is_some(), "{name} is not found in 20,000 runs");
+    }
 }
 
 #[cfg(feature = "mutations")]
@@ -52,7 +44,7 @@ fn every_injected_bug_has_an_example_that_passes_without_it() {
             Expect::Pass => "nothing",
         };
         assert_eq!(breaks, mutation.breaks(), "{}", path.display());
-        for seed in 0..50 {
+        for seed in 0..bulk(3, 50) {
             let with = run(example, seed, Limits::default(), ()).expect("the build has the bug").0;
             assert!(with.verdict.as_expected(), "{} seed {seed}: {:?}", path.display(), with.violations);
             let without = run(&fixed, seed, Limits::default(), ()).expect("no bug is named").0;
@@ -69,7 +61,7 @@ fn every_injected_bug_has_an_example_that_passes_without_it() {
 #[test]
 fn the_correct_node_passes_with_every_strategy() {
     for strategy in Strategy::ALL {
-        for index in 0..400 {
+        for index in 0..bulk(50, 400) {
             let seed = run_seed(0, index);
             let (outcome, ()) = run(&draw_by(strategy, seed), seed, LIMITS, ()).expect("no bug is named");
             assert!(outcome.verdict.as_expected(), "{strategy}, seed {seed:#x}: {:?}", outcome.violations);
@@ -106,11 +98,11 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
     assert_eq!(play(&scenario), outcome);
     assert_eq!(play(&Scenario { mutation: None, ..scenario.clone() }).violation(), None);
     // A lost disk excuses only what happens after it.
-    let wiped_at = |place: usize| {
+    let wiped_at = |index: usize| {
         let wipe =
             [r#"{ "crash": 1 }"#, r#"{ "wipe": 1 }"#].map(|step| document(step).expect("it is a step"));
         let mut wiped = scenario.clone();
-        wiped.steps.splice(place..place, wipe);
+        wiped.steps.splice(index..index, wipe);
         play(&wiped)
     };
     let reconnect =

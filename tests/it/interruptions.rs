@@ -1,7 +1,7 @@
 //! Campaigns that are killed, run out of space or lose their files end with the same report as undisturbed ones, or say at once
-//! what is wrong. `SEAWORTHY_KILLS` is the number of kills (default 8), `SEAWORTHY_KILL_SEED` decides their moments.
+//! what is wrong. `SEAWORTHY_KILLS` is the number of kills (default 4), `SEAWORTHY_KILL_SEED` decides their moments.
 
-use crate::support::{interruptible_program, program, skipped, text};
+use crate::support::{bulk, interruptible_program, program, skipped, text};
 use core::time::Duration;
 use serde_json::Value;
 use std::fs;
@@ -99,7 +99,7 @@ fn killed_campaigns_can_be_resumed_to_the_same_report() {
     let directory = directory("killed");
     let results = directory.join("results.ndjson");
     let whole = report(campaign(&directory, SHORT));
-    let (kills, seed) = (variable("SEAWORTHY_KILLS", 8), variable("SEAWORTHY_KILL_SEED", 1));
+    let (kills, seed) = (variable("SEAWORTHY_KILLS", bulk(4, 16)), variable("SEAWORTHY_KILL_SEED", 1));
     for kill in 0..kills {
         let signal = ["INT", "TERM", "HUP", "KILL"][usize::try_from(kill % 4).expect("it is small")];
         let moment = seaworthy::fuzz::run_seed(seed, kill) % 400;
@@ -121,6 +121,18 @@ fn killed_campaigns_can_be_resumed_to_the_same_report() {
             fs::remove_file(&results).expect("it was written");
         }
     }
+
+    // A longer campaign that is killed after a new chunk. Each chunk has a line, so some runs are left on any machine.
+    let before = lines(&directory).max(HEAD);
+    let child = start(resumable(&directory, ENDLESS));
+    wait_for_more_than(before, &directory);
+    send("KILL", &child);
+    child.wait_with_output().expect("it ends");
+    let runs = seaworthy::campaign_results::CHUNK * lines(&directory) as u64 + 100;
+    let mut rest = report(resumable(&directory, runs));
+    // The results remember how many runs were planned.
+    assert_eq!(rest["holes"].as_array_mut().map(|holes| core::mem::take(holes).len()), Some(1));
+    assert_eq!(rest, report(campaign(&directory, runs)));
 }
 
 #[test]

@@ -3,8 +3,6 @@
 mod campaigns;
 mod capsules;
 mod caveats;
-#[cfg(unix)]
-mod ci;
 #[cfg(all(unix, feature = "mutations"))]
 mod ci_guide;
 mod cli;

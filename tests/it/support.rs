@@ -112,11 +112,18 @@ pub(crate) fn rest_after<'a>(mut rest: &'a str, line: &str) -> Option<&'a str> {
     Some(rest)
 }
 
-/// Says that this machine cannot do a part of a test.
+/// Says that this machine cannot do a part of a test. `cargo xtask` lists these lines in its summary.
 #[cfg(unix)]
-#[expect(clippy::print_stderr, reason = "a skipped part must not look like a passed one")]
+#[track_caller]
 pub(crate) fn skipped(reason: &str) {
-    eprintln!("SKIPPED: {reason}");
+    // The test harness would hide the output of `eprintln!`, because the test passes.
+    let line = format!("SKIPPED: {}: {}\n", std::panic::Location::caller(), reason.trim());
+    std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes()).expect("the standard error is open");
+}
+
+/// Returns the size of a bulk test: `full` if `SEAWORTHY_FULL_TESTS` is set, as it is every night, and `short` otherwise.
+pub(crate) fn bulk<T>(short: T, full: T) -> T {
+    if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { full } else { short }
 }
 
 /// Asserts that a generated file of the repository has this text. With SEAWORTHY_BLESS=1, writes it.
@@ -126,7 +133,8 @@ pub(crate) fn assert_current(path: &str, text: &str) {
         std::fs::write(&file, text).expect("the file can be written");
     }
     let found = std::fs::read_to_string(file).expect("the file is readable");
-    assert!(found == text, "{path} is out of date. Regenerate it: SEAWORTHY_BLESS=1");
+    let difference = found.lines().zip(text.lines()).find(|(old, new)| old != new);
+    assert!(found == text, "{path} is out of date ({difference:?}). Regenerate it: SEAWORTHY_BLESS=1");
 }
 
 /// Returns a saved random scenario that fails with a bug, for tests whose figures depend on the exact run.

@@ -1,8 +1,8 @@
-// Compares the digests of the wasm module (docs/playground/module) with those of the native program.
+// Compares the digests of the wasm module (crates/playground) with the committed ones and with those of the native program.
 //
 //     node tests/wasm/check.mjs MODULE.wasm PROGRAM [long]
 //
-// `long` adds a test that takes half a minute.
+// `long` compares more seeds, and adds a test that takes half a minute.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,9 +27,8 @@ const inWasm = (file, seed) => {
 };
 const files = (folder) => readdirSync(folder).sort().flatMap((name) => {
   const path = join(folder, name);
-  // Skip the injected bugs: some of them panic, which ends the module.
-  if (statSync(path).isDirectory()) return name === 'mutations' ? [] : files(path);
-  return name.endsWith('.json') && !name.endsWith('.schema.json') ? [path] : [];
+  if (statSync(path).isDirectory()) return files(path);
+  return name.endsWith('.json') ? [path] : [];
 });
 
 let [passed, failed] = [0, 0];
@@ -38,10 +37,14 @@ const compare = (what, wasm, nativeDigest) => {
   failed += 1;
   console.log(`${what}: wasm ${wasm}, native ${nativeDigest}`);
 };
-for (const file of files('scenarios')) {
-  for (const seed of [0, 1, 2]) compare(`${file} ${seed}`, inWasm(file, seed), native('run', file, '--seed', `${seed}`));
+// Skip the injected bugs: some of them panic, which ends the module.
+const committed = readFileSync('tests/it/example_digests.txt', 'utf8').trim().split('\n');
+for (const [file, ...digests] of committed.filter((line) => !line.startsWith('mutations/')).map((line) => line.split(' '))) {
+  digests.slice(0, long ? 3 : 1).forEach((digest, seed) => compare(`${file} ${seed}`, inWasm(`scenarios/${file}`, seed), digest));
 }
-for (let seed = 0; seed < 50; seed += 1) compare(`fuzz ${seed}`, hex(digest_of_seed(BigInt(seed))), native('replay', `${seed}`));
+for (let seed = 0; seed < (long ? 50 : 10); seed += 1) {
+  compare(`fuzz ${seed}`, hex(digest_of_seed(BigInt(seed))), native('replay', `${seed}`));
+}
 // `regress` checks that the native program reproduces them.
 const capsules = files('tests/capsules');
 if (capsules.length === 0) { console.log('no capsules found in tests/capsules'); failed += 1; }

@@ -1,6 +1,6 @@
 //! Simulated runs, written as event files and as Go logs, and read back: a correct run passes, and one false line is found.
 //!
-//! `SEAWORTHY_EXPORTED_RUNS` sets the number of runs. `.ci/soak` checks 10,000.
+//! `SEAWORTHY_EXPORTED_RUNS` sets the number of runs. `cargo xtask tests --size full` checks 10,000.
 
 mod false_line;
 mod go_log;

@@ -7,6 +7,7 @@ mod formats;
 mod history_file;
 mod random;
 
+use crate::support::bulk;
 use compare::{Source, Tally, compare, compare_long};
 
 /// Compares the histories with these numbers, and checks that enough of them are interesting.
@@ -23,18 +24,18 @@ fn compare_all(indices: core::ops::Range<u64>, source: Source) {
 }
 
 #[test]
-fn every_method_agrees_with_the_definition_on_250_000_histories() {
-    compare_all(0..250_000, Source::Memory);
+fn every_method_agrees_with_the_definition_on_random_histories() {
+    compare_all(0..bulk(10_000, 250_000), Source::Memory);
 }
 
 #[test]
-fn every_method_agrees_with_the_definition_on_250_000_more_histories() {
-    compare_all(250_000..500_000, Source::Memory);
+fn every_method_agrees_with_the_definition_on_more_random_histories() {
+    compare_all(250_000..bulk(260_000, 500_000), Source::Memory);
 }
 
 #[test]
-fn every_method_agrees_with_the_definition_on_50_000_files() {
-    compare_all(500_000..550_000, Source::File);
+fn every_method_agrees_with_the_definition_on_random_files() {
+    compare_all(500_000..bulk(503_000, 550_000), Source::File);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The constant parts of the HTML report.
 //!
-//! `docs/playground` reads this file too, because its policy allows only these scripts and styles.
+//! `cargo xtask playground` reads this file too, because its policy allows only these scripts and styles.
 
 /// The template around the data. Each `{{name}}` is replaced by the value of that name.
 pub(crate) const TEMPLATE: &str = include_str!("page.html");

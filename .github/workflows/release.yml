@@ -1,0 +1,54 @@
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  gate:
+    uses: ./.github/workflows/ci.yml
+
+  programs:
+    strategy:
+      matrix:
+        # A program for Linux needs at least the C library that it was built with, so these runners are old ones.
+        os: [ubuntu-22.04, ubuntu-22.04-arm, macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    steps:
+      # The same scenario files in every archive.
+      - run: git config --global core.autocrlf false
+      - uses: actions/checkout@v4
+      - run: cargo xtask dist --size full --output dist
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.os }}
+          path: dist
+
+  playground:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo xtask playground --install
+      - uses: actions/upload-artifact@v4
+        with:
+          name: playground
+          path: playground.html
+
+  draft:
+    needs: [gate, programs, playground]
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          merge-multiple: true
+      - name: The tag names the version of the programs
+        run: ls seaworthy-"${GITHUB_REF_NAME#v}"-*.tar.gz
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." ./*
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}

@@ -1,0 +1,191 @@
+//! The builds that tasks share. The first task that needs one makes it, and the others wait.
+
+use crate::job::{Job, output, read, root};
+use crate::options::Size;
+use crate::tools;
+use anyhow::{Context, Result, anyhow};
+use serde_json::Value;
+use std::env::consts::EXE_SUFFIX;
+use std::path::PathBuf;
+use std::process::Command;
+use std::sync::OnceLock;
+
+/// The result of work that is done at most once.
+pub(crate) struct Shared<T>(OnceLock<Result<T, String>>);
+
+impl<T> Shared<T> {
+    pub(crate) const fn new() -> Self {
+        Self(OnceLock::new())
+    }
+
+    pub(crate) fn get(&self, make: impl FnOnce() -> Result<T>) -> Result<&T> {
+        let result = self.0.get_or_init(|| make().map_err(|error| format!("{error:#}")));
+        result.as_ref().map_err(|error| anyhow!("{error}"))
+    }
+}
+
+/// Returns Cargo's target directory for the main workspace.
+pub(crate) fn target() -> PathBuf {
+    root().join(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))
+}
+
+/// Returns a Cargo command with a target directory of its own. It neither waits for the main build nor invalidates it.
+pub(crate) fn cargo_in(job: &Job, directory: &str, arguments: &str) -> Command {
+    let mut command = job.command("cargo", arguments);
+    command.env("CARGO_TARGET_DIR", side_target(directory));
+    command
+}
+
+pub(crate) fn side_target(directory: &str) -> PathBuf {
+    target().join("tasks").join(directory)
+}
+
+/// Makes clippy the compiler of a workspace's members. `cargo clippy` would compile all their dependencies once more.
+pub(crate) fn compile_with_clippy(command: &mut Command, flags: &[String]) {
+    // This is how `cargo clippy` hands flags to its driver.
+    let flags: String = flags.iter().map(|flag| format!("__CLIPPY_HACKERY__{flag}")).collect();
+    command.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver").env("CLIPPY_ARGS", format!("-Dwarnings{flags}"));
+}
+
+/// Returns what Cargo knows about the members of the workspace.
+pub(crate) fn members(job: &Job) -> Result<Vec<Value>> {
+    let metadata = output(&mut job.command("cargo", "metadata --no-deps --format-version 1"))?;
+    Ok(serde_json::from_value(serde_json::from_str::<Value>(&metadata)?["packages"].take())?)
+}
+
+/// Returns a field of the root package, such as `version`.
+pub(crate) fn package_field(job: &Job, field: &str) -> Result<String> {
+    let members = members(job)?;
+    let package = members.iter().find(|package| package["name"] == "seaworthy");
+    Ok(package
+        .and_then(|package| package[field].as_str())
+        .with_context(|| format!("no {field}"))?
+        .to_string())
+}
+
+/// Returns the arguments of the README's test command.
+pub(crate) fn test_arguments() -> Result<String> {
+    let readme = read("README.md")?;
+    let line = readme.lines().find(|line| line.starts_with("cargo test "));
+    Ok(line.context("README.md has no test command")?["cargo ".len()..].to_string())
+}
+
+/// A build of the root package.
+pub(crate) struct Build {
+    pub(crate) program: PathBuf,
+    library: PathBuf,
+}
+
+impl Build {
+    fn make(job: &Job, arguments: &str) -> Result<Self> {
+        job.say(format!("$ cargo {arguments}"));
+        let mut command = job.command("cargo", arguments);
+        Self::from_messages(&output(command.arg("--message-format=json-render-diagnostics"))?)
+    }
+
+    fn from_messages(messages: &str) -> Result<Self> {
+        let messages: Vec<Value> = messages.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
+        let file = |kind: &str| {
+            let is_wanted = |message: &&Value| {
+                let target = &message["target"];
+                target["name"] == "seaworthy"
+                    && target["kind"][0] == kind
+                    && message["profile"]["test"] == false
+            };
+            let path = messages.iter().find(is_wanted).and_then(|message| message["filenames"][0].as_str());
+            path.map(PathBuf::from).with_context(|| format!("Cargo has built no {kind} of seaworthy"))
+        };
+        Ok(Self { program: file("bin")?, library: file("lib")? })
+    }
+}
+
+/// Returns the build of the README's test command.
+pub(crate) fn debug(job: &Job) -> Result<&'static Build> {
+    static BUILD: Shared<Build> = Shared::new();
+    BUILD.get(|| Build::make(job, &format!("{} --locked --no-run", test_arguments()?)))
+}
+
+/// Returns the build for the job's size: that of the tests, a release build, or one with the `campaign` profile.
+pub(crate) fn sized(job: &Job) -> Result<&'static Build> {
+    static BUILD: Shared<Build> = Shared::new();
+    match job.size {
+        Size::Gate => debug(job),
+        Size::Night => BUILD.get(|| Build::make(job, "build --locked --release")),
+        Size::Full => BUILD.get(|| Build::make(job, "build --locked --profile campaign")),
+    }
+}
+
+/// Returns a Cargo command for the workspace of the examples.
+///
+/// Cargo cannot share crates between workspaces. So the examples leave out their dependency on Seaworthy, and link the library
+/// of [`sized`]. Only the full size builds them as users do.
+pub(crate) fn cargo_for_examples(job: &Job, subcommand: &str) -> Result<Command> {
+    let profile = job.size.pick(["dev", "release", "release"]);
+    let arguments =
+        format!("{subcommand} --quiet --locked --profile {profile} --manifest-path examples/Cargo.toml");
+    let mut command = cargo_in(job, "examples", &arguments);
+    if job.size != Size::Full && subcommand != "clean" {
+        let build = sized(job)?;
+        let library = format!("--extern=seaworthy={}", build.library.display());
+        let dependencies = format!("-Ldependency={}", build.program.with_file_name("deps").display());
+        compile_with_clippy(command.arg("--no-default-features"), &[library, dependencies]);
+    }
+    Ok(command)
+}
+
+/// Returns the program of an example in Rust.
+pub(crate) fn example(job: &Job, name: &str) -> Result<PathBuf> {
+    static BUILD: Shared<()> = Shared::new();
+    tools::program(job, "protoc", "protobuf-compiler")?;
+    tools::component(job, "clippy", "clippy")?;
+    BUILD.get(|| {
+        // Cargo does not know the library, so it would not notice a change of it.
+        let members = ["-pseaworthy-openraft", "-pseaworthy-raft-rs", "-psmall-raft"];
+        output(cargo_for_examples(job, "clean")?.args(members))?;
+        job.run(&mut cargo_for_examples(job, "build")?).map(drop)
+    })?;
+    let directory = job.size.pick(["debug", "release", "release"]);
+    Ok(side_target("examples").join(directory).join(format!("{name}{EXE_SUFFIX}")))
+}
+
+/// Returns the wasm module of the playground. The gate's is not optimised.
+pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
+    static BUILD: Shared<PathBuf> = Shared::new();
+    let sysroot = tools::wasm_target(job)?;
+    BUILD.get(|| {
+        let (profile, directory) =
+            if job.size == Size::Gate { ("dev", "debug") } else { ("release", "release") };
+        let manifest = "--manifest-path crates/playground/Cargo.toml";
+        let arguments =
+            format!("build --quiet --locked --profile {profile} --target {} {manifest}", tools::WASM);
+        let mut command = cargo_in(job, "wasm", &arguments);
+        let mut flags: Vec<String> =
+            std::env::var("RUSTFLAGS").unwrap_or_default().split_whitespace().map(String::from).collect();
+        flags.extend(sysroot);
+        if job.size == Size::Gate {
+            // No other build of the gate has the library without its default features.
+            flags.push("-Dwarnings".into());
+        }
+        job.run(command.env("CARGO_ENCODED_RUSTFLAGS", flags.join("\x1f")))?;
+        Ok(side_target("wasm").join(tools::WASM).join(directory).join("seaworthy_module.wasm"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn the_program_is_told_apart_from_its_tests() {
+        let message = |kind, is_test, file| {
+            let target = json!({ "name": "seaworthy", "kind": [kind] });
+            format!("{}\n", json!({ "target": target, "profile": { "test": is_test }, "filenames": [file] }))
+        };
+        let messages = [("bin", true, "tests"), ("lib", false, "rlib"), ("bin", false, "program")];
+        let messages = messages.map(|(kind, is_test, file)| message(kind, is_test, file));
+        let build = Build::from_messages(&messages.concat()).unwrap();
+        assert_eq!((build.program, build.library), ("program".into(), "rlib".into()));
+        assert!(Build::from_messages(&messages[..2].concat()).is_err());
+    }
+}

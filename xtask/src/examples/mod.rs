@@ -1,0 +1,20 @@
+//! Checks the other Rafts in `examples/`. At the full size, they make the runs behind the figures of `docs/other-rafts/`.
+
+mod checks;
+pub(crate) mod etcd;
+pub(crate) mod openraft;
+pub(crate) mod python;
+pub(crate) mod raft_rs;
+pub(crate) mod small_raft;
+
+use crate::builds;
+use crate::job::Job;
+use anyhow::Result;
+
+/// The scenario that every Raft passes.
+const REFERENCE: &str = "scenarios/leader_disconnect_reconnect_5.json";
+
+pub(crate) fn tests(job: &Job) -> Result<()> {
+    builds::example(job, "small-raft")?;
+    job.run(&mut builds::cargo_for_examples(job, "test")?).map(drop)
+}

@@ -1,0 +1,50 @@
+//! Checks `examples/python`.
+
+use super::REFERENCE;
+use crate::builds;
+use crate::job::{Job, files, root};
+use crate::options::Size;
+use crate::program::Program;
+use crate::tools;
+use anyhow::{Result, ensure};
+
+pub(crate) fn check(job: &Job) -> Result<()> {
+    tools::program(job, "python3", "python3")?;
+    let program = Program::new(job, &builds::sized(job)?.program);
+    let fixed = program.with_node_command("python3 examples/python/raft.py --fixed");
+    let mut some = String::from("scenarios/eliben scenarios/kv scenarios/tour");
+    for path in files("scenarios", ".json")? {
+        let path = path.strip_prefix(root())?.to_string_lossy();
+        if path.starts_with("scenarios/leader_") {
+            some += &format!(" {path}");
+        }
+    }
+    match job.size {
+        Size::Gate => fixed.scenarios("python", REFERENCE, 2, 1)?,
+        Size::Night => fixed.scenarios("python", &some, 1, 55)?,
+        Size::Full => fixed.scenarios("python", "scenarios", 1, 140)?,
+    };
+    fixed.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([2, 5, 5])))?;
+    fixed.campaign(job.size.pick([5, 50, 1_000]), None)?;
+    fixed.finds(200, &["tamper_ack_before_write", "tamper_vote_not_persisted"])?;
+    ensure!(fixed.prevented_findings("python")? > 0, "--fixed has the bug too");
+
+    let faulty = program.with_node_command("python3 examples/python/raft.py");
+    faulty.shows_findings("python")?;
+    if job.size >= Size::Night {
+        the_bug_is_found_and_shrunk(&faulty)?;
+    }
+    Ok(())
+}
+
+fn the_bug_is_found_and_shrunk(faulty: &Program) -> Result<()> {
+    let found = faulty.fails("fuzz --seed 1 --runs 200 --jobs 1 --capsules $TMP/capsules")?;
+    let size = found.after("minimal reproduction: ")?.split_once(" messages");
+    let is_short =
+        size.is_some_and(|(messages, _)| messages.parse().is_ok_and(|messages: u32| messages < 20));
+    found.check(is_short, "the bug is not shrunk to fewer than 20 messages")?;
+    let capsule = faulty.capsule_in("capsules")?;
+    faulty.run(&format!("replay {capsule}"))?.after("reproduced")?;
+    let debugged = faulty.attempt(&format!("debug {capsule}"), "step 8\nback 3\nstep 2\n")?;
+    debugged.check(debugged.code == Some(0), "the debugger fails")
+}

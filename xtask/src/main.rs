@@ -1,0 +1,43 @@
+//! The tasks of this repository. `cargo xtask` lists them, and CONTRIBUTING.md says which run when.
+//!
+//! It drives Cargo and the program from outside, and does not depend on any crate of Seaworthy.
+
+mod builds;
+mod examples;
+mod job;
+mod options;
+mod plan;
+mod program;
+mod schedule;
+mod tasks;
+mod tools;
+
+use options::Options;
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+    let result = match arguments[..] {
+        [] | ["help" | "--help" | "-h"] => {
+            print!("{}{}", options::USAGE, plan::list());
+            Ok(true)
+        }
+        [tasks::slurm::INSIDE, runs] => tasks::slurm::inside(runs).map(|()| true),
+        _ => match Options::parse(&arguments).and_then(|options| Ok((plan::select(&options)?, options))) {
+            Ok((tasks, options)) => Ok(schedule::run(&tasks, &options)),
+            Err(error) => {
+                eprintln!("error: {error:#}\n`cargo xtask` lists the tasks and options.");
+                return ExitCode::from(2);
+            }
+        },
+    };
+    match result {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => ExitCode::FAILURE,
+        Err(error) => {
+            eprintln!("error: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! The command line.
+
+use anyhow::{Context, Result, bail, ensure};
+use std::path::PathBuf;
+
+pub(crate) const USAGE: &str = "\
+Usage: cargo xtask TASK... [OPTIONS]
+
+Options:
+  --size SIZE      gate, night or full: how many runs the checks make [default: the smallest of the tasks]
+  --runs N         the number of runs of `campaign` [default: 100,000; full: 10,000,000]
+  --output PATH    the file of `playground`, or the directory of `dist`
+  --install        install missing tools with apt-get, rustup or micromamba
+  --allow-missing  pass even if a task is skipped because a tool is missing
+
+";
+
+/// How much a check does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Size {
+    /// For every change: minutes, with the debug build.
+    Gate,
+    /// For every night: about half an hour, with the release build.
+    Night,
+    /// Before a release: hours, with the `campaign` profile.
+    Full,
+}
+
+impl Size {
+    /// Chooses one of three values, for gate, night and full.
+    pub(crate) fn pick<T: Copy>(self, values: [T; 3]) -> T {
+        values[self as usize]
+    }
+}
+
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct Options {
+    pub(crate) tasks: Vec<String>,
+    pub(crate) size: Option<Size>,
+    pub(crate) runs: Option<u64>,
+    pub(crate) output: Option<PathBuf>,
+    pub(crate) install: bool,
+    pub(crate) allow_missing: bool,
+}
+
+impl Options {
+    pub(crate) fn parse(arguments: &[&str]) -> Result<Self> {
+        let mut options = Self::default();
+        let mut arguments = arguments.iter().copied();
+        while let Some(argument) = arguments.next() {
+            let mut value = || arguments.next().with_context(|| format!("{argument} needs a value"));
+            match argument {
+                "--size" => {
+                    options.size = Some(match value()? {
+                        "gate" => Size::Gate,
+                        "night" => Size::Night,
+                        "full" => Size::Full,
+                        other => bail!("expected gate, night or full after --size, found `{other}`"),
+                    });
+                }
+                "--runs" => options.runs = Some(value()?.parse().context("--runs needs a number")?),
+                "--output" => options.output = Some(std::path::absolute(value()?)?),
+                "--install" => options.install = true,
+                "--allow-missing" => options.allow_missing = true,
+                _ if argument.starts_with('-') => bail!("there is no option {argument}"),
+                _ => options.tasks.push(argument.to_string()),
+            }
+        }
+        ensure!(!options.tasks.is_empty(), "name a task");
+        Ok(options)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn options_may_stand_between_tasks() {
+        let options = Options::parse(&["tests", "--size", "full", "campaign", "--runs", "7"]).unwrap();
+        assert_eq!(options.tasks, ["tests", "campaign"]);
+        assert_eq!((options.size, options.runs, options.install), (Some(Size::Full), Some(7), false));
+    }
+
+    #[test]
+    fn wrong_arguments_are_refused() {
+        let wrong: [&[&str]; 5] = [
+            &["--install"],
+            &["ci", "--size"],
+            &["ci", "--size", "big"],
+            &["ci", "--runs", "x"],
+            &["ci", "-x"],
+        ];
+        for arguments in wrong {
+            assert!(Options::parse(arguments).is_err(), "{arguments:?}");
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! The table of tasks, and which of them `ci` and `nightly` run.
+
+use crate::examples;
+use crate::job::Job;
+use crate::options::{Options, Size};
+use crate::tasks::{campaign, dist, install, lints, package, pages, playground, scenarios, scorecard};
+use crate::tasks::{search, slurm, tests};
+use anyhow::{Context, Result};
+
+/// When a task runs.
+#[derive(Clone, Copy, PartialEq)]
+enum When {
+    Gate,
+    /// In the gate, and larger at night.
+    Both,
+    Night,
+    ByName,
+}
+
+/// How a task shares the processors.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Priority {
+    Low,
+    /// It has timeouts, so the others yield to it.
+    High,
+    /// It measures wall time, so it runs after all others.
+    Alone,
+}
+
+pub(crate) struct Task {
+    pub(crate) name: &'static str,
+    when: When,
+    pub(crate) priority: Priority,
+    pub(crate) run: fn(&Job) -> Result<()>,
+    about: &'static str,
+}
+
+const fn task(name: &'static str, when: When, run: fn(&Job) -> Result<()>, about: &'static str) -> Task {
+    Task { name, when, priority: Priority::Low, run, about }
+}
+
+impl Task {
+    const fn with(self, priority: Priority) -> Self {
+        Self { priority, ..self }
+    }
+}
+
+/// The tasks in the order in which they start. Those that need no build of the program fill the time that it takes.
+static TASKS: &[Task] = &[
+    task("tests", When::Both, tests::run, "the README's test command").with(Priority::High),
+    task("format", When::Gate, lints::format, "rustfmt"),
+    task("wasm", When::Both, pages::wasm, "the wasm module gives the native digests"),
+    task("clippy", When::Gate, lints::clippy, "clippy on all targets"),
+    task("rustdoc", When::Gate, lints::rustdoc, "the API documentation has no warnings"),
+    task("xtask", When::Gate, lints::xtask, "the tests and lints of these tasks"),
+    task("scripts", When::Gate, lints::scripts, "ruff, mypy and ESLint"),
+    task("pages", When::Both, pages::browser, "HTML reports and playground in Chromium").with(Priority::High),
+    task("openraft", When::Both, examples::openraft::check, "the example with openraft"),
+    task("etcd", When::Both, examples::etcd::check, "the example with etcd's Raft; gofmt and go vet"),
+    task("python", When::Both, examples::python::check, "the example in Python"),
+    task("raft-rs", When::Both, examples::raft_rs::check, "the example with TiKV's raft crate"),
+    task("small-raft", When::Both, examples::small_raft::check, "the example of docs/your-raft.md"),
+    task("example-tests", When::Gate, examples::tests, "the Rust tests of the examples"),
+    task("search", When::Night, search::run, "every injected bug is found, shrunk and replayed"),
+    task("campaign", When::Night, campaign::correct_node, "the correct node passes a long campaign"),
+    task("scenarios", When::Night, scenarios::many_seeds, "the example scenarios pass with many seeds"),
+    task("determinism", When::Night, scenarios::determinism, "builds and thread counts give equal digests"),
+    task("install", When::Night, install::run, "the commands of docs/install.md"),
+    task("package", When::Night, package::run, "another package builds from `cargo package` and from git"),
+    task("oldest-rust", When::Night, lints::oldest_rust, "the workspace compiles with its `rust-version`"),
+    task("features", When::Night, lints::features, "clippy without the default features"),
+    task("fuzz-targets", When::Night, lints::fuzz_targets, "tests/fuzz compiles"),
+    task("large-results", When::Night, campaign::large_results, "`merge` reads more than 1 GiB"),
+    task("deny", When::Night, lints::deny, "cargo-deny: licenses, sources, advisories"),
+    task("workflows", When::Night, lints::workflows, "actionlint"),
+    task("dist", When::Night, dist::run, "write the release archive for this machine to target/dist"),
+    task("slurm", When::Night, slurm::run, "docs/clusters.md on a private Slurm").with(Priority::Alone),
+    task("page-speed", When::Night, pages::speed, "a long HTML report is fast").with(Priority::Alone),
+    task("playground", When::ByName, playground::run, "write playground.html"),
+    task("scorecard", When::ByName, scorecard::run, "measure docs/scorecard.md again"),
+];
+
+/// The tasks of one command. They have one size, so that they share their builds.
+pub(crate) struct Plan {
+    pub(crate) tasks: Vec<&'static Task>,
+    pub(crate) size: Size,
+}
+
+pub(crate) fn select(options: &Options) -> Result<Plan> {
+    let all = |only| TASKS.iter().filter(move |task| task.when == only || task.when == When::Both);
+    let mut tasks: Vec<&Task> = Vec::new();
+    for name in &options.tasks {
+        match name.as_str() {
+            "ci" => tasks.extend(all(When::Gate)),
+            "nightly" => tasks.extend(all(When::Night)),
+            _ => {
+                let task = TASKS.iter().find(|task| task.name == name);
+                tasks.push(task.with_context(|| format!("there is no task `{name}`"))?);
+            }
+        }
+    }
+    let tasks: Vec<_> =
+        TASKS.iter().filter(|task| tasks.iter().any(|named| named.name == task.name)).collect();
+    let needs_release = tasks.iter().any(|task| matches!(task.when, When::Night | When::ByName));
+    let smallest = if needs_release { Size::Night } else { Size::Gate };
+    Ok(Plan { tasks, size: options.size.unwrap_or(smallest) })
+}
+
+/// Returns the list of tasks for the help.
+pub(crate) fn list() -> String {
+    let mut text = String::from("Tasks:\n");
+    text += "  ci                        what every change needs\n";
+    text += "  nightly                   the long checks\n\n";
+    for task in TASKS {
+        let when = match task.when {
+            When::Gate => "ci",
+            When::Both => "both",
+            When::Night => "nightly",
+            When::ByName => "",
+        };
+        text += &format!("  {:<17}{when:<9}{}\n", task.name, task.about);
+    }
+    text
+}
+
+#[cfg(test)]
+mod unit_tests {
+    use super::*;
+
+    fn plan(arguments: &[&str]) -> Result<(Vec<&'static str>, Size)> {
+        let plan = select(&Options::parse(arguments)?)?;
+        Ok((plan.tasks.iter().map(|task| task.name).collect(), plan.size))
+    }
+
+    #[test]
+    fn the_gate_starts_with_the_tests_and_measures_no_wall_time() {
+        let gate = select(&Options::parse(&["ci"]).unwrap()).unwrap();
+        assert_eq!((gate.tasks[0].name, gate.size), ("tests", Size::Gate));
+        assert!(gate.tasks.iter().all(|task| task.priority != Priority::Alone));
+    }
+
+    #[test]
+    fn named_tasks_run_once_at_their_smallest_size() {
+        assert_eq!(plan(&["etcd", "tests", "etcd"]).unwrap(), (vec!["tests", "etcd"], Size::Gate));
+        assert_eq!(plan(&["etcd", "search"]).unwrap().1, Size::Night);
+        assert_eq!(plan(&["nightly", "--size", "full"]).unwrap().1, Size::Full);
+        assert!(plan(&["test"]).is_err());
+    }
+
+    #[test]
+    fn the_guide_for_contributors_names_every_task() {
+        let guide = include_str!("../../CONTRIBUTING.md");
+        for task in TASKS {
+            assert!(guide.contains(&format!("`{}`", task.name)), "{}", task.name);
+        }
+    }
+}

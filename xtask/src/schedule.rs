@@ -1,0 +1,127 @@
+//! Runs tasks side by side, goes on after a failure, and prints the summary.
+
+use crate::job::Job;
+use crate::options::Options;
+use crate::plan::{Plan, Priority, Task};
+use crate::tools::Missing;
+use anyhow::{Result, anyhow};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Mutex;
+use std::time::Instant;
+
+/// Each task uses several processors, but not all the time: it links, or waits for a build that another task has started.
+const WORKERS: usize = 3;
+
+struct Outcome {
+    name: &'static str,
+    seconds: u64,
+    result: Result<()>,
+    /// The parts of the task that this machine cannot run.
+    skipped: Vec<String>,
+}
+
+/// Runs the tasks, and returns whether they passed.
+pub(crate) fn run(plan: &Plan, options: &Options) -> bool {
+    let start = Instant::now();
+    let (alone, together): (Vec<&Task>, Vec<&Task>) =
+        plan.tasks.iter().partition(|task| task.priority == Priority::Alone);
+    let queue = Mutex::new(together.into_iter());
+    let next = || queue.lock().expect("no task runs under this lock").next();
+    let run = |task| run_one(task, plan, options);
+    let mut outcomes: Vec<Outcome> = std::thread::scope(|scope| {
+        let work = || std::iter::from_fn(next).map(run).collect::<Vec<_>>();
+        let workers: Vec<_> = (0..WORKERS).map(|_| scope.spawn(work)).collect();
+        workers.into_iter().flat_map(|worker| worker.join().expect("panics are caught")).collect()
+    });
+    outcomes.extend(alone.into_iter().map(run));
+    outcomes.sort_by_key(|outcome| plan.tasks.iter().position(|task| task.name == outcome.name));
+    let (text, has_passed) = summary(&outcomes, options.allow_missing);
+    print!("\n== summary, after {} s\n{text}", start.elapsed().as_secs());
+    has_passed
+}
+
+fn run_one(task: &Task, plan: &Plan, options: &Options) -> Outcome {
+    let start = Instant::now();
+    let is_live = plan.tasks.len() == 1;
+    if !is_live {
+        println!("-- {} starts", task.name);
+    }
+    let (result, log) =
+        match Job::new(options, plan.size, task.priority == Priority::Low && !is_live, is_live) {
+            Ok(job) => {
+                let result = catch_unwind(AssertUnwindSafe(|| (task.run)(&job)));
+                (result.unwrap_or_else(|_| Err(anyhow!("the task panicked"))), job.into_log())
+            }
+            Err(error) => (Err(error), Vec::new()),
+        };
+    let seconds = start.elapsed().as_secs();
+    let error = result.as_ref().err().map(|error| format!("error: {error:#}\n")).unwrap_or_default();
+    if is_live {
+        print!("{error}");
+    } else {
+        print!("\n== {} ({seconds} s)\n{}\n{error}", task.name, log.join("\n"));
+    }
+    Outcome { name: task.name, seconds, result, skipped: skipped(&log) }
+}
+
+/// Returns the reasons that follow `SKIPPED: ` in the output of a task or its tests.
+fn skipped(log: &[String]) -> Vec<String> {
+    log.iter().filter_map(|line| Some(line.split_once("SKIPPED: ")?.1.to_string())).collect()
+}
+
+/// Returns a line for each task and each skipped part, and whether the command passes.
+fn summary(outcomes: &[Outcome], allow_missing: bool) -> (String, bool) {
+    let mut text = String::new();
+    let (mut passed, mut failed, mut missing, mut parts) = (0, 0, 0, 0);
+    for Outcome { name, seconds, result, skipped } in outcomes {
+        let (word, count) = match result {
+            Ok(()) => ("ok", &mut passed),
+            Err(error) if error.is::<Missing>() => ("SKIPPED", &mut missing),
+            Err(_) => ("FAILED", &mut failed),
+        };
+        *count += 1;
+        let why = result.as_ref().err().map(ToString::to_string).unwrap_or_default();
+        let line = format!("{word:<8}{name:<15}{seconds:>5} s  {}", why.lines().next().unwrap_or_default());
+        text += &format!("{}\n", line.trim_end());
+        for reason in skipped {
+            text += &format!("SKIPPED   a part: {reason}\n");
+            parts += 1;
+        }
+    }
+    if missing > 0 && !allow_missing {
+        text += "A missing tool fails this command. Install it, or add --install or --allow-missing.\n";
+    }
+    text += &format!("tasks: {passed} passed, {failed} failed, {} skipped\n", missing + parts);
+    (text, failed == 0 && (missing == 0 || allow_missing))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn outcome(result: Result<()>) -> Outcome {
+        Outcome { name: "pages", seconds: 3, result, skipped: Vec::new() }
+    }
+
+    #[test]
+    fn one_failure_fails_the_command() {
+        let (text, has_passed) = summary(&[outcome(Err(anyhow!("why\nmore"))), outcome(Ok(()))], true);
+        assert!(!has_passed);
+        assert!(text.starts_with("FAILED  pages              3 s  why\nok "), "{text}");
+    }
+
+    #[test]
+    fn a_missing_tool_passes_only_if_that_is_allowed() {
+        let outcomes = [outcome(Err(Missing("chromium".into()).into()))];
+        assert!(!summary(&outcomes, false).1);
+        let (text, has_passed) = summary(&outcomes, true);
+        assert!(has_passed && text.starts_with("SKIPPED pages") && text.ends_with("1 skipped\n"), "{text}");
+    }
+
+    #[test]
+    fn skipped_tests_are_listed() {
+        let log = ["test a ... ok", "test b ... SKIPPED: b: no terminal"].map(String::from);
+        let (text, has_passed) = summary(&[Outcome { skipped: skipped(&log), ..outcome(Ok(())) }], false);
+        assert!(has_passed && text.contains("SKIPPED   a part: b: no terminal\n"), "{text}");
+    }
+}

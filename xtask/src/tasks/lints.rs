@@ -1,0 +1,112 @@
+//! Checks that read the sources, and run nothing of the product.
+
+use crate::builds;
+use crate::job::{Job, output, root};
+use crate::tools;
+use anyhow::Result;
+
+/// The directories of all Cargo workspaces.
+const WORKSPACES: [&str; 6] = [".", "benches/peers", "xtask", "examples", "crates/playground", "tests/fuzz"];
+
+pub(crate) fn format(job: &Job) -> Result<()> {
+    tools::component(job, "fmt", "rustfmt")?;
+    for directory in WORKSPACES {
+        job.run(job.command("cargo", "fmt --check").current_dir(root().join(directory)))?;
+    }
+    Ok(())
+}
+
+pub(crate) fn clippy(job: &Job) -> Result<()> {
+    tools::component(job, "clippy", "clippy")?;
+    // Cargo locks its target directory, and more tasks wait for the build than for the lints.
+    builds::debug(job)?;
+    job.cargo("clippy --quiet --locked --workspace --all-targets --all-features -- -D warnings")
+}
+
+pub(crate) fn features(job: &Job) -> Result<()> {
+    tools::component(job, "clippy", "clippy")?;
+    job.cargo("clippy --quiet --locked --workspace --no-default-features --lib -- -D warnings")
+}
+
+pub(crate) fn rustdoc(job: &Job) -> Result<()> {
+    builds::debug(job)?;
+    let mut command = job.command("cargo", "doc --quiet --locked --workspace --all-features --no-deps");
+    job.run(command.env("RUSTDOCFLAGS", "-D warnings")).map(drop)
+}
+
+pub(crate) fn xtask(job: &Job) -> Result<()> {
+    tools::component(job, "clippy", "clippy")?;
+    let mut command = job.command("cargo", "test --quiet --locked --manifest-path xtask/Cargo.toml");
+    builds::compile_with_clippy(&mut command, &[]);
+    job.run(&mut command).map(drop)
+}
+
+/// Scripts that are not linted. Add none: the list only shrinks.
+const UNLINTED: &str = include_str!("../../unlinted.txt");
+
+/// Returns the files with one of these endings that are not exempt. Released files never change, so they are.
+fn linted<'a>(files: &'a str, endings: &[&str]) -> Vec<&'a str> {
+    let is_exempt =
+        |file: &str| file.starts_with("tests/released/") || UNLINTED.lines().any(|line| line == file);
+    files
+        .lines()
+        .filter(|file| endings.iter().any(|ending| file.ends_with(ending)) && !is_exempt(file))
+        .collect()
+}
+
+pub(crate) fn scripts(job: &Job) -> Result<()> {
+    let files = output(&mut job.command("git", "ls-files --cached --others --exclude-standard"))?;
+    let (python, javascript) = (linted(&files, &[".py"]), linted(&files, &[".js", ".mjs"]));
+    job.say(format!("{} files of Python and {} of JavaScript to check", python.len(), javascript.len()));
+    if !python.is_empty() {
+        job.run(job.command(tools::conda(job, "ruff")?, "check --no-cache").args(&python))?;
+        job.run(job.command(tools::conda(job, "mypy")?, "--cache-dir $TMP/mypy").args(&python))?;
+    }
+    if !javascript.is_empty() {
+        let npx = tools::program(job, "npx", "npm")?;
+        let rules = ["no-unused-vars", "no-unreachable", "no-dupe-keys", "no-var", "prefer-const", "eqeqeq"];
+        let mut eslint = job.command(npx, "--yes eslint@9 --no-config-lookup");
+        job.run(eslint.args(rules.map(|rule| format!("--rule={rule}:error"))).args(&javascript))?;
+    }
+    Ok(())
+}
+
+pub(crate) fn oldest_rust(job: &Job) -> Result<()> {
+    let directory = tools::toolchain(job, &builds::package_field(job, "rust_version")?)?;
+    let arguments = "check --quiet --locked --workspace --all-features --all-targets";
+    let mut command = job.command(directory.join("cargo"), arguments);
+    command.env("PATH", tools::path_with(&directory)?).env("RUSTC", directory.join("rustc"));
+    job.run(command.env("CARGO_TARGET_DIR", builds::side_target("oldest-rust"))).map(drop)
+}
+
+pub(crate) fn fuzz_targets(job: &Job) -> Result<()> {
+    // libFuzzer is written in C++.
+    tools::program(job, "c++", "g++")?;
+    job.run(&mut builds::cargo_in(job, "fuzz", "build --quiet --manifest-path tests/fuzz/Cargo.toml"))
+        .map(drop)
+}
+
+pub(crate) fn deny(job: &Job) -> Result<()> {
+    let deny = tools::conda(job, "cargo-deny")?;
+    job.run(&mut job.command(&deny, "--locked check licenses bans sources"))?;
+    if output(&mut job.command(&deny, "fetch db")).is_err() {
+        job.skip("security advisories: their database cannot be fetched");
+        return Ok(());
+    }
+    job.run(&mut job.command(&deny, "--locked check advisories")).map(drop)
+}
+
+pub(crate) fn workflows(job: &Job) -> Result<()> {
+    job.run(&mut job.command(tools::conda(job, "actionlint")?, "")).map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_new_scripts_are_linted() {
+        let files = "examples/python/raft.py\ntests/released/node.py\nbenches/new.py\nnew.js\n";
+        assert_eq!(linted(files, &[".py"]), ["benches/new.py"]);
+    }
+}

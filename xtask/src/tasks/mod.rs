@@ -1,0 +1,14 @@
+//! The tasks, except those of the examples. `plan.rs` gives them their names.
+
+pub(crate) mod campaign;
+pub(crate) mod dist;
+pub(crate) mod install;
+pub(crate) mod lints;
+pub(crate) mod package;
+pub(crate) mod pages;
+pub(crate) mod playground;
+pub(crate) mod scenarios;
+pub(crate) mod scorecard;
+pub(crate) mod search;
+pub(crate) mod slurm;
+pub(crate) mod tests;

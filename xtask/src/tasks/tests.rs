@@ -1,0 +1,21 @@
+//! The README's test command. It includes the digests of the example scenarios, and the programs and files of released versions.
+
+use crate::builds;
+use crate::job::Job;
+use crate::options::Size;
+use crate::tools;
+use anyhow::Result;
+
+pub(crate) fn run(job: &Job) -> Result<()> {
+    tools::program(job, "python3", "python3")?;
+    // Other tasks wait for this build, but not for the tests.
+    builds::debug(job)?;
+    let mut command = job.command("cargo", &builds::test_arguments()?);
+    if job.size >= Size::Night {
+        command.env("SEAWORTHY_FULL_TESTS", "1");
+    }
+    if job.size == Size::Full {
+        command.env("SEAWORTHY_KILLS", "100").env("SEAWORTHY_EXPORTED_RUNS", "10000");
+    }
+    job.run(&mut command).map(drop)
+}

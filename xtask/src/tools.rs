@@ -1,0 +1,140 @@
+//! Finds the tools that tasks need, and installs them if `--install` allows it.
+
+use crate::job::{Job, output};
+use anyhow::Result;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+use std::{env, fmt};
+
+pub(crate) const WASM: &str = "wasm32-unknown-unknown";
+
+/// The error of a task that this machine cannot run. The summary shows it as skipped.
+#[derive(Debug)]
+pub(crate) struct Missing(pub(crate) String);
+
+impl fmt::Display for Missing {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "needs {}", self.0)
+    }
+}
+
+impl std::error::Error for Missing {}
+
+/// Returns the path of a program on `PATH`, or among the programs for administrators.
+pub(crate) fn which(program: &str) -> Option<PathBuf> {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let directories = env::split_paths(&path).chain([PathBuf::from("/usr/sbin")]);
+    directories
+        .map(|directory| directory.join(format!("{program}{}", env::consts::EXE_SUFFIX)))
+        .find(|path| path.is_file())
+}
+
+/// Returns what `find` finds, if need be after `install`.
+fn provide<T>(
+    job: &Job,
+    what: &str,
+    find: impl Fn() -> Option<T>,
+    install: impl FnOnce() -> Result<()>,
+) -> Result<T> {
+    /// Package managers do not run twice at once.
+    static INSTALLING: Mutex<()> = Mutex::new(());
+    if job.options.install && find().is_none() {
+        let _turn = INSTALLING.lock().unwrap_or_else(PoisonError::into_inner);
+        if find().is_none()
+            && let Err(error) = install()
+        {
+            job.say(format!("cannot install {what}: {error:#}"));
+        }
+    }
+    find().ok_or_else(|| Missing(what.to_string()).into())
+}
+
+/// Returns what `find` finds. These Debian packages provide it.
+pub(crate) fn debian<T>(job: &Job, packages: &str, find: impl Fn() -> Option<T>) -> Result<T> {
+    provide(job, &format!("Debian's {packages}"), find, || {
+        let is_root = output(&mut job.command("id", "-u"))?.trim() == "0";
+        let (program, prefix) = if is_root { ("env", "") } else { ("sudo", "-n") };
+        for action in ["update", &format!("install -y --no-install-recommends {packages}")] {
+            let arguments = format!("{prefix} DEBIAN_FRONTEND=noninteractive apt-get -qq {action}");
+            output(&mut job.command(program, &arguments))?;
+        }
+        job.say(format!("installed {packages}"));
+        Ok(())
+    })
+}
+
+/// Returns the path of a program that a Debian package provides.
+pub(crate) fn program(job: &Job, name: &str, package: &str) -> Result<PathBuf> {
+    debian(job, package, || which(name))
+}
+
+/// Returns the directory for a package from conda-forge. Clones share it.
+fn conda_prefix(package: &str) -> PathBuf {
+    let cache = env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
+    let cache = cache.unwrap_or_else(|| env::home_dir().unwrap_or_default().join(".cache"));
+    cache.join("seaworthy/tools").join(package.replace('=', "-"))
+}
+
+fn conda_install(job: &Job, package: &str) -> Result<()> {
+    let arguments = format!("create --quiet --yes --channel conda-forge {package} --prefix");
+    output(job.command("micromamba", &arguments).arg(conda_prefix(package)))?;
+    job.say(format!("installed {package} from conda-forge"));
+    Ok(())
+}
+
+fn existing(path: PathBuf) -> Option<PathBuf> {
+    path.exists().then_some(path)
+}
+
+/// Returns the path of a program that conda-forge has under the same name.
+pub(crate) fn conda(job: &Job, name: &str) -> Result<PathBuf> {
+    let find = || which(name).or_else(|| existing(conda_prefix(name).join("bin").join(name)));
+    provide(job, name, find, || conda_install(job, name))
+}
+
+/// Makes sure that Cargo has a subcommand, which rustup installs as `component`.
+pub(crate) fn component(job: &Job, subcommand: &str, component: &str) -> Result<()> {
+    let find = || output(job.command("cargo", subcommand).arg("--version")).ok().map(drop);
+    let arguments = format!("component add {component}");
+    provide(job, &format!("`rustup {arguments}`"), find, || {
+        output(&mut job.command("rustup", &arguments)).map(drop)
+    })
+}
+
+/// Makes sure that Rust can build for browsers. Returns the flag that rustc needs if that support comes from conda-forge.
+pub(crate) fn wasm_target(job: &Job) -> Result<Option<String>> {
+    let sysroot = output(&mut job.command("rustc", "--print sysroot"))?;
+    let version = output(&mut job.command("rustc", "--version"))?;
+    let package = format!("rust-std-{WASM}={}", version.split(' ').nth(1).unwrap_or_default());
+    let has_target = |sysroot: &Path| sysroot.join("lib/rustlib").join(WASM).is_dir();
+    let find = || {
+        let other = conda_prefix(&package);
+        let flag = has_target(&other).then(|| Some(format!("--sysroot={}", other.display())));
+        has_target(Path::new(sysroot.trim())).then_some(None).or(flag)
+    };
+    let arguments = format!("target add {WASM}");
+    provide(job, &format!("`rustup {arguments}`"), find, || {
+        output(&mut job.command("rustup", &arguments)).map(drop).or_else(|_| conda_install(job, &package))
+    })
+}
+
+/// Returns the directory with `cargo` and `rustc` of this version of Rust.
+pub(crate) fn toolchain(job: &Job, version: &str) -> Result<PathBuf> {
+    let package = format!("rust={version}");
+    let find = || {
+        let mut rustup = job.command("rustup", &format!("which --toolchain {version} cargo"));
+        let cargo =
+            output(rustup.env("RUSTUP_AUTO_INSTALL", "0")).ok().map(|path| PathBuf::from(path.trim()));
+        Some(cargo.or_else(|| existing(conda_prefix(&package).join("bin/cargo")))?.parent()?.to_path_buf())
+    };
+    let arguments = format!("toolchain install {version} --profile minimal --no-self-update");
+    provide(job, &format!("Rust {version}"), find, || {
+        output(&mut job.command("rustup", &arguments)).map(drop).or_else(|_| conda_install(job, &package))
+    })
+}
+
+/// Returns `PATH` with a directory in front.
+pub(crate) fn path_with(directory: &Path) -> Result<std::ffi::OsString> {
+    let path = env::var_os("PATH").unwrap_or_default();
+    Ok(env::join_paths(std::iter::once(directory.to_path_buf()).chain(env::split_paths(&path)))?)
+}
