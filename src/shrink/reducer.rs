@@ -1,8 +1,8 @@
 //! Runs candidates, removes events, and verifies the result as its reader will run it.
 
+use super::budget::Budget;
 use super::plan::{Form, Plan};
-use super::{REPLAYS_MAX, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
-use crate::cost::Meter;
+use super::{Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
 use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run};
 use crate::record::{MessageFacts, Note};
 use crate::scenario::{self, Expect, Scenario, Seed};
@@ -19,8 +19,25 @@ pub(super) enum End {
 /// The number of other seeds for a candidate whose failure is random.
 pub(super) const SEEDS: u64 = 12;
 
-/// The cost of a run besides its events: building and checking the scenario and the cluster takes as long as this many events.
-const SET_UP: u64 = 300;
+/// A way to make a plan simpler. Returns whether it changed the plan.
+type Simplify = fn(&mut Reducer, &mut Plan) -> bool;
+
+/// What is tried once, to remove large parts.
+const COARSE: &[Simplify] =
+    &[header::coarse, clients::as_steps, groups::fewer, nodes::fewer, members::fewer, Reducer::minimise];
+
+/// What is repeated until nothing changes. With fewer calls, replacing clients with steps is more likely to work.
+const FINE: &[Simplify] = &[
+    header::fine,
+    disks::simpler,
+    clients::as_steps,
+    nodes::fewer,
+    members::fewer,
+    Reducer::minimise,
+    values::together,
+    values::simpler,
+    times::shorter,
+];
 
 /// Runs candidates within a budget.
 pub(super) struct Reducer {
@@ -36,19 +53,23 @@ pub(super) struct Reducer {
     pub(super) patience: Option<Span>,
     pub(super) nearest: Nearest,
     pub(super) from: End,
-    pub(super) replays: u32,
-    /// The events of all candidates so far, as the meter counts them.
-    pub(super) events: u64,
-    /// The most events of all candidates.
-    pub(super) enough: u64,
-    pub(super) meter: Meter,
+    pub(super) budget: Budget,
 }
 
 impl Reducer {
-    /// Starts a new budget. Returns the number of runs in the last one.
-    pub(super) fn begin(&mut self) -> u32 {
-        self.events = 0;
-        core::mem::take(&mut self.replays)
+    /// Returns a reducer with a full budget that looks for this violation.
+    pub(super) fn new(scenario: &Scenario, violation: &Violation, limits: Limits) -> Self {
+        Self {
+            limits,
+            property: violation.property,
+            signature: violation.signature(),
+            is_endless: None,
+            needs_bug: false,
+            patience: None,
+            nearest: Nearest::Oldest,
+            from: End::Last,
+            budget: Budget::of(scenario),
+        }
     }
 
     /// Runs a candidate. If it fails in the same way, returns the steps that really ran.
@@ -77,7 +98,7 @@ impl Reducer {
     pub(super) fn fails_within(&mut self, plan: &Plan, limits: Limits) -> Option<Plan> {
         // The result is a file, so a candidate must be valid.
         let scenario = plan.scenario();
-        if self.is_spent() || scenario.check().is_err() {
+        if self.budget.is_spent() || scenario.check().is_err() {
             return None;
         }
         let (outcome, done) = self.run_scenario(scenario, plan.form, limits, &mut ())?;
@@ -92,8 +113,7 @@ impl Reducer {
 
     /// Returns the limits of the next run: its own, or the rest of the budget.
     pub(super) fn left(&self) -> Limits {
-        let left = self.enough.saturating_sub(self.events);
-        Limits { events_max: self.limits.events_max.min(left) }
+        Limits { events_max: self.limits.events_max.min(self.budget.left()) }
     }
 
     /// Runs a candidate with an observer.
@@ -113,7 +133,6 @@ impl Reducer {
         limits: Limits,
         observer: &mut dyn Observer<MessageFacts, Note>,
     ) -> Option<(Outcome, Vec<Done>)> {
-        self.replays += 1;
         let manner = match form {
             Form::ByHand | Form::Timed => Manner::AsNear(self.nearest),
             Form::Written => Manner::ToTheLetter,
@@ -124,7 +143,7 @@ impl Reducer {
         let mut done = Vec::new();
         let outcome =
             Run::new(&scenario).limits(limits).manner(manner).log(&mut done).observer(observer).run().ok()?;
-        self.events += SET_UP + self.meter.cost(&outcome);
+        self.budget.pay(&outcome);
         Some((outcome, done))
     }
 
@@ -134,17 +153,18 @@ impl Reducer {
         scenario: &Scenario,
         mut observer: W,
     ) -> Option<W> {
-        self.replays += 1;
         let outcome = Run::new(scenario).limits(self.limits).observer(&mut observer).run().ok()?;
-        self.events += SET_UP + self.meter.cost(&outcome);
+        self.budget.pay(&outcome);
         Some(observer)
     }
 
-    /// Runs a scenario as it is and records it.
+    /// Runs a scenario as it is and records it. Returns `None` if the run might exceed the budget.
     pub(super) fn record(&mut self, scenario: &Scenario, limits: Limits) -> Option<Recorded> {
-        self.replays += 1;
+        if self.budget.is_spent() || limits.events_max > self.budget.left() {
+            return None;
+        }
         let run = Recorded::run(scenario, scenario.seed.0, limits).ok()?;
-        self.events += SET_UP + self.meter.cost(&run.outcome);
+        self.budget.pay(&run.outcome);
         Some(run)
     }
 
@@ -158,10 +178,6 @@ impl Reducer {
     /// Returns whether the failure is a cluster that finishes its steps but makes no progress afterwards.
     pub(super) fn makes_no_progress(&self) -> bool {
         self.property == Property::Convergence && self.is_endless.is_none()
-    }
-
-    pub(super) const fn is_spent(&self) -> bool {
-        self.replays >= REPLAYS_MAX || self.events >= self.enough
     }
 
     /// Removes events: many at once, then fewer, then single ones until none can go. The result is 1-minimal.
@@ -191,35 +207,16 @@ impl Reducer {
             }
             if chunk > 1 {
                 chunk = chunk.div_ceil(2).min(plan.events.len().max(1));
-            } else if !went || self.is_spent() {
+            } else if !went || self.budget.is_spent() {
                 return plan.events.len() < before;
             }
         }
     }
 
-    /// Repeats all passes until none of them changes anything.
+    /// Simplifies a plan until nothing changes any more.
     pub(super) fn shrink(&mut self, plan: &mut Plan) {
-        header::coarse(self, plan);
-        clients::as_steps(self, plan);
-        groups::fewer(self, plan);
-        nodes::fewer(self, plan);
-        members::fewer(self, plan);
-        self.minimise(plan);
-        loop {
-            let mut changed = header::fine(self, plan);
-            changed |= disks::simpler(self, plan);
-            // With fewer calls, replacing clients with steps is more likely to work.
-            changed |= clients::as_steps(self, plan);
-            changed |= nodes::fewer(self, plan);
-            changed |= members::fewer(self, plan);
-            changed |= self.minimise(plan);
-            changed |= values::together(self, plan);
-            changed |= values::simpler(self, plan);
-            changed |= times::shorter(self, plan);
-            if !changed || self.is_spent() {
-                break;
-            }
-        }
+        self.try_each(COARSE, plan);
+        while self.try_each(FINE, plan) && !self.budget.is_spent() {}
         self.fewest(plan);
         let over = Span::from_millis(plan.over.nanos().div_ceil(1_000_000));
         let round = Plan { over, ..plan.clone() };
@@ -227,6 +224,10 @@ impl Reducer {
         if self.fails(&round).is_some() {
             *plan = round;
         }
+    }
+
+    fn try_each(&mut self, ways: &[Simplify], plan: &mut Plan) -> bool {
+        ways.iter().fold(false, |changed, simplify| simplify(self, plan) | changed)
     }
 
     /// Shortens the names of messages, which are logged in full. A short name can match another message, so that one event more
@@ -293,10 +294,10 @@ impl Reducer {
             .filter(|read| *read == reproduction)?;
         let once = Recorded::run(&read, read.seed.0, self.limits).ok()?;
         let again = Run::new(&read).limits(self.limits).run().ok()?;
-        self.replays += 2;
+        self.budget.runs += 2;
         let same = once.outcome == again && self.found(&again).is_some();
         if same && self.needs_bug {
-            self.replays += 1;
+            self.budget.runs += 1;
             if fails_without_bug(&read, self.limits, |outcome| self.found(outcome).is_some())? {
                 return None;
             }
@@ -319,7 +320,7 @@ pub(super) fn fails_without_bug(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shrink::{EVENTS_MAX, plan};
+    use crate::shrink::{EVENTS_MAX, REPLAYS_MAX, plan};
 
     /// The first candidate is the run itself, so it may exceed the rest of the budget.
     #[test]
@@ -330,32 +331,19 @@ mod tests {
         let limits = Limits::default();
         let run = Recorded::run(&scenario, 1, limits).expect("no bug is named");
         let violation = run.outcome.violation().expect("three are up");
-        let (nearest, from) = (Nearest::Oldest, End::Last);
-        let (property, signature) = (violation.property, violation.signature());
-        let events = EVENTS_MAX - run.outcome.stats.events / 2;
-        let mut reducer = Reducer {
-            limits,
-            property,
-            signature,
-            is_endless: None,
-            needs_bug: false,
-            patience: None,
-            nearest,
-            from,
-            replays: 0,
-            events,
-            enough: EVENTS_MAX,
-            meter: Meter::default(),
-        };
+        let mut reducer = Reducer::new(&scenario, violation, limits);
         let plan = plan::written(&scenario);
+        let half = run.outcome.stats.events / 2;
+        reducer.budget.allow(half);
         assert_eq!(reducer.fails(&plan), None, "the budget stops it");
-        reducer.events = events;
+        reducer.budget.allow(half);
         assert!(reducer.fails_within(&plan, limits).is_some());
-        assert_eq!(reducer.begin(), 2);
-        assert!(reducer.fails(&plan).is_some(), "a full budget is enough");
-        reducer.replays = REPLAYS_MAX;
+        assert_eq!(reducer.budget.runs, 2);
+        reducer.budget.allow(EVENTS_MAX);
+        assert!(reducer.fails(&plan).is_some(), "the rest of the budget is enough");
+        reducer.budget.runs = REPLAYS_MAX;
         assert_eq!(
-            (reducer.fails_within(&plan, limits), reducer.begin()),
+            (reducer.fails_within(&plan, limits), reducer.budget.runs),
             (None, REPLAYS_MAX),
             "the budget is spent"
         );
@@ -378,23 +366,9 @@ mod tests {
         let others_fail = |seed: &u64| (1..=SEEDS).any(|number| is_it(luck(*seed, number)));
         let seed =
             (0..100).find(|seed| !is_it(*seed) && others_fail(seed)).expect("some runs are fast enough");
-        let property = violation.property;
-        let mut reducer = Reducer {
-            limits,
-            property,
-            signature: signature.clone(),
-            is_endless: Some(false),
-            needs_bug: false,
-            patience: None,
-            nearest: Nearest::Oldest,
-            from: End::Last,
-            replays: 0,
-            events: 0,
-            enough: EVENTS_MAX,
-            meter: Meter::default(),
-        };
+        let mut reducer = Reducer { is_endless: Some(false), ..Reducer::new(&scenario, &violation, limits) };
         let plan = plan::written(&Scenario { seed: Seed(seed), ..scenario.clone() });
-        assert_eq!((reducer.fails_with_some_seed(&plan, limits, SEEDS), reducer.replays), (None, 1));
+        assert_eq!((reducer.fails_with_some_seed(&plan, limits, SEEDS), reducer.budget.runs), (None, 1));
         let slow = (0..100).find(|seed| is_it(*seed)).map(Seed).expect("one run is too slow");
         let plan = plan::written(&Scenario { seed: slow, ..scenario.clone() });
         assert!(

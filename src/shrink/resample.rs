@@ -16,70 +16,35 @@ pub(super) struct Other {
     pub(super) run: Recorded,
 }
 
-/// The shortest runs so far, the shortest first. Among equals, the first that was found comes first.
-pub(super) struct Shortest {
-    most: usize,
-    runs: Vec<Other>,
+/// Adds a run to the list of the shortest if it fails in the same way and belongs there. Among equals, the first that was found
+/// comes first. Returns whether it was added.
+fn keep(shortest: &mut Vec<Other>, reducer: &Reducer, scenario: Scenario, run: Recorded) -> bool {
+    let events = run.size().events();
+    let index = shortest.partition_point(|one| one.events <= events);
+    let is_known = shortest.iter().any(|one| one.events == events && one.scenario.seed == scenario.seed);
+    if index >= KEPT || is_known || reducer.found(&run.outcome).is_none() {
+        return false;
+    }
+    shortest.insert(index, Other { events, scenario, run });
+    shortest.truncate(KEPT);
+    true
 }
-
-impl Shortest {
-    /// Creates a list of at most `most` runs.
-    pub(super) const fn new(most: usize) -> Self {
-        Self { most, runs: Vec::new() }
-    }
-
-    pub(super) fn get(&self, index: usize) -> Option<&Other> {
-        self.runs.get(index)
-    }
-
-    /// Adds a run if it fails in the same way and is one of the shortest. Returns whether it was added.
-    pub(super) fn keep(&mut self, reducer: &Reducer, scenario: Scenario, run: Recorded) -> bool {
-        let events = run.size().events();
-        let is_long =
-            self.runs.len() >= self.most && self.runs.last().is_none_or(|last| events >= last.events);
-        let is_known =
-            || self.runs.iter().any(|one| one.events == events && one.scenario.seed == scenario.seed);
-        if is_long || reducer.found(&run.outcome).is_none() || is_known() {
-            return false;
-        }
-        let index = self.runs.partition_point(|one| one.events <= events);
-        self.runs.insert(index, Other { events, scenario, run });
-        self.runs.truncate(self.most);
-        true
-    }
-}
-
-impl IntoIterator for Shortest {
-    type Item = Other;
-    type IntoIter = std::vec::IntoIter<Other>;
-
-    fn into_iter(self) -> Self::IntoIter {
-        self.runs.into_iter()
-    }
-}
-
-/// The most runs.
-const TRIES: u64 = 2_000;
-
-/// The most events of all runs together.
-const EVENTS_MAX: u64 = 400_000;
 
 /// The number of runs to shrink: which of them gives the shortest result is random.
 const KEPT: usize = 5;
 
 /// Returns the shortest other runs that fail in the same way, the shortest first. They must have less than half of the events,
 /// or just fewer events for a liveness violation. `limits` bound each run.
-pub(super) fn runs(reducer: &mut Reducer, scenario: &Scenario, limits: Limits, before: Size) -> Shortest {
-    let mut found = Shortest::new(KEPT);
+pub(super) fn runs(reducer: &mut Reducer, scenario: &Scenario, limits: Limits, before: Size) -> Vec<Other> {
+    let mut found: Vec<Other> = Vec::new();
     // A liveness violation needs few steps or none, because the check comes at the end.
     let worth = if reducer.property.needs_live_end() { 1 } else { 2 };
     let longest = before.events().div_ceil(worth);
-    let enough = reducer.events + EVENTS_MAX;
     let mut idle = 0;
-    for number in 0..TRIES {
+    for number in 0.. {
         // The longer the shortest run is, the longer the search goes on.
-        let shortest = found.get(0).map_or(longest, |one| one.events);
-        if shortest == 0 || reducer.events + limits.events_max > enough || idle >= 100 + 10 * shortest {
+        let shortest = found.first().map_or(longest, |one| one.events);
+        if shortest == 0 || idle >= 100 + 10 * shortest {
             break;
         }
         idle += 1;
@@ -92,39 +57,30 @@ pub(super) fn runs(reducer: &mut Reducer, scenario: &Scenario, limits: Limits, b
             continue;
         }
         let Some(run) = reducer.record(&other, limits) else { break };
-        if run.size().events() < longest && found.keep(reducer, other, run) {
+        if run.size().events() < longest && keep(&mut found, reducer, other, run) {
             idle = 0;
         }
     }
     found
 }
 
-/// The lengths to try: a 64th of the time, then a 32nd, and so on up to a half.
-const HALVES: core::ops::RangeInclusive<u32> = 1..=6;
-
-/// The fewest events for which an earlier liveness check is tried.
-const LONG: u64 = 1_000;
-
-/// Runs the same scenario with a much earlier liveness check. If the cluster is already stuck by then, the run is much shorter.
-/// Returns `None` if it is not, if the run is short, or if six such runs would exceed the budget of a shrink.
+/// Runs the same scenario with the liveness check after a 64th of the time, then a 32nd, and so on up to a half. If the cluster
+/// is already stuck by then, the run is much shorter.
+/// Returns `None` if it is not, if the run is short, or if the budget does not allow such runs.
 pub(super) fn with_earlier_check(
     reducer: &mut Reducer,
     scenario: &Scenario,
     run: &Recorded,
-    limits: Limits,
 ) -> Option<(Scenario, Recorded)> {
     let violation = run.outcome.violation().filter(|found| found.property == Property::Convergence)?;
-    if run.is_endless() || run.size().events() < LONG {
+    if run.is_endless() || run.size().events() < 1_000 {
         return None;
     }
     // A livelock needs its whole limit. Other runs need not last much longer than the original.
     let longest = scenario.events_max.map_or(2 * run.outcome.stats.events + 1_000, |_| u64::MAX);
-    let limits = Limits { events_max: limits.events_max.min(longest) };
-    if limits.events_max > super::EVENTS_MAX / u64::from(*HALVES.end()) {
-        return None;
-    }
+    let limits = Limits { events_max: reducer.limits.events_max.min(longest) };
     let whole = plan::timed(scenario, &run.failed_run(violation));
-    HALVES.rev().find_map(|half| {
+    (1..=6).rev().find_map(|half| {
         let over = Span::from_nanos(whole.over.nanos() >> half);
         let mut plan = Plan { over, ..whole.clone() };
         plan.events.retain(|event| event.at < over);
@@ -168,9 +124,8 @@ fn drawn(scenario: &Scenario, property: Property, draws: &mut RandomStream) -> S
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::execute::Nearest;
     use crate::scenario::{RaftOptions, Sleep, Step};
-    use crate::shrink::reducer::End;
+    use crate::shrink::budget::SHARE;
     use crate::violation::Violation;
     use sim_core::{Span, Stamp, VirtualTime};
 
@@ -200,24 +155,6 @@ mod tests {
         assert!(others().all(|other| other.nodes <= 3 && other.steps.len() <= 3));
     }
 
-    /// Returns a reducer that looks for this violation.
-    fn reducer(violation: &Violation, limits: Limits) -> Reducer {
-        Reducer {
-            limits,
-            property: violation.property,
-            signature: violation.signature(),
-            is_endless: None,
-            needs_bug: false,
-            patience: None,
-            nearest: Nearest::Oldest,
-            from: End::Last,
-            replays: 0,
-            events: 0,
-            enough: super::super::EVENTS_MAX,
-            meter: crate::cost::Meter::default(),
-        }
-    }
-
     #[test]
     fn the_liveness_check_moves_to_the_earliest_time_at_which_it_fails() {
         // A leader answers within 100 ms, but no election finishes in that time.
@@ -227,11 +164,12 @@ mod tests {
             let scenario = Scenario::parse("dead", &text).unwrap_or_else(|error| panic!("{error:?}"));
             let limits = Limits::default();
             let run = Recorded::run(&scenario, 1, limits).expect("no bug is named");
-            let mut reducer = reducer(run.outcome.violation().expect("there is no leader"), limits);
-            let found = with_earlier_check(&mut reducer, &scenario, &run, limits);
+            let mut reducer =
+                Reducer::new(&scenario, run.outcome.violation().expect("there is no leader"), limits);
+            let found = with_earlier_check(&mut reducer, &scenario, &run);
             let over = |run: &Recorded| run.outcome.ending.expect("it reaches its end").at.nanos();
             let found = found.map(|(other, found)| (over(&found) * 64 / over(&run), other.steps.len()));
-            (found, reducer.replays)
+            (found, reducer.budget.runs)
         };
         let dies = |at: u64| {
             format!(
@@ -250,16 +188,17 @@ mod tests {
         let looked = |limits: Limits| {
             let never = Stamp { number: 0, at: VirtualTime::ZERO };
             let violation = Violation::new(Property::ElectionSafety, never, None, "never".into());
-            let mut reducer = reducer(&violation, limits);
+            let mut reducer = Reducer::new(&scenario(), &violation, limits);
+            reducer.budget.allow(SHARE);
             let size = Size { deliveries: 1_000_000, externals: 0 };
             let mut long = scenario();
             long.steps[0] = Step::Sleep(Sleep::For(Span::from_secs(360_000)));
-            assert!(runs(&mut reducer, &long, limits, size).get(0).is_none());
-            (reducer.replays, reducer.events)
+            assert!(runs(&mut reducer, &long, limits, size).is_empty());
+            (reducer.budget.runs, reducer.budget.events)
         };
         // The next run might exceed the rest of the budget.
-        let (replays, events) = looked(Limits { events_max: EVENTS_MAX / 2 });
-        assert!(replays > 0 && (EVENTS_MAX / 2 + 1..=EVENTS_MAX).contains(&events), "{replays} {events}");
-        assert_eq!(looked(Limits { events_max: EVENTS_MAX + 1 }), (0, 0));
+        let (replays, events) = looked(Limits { events_max: SHARE / 2 });
+        assert!(replays > 0 && (SHARE / 2 + 1..=SHARE).contains(&events), "{replays} {events}");
+        assert_eq!(looked(Limits { events_max: SHARE + 1 }), (0, 0));
     }
 }

@@ -11,19 +11,15 @@ use sim_core::RandomStream;
 /// The most clusters. Those that are not shorter are not run.
 const TRIES: u64 = 5_000;
 
-/// The most events of all runs together.
-const EVENTS_MAX: u64 = 500_000;
-
 /// Smaller reproductions are also tried with this many nodes, so that one can lag behind and another can be down.
 const NODES: u16 = 3;
 
 /// Returns the shortest plan among small clusters that fails in the same way and is shorter than this one.
 pub(super) fn cluster(reducer: &mut Reducer, plan: &Plan, limits: Limits) -> Option<Plan> {
     let mut shortest: Option<Plan> = None;
-    let enough = reducer.events + EVENTS_MAX;
     for number in 0..TRIES {
         let base = shortest.as_ref().unwrap_or(plan);
-        if size(base) <= 1 || reducer.events >= enough {
+        if size(base) <= 1 || reducer.budget.is_spent() {
             break;
         }
         let draws = &mut RandomStream::new(plan.header.seed.0, "small", number);

@@ -123,7 +123,7 @@ fn livelocks_are_shrunk_within_the_budget() {
         .expect("every bug has an example scenario");
     let result = shrunk(&example, example.seed.0);
     assert_eq!(result.outcome.violation().map(|found| found.property), Some(Property::Convergence));
-    assert!(result.replays <= REPLAYS_MAX + 2_002, "{}", result.replays);
+    assert!(result.replays <= REPLAYS_MAX + 2, "{}", result.replays);
 }
 
 /// These runs hit the event limit before their steps are done.

@@ -251,9 +251,8 @@ fn reproductions_may_use_a_smaller_cluster_and_another_seed() {
     assert_eq!(replayed.answer, Answer::Reproduced, "each by its own seed");
 }
 
-/// The first result needs all of its 123 events. Another run with the same elections needs 17.
 #[test]
-fn long_reproductions_are_randomized_again() {
+fn a_failure_that_needs_several_elections_among_five_nodes_shrinks_to_few_events() {
     let (scenario, outcome) = first_failure_in("commit_not_capped", 6, 5..=5);
     let result = shrunk(&scenario, outcome.seed);
     assert!(result.size.events() <= 17, "{:?}\n{}", result.size, result.scenario.to_text());
