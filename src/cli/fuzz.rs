@@ -41,8 +41,8 @@ pub(crate) fn find_canary(
         let what = format!("{CANARY_RUNS} runs did not find the injected bug {CANARY}");
         return Err(Failure::new(Exit::Internal, format!("the search does not work: {what}")));
     };
-    let position = if campaign.implementation.is_some() { " of the built-in node" } else { "" };
-    output.info(&format!("canary: injected bug {CANARY}{position} found in run {run}"));
+    let of_node = if campaign.implementation.is_some() { " of the built-in node" } else { "" };
+    output.info(&format!("canary: injected bug {CANARY}{of_node} found in run {run}"));
     Ok(Some(run))
 }
 

@@ -157,8 +157,10 @@ impl Inspector<'_> {
                 Due::Released => "held".to_string(),
                 Due::Resumed => "paused".to_string(),
             };
+            let is_dropped =
+                matches!(what, EventKind::Message { id, .. } if matches!(fates.get(id), Some((_, false))));
+            let style = if is_dropped { WRONG } else { DIM };
             let (sent, what, becomes) = self.describe(what, &fates);
-            let style = if becomes.starts_with("dropped") { WRONG } else { DIM };
             rows.push(vec![(PLAIN, when), (DIM, sent), (PLAIN, what), (style, becomes)]);
         }
         let mut out = self.renderer.columns(&rows);

@@ -4,9 +4,8 @@ use super::inspect::Inspector;
 use super::render::{BOLD, Cell, DIM, PLAIN, WRONG};
 use crate::scenario::Seed;
 use crate::text::{escaped, width};
-use crate::view::diff::{diff, text, words};
+use crate::view::diff::{Difference, diff, text, words};
 use crate::view::{Detail, Heading, TableOptions};
-use std::fmt::Write as _;
 
 /// The most causes in a list.
 const CAUSES_MAX: usize = 12;
@@ -104,12 +103,9 @@ impl Inspector<'_> {
     /// Shows where this run and another one differ, side by side.
     pub(super) fn beside(self, other: &Self, names: [&str; 2]) -> String {
         let difference = diff(&self.recording.side(names[0]), &other.recording.side(names[1]), 20);
-        let drawn = text(&difference, self.renderer.width, self.renderer.ascii);
-        let mut out = String::new();
-        for line in drawn.lines().filter(|line| !line.contains("--records")) {
-            let _ = writeln!(out, "{line}");
-        }
-        out
+        // The hint about further records names an option that the debugger does not have.
+        let end = if difference.rest == [0, 0] { "" } else { "\n" };
+        text(&Difference { rest: [0, 0], ..difference }, self.renderer.width, self.renderer.ascii) + end
     }
 }
 

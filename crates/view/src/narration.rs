@@ -50,7 +50,7 @@ impl Records<'_> {
         sentences.retain(Sentence::is_shown);
         let waited = violation
             .filter(|found| found.property.needs_live_end() || found.property == Property::Expectation);
-        let repeated = waited.and_then(|violation| Loop::find(&words, &sentences, violation.at));
+        let repeated = waited.and_then(|violation| Loop::find(&sentences, violation.at));
         let before = repeated.as_ref().map_or(sentences.len(), |repeated| repeated.round[0]);
         let mut lines = Vec::new();
         if self.dropped().number > 0 {

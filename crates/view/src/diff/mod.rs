@@ -125,8 +125,8 @@ impl Difference {
                 Some(parted(shown))
             }
         });
-        let index = first.unwrap_or_else(|| "their end".to_string());
-        format!("They diverge at {index}, after {} common records; they have {one} and {other}.", self.common)
+        let place = first.unwrap_or_else(|| "their end".to_string());
+        format!("They diverge at {place}, after {} common records; they have {one} and {other}.", self.common)
     }
 }
 

@@ -1,10 +1,9 @@
 //! Finds the loop of a cluster that makes no progress.
 //!
-//! Timeouts and latencies are random, so no two rounds are equal. Events are *alike* if they differ only in numbers such as terms
-//! and indexes. The loop consists of the events that are frequent in the second half of the wait.
+//! Timeouts and latencies are random, so no two rounds are equal. Events are *alike* if the same process acts for the same cause,
+//! and their records have the same shapes. The loop consists of the events that are frequent in the second half of the wait.
 
 use super::sentences::{Cause, Sentence};
-use crate::describe::Words;
 use sim_core::VirtualTime;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,13 +30,13 @@ pub(super) struct Loop {
 
 impl Loop {
     /// Looks for a loop between the last step and `end`.
-    pub(super) fn find(words: &Words, sentences: &[Sentence], end: VirtualTime) -> Option<Self> {
+    pub(super) fn find(sentences: &[Sentence], end: VirtualTime) -> Option<Self> {
         let start = last_step(sentences, end).map_or(0, |step| step + 1);
         let wait = &sentences[start..];
         if wait.len() < WAIT_MIN {
             return None;
         }
-        let (kinds, half) = (kinds(words, wait), wait.len() / 2);
+        let (kinds, half) = (kinds(wait), wait.len() / 2);
         let frequent = |routine: bool| {
             frequent((half..wait.len()).filter(|at| wait[*at].is_routine == routine).map(|at| kinds[at]))
         };
@@ -74,22 +73,31 @@ fn last_step(sentences: &[Sentence], end: VirtualTime) -> Option<usize> {
     let mut steps = (0..sentences.len())
         .rev()
         .filter(|at| sentences[*at].cause == Cause::Step && sentences[*at].at < end);
-    let letters = |at: usize| sentences[at].head.chars().filter(|c| !c.is_ascii_digit());
+    let letters = |at: usize| step_without_numbers(&sentences[at]);
     let last = steps.clone().next()?;
     let alike = steps.clone().take_while(|at| letters(*at).eq(letters(last))).count();
     steps.nth(if alike >= ROUND_MAX { alike } else { 0 })
 }
 
 /// Returns a number for each sentence, the same for those that are alike.
-fn kinds(words: &Words, sentences: &[Sentence]) -> Vec<usize> {
-    let mut known = BTreeMap::new();
-    let kind = |sentence: &Sentence| {
-        let mut text = sentence.spell(words);
-        text.retain(|c| !c.is_ascii_digit());
-        let next = known.len();
-        *known.entry((sentence.actor, sentence.cause, text)).or_insert(next)
-    };
-    sentences.iter().map(kind).collect()
+fn kinds(sentences: &[Sentence]) -> Vec<usize> {
+    let mut known = Vec::new();
+    let mut kinds = Vec::new();
+    for sentence in sentences {
+        let step: Vec<char> = step_without_numbers(sentence).collect();
+        let key = (sentence.actor, sentence.cause, &sentence.shapes, step);
+        kinds.push(known.iter().position(|other| *other == key).unwrap_or_else(|| {
+            known.push(key);
+            known.len() - 1
+        }));
+    }
+    kinds
+}
+
+/// Returns the step of the scenario that a sentence quotes, without digits; nothing for other events.
+fn step_without_numbers(sentence: &Sentence) -> impl Iterator<Item = char> {
+    let step = if sentence.cause == Cause::Step { sentence.head.as_str() } else { "" };
+    step.chars().filter(|c| !c.is_ascii_digit())
 }
 
 fn frequent(kinds: impl Iterator<Item = usize>) -> BTreeSet<usize> {

@@ -5,10 +5,11 @@ use super::votes::Votes;
 use crate::describe::{Words, timer_name};
 use crate::phrase::{self, Phrase};
 use crate::records::Records;
+use core::mem::{Discriminant, discriminant};
 use seaworthy_checker::record::timers::HEARTBEAT;
-use seaworthy_checker::record::{MessageFacts, Note, Record};
+use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
 use seaworthy_checker::text::inert;
-use sim_core::{ProcessId, Stamp, VirtualTime};
+use sim_core::{ProcessId, RecordKind, Stamp, TimerId, VirtualTime};
 
 /// What started an event.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -17,6 +18,39 @@ pub(super) enum Cause {
     Timer,
     MessageFrom(ProcessId),
     Other,
+}
+
+/// A record without its numbers and texts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shape {
+    /// A message, and whether it has entries or grants a vote.
+    Message(RecordKind, Discriminant<MessageFacts>, bool),
+    Role(Role),
+    Note(Discriminant<Note>),
+    Timer(RecordKind, TimerId),
+    Other(RecordKind),
+}
+
+impl Shape {
+    fn of(record: &Record) -> Self {
+        match record {
+            Record::Sent { facts, .. } | Record::Delivered { facts, .. } => {
+                let is_positive = matches!(
+                    facts,
+                    MessageFacts::AppendEntries { entries: 1.., .. }
+                        | MessageFacts::RequestVoteResponse { granted: true, .. }
+                        | MessageFacts::PreVoteResponse { granted: true, .. }
+                );
+                Self::Message(record.kind(), discriminant(facts), is_positive)
+            }
+            Record::Noted { note: Note::Role { role, .. }, .. } => Self::Role(*role),
+            Record::Noted { note, .. } => Self::Note(discriminant(note)),
+            Record::TimerFired { timer, .. } | Record::TimerSet { timer, .. } => {
+                Self::Timer(record.kind(), *timer)
+            }
+            _ => Self::Other(record.kind()),
+        }
+    }
 }
 
 /// An event and its effects.
@@ -31,6 +65,8 @@ pub(super) struct Sentence {
     /// Whether it is worth showing without an effect.
     stands: bool,
     pub(super) cause: Cause,
+    /// The different shapes of its records, in order.
+    pub(super) shapes: Vec<Shape>,
     /// Whether it is a heartbeat or an acknowledgement that changes nothing.
     pub(super) is_routine: bool,
 }
@@ -55,7 +91,17 @@ impl Sentence {
             _ => Cause::Other,
         };
         let Stamp { number, at } = stamp;
-        Self { number, at, head, actor, phrases: Vec::new(), stands, cause, is_routine: is_routine(record) }
+        Self {
+            number,
+            at,
+            head,
+            actor,
+            phrases: Vec::new(),
+            stands,
+            cause,
+            shapes: vec![Shape::of(record)],
+            is_routine: is_routine(record),
+        }
     }
 
     pub(super) fn is_shown(&self) -> bool {
@@ -158,6 +204,10 @@ fn add(words: &Words, sentences: &mut Vec<Sentence>, stamp: Stamp, record: &Reco
     }
     let sentence = sentences.last_mut().expect("the event has a sentence");
     sentence.is_routine &= is_routine(record);
+    let shape = Shape::of(record);
+    if !sentence.shapes.contains(&shape) {
+        sentence.shapes.push(shape);
+    }
     phrase::add(&mut sentence.phrases, phrase);
 }
 

@@ -95,10 +95,7 @@ function drawCrosses(layer, radius) {
 }
 
 /** Returns the text of a message without its details. */
-function briefly(message) {
-  const text = texts[wordsAt[message]].replace(/ (after|last|bytes) \d.*/, "");
-  return marks[message] & QUIET ? text.replace(/^AppendEntries (t\d+).*/, "heartbeat $1") : text;
-}
+const briefly = (message) => shortForm(wordsAt[message]);
 
 /** Returns the heights at which a label can stand next to an arrow: between the lanes, from its head to its tail. */
 function heightsAlong({ y1, y2 }) {
@@ -124,12 +121,12 @@ function labelArrows() {
   for (const arrow of others) {
     // Of arrows that start together, only the first has a label: more could not be told apart.
     if (labelled.some((x) => Math.abs(x - arrow.x1) < ARROW_ROOM)) continue;
-    const index = (avoid) => label(briefly(arrow.message), placesBeside(arrow), `message ${group(arrow.message)}`, { avoid });
-    if (obstacles.some(index)) labelled.push(arrow.x1);
+    const tryLabel = (avoid) => label(briefly(arrow.message), placesBeside(arrow), `message ${group(arrow.message)}`, { avoid });
+    if (obstacles.some(tryLabel)) labelled.push(arrow.x1);
   }
 }
 
-/** Returns the indexes for the label of an arrow. Left of a steep one, a response would seem to come before its request. */
+/** Returns the places for the label of an arrow. Left of a steep one, a response would seem to come before its request. */
 const placesBeside = (arrow) =>
   heightsAlong(arrow).flatMap((y) => {
     const sides = [xAt(arrow, y - LINE / 2), xAt(arrow, y + LINE / 2)];

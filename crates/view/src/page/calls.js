@@ -9,7 +9,7 @@ const calls = Array.from({ length: data.calls.length / 4 }, (_, row) => {
 });
 
 /** Returns the text of the start or end of a call, without the number of the call. */
-const withoutNumber = (record) => wordsOf(record).replace(/^[a-z ]*call \d+[a-z ]*\((.*)\)$/, "$1");
+const withoutNumber = (record) => shortForm(textIndex[record]);
 const operationOf = (call) => withoutNumber(call.begin);
 const resultOf = (call) => (call.end < 0 ? "no answer" : withoutNumber(call.end));
 const durationOf = (call) => `${call.end < 0 ? "≥ " : ""}${roughly(call.nanos)}`;

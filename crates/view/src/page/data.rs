@@ -10,10 +10,10 @@ use super::messages::Messages;
 use super::states::States;
 use crate::records::Records;
 use indexmap::IndexSet;
-use seaworthy_checker::record::{MESSAGE_KINDS, Record};
+use seaworthy_checker::record::{MESSAGE_KINDS, Note, Record};
 use serde::Serialize;
 use sim_core::ProcessId;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The largest integer that a browser represents exactly.
 const COUNTED_MAX: u64 = (1 << 53) - 1;
@@ -44,17 +44,29 @@ fn without_id(record: &Record, text: String) -> String {
 }
 
 /// Texts, each stored once.
-pub(super) struct Texts(IndexSet<String>);
+pub(super) struct Texts {
+    all: IndexSet<String>,
+    /// The short form of some texts, for labels.
+    short_forms: BTreeMap<i64, i64>,
+}
 
 impl Texts {
     /// Returns a list with room for a run of this many records: about half of their texts are unique.
     pub(super) fn of(records: usize) -> Self {
-        Self(IndexSet::with_capacity(records / 2))
+        Self { all: IndexSet::with_capacity(records / 2), short_forms: BTreeMap::new() }
     }
 
     /// Returns the index of a text.
     pub(super) fn index_of(&mut self, text: String) -> i64 {
-        number(self.0.insert_full(text).0 as u64)
+        number(self.all.insert_full(text).0 as u64)
+    }
+
+    /// Sets the short form of the text at `index`, if it has one.
+    pub(super) fn shorten(&mut self, index: i64, short: Option<String>) {
+        if let Some(short) = short {
+            let short = self.index_of(short);
+            self.short_forms.insert(index, short);
+        }
     }
 }
 
@@ -104,6 +116,8 @@ pub(super) struct Data<'a> {
     bands: Vec<i64>,
     /// Two per caption: record, text.
     captions: Vec<i64>,
+    /// Two per text that has a short form: the text, its short form.
+    short_forms: Vec<i64>,
     texts: Vec<String>,
 }
 
@@ -134,6 +148,12 @@ impl<'a> Data<'a> {
             } else {
                 texts.index_of(without_id(record, words.phrase(*stamp, record).spell(&words)))
             };
+            let short = match record {
+                Record::Noted { note: Note::Call(call), .. } => Some(words.called(call)),
+                Record::Noted { note: Note::Return(back), .. } => Some(words.returned(&back.outcome)),
+                _ => None,
+            };
+            texts.shorten(text, short);
             records.extend([
                 number(stamp.at.nanos().saturating_sub(before)),
                 record.kind() as i64,
@@ -178,7 +198,8 @@ impl<'a> Data<'a> {
             calls: calls.rows,
             bands: bands.finish(),
             captions: captions.rows,
-            texts: texts.0.into_iter().collect(),
+            short_forms: texts.short_forms.into_iter().flat_map(<[i64; 2]>::from).collect(),
+            texts: texts.all.into_iter().collect(),
         }
     }
 }

@@ -40,12 +40,12 @@ function write(text, x, y, name, parent = labels) {
 }
 
 /**
- * Draws a text at the first of some indexes that is free: `[x, y]`, or `[x, y, "end"]` if it ends there. Returns whether one was
+ * Draws a text at the first of some places that is free: `[x, y]`, or `[x, y, "end"]` if it ends there. Returns whether one was
  * free. The text keeps clear of the lines in `avoid`. With `isPlate` it is bold, on a plate that hides what is behind it.
  */
-function label(text, indexes, name, { avoid = [], isPlate = false } = {}) {
+function label(text, places, name, { avoid = [], isPlate = false } = {}) {
   const width = widthOf(text, isPlate) + (isPlate ? 10 : 0);
-  for (const [x, y, anchor] of indexes) {
+  for (const [x, y, anchor] of places) {
     const left = anchor === "end" ? x - width : x;
     const area = [left - 2, y - LINE / 2, left + width + 2, y + LINE / 2];
     if (left < LEFT || left + width > axis.width - 2) continue;

@@ -1,6 +1,10 @@
 // The run: the lists of numbers in the page, and what is derived from them.
 const data = JSON.parse(document.getElementById("run").textContent);
 const texts = data.texts;
+const shortForms = new Map();
+for (let at = 0; at < data.short_forms.length; at += 2) shortForms.set(data.short_forms[at], data.short_forms[at + 1]);
+/** Returns a text without its details. */
+const shortForm = (text) => texts[shortForms.get(text) ?? text];
 const count = data.records.length / 4;
 
 const KINDS = [
