@@ -78,8 +78,7 @@ mod child {
         }
 
         pub(super) fn cost(&mut self, outcome: &Outcome) -> u64 {
-            let losses =
-                outcome.violations.iter().filter_map(|violation| Loss::in_violation(&violation.what));
+            let losses = outcome.violations.iter().filter_map(Loss::of);
             let losses: u64 = losses.map(|loss| if loss == Loss::Hang { HANG } else { RESTART }).sum();
             self.add(outcome.stats.events * EVENT + losses, self.began.elapsed())
         }

@@ -67,13 +67,15 @@ pub use seaworthy_scenario::{self as scenario, Scenario};
 
 // For the program, and for programs that build their own simulation or views.
 #[doc(hidden)]
-pub use seaworthy_checker::{cluster_state, oracles, text};
+pub use seaworthy_checker::{cluster_state, oracles};
 #[doc(hidden)]
 pub use seaworthy_fuzz as fuzz;
 #[doc(hidden)]
 pub use seaworthy_kv as kv;
 #[doc(hidden)]
 pub use seaworthy_runner::{self as execute, adapter};
+#[doc(hidden)]
+pub use seaworthy_text as text;
 #[doc(hidden)]
 pub use seaworthy_view as view;
 

@@ -1,6 +1,6 @@
 //! `seaworthy fuzz`: runs random scenarios, or one scenario with many seeds, until a run fails.
 
-use crate::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults, Chunk, Found};
+use crate::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults, Chunk, FailedRun};
 use crate::cli::args::Fuzz;
 use crate::cli::campaign::{self, Context, Extent, scenario_of};
 use crate::cli::nodes::Nodes;
@@ -147,7 +147,7 @@ impl Plan<'_> {
                 continue;
             }
             let violation = outcome.violation();
-            failed.push(Found {
+            failed.push(FailedRun {
                 run,
                 seed: Seed(seed),
                 property: violation.map(|violation| violation.property),

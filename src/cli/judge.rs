@@ -8,7 +8,7 @@ use crate::external::{self, Cause, Checked, EventReader, Header, How, Judged, in
 use crate::record::{MessageFacts, Note, Record};
 use crate::text::escaped;
 use crate::view::{Heading, table};
-use crate::violation::{Property, Violation};
+use crate::violation::{RuleId, Violation};
 use clap::Args;
 use core::cell::Cell;
 use serde_json::{Value, json};
@@ -173,7 +173,7 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
         lines.push(format!("  {property} is violated at {place}, at {at}: {}", escaped(what)));
         lines.extend(why.iter().map(|why| format!("    cause: {}", escaped(why))));
         lines.push(format!("    {}", violation.rule()));
-        if *property == Property::NoTruncationBelowCommit && what.contains("removed its log from") {
+        if violation.rule_id() == Some(RuleId::RemovedCommitted) {
             lines.push(
                 "    If the log was compacted here, give the event its `to`, too (docs/judge.md)."
                     .to_string(),
@@ -188,7 +188,7 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
             header.nodes.iter().enumerate().map(|(index, name)| format!("{index} {}", inert_name(name)));
         lines.push(format!("  nodes: {}", names.collect::<Vec<_>>().join(", ")));
     }
-    lines.push(format!("  leaders: {}", judged.reigns.story(header)));
+    lines.push(format!("  leaders: {}", judged.reigns.summary(header)));
     let (mut checked, mut in_part, mut idle, mut unchecked) = (vec![], vec![], vec![], vec![]);
     for Checked { property, how } in &judged.properties {
         match how {

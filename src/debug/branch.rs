@@ -197,7 +197,7 @@ impl Recording {
                 return vec![step.clone()];
             }
             let step = serde_json::to_string(step).unwrap_or_default();
-            let why = violation.what.split_once(": ").map_or(&*violation.what, |(_, why)| why).to_string();
+            let why = violation.what_without_step().to_string();
             skipped = Some(SkippedStep { at: violation.at, step, why });
             Vec::new()
         })?;

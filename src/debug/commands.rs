@@ -11,7 +11,7 @@ use crate::scenario::{Scenario, Step};
 use crate::text::escaped;
 use crate::view::state_of;
 use core::str::FromStr;
-use seaworthy_checker::diagnostics::nearest;
+use seaworthy_text::diagnostics::nearest;
 use sim_core::{EventKind, MessageId, ProcessId, Span};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

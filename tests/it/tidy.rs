@@ -108,7 +108,7 @@ const LAYERS: &[(&str, &[&str])] = &[
         &["sim-core", "seaworthy-checker", "seaworthy-kv", "seaworthy-runner", "seaworthy-scenario"],
     ),
     ("crates/runtime", &[]),
-    ("crates/view", &["sim-core", "seaworthy-checker"]),
+    ("crates/view", &["sim-core", "seaworthy-checker", "seaworthy-text"]),
 ];
 
 #[test]

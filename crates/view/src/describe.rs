@@ -4,7 +4,7 @@ use crate::notes::{NOTHING, persisted};
 use crate::phrase::Phrase;
 use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT};
 use seaworthy_checker::record::{Hash64, MESSAGE_KINDS, Note, Record};
-use seaworthy_checker::text::{columns, inert, quoted, width};
+use seaworthy_text::{columns, inert, quoted, width};
 use sim_core::{DropReason, InFlight, MessageId, ProcessId, Span, Stamp, TimerId, VirtualTime, WriteId};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

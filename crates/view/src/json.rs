@@ -1,6 +1,6 @@
 //! JSON that is safe to print: characters that could change a terminal, or turn text around, are written as numbers.
 
-use seaworthy_checker::text::escaped;
+use seaworthy_text::escaped;
 use std::borrow::Cow;
 use std::fmt::Write as _;
 

@@ -7,7 +7,7 @@ use crate::events::{Event, last_of};
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
-use seaworthy_checker::text::escaped;
+use seaworthy_text::escaped;
 use sim_core::{ProcessId, Stamp};
 
 /// The most arrows and notes in a diagram.

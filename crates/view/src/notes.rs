@@ -5,7 +5,7 @@ use crate::phrase::Phrase;
 use seaworthy_checker::record::{
     Action, Bytes, Call, Effect, Members, Note, Outcome, ReadKind, Refusal, Role,
 };
-use seaworthy_checker::text::{inert, quoted};
+use seaworthy_text::{inert, quoted};
 use sim_core::ProcessId;
 use std::fmt::Write as _;
 

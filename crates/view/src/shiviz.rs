@@ -6,7 +6,7 @@
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
-use seaworthy_checker::text::inert;
+use seaworthy_text::inert;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::BTreeMap;
 

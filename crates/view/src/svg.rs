@@ -12,7 +12,7 @@ use crate::phrase;
 use crate::records::Records;
 use rows::{Row, rows};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
-use seaworthy_checker::text::{inert, wrap};
+use seaworthy_text::{inert, wrap};
 use sim_core::{MessageId, ProcessId, Stamp, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

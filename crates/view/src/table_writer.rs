@@ -5,7 +5,7 @@ use crate::layout::{Layout, time};
 use crate::records::Records;
 use crate::{Heading, TableOptions};
 use anstyle::{Ansi256Color, AnsiColor, Color, Style};
-use seaworthy_checker::text::{inert, pad, width, wrap};
+use seaworthy_text::{inert, pad, width, wrap};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

@@ -7,7 +7,7 @@
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::{Effect, Hash64, Note, Record};
-use seaworthy_checker::text::{pad, width};
+use seaworthy_text::{pad, width};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 

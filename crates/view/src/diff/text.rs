@@ -1,7 +1,7 @@
 //! The comparison of two runs for a terminal.
 
 use super::{Described, Difference, Row};
-use seaworthy_checker::text::{inert, pad, width, wrap};
+use seaworthy_text::{inert, pad, width, wrap};
 
 /// Returns the comparison in lines of at most `columns` columns (minimum 40).
 #[must_use]

@@ -6,7 +6,7 @@ use super::panels::{Cell, Panel};
 use crate::About;
 use crate::cluster::{Mark, Standing};
 use crate::svg::{escaped, seconds};
-use seaworthy_checker::text::{inert, wrap};
+use seaworthy_text::{inert, wrap};
 use sim_core::ProcessId;
 use std::fmt::Write as _;
 

@@ -8,8 +8,8 @@ use crate::notes::configuration;
 use crate::records::Records;
 use seaworthy_checker::cluster_state::{ClusterState, NodeState};
 use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
-use seaworthy_checker::text::escaped;
 use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_text::escaped;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 

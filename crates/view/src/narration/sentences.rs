@@ -8,7 +8,7 @@ use crate::records::Records;
 use core::mem::{Discriminant, discriminant};
 use seaworthy_checker::record::timers::HEARTBEAT;
 use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
-use seaworthy_checker::text::inert;
+use seaworthy_text::inert;
 use sim_core::{ProcessId, RecordKind, Stamp, TimerId, VirtualTime};
 
 /// What started an event.

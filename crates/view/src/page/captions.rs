@@ -3,7 +3,7 @@
 use super::data::{Texts, number};
 use crate::marks::{END, is_caption};
 use seaworthy_checker::record::Record;
-use seaworthy_checker::text::escaped;
+use seaworthy_text::escaped;
 
 /// The caption of the liveness check in a run with captions.
 const EPILOGUE: &str = "The steps are over. The liveness check heals the cluster: it must elect a leader, commit one more \

@@ -112,7 +112,7 @@ impl Records<'_> {
 /// Escapes text for use between tags.
 pub(super) fn escaped(text: &str) -> String {
     // HTML does not allow control characters.
-    seaworthy_checker::text::escaped(text)
+    seaworthy_text::escaped(text)
         .replace('&', "&amp;")
         .replace('<', "&lt;")
         .replace('>', "&gt;")
