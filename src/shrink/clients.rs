@@ -110,7 +110,7 @@ fn of_clients(plan: &Plan, log: &ClientLog, done: &[Done], outcome: &Outcome, wh
     let name = |worker: u16| format!("c{worker}").parse::<Name>().ok();
     let broke = outcome.violation()?.record;
     let mut events: Vec<(u64, Event)> = Vec::new();
-    for done in done.iter().filter(|done| done.how != How::Not && done.after.number < broke) {
+    for done in done.iter().filter(|done| done.how != How::Skipped && done.after.number < broke) {
         let mut step = done.step.clone();
         if super::is_set_up(&step) || matches!(step, Step::StartClients(_) | Step::StopClients(_)) {
             continue;

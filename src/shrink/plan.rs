@@ -71,7 +71,7 @@ impl Plan {
         // The liveness check adds its own steps.
         let last = ending.map_or(broke.number, |ending| ending.number.min(broke.number));
         let is_set_up = |step: &Step| self.form == Form::ByHand && super::is_set_up(step);
-        let done = done.into_iter().filter(|done| done.how != How::Not && done.after.number < last);
+        let done = done.into_iter().filter(|done| done.how != How::Skipped && done.after.number < last);
         let events = done
             .filter(|done| !is_set_up(&done.step))
             .map(|done| Event { at: since_begin(done.after.at), step: done.step })
@@ -184,7 +184,7 @@ pub(super) fn by_hand(scenario: &Scenario, failed: &FailedRun<'_>) -> Plan {
     }
     let clients = Clients::of(scenario);
     let mut events: Vec<(u64, Event)> = Vec::new();
-    for done in done.iter().filter(|done| done.how != How::Not && done.after.number < broke.number) {
+    for done in done.iter().filter(|done| done.how != How::Skipped && done.after.number < broke.number) {
         if let Some(step) = without_messages(&done.step) {
             events.push((done.after.number, Event { at: since_begin(done.after.at), step }));
         }

@@ -135,7 +135,7 @@ impl Reducer {
     ) -> Option<(Outcome, Vec<Done>)> {
         let manner = match form {
             Form::ByHand | Form::Timed => Manner::AsNear(self.nearest),
-            Form::Written => Manner::ToTheLetter,
+            Form::Written => Manner::Strict,
         };
         if let scenario::End::Live(live) = &mut scenario.end {
             live.within = live.within.or(self.patience);

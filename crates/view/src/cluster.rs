@@ -159,16 +159,8 @@ impl Cluster {
 
     fn inject(&mut self, fault: &Fault) {
         match fault {
-            Fault::Cut { from, to, .. } => {
-                if self.cuts.insert((*from, *to)) {
-                    self.recount(*from, *to, 1);
-                }
-            }
-            Fault::Restore { from, to } => {
-                if self.cuts.remove(&(*from, *to)) {
-                    self.recount(*from, *to, -1);
-                }
-            }
+            Fault::Cut { from, to, .. } if self.cuts.insert((*from, *to)) => self.recount(*from, *to, 1),
+            Fault::Restore { from, to } if self.cuts.remove(&(*from, *to)) => self.recount(*from, *to, -1),
             Fault::Isolate { process, .. } => self.set_isolated(*process, true),
             Fault::Reconnect { process } => {
                 self.set_isolated(*process, false);

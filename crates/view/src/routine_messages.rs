@@ -90,10 +90,8 @@ impl Reader {
                     self.under_way.insert(*id, Trail { original: false, ..trail });
                 }
             }
-            Record::Held { id } | Record::Released { id } => {
-                if self.under_way.contains_key(id) {
-                    self.letters[index] = Letter::Routine;
-                }
+            Record::Held { id } | Record::Released { id } if self.under_way.contains_key(id) => {
+                self.letters[index] = Letter::Routine;
             }
             Record::Crashed { process, .. } | Record::Booted { process, .. } => {
                 self.handling = None;

@@ -62,7 +62,7 @@ fn shrunk(scenario: &Scenario, seed: u64) -> Shrunk {
 fn fails_like(scenario: &Scenario, result: &Shrunk) -> bool {
     let scenario = Scenario { expect: Expect::Pass, ..scenario.clone() };
     let expected = result.outcome.violation().expect("a minimal reproduction fails");
-    let manners = [Manner::ToTheLetter, Manner::AsNear(Nearest::Oldest), Manner::AsNear(Nearest::Newest)];
+    let manners = [Manner::Strict, Manner::AsNear(Nearest::Oldest), Manner::AsNear(Nearest::Newest)];
     manners.into_iter().any(|manner| {
         let (outcome, (), _) =
             run_logged(&scenario, scenario.seed.0, LIMITS, (), manner).expect("the build has the bug");
