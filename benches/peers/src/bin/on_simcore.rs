@@ -10,7 +10,10 @@ use std::time::Duration;
 
 /// simcore serializes events only to log them.
 #[derive(Clone, Serialize)]
-struct Delivery(#[serde(skip)] Message);
+struct Delivery {
+    #[serde(skip)]
+    message: Message,
+}
 
 #[derive(Clone, Serialize)]
 struct Tick;
@@ -28,7 +31,7 @@ struct Server {
 impl EventHandler for Server {
     fn on(&mut self, event: Event) {
         match event.data.downcast::<Delivery>() {
-            Ok(delivery) => self.node.receive(delivery.0),
+            Ok(delivery) => self.node.receive(delivery.message),
             Err(other) if other.is::<Tick>() => {
                 self.node.tick();
                 self.context.emit_self(Tick, TICK.as_secs_f64());
@@ -40,7 +43,7 @@ impl EventHandler for Server {
             if !self.run.loses(&message, now) {
                 let latency = self.context.gen_range(LATENCY.start.as_secs_f64()..=LATENCY.end.as_secs_f64());
                 let to = self.addresses[index(message.to)];
-                self.context.emit(Delivery(message), to, latency);
+                self.context.emit(Delivery { message }, to, latency);
             }
         });
     }
