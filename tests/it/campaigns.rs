@@ -1,6 +1,6 @@
 //! `seaworthy fuzz` and `seaworthy merge`: reports, results files, resuming and shards.
 
-use crate::support::program;
+use crate::support::{bulk, program};
 use serde_json::Value;
 use std::path::PathBuf;
 use std::process::Output;
@@ -117,11 +117,11 @@ fn results_can_be_written_to_a_device() {
 fn campaigns_can_be_resumed_from_truncated_results() {
     let path = new_file("killed.ndjson");
     let name = path.to_str().expect("the path is UTF-8");
-    let arguments = ["--runs", "1100", "--seed", "9", "--results", name];
+    let arguments = ["--runs", bulk("520", "1100"), "--seed", "9", "--results", name];
     let whole = document(&arguments);
     let bytes = std::fs::read(&path).expect("it was written");
-    // One cut in each of the five chunks.
-    for tenth in [1, 3, 5, 7, 9] {
+    // One cut in each chunk.
+    for tenth in bulk(vec![2, 5, 9], vec![1, 3, 5, 7, 9]) {
         std::fs::write(&path, &bytes[..bytes.len() * tenth / 10]).expect("the file can be written");
         assert_eq!(document(&arguments), whole, "{tenth} tenths");
     }
@@ -212,7 +212,7 @@ fn merged_shards_give_the_report_of_the_whole_campaign() {
             new_file(&format!("shard{shard}.ndjson")).to_str().expect("the path is UTF-8").to_string()
         })
         .collect();
-    let campaign = ["--runs", "2000", "--seed", "9", "--max-fail", "1000000"];
+    let campaign = ["--runs", bulk("800", "2000"), "--seed", "9", "--max-fail", "1000000"];
     for (shard, name) in names.iter().enumerate() {
         let shard = shard.to_string();
         let own = ["--shard-index", shard.as_str(), "--shard-count", "4", "--results", name.as_str()];

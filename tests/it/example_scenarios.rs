@@ -43,7 +43,8 @@ fn runs_are_reproducible_and_depend_on_the_seed() {
 
 #[test]
 fn observers_do_not_change_the_digest() {
-    for (path, scenario) in example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario)) {
+    let examples = example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario));
+    for (path, scenario) in examples.step_by(bulk(5, 1)) {
         let alone = run(&scenario, 1, Limits::default(), ()).expect("the build has the bug").0;
         let (observed, records) =
             run(&scenario, 1, Limits::default(), Vec::new()).expect("the build has the bug");

@@ -1,11 +1,9 @@
 //! The fresh and the held-out bugs: each has a witness, a scenario that fails with the bug and passes without it.
 
-use crate::support::root;
+use crate::support::{bulk, root};
 use seaworthy::adapter::Mutation;
 use seaworthy::execute::{Limits, Outcome, Verdict, run};
 use seaworthy::scenario::{Expect, Scenario};
-
-const SEEDS: u64 = 3;
 
 fn outcome(scenario: &Scenario, seed: u64) -> Outcome {
     run(scenario, seed, Limits::default(), ()).expect("the build has the bug").0
@@ -18,7 +16,7 @@ fn check_witness(directory: &str, bug: Mutation) {
     assert_eq!(faulty.mutation.as_deref(), Some(name));
     let mut correct = faulty.clone();
     (correct.mutation, correct.expect) = (None, Expect::Pass);
-    for seed in 0..SEEDS {
+    for seed in 0..bulk(1, 3) {
         let failed = outcome(&faulty, seed);
         let is_expected =
             matches!(failed.verdict, Verdict::FailedAsExpected(property) if property.name() == bug.breaks());

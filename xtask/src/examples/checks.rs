@@ -110,7 +110,8 @@ mod tests {
 
     #[test]
     fn empty_lines_and_comments_excuse_no_failure() {
-        let report = json!({ "failures": [{ "signature": "read_safety: stale" }, { "signature": "read_safety: stale_lease #" }] });
+        let signatures = ["read_safety: stale", "read_safety: stale_lease #"];
+        let report = json!({ "failures": signatures.map(|signature| json!({ "signature": signature })) });
         assert_eq!(new_kinds(&report, "#\n\nread_safety: stale\n").unwrap(), ["read_safety: stale_lease #"]);
         assert!(new_kinds(&json!({}), "").is_err());
     }
