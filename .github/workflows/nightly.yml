@@ -33,4 +33,4 @@ jobs:
           fetch-depth: 0
       - uses: ./.github/actions/setup
       - uses: mamba-org/setup-micromamba@v2
-      - run: cargo xtask nightly --install --size "$SIZE"
+      - run: cargo xtask nightly --install --online --size "$SIZE"

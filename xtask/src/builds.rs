@@ -151,22 +151,22 @@ pub(crate) fn example(job: &Job, name: &str) -> Result<PathBuf> {
 /// Returns the wasm module of the playground. The gate's is not optimised.
 pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
     static BUILD: Shared<PathBuf> = Shared::new();
-    let sysroot = tools::wasm_target(job)?;
+    let toolchain = tools::wasm_toolchain(job)?;
     BUILD.get(|| {
         let (profile, directory) =
             if job.size == Size::Gate { ("dev", "debug") } else { ("release", "release") };
         let manifest = "--manifest-path crates/playground/Cargo.toml";
         let arguments =
             format!("build --quiet --locked --profile {profile} --target {} {manifest}", tools::WASM);
-        let mut command = cargo_in(job, "wasm", &arguments);
-        let mut flags: Vec<String> =
-            std::env::var("RUSTFLAGS").unwrap_or_default().split_whitespace().map(String::from).collect();
-        flags.extend(sysroot);
+        let mut command = match toolchain {
+            Some(toolchain) => tools::cargo_of(job, &toolchain, &arguments)?,
+            None => job.command("cargo", &arguments),
+        };
         if job.size == Size::Gate {
             // No other build of the gate has the library without its default features.
-            flags.push("-Dwarnings".into());
+            command.env("RUSTFLAGS", "-Dwarnings");
         }
-        job.run(command.env("CARGO_ENCODED_RUSTFLAGS", flags.join("\x1f")))?;
+        job.run(command.env("CARGO_TARGET_DIR", side_target("wasm")))?;
         Ok(side_target("wasm").join(tools::WASM).join(directory).join("seaworthy_module.wasm"))
     })
 }

@@ -11,6 +11,7 @@ Options:
   --runs N         the number of runs of `campaign` [default: 100,000; full: 10,000,000]
   --output PATH    the file of `playground`, or the directory of `dist`
   --install        install missing tools with apt-get, rustup or micromamba
+  --online         let `deny` fetch the database of security advisories
   --allow-missing  pass even if a task is skipped because a tool is missing
 
 ";
@@ -40,6 +41,7 @@ pub(crate) struct Options {
     pub(crate) runs: Option<u64>,
     pub(crate) output: Option<PathBuf>,
     pub(crate) install: bool,
+    pub(crate) online: bool,
     pub(crate) allow_missing: bool,
 }
 
@@ -61,6 +63,7 @@ impl Options {
                 "--runs" => options.runs = Some(value()?.parse().context("--runs needs a number")?),
                 "--output" => options.output = Some(std::path::absolute(value()?)?),
                 "--install" => options.install = true,
+                "--online" => options.online = true,
                 "--allow-missing" => options.allow_missing = true,
                 _ if argument.starts_with('-') => bail!("there is no option {argument}"),
                 _ => options.tasks.push(argument.to_string()),

@@ -3,6 +3,7 @@
 use crate::job::{Job, output};
 use anyhow::Result;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 use std::{env, fmt};
 
@@ -72,7 +73,7 @@ pub(crate) fn program(job: &Job, name: &str, package: &str) -> Result<PathBuf> {
 fn conda_prefix(package: &str) -> PathBuf {
     let cache = env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
     let cache = cache.unwrap_or_else(|| env::home_dir().unwrap_or_default().join(".cache"));
-    cache.join("seaworthy/tools").join(package.replace('=', "-"))
+    cache.join("seaworthy/tools").join(package.replace(['=', ' '], "-"))
 }
 
 fn conda_install(job: &Job, package: &str) -> Result<()> {
@@ -101,21 +102,28 @@ pub(crate) fn component(job: &Job, subcommand: &str, component: &str) -> Result<
     })
 }
 
-/// Makes sure that Rust can build for browsers. Returns the flag that rustc needs if that support comes from conda-forge.
-pub(crate) fn wasm_target(job: &Job) -> Result<Option<String>> {
+/// Makes sure that Rust can build for browsers. Without rustup, it returns the directory of a toolchain from conda-forge.
+pub(crate) fn wasm_toolchain(job: &Job) -> Result<Option<PathBuf>> {
     let sysroot = output(&mut job.command("rustc", "--print sysroot"))?;
-    let version = output(&mut job.command("rustc", "--version"))?;
-    let package = format!("rust-std-{WASM}={}", version.split(' ').nth(1).unwrap_or_default());
+    // A standard library fits only its own compiler, and conda-forge may not have that of ours.
+    let packages = format!("rust-std-{WASM} rust");
     let has_target = |sysroot: &Path| sysroot.join("lib/rustlib").join(WASM).is_dir();
     let find = || {
-        let other = conda_prefix(&package);
-        let flag = has_target(&other).then(|| Some(format!("--sysroot={}", other.display())));
-        has_target(Path::new(sysroot.trim())).then_some(None).or(flag)
+        let prefix = conda_prefix(&packages);
+        let other = has_target(&prefix).then(|| Some(prefix.join("bin")));
+        has_target(Path::new(sysroot.trim())).then_some(None).or(other)
     };
     let arguments = format!("target add {WASM}");
     provide(job, &format!("`rustup {arguments}`"), find, || {
-        output(&mut job.command("rustup", &arguments)).map(drop).or_else(|_| conda_install(job, &package))
+        output(&mut job.command("rustup", &arguments)).map(drop).or_else(|_| conda_install(job, &packages))
     })
+}
+
+/// Returns a Cargo command of the toolchain whose programs are in this directory.
+pub(crate) fn cargo_of(job: &Job, toolchain: &Path, arguments: &str) -> Result<Command> {
+    let mut command = job.command(toolchain.join("cargo"), arguments);
+    command.env("PATH", path_with(toolchain)?).env("RUSTC", toolchain.join("rustc"));
+    Ok(command)
 }
 
 /// Returns the directory with `cargo` and `rustc` of this version of Rust.

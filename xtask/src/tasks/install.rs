@@ -4,6 +4,7 @@
 
 use crate::builds;
 use crate::job::{Job, output, read, root};
+use crate::options::Size;
 use crate::program::Program;
 use crate::tools;
 use anyhow::{Context, Result, ensure};
@@ -55,8 +56,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         if installed.exists() {
             std::fs::remove_file(&installed)?;
         }
-        // Cargo keeps its own home. An installation from the checkout finds the release build.
-        if line.contains("--path") {
+        // Cargo keeps its own home. At night, an installation from the checkout finds the release build.
+        if line.contains("--path") && job.size == Size::Night {
             job.run(&mut shell(&format!("{line} --quiet")))?;
         } else {
             job.run(without_optimisation(&mut shell(&format!("{line} --quiet --debug"))))?;

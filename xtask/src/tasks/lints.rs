@@ -74,8 +74,7 @@ pub(crate) fn scripts(job: &Job) -> Result<()> {
 pub(crate) fn oldest_rust(job: &Job) -> Result<()> {
     let directory = tools::toolchain(job, &builds::package_field(job, "rust_version")?)?;
     let arguments = "check --quiet --locked --workspace --all-features --all-targets";
-    let mut command = job.command(directory.join("cargo"), arguments);
-    command.env("PATH", tools::path_with(&directory)?).env("RUSTC", directory.join("rustc"));
+    let mut command = tools::cargo_of(job, &directory, arguments)?;
     job.run(command.env("CARGO_TARGET_DIR", builds::side_target("oldest-rust"))).map(drop)
 }
 
@@ -89,8 +88,8 @@ pub(crate) fn fuzz_targets(job: &Job) -> Result<()> {
 pub(crate) fn deny(job: &Job) -> Result<()> {
     let deny = tools::conda(job, "cargo-deny")?;
     job.run(&mut job.command(&deny, "--locked check licenses bans sources"))?;
-    if output(&mut job.command(&deny, "fetch db")).is_err() {
-        job.skip("security advisories: their database cannot be fetched");
+    if !job.options.online {
+        job.skip("security advisories need --online");
         return Ok(());
     }
     job.run(&mut job.command(&deny, "--locked check advisories")).map(drop)
