@@ -232,7 +232,10 @@ impl Inspector<'_> {
             let _ = writeln!(out, "  {one}→{other} {state}; {}", quality(&world.quality(from, to)));
         }
         let links = [(from, to), (to, from)];
-        let is_on_it = |what: &EventKind<MessageFacts>| matches!(what, EventKind::Message { id, .. } if links.contains(&(id.from, id.to)));
+        let is_on_it = |what: &EventKind<MessageFacts>| match what {
+            EventKind::Message { id, .. } => links.contains(&(id.from, id.to)),
+            _ => false,
+        };
         out + &self.queue(world, 20, is_on_it)
     }
 }

@@ -122,12 +122,8 @@ fn goto_reaches_records_that_are_not_in_memory() {
 fn recording_does_not_change_a_run() {
     for recording in drawn().chain([nested()]) {
         let mut lines = Vec::new();
-        let outcome = Run::new(&recording.scenario)
-            .seed(recording.seed)
-            .limits(recording.limits)
-            .observer(&mut lines)
-            .run()
-            .expect("it ran before");
+        let run = Run::new(&recording.scenario).seed(recording.seed).limits(recording.limits);
+        let outcome = run.observer(&mut lines).run().expect("it ran before");
         assert_eq!(outcome, recording.outcome);
         assert_eq!(lines.len(), recording.lines().len());
         let mut begin = 0;

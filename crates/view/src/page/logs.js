@@ -65,7 +65,7 @@ function drawLogs(shown, changed) {
   const room = Math.max(Math.floor(width / Math.max(COLUMN_WIDTH, widthOf(`${last}`) + 8)), 4);
   const wanted = last <= room ? 1 : Math.min(Number.parseInt(byId("index").value), last - room + 1);
   const length = Math.min(room, last);
-  const columns = wanted >= 1 ? Array.from({ length }, (_, position) => wanted + position) : automaticColumns(shown, longest, room);
+  const columns = wanted >= 1 ? Array.from({ length }, (_, offset) => wanted + offset) : automaticColumns(shown, longest, room);
   const commandRoom = columns.length * COMMAND_WIDTH <= width ? Math.min(width / columns.length, 200) - 14 : 0;
   const rows = shown.map((node) => {
     const cells = columns.map((index) => logCell(node, index, commandRoom));

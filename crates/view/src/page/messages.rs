@@ -95,8 +95,8 @@ impl Messages {
         row
     }
 
-    /// Returns the row of a message. A duplicate is sent when its original is. `describe` describes a message whose sending is not
-    /// among the records.
+    /// Returns the row of a message. A duplicate is sent when its original is. `describe` describes a message whose sending is
+    /// not among the records.
     fn row(&mut self, id: MessageId, texts: &mut Texts, describe: impl FnOnce() -> String) -> usize {
         if let Some(row) = self.indexes.get(&id) {
             return *row;
