@@ -2,12 +2,25 @@
 //!
 //! The module `x` re-exports the names in `in_x`.
 
+use crate::capsule::{Capsule, Replayed, Schedule};
 use crate::debug::{Debugger, Recording, Reply};
+use crate::execute::{Limits, Outcome, Unavailable};
+use crate::scenario::Scenario;
 
 #[cfg(feature = "cli")]
 pub use crate::parallel as campaign;
 pub use crate::{campaign_results as ledger, fingerprint as chain, point_of_no_return as inevitable};
 pub use seaworthy_checker::{cluster_state as mirror, external as foreign};
+
+pub(crate) mod in_campaign_results {
+    pub use crate::campaign_results::{
+        CampaignResults as Ledger, FailedRun as Found, ResultsError as LedgerError,
+    };
+}
+
+pub(crate) mod in_capsule {
+    pub use crate::capsule::MinimalReproduction as Story;
+}
 
 pub(crate) mod in_debug {
     pub use crate::debug::{
@@ -25,6 +38,33 @@ pub(crate) mod in_point_of_no_return {
         BRANCHES as FUTURES, BRANCHES_PROOF as FUTURES_PROOF, PointOfNoReturn as Inevitable,
         point_of_no_return as inevitable, point_of_no_return_by_hand as inevitable_in_story,
     };
+}
+
+pub(crate) mod in_report {
+    pub use crate::report::point_of_no_return as inevitable;
+}
+
+#[doc(hidden)]
+impl Capsule {
+    pub fn with_story(
+        scenario: &Scenario,
+        outcome: &Outcome,
+        limits: Limits,
+    ) -> Result<Option<Self>, Unavailable> {
+        Self::with_reproduction(scenario, outcome, limits)
+    }
+
+    pub fn replay_nearly(&self) -> Result<Replayed, Unavailable> {
+        self.replay_approximately()
+    }
+}
+
+#[doc(hidden)]
+impl Schedule {
+    #[must_use]
+    pub fn told(&self, number: usize) -> Option<String> {
+        self.event(number)
+    }
 }
 
 #[doc(hidden)]

@@ -8,12 +8,9 @@ mod read;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use crate::compat::in_campaign_results::*;
 pub use read::{Reader, ResultsError};
-// The names of the first release.
-#[doc(hidden)]
-pub use read::ResultsError as LedgerError;
-#[doc(hidden)]
-pub use {CampaignResults as Ledger, FailedRun as Found};
 
 use crate::SIM_VERSION;
 use crate::fingerprint::Fingerprint;

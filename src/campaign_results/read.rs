@@ -127,10 +127,10 @@ impl Reader {
         // The first lines cannot be repeated.
         let advice =
             if self.results.is_some() { ". Delete the line, and `fuzz` runs its chunk again" } else { "" };
-        // Much faster than `document`, which finds the place of an error.
+        // Much faster than `document`, which finds the position of an error.
         let line: Line = serde_json::from_str(line)
             .or_else(|_| document(line))
-            // The place is that within the line.
+            // The position is that within the line.
             .map_err(|why: String| wrong(why.replace("(line 1, column", "(column") + advice))?;
         match (line, &mut self.results) {
             (Line::Campaign(campaign), None) => {

@@ -88,6 +88,22 @@ fn equal_failures_are_grouped_and_sorted_by_length() {
 }
 
 #[test]
+fn a_signature_of_an_earlier_version_agrees_and_groups_with_a_new_one() {
+    let with = |chunks: &[(u64, u64)], signature: &str| {
+        let text = results(chunks.iter().copied()).text();
+        let text = text.replace(r#""signature":null"#, &format!(r#""signature":"{signature}""#));
+        CampaignResults::parse(&text).expect("it is valid")
+    };
+    let old = with(
+        &[(2, CHUNK), (5, 9)],
+        "log_matching: # have an entry of term # at #, but different logs up to it",
+    );
+    let both = merged(&old, &with(&[(5, CHUNK), (8, CHUNK)], "log_matching: logs_differ"));
+    let all = merged(&both, &with(&[(11, CHUNK)], "log_matching: gap_in_log"));
+    assert_eq!(all.groups().iter().map(|group| group.all.len()).collect::<Vec<_>>(), [1, 3]);
+}
+
+#[test]
 fn contradictory_results_are_rejected() {
     let mut one = results([(1, CHUNK)]);
     let other = Chunk { tally: Tally { runs: CHUNK, ..Tally::default() }, ..chunk(1, CHUNK) };
@@ -117,7 +133,7 @@ fn an_incomplete_last_line_is_ignored_and_other_invalid_lines_are_errors() {
     let mut begun = CampaignResults::parse(&without_bound).expect("it is the beginning of one");
     begun.extend(Some(10 * CHUNK));
     assert_eq!(begun, results([(0, CHUNK)]));
-    for (bad, told) in [
+    for (bad, expected) in [
         (String::new(), "the file is empty"),
         ("{}\n".to_string(), "line 1"),
         (format!("{}\n", lines[2]), "line 1: expected the campaign"),
@@ -134,7 +150,7 @@ fn an_incomplete_last_line_is_ignored_and_other_invalid_lines_are_errors() {
         ),
     ] {
         let error = CampaignResults::parse(&bad).expect_err("it is invalid").to_string();
-        assert!(error.contains(told), "{told}: {error}");
+        assert!(error.contains(expected), "{expected}: {error}");
     }
 }
 

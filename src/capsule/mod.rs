@@ -13,7 +13,7 @@ mod schedule;
 mod tests;
 
 #[doc(hidden)]
-pub use MinimalReproduction as Story;
+pub use crate::compat::in_capsule::*;
 #[cfg(feature = "strategy")]
 pub(crate) use keep::write;
 pub use keep::{KeepError, keep};
@@ -126,7 +126,7 @@ impl Capsule {
     /// # Errors
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
-    pub fn with_story(
+    pub fn with_reproduction(
         scenario: &Scenario,
         outcome: &Outcome,
         limits: Limits,
@@ -151,9 +151,9 @@ impl Capsule {
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn shrink(&mut self) -> Result<bool, Unavailable> {
         let shrunk = shrink(&self.scenario, self.seed.0, self.limits())?;
-        let story = shrunk.and_then(MinimalReproduction::of);
+        let reproduction = shrunk.and_then(MinimalReproduction::of);
         // This build may have a different failure.
-        let found = story.filter(|story| self.is_same_failure(&story.violation));
+        let found = reproduction.filter(|found| self.is_same_failure(&found.violation));
         let is_found = found.is_some();
         if is_found {
             self.story = found;

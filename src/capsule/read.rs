@@ -82,9 +82,9 @@ impl Capsule {
         capsule.check_scenario("scenario", &capsule.scenario)?;
         let scheduled = capsule.schedule.scenario(&capsule.scenario, &capsule.violation);
         capsule.check_scenario("schedule", &scheduled)?;
-        if let Some(story) = &capsule.story {
-            capsule.check_scenario("story.scenario", &story.scenario)?;
-            if let Err(why) = capsule.check_story(story) {
+        if let Some(reproduction) = &capsule.story {
+            capsule.check_scenario("story.scenario", &reproduction.scenario)?;
+            if let Err(why) = capsule.check_reproduction(reproduction) {
                 return wrong(format!("its `story` {why}"));
             }
         }
@@ -92,30 +92,31 @@ impl Capsule {
     }
 
     /// Checks that the minimal reproduction belongs to this capsule.
-    fn check_story(&self, story: &MinimalReproduction) -> Result<(), String> {
+    fn check_reproduction(&self, reproduction: &MinimalReproduction) -> Result<(), String> {
         let named = |bug: &Option<String>| {
             bug.as_ref()
                 .map_or_else(|| "no injected bug".to_string(), |bug| format!("the injected bug {bug}"))
         };
-        let (own, other) = (&self.scenario.mutation, &story.scenario.mutation);
+        let (own, other) = (&self.scenario.mutation, &reproduction.scenario.mutation);
         let property = self.violation.property;
         if own != other {
             Err(format!("has {}, expected {} as in its `scenario`", named(other), named(own)))
-        } else if story.scenario.implementation != self.scenario.implementation {
+        } else if reproduction.scenario.implementation != self.scenario.implementation {
             Err("names another `implementation` than its `scenario`".to_string())
-        } else if story.scenario.expect != Expect::Violation(property) {
+        } else if reproduction.scenario.expect != Expect::Violation(property) {
             Err(format!("does not expect a violation of {property}"))
-        } else if self.sim_version == SIM_VERSION && story.violation.signature() != self.violation.signature()
+        } else if self.sim_version == SIM_VERSION
+            && reproduction.violation.signature() != self.violation.signature()
         {
             // Another version may have other rules.
-            let broke = story.violation.first_line();
-            Err(format!("has another violation ({}: {broke})", story.violation.property))
+            let broke = reproduction.violation.first_line();
+            Err(format!("has another violation ({}: {broke})", reproduction.violation.property))
         } else {
             Ok(())
         }
     }
 
-    fn check_scenario(&self, place: &str, scenario: &Scenario) -> Result<(), CapsuleError> {
+    fn check_scenario(&self, field: &str, scenario: &Scenario) -> Result<(), CapsuleError> {
         let Err(mut findings) = scenario.check() else { return Ok(()) };
         let more = findings.len().saturating_sub(FINDINGS_MAX);
         findings.truncate(FINDINGS_MAX);
@@ -123,6 +124,6 @@ impl Capsule {
             findings.push(format!("and {more} more"));
         }
         let what = findings.join("\n  ");
-        Err(CapsuleError(format!("invalid capsule: in its `{place}`\n  {what}")))
+        Err(CapsuleError(format!("invalid capsule: in its `{field}`\n  {what}")))
     }
 }

@@ -65,22 +65,22 @@ pub enum Answer {
 
 impl Capsule {
     /// Replays the failure. If this build has the capsule's [`SIM_VERSION`] and version of the node, compares digests. Otherwise
-    /// replays by nearest match, as [`Capsule::replay_nearly`] does.
+    /// replays by nearest match, as [`Capsule::replay_approximately`] does.
     ///
     /// # Errors
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn replay(&self) -> Result<Replayed, Unavailable> {
         if self.version_note().is_some() {
-            return self.replay_nearly();
+            return self.replay_approximately();
         }
         let rerun = Rerun::of(&self.scenario, self.seed.0, self.limits())?;
         let answer = match self.digest.check(&rerun.outcome) {
             // The violation in the file was edited.
             Ok(()) if !self.breaks(&rerun.outcome) => Answer::OtherViolation,
-            Ok(()) => match self.not_its_own(&rerun) {
+            Ok(()) => match self.edited_field(&rerun) {
                 Some(field) => Answer::Edited { field },
-                None => self.replay_story()?,
+                None => self.replay_reproduction()?,
             },
             Err(divergence) => {
                 let has_one = !self.has_no_schedule();
@@ -92,7 +92,7 @@ impl Capsule {
     }
 
     /// Returns a field that does not match the run, although the digest does.
-    fn not_its_own(&self, rerun: &Rerun) -> Option<&'static str> {
+    fn edited_field(&self, rerun: &Rerun) -> Option<&'static str> {
         let fields = [
             (
                 "violation",
@@ -105,14 +105,14 @@ impl Capsule {
     }
 
     /// Replays the minimal reproduction after the run itself was reproduced.
-    fn replay_story(&self) -> Result<Answer, Unavailable> {
-        let Some(story) = &self.story else { return Ok(Answer::Reproduced) };
-        let (outcome, size) = run_reproduction(&story.scenario, self.limits())?;
-        let found = outcome.violation().filter(|found| found.has_same_facts(&story.violation));
-        Ok(match story.digest.check(&outcome) {
+    fn replay_reproduction(&self) -> Result<Answer, Unavailable> {
+        let Some(reproduction) = &self.story else { return Ok(Answer::Reproduced) };
+        let (outcome, size) = run_reproduction(&reproduction.scenario, self.limits())?;
+        let found = outcome.violation().filter(|found| found.has_same_facts(&reproduction.violation));
+        Ok(match reproduction.digest.check(&outcome) {
             Ok(()) if !self.breaks(&outcome) => Answer::OtherViolation,
             Ok(()) if found.is_none() => Answer::Edited { field: "story.violation" },
-            Ok(()) if size != story.size => Answer::Edited { field: "story.size" },
+            Ok(()) if size != reproduction.size => Answer::Edited { field: "story.size" },
             Ok(()) => Answer::Reproduced,
             Err(divergence) => Answer::StoryDiffers { divergence },
         })
@@ -124,7 +124,7 @@ impl Capsule {
     /// # Errors
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
-    pub fn replay_nearly(&self) -> Result<Replayed, Unavailable> {
+    pub fn replay_approximately(&self) -> Result<Replayed, Unavailable> {
         let scheduled = self.schedule.scenario(&self.scenario, &self.violation);
         let (first, impossible) = self.follow(&scheduled)?;
         if self.breaks(&first) {
@@ -133,12 +133,12 @@ impl Capsule {
         // Keep the limit of each run: the result of a run that exceeds it is unknown.
         let bound = |scenario: &Scenario| self.limits().within(scenario).events_max;
         let mut others = vec![(first, bound(&scheduled))];
-        if let Some(story) = &self.story {
-            let (outcome, _) = self.follow(&story.scenario)?;
+        if let Some(reproduction) = &self.story {
+            let (outcome, _) = self.follow(&reproduction.scenario)?;
             if self.breaks(&outcome) {
                 return Ok(Replayed { answer: Answer::StillFails, outcome });
             }
-            others.push((outcome, bound(&story.scenario)));
+            others.push((outcome, bound(&reproduction.scenario)));
         }
         // Liveness violations and failed expectations may depend on more than the schedule.
         let (whole, ()) = run(&self.expecting_nothing(&self.scenario), self.seed.0, self.limits(), ())?;
@@ -153,8 +153,8 @@ impl Capsule {
             let counts = |found: &Violation| demands || found.property != Property::Expectation;
             outcome.stats.events < *events_max && outcome.violation().is_some_and(counts)
         };
-        if let Some(place) = others.iter().position(fails_otherwise) {
-            let (outcome, _) = others.swap_remove(place);
+        if let Some(index) = others.iter().position(fails_otherwise) {
+            let (outcome, _) = others.swap_remove(index);
             let violation = Box::new(outcome.violation().expect("it fails otherwise").clone());
             return Ok(Replayed { answer: Answer::FailsOtherwise { violation }, outcome });
         }
@@ -183,8 +183,8 @@ impl Capsule {
         let manner = Manner::AsNear(Nearest::Oldest);
         let (outcome, (), done) = run_logged(&scenario, scenario.seed.0, self.limits(), (), manner)?;
         let events = done.iter().filter(|done| !crate::shrink::is_set_up(&done.step));
-        let impossible = events.enumerate().find(|(_, done)| done.how == How::Not);
-        Ok((outcome, impossible.map(|(place, _)| place + 1)))
+        let impossible = events.enumerate().find(|(_, done)| done.how == How::Skipped);
+        Ok((outcome, impossible.map(|(index, _)| index + 1)))
     }
 
     /// Returns whether a violation is the failure of this capsule: its signature is equal. Another [`SIM_VERSION`] may have other

@@ -78,26 +78,20 @@ impl Schedule {
         ByHand { events, over }.scenario(scenario, violation.property)
     }
 
-    /// Returns the first difference between two schedules: its place, from 1, and both events.
+    /// Returns the first difference between two schedules: its number, from 1, and both events.
     #[must_use]
     pub fn first_difference(&self, other: &Self) -> Option<(usize, String, String)> {
         let length = self.0.len().max(other.0.len());
-        let place = (0..length).find(|place| self.0.get(*place) != other.0.get(*place))?;
+        let index = (0..length).find(|index| self.0.get(*index) != other.0.get(*index))?;
         let text =
             |entry: Option<&Entry>| entry.map_or_else(|| "no further event".to_string(), Entry::to_string);
-        Some((place + 1, text(self.0.get(place)), text(other.0.get(place))))
+        Some((index + 1, text(self.0.get(index)), text(other.0.get(index))))
     }
 
-    /// Returns the event at a place, from 1.
+    /// Returns the event with this number, from 1.
     #[must_use]
-    pub fn event(&self, place: usize) -> Option<String> {
-        self.0.get(place.checked_sub(1)?).map(Entry::to_string)
-    }
-
-    #[doc(hidden)]
-    #[must_use]
-    pub fn told(&self, place: usize) -> Option<String> {
-        self.event(place)
+    pub fn event(&self, number: usize) -> Option<String> {
+        self.0.get(number.checked_sub(1)?).map(Entry::to_string)
     }
 }
 

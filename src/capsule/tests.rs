@@ -201,8 +201,8 @@ fn a_different_minimal_reproduction_is_reported_even_if_the_run_is_reproduced() 
     let mut capsule = capsule();
     assert_eq!(capsule.shrink(), Ok(true));
     assert_eq!(answer(&capsule), Answer::Reproduced);
-    let story = capsule.story.as_mut().expect("the search found it");
-    story.digest.digest ^= 1;
+    let reproduction = capsule.story.as_mut().expect("the search found it");
+    reproduction.digest.digest ^= 1;
     assert!(matches!(answer(&capsule), Answer::StoryDiffers { .. }), "{:?}", answer(&capsule));
 }
 
@@ -218,18 +218,24 @@ fn a_minimal_reproduction_of_another_failure_is_rejected() {
         assert!(error.contains(expected), "{expected}: {error}");
     };
     refused(
-        |story| story.scenario.mutation = None,
+        |reproduction| reproduction.scenario.mutation = None,
         "has no injected bug, expected the injected bug vote_not_persisted",
     );
-    refused(|story| story.scenario.expect = Expect::Pass, "does not expect a violation of durable_vote");
-    refused(|story| story.violation.facts = other_facts(), "has another violation (durable_vote: ");
+    refused(
+        |reproduction| reproduction.scenario.expect = Expect::Pass,
+        "does not expect a violation of durable_vote",
+    );
+    refused(
+        |reproduction| reproduction.violation.facts = other_facts(),
+        "has another violation (durable_vote: ",
+    );
     // The scenario expects the violation, but does nothing that causes it.
     let mut other = capsule.clone();
-    let story = other.story.as_mut().expect("the search found it");
-    story.scenario.steps.clear();
-    let (outcome, ()) =
-        run(&story.scenario, story.scenario.seed.0, capsule.limits(), ()).expect("the build has the bug");
-    story.digest = Fingerprint::of(&outcome);
+    let reproduction = other.story.as_mut().expect("the search found it");
+    reproduction.scenario.steps.clear();
+    let (outcome, ()) = run(&reproduction.scenario, reproduction.scenario.seed.0, capsule.limits(), ())
+        .expect("the build has the bug");
+    reproduction.digest = Fingerprint::of(&outcome);
     let read = Capsule::parse(&other.to_json()).expect("it is consistent");
     assert_eq!(answer(&read), Answer::OtherViolation);
 }

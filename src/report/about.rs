@@ -5,7 +5,7 @@ use crate::execute::{Limits, Outcome, Unavailable, run};
 use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
 use crate::record::Record;
 use crate::scenario::{Scenario, Seed};
-use crate::view::{About, Inevitable, since};
+use crate::view::{About, PointOfNoReturn, since};
 use crate::violation::Property;
 use sim_core::Stamp;
 
@@ -21,16 +21,11 @@ pub fn about_scenario(scenario: &Scenario) -> About {
     }
 }
 
-/// Returns the heading for a run. `inevitable` is the result of [`inevitable`], if it was computed.
+/// Returns the heading for a run. `point` is the result of [`point_of_no_return`], if it was computed.
 #[must_use]
-pub fn about(
-    scenario: &Scenario,
-    outcome: &Outcome,
-    replay: String,
-    inevitable: Option<(u64, String)>,
-) -> About {
+pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Option<(u64, String)>) -> About {
     About {
-        inevitable,
+        inevitable: point,
         verdict: verdict(outcome.verdict.word(), outcome.violation().map(|violation| violation.property)),
         failed: !outcome.verdict.as_expected(),
         seed: Seed(outcome.seed).to_string(),
@@ -51,19 +46,19 @@ pub fn verdict(word: &str, property: Option<Property>) -> String {
     }
 }
 
-/// Returns the point of no return of a failure, as a record and in words. `story` must be written step by step, like a minimal
-/// reproduction: for other scenarios this can take long.
+/// Returns the point of no return of a failure, as a record and in words. `scenario` must be written step by step, like a
+/// minimal reproduction: for other scenarios this can take long.
 ///
 /// # Errors
 ///
 /// If the scenario names a node or an injected bug that this build does not have.
-pub fn inevitable(
-    story: &Scenario,
+pub fn point_of_no_return(
+    scenario: &Scenario,
     limits: Limits,
     lines: &[(Stamp, Record)],
 ) -> Result<Option<(u64, String)>, Unavailable> {
-    let found = point_of_no_return_by_hand(story, limits)?;
-    Ok(found.and_then(|found| since(story.nodes, lines, &found)))
+    let found = point_of_no_return_by_hand(scenario, limits)?;
+    Ok(found.and_then(|found| since(scenario.nodes, lines, &found)))
 }
 
 /// How likely the failure of a run was over time. It is empty if the run has no violation, or if measuring would take long.
@@ -112,7 +107,7 @@ impl Likelihood {
 }
 
 /// Returns all measured moments in order. Of two samples of one moment, the larger counts.
-fn curve(found: &Inevitable) -> Vec<(u64, u32, u32)> {
+fn curve(found: &PointOfNoReturn) -> Vec<(u64, u32, u32)> {
     let moments = found.since.iter().chain(&found.before).chain(&found.course);
     let mut curve: Vec<_> = moments.map(|moment| (moment.after.number, moment.failed, moment.of)).collect();
     curve.sort_by_key(|(record, ..)| *record);

@@ -2,11 +2,13 @@
 
 mod about;
 
-pub use about::{Likelihood, about, about_scenario, inevitable, verdict};
+#[doc(hidden)]
+pub use crate::compat::in_report::*;
+pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
 use crate::SIM_VERSION;
-use crate::chain::Chain;
 use crate::execute::{Outcome, Verdict};
+use crate::fingerprint::Fingerprint;
 use crate::fuzz::Strategy;
 use crate::record::MESSAGE_KINDS;
 use crate::scenario::{Scenario, Seed};
@@ -40,7 +42,7 @@ pub struct Replay {
 impl Replay {
     /// Returns the command that replays the run, quoted for a shell.
     #[must_use]
-    pub fn line(&self, seed: u64, chain: &Chain) -> String {
+    pub fn line(&self, seed: u64, digest: &Fingerprint) -> String {
         if let Some(path) = &self.capsule {
             let path = path.to_string_lossy();
             // Keeps the path from being read as an option or a seed.
@@ -64,7 +66,7 @@ impl Replay {
         if let Some(mutation) = &self.mutation {
             line.push_str(&format!(" --mutation {mutation}"));
         }
-        line.push_str(&format!(" --digest {chain}"));
+        line.push_str(&format!(" --digest {digest}"));
         line
     }
 }

@@ -69,7 +69,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     assert!(out.contains("minimal reproduction: ") && out.contains("1-minimal"), "{out}");
     let capsule = as_text(&path);
     expect(&["replay", capsule], 1, "reproduced: the digest is the same as in the capsule");
-    expect(&["replay", capsule, "--nearly"], 1, "still fails in the same way, by nearest match");
+    expect(&["replay", capsule, "--approximate"], 1, "still fails in the same way, by nearest match");
     let explained = expect(&["explain", capsule], 0, "Violation at ");
     for part in [
         "   1. ",
@@ -91,7 +91,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     let explained = expect(&["explain", as_text(&changed)], 0, "Violation at ");
     assert!(!explained.contains("Likelihood"), "{explained}");
     let before = std::fs::read_to_string(&path).expect("the file exists");
-    let saved = path.with_file_name("story.json");
+    let saved = path.with_file_name("minimal.json");
     expect(&["shrink", capsule, "--save", as_text(&saved)], 0, ", shrunk from ");
     assert_eq!(
         std::fs::read_to_string(&path).expect("the file exists"),
@@ -257,7 +257,7 @@ fn inconsistent_capsules_are_refused_and_stay_unchanged() {
     let mut limited: Value = serde_json::from_str(&whole).expect("JSON");
     limited["events_max"] = 1.into();
     write(limited.to_string());
-    expect(&["replay", as_text(&inconsistent), "--nearly"], 5, "can no longer be repeated");
+    expect(&["replay", as_text(&inconsistent), "--approximate"], 5, "can no longer be repeated");
 }
 
 #[cfg(feature = "mutations")]
@@ -311,11 +311,11 @@ fn capsules_with_edited_fields_are_not_reproduced() {
         ("violation", |capsule| capsule["violation"]["strange"] = 7.into()),
         ("story.violation", |capsule| capsule["story"]["violation"]["strange"] = 7.into()),
     ];
-    for (place, edit) in unknown_fields {
+    for (field, edit) in unknown_fields {
         let mut capsule: Value = serde_json::from_str(&whole).expect("JSON");
         edit(&mut capsule);
         std::fs::write(&path, capsule.to_string()).expect("the file can be written");
-        expect(&["replay", as_text(&path)], 3, &format!("invalid capsule: {place}: unknown field `strange`"));
+        expect(&["replay", as_text(&path)], 3, &format!("invalid capsule: {field}: unknown field `strange`"));
     }
     // Some editors write a byte order mark.
     std::fs::write(&path, format!("\u{feff}{whole}")).expect("the file can be written");

@@ -43,8 +43,8 @@ fn only_a_complete_campaign_passes() {
     let (code, out, error, report) = merge(&directory, &["0.ndjson"]);
     assert_eq!(code, Some(6), "{error}");
     assert!(out.starts_with("INCOMPLETE: 344 runs, "), "{out}");
-    for told in [error, report] {
-        assert!(told.contains("missing runs: 257 to 512"), "{told}");
+    for text in [error, report] {
+        assert!(text.contains("missing runs: 257 to 512"), "{text}");
     }
 
     let results = fs::read_to_string(directory.join("0.ndjson")).expect("it was written");
@@ -53,8 +53,8 @@ fn only_a_complete_campaign_passes() {
         fs::write(directory.join("begun.ndjson"), begin).expect("it can be written");
         let (code, out, error, report) = merge(&directory, &["begun.ndjson"]);
         assert_eq!((code, out.as_str()), (Some(4), ""), "{error}");
-        for told in [error, report] {
-            assert!(told.contains("these results have no runs"), "{told}");
+        for text in [error, report] {
+            assert!(text.contains("these results have no runs"), "{text}");
         }
     }
 }

@@ -49,3 +49,14 @@ pub(crate) mod external {
         }
     }
 }
+
+/// Old names in `oracles`.
+pub(crate) mod oracles {
+    pub use crate::oracles::{CommittedLog as Canon, Violations as Found, reference as audit};
+}
+
+/// Old names in `oracles::testing`.
+#[cfg(any(test, feature = "testing"))]
+pub(crate) mod testing {
+    pub use crate::oracles::testing::run as story;
+}

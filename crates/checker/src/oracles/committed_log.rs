@@ -159,9 +159,9 @@ impl CommittedLog {
     #[must_use]
     pub fn last_index_committed_below(&self, term: u64) -> u64 {
         // Commits come in the order of terms unless something is broken, so this usually looks at the last entry only.
-        let place = self.entries.items().iter().rposition(|entry| entry.committed_in < term);
-        match place {
-            Some(place) => self.base() + place as u64 + 1,
+        let position = self.entries.items().iter().rposition(|entry| entry.committed_in < term);
+        match position {
+            Some(position) => self.base() + position as u64 + 1,
             None if self.base.committed_in < term => self.base(),
             None => 0,
         }
@@ -238,8 +238,8 @@ impl CommittedLog {
         let covered = node.snapshot.as_ref().map_or(0, |snapshot| snapshot.index).max(node.log.base());
         let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return };
         if self.configuration(index, prefix).is_none() {
-            let place = self.configurations.partition_point(|c| c.index <= index);
-            self.configurations.insert(place, Configuration { index, prefix, members: members.clone() });
+            let position = self.configurations.partition_point(|c| c.index <= index);
+            self.configurations.insert(position, Configuration { index, prefix, members: members.clone() });
         }
     }
 
@@ -301,10 +301,10 @@ impl CommittedLog {
             c.index <= floor && (c.index < self.base() || self.prefix_at(c.index) == Some(c.prefix))
         });
         self.base = *self.get(floor).expect("the floor lies above the base, and not beyond the end");
-        let mut place = 0;
+        let mut position = 0;
         self.configurations.retain(|c| {
-            place += 1;
-            c.index > floor || Some(place - 1) == in_force
+            position += 1;
+            c.index > floor || Some(position - 1) == in_force
         });
         self.entries.forget(floor);
         // The state at the floor is that of the snapshots there.

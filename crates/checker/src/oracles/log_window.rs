@@ -46,8 +46,8 @@ impl<T> LogWindow<T> {
         if index <= self.base {
             return None;
         }
-        let place = usize::try_from(index - self.begin).ok()?;
-        match self.items.get(place) {
+        let offset = usize::try_from(index - self.begin).ok()?;
+        match self.items.get(offset) {
             None if !self.after_gap.is_empty() => self.after_gap.get(&index),
             item => item,
         }

@@ -69,9 +69,7 @@ pub use needs::{Lack, Needs, Reports};
 pub use violations::Violations;
 
 #[doc(hidden)]
-pub use reference as audit;
-#[doc(hidden)]
-pub use {committed_log::CommittedLog as Canon, violations::Violations as Found};
+pub use crate::compat::oracles::*;
 
 use crate::cluster_state::ClusterState;
 use crate::record::Record;
@@ -82,7 +80,7 @@ use violations::Check;
 /// The table of properties: name in Rust, name in files, the oracle's module if it has one, and the rule.
 ///
 /// To add an oracle, write its file in this directory (start from `commit_monotonic.rs`), declare the module above, and add a row
-/// here. The property, its place in [`Judge`], its calls, its counter and its place in reports follow from the row. If the file
+/// here. The property, its field in [`Judge`], its calls, its counter and its order in reports follow from the row. If the file
 /// lacks something, the compiler says what. Its rules go into `violation/facts.rs`. Its slow version in `reference` and its
 /// illegal moves in `random_history` are what the tests ask for next.
 ///

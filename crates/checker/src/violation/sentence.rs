@@ -307,7 +307,9 @@ impl Violation {
             return self.with_subject(&self.what);
         }
         let named = |line: &str| {
-            let (process, rest) = line.strip_prefix("  process ")?.split_once(' ')?;
+            // The columns of an operation are two spaces apart, and the first one has a label and the process.
+            let (first, rest) = line.strip_prefix("  ")?.split_once("  ")?;
+            let (_, process) = first.split_once(' ')?;
             let client = client_of(process.parse().ok()?).map(|client| format!("client {client}  "));
             Some(format!("  {}{}", client.unwrap_or_default(), rest.trim_start()))
         };

@@ -101,11 +101,15 @@ fn rewording_a_sentence_changes_no_rule_signature_or_headline() {
 #[test]
 fn an_old_text_has_the_rule_signature_and_headline_of_its_facts() {
     for example in examples() {
-        let (Some(old), Some(signature)) = (example.old_violation(), &example.old_signature) else { continue };
+        let (Some(old), Some(signature)) = (example.old_violation(), &example.old_signature) else {
+            continue;
+        };
         let new = example.violation();
         let mut expected = derived(&new);
         // Its text may be anything.
-        expected.0 = expected.0.map(|rule| if rule == RuleId::InvalidHistory { RuleId::NotLinearizable } else { rule });
+        expected.0 = expected
+            .0
+            .map(|rule| if rule == RuleId::InvalidHistory { RuleId::NotLinearizable } else { rule });
         assert_eq!(derived(&old), expected, "{}", old.what);
         assert_eq!(stored(signature), new.signature(), "{signature}");
         assert!(old.has_same_facts(&new), "{}", old.what);
@@ -115,7 +119,8 @@ fn an_old_text_has_the_rule_signature_and_headline_of_its_facts() {
 #[test]
 fn signatures_separate_the_same_failures_as_the_old_ones() {
     let examples = examples();
-    let pairs = examples.iter().filter_map(|it| Some((it.old_signature.as_ref()?, it.violation().signature())));
+    let pairs =
+        examples.iter().filter_map(|it| Some((it.old_signature.as_ref()?, it.violation().signature())));
     let pairs: BTreeSet<_> = pairs.collect();
     let (old, new): (BTreeSet<_>, BTreeSet<_>) = pairs.iter().cloned().unzip();
     assert_eq!((old.len(), new.len()), (pairs.len(), pairs.len()));
@@ -137,7 +142,8 @@ fn the_failures_of_old_campaigns_get_the_rules_of_the_examples() {
 fn an_old_text_may_name_its_nodes() {
     for example in examples().iter().filter(|example| example.step.is_empty()) {
         let Some(old) = example.old_violation() else { continue };
-        let what = old.what.strip_prefix('1').map_or_else(|| old.what.clone(), |rest| format!("\"b 1\"{rest}"));
+        let what =
+            old.what.strip_prefix('1').map_or_else(|| old.what.clone(), |rest| format!("\"b 1\"{rest}"));
         assert_eq!(Violation { what, ..old.clone() }.signature(), old.signature());
     }
 }

@@ -65,7 +65,7 @@ impl Log {
         }
     }
 
-    /// Returns the index, term and hash of every place that can be compared.
+    /// Returns the index, term and hash of every entry that can be compared.
     pub(super) fn places(&self) -> Vec<(u64, u64, Hash64)> {
         let indexes = (self.base.0 + 1..).zip(&self.entries);
         indexes.map(|(index, (term, _))| (index, *term, self.hash_at(index).unwrap_or_default())).collect()

@@ -52,7 +52,7 @@ struct Past {
     candidacies: Vec<(ProcessId, u32, u64, u64)>,
     /// The contents of a disk after each write, including the current record: node, term, vote.
     disks: Vec<(ProcessId, u64, Option<ProcessId>)>,
-    /// Every place of every log that was ever in a node's memory: index, term, and the hash up to there.
+    /// Every entry of every log that was ever in a node's memory: index, term, and the hash up to there.
     places: Vec<(u64, u64, Hash64)>,
     /// By index: the command that was applied there first, and its effect.
     effects: BTreeMap<u64, (Hash64, Effect)>,
@@ -314,7 +314,7 @@ impl Moment<'_> {
 
     fn is_incomplete(&self, leader: &Node, term: u64) -> bool {
         let earlier = self.before.committed_in.iter().rposition(|committed_in| *committed_in < term);
-        let due = earlier.map_or(0, |place| place as u64 + 1);
+        let due = earlier.map_or(0, |position| position as u64 + 1);
         due >= self.before.floor && !self.before.agrees(&leader.log, due)
     }
 

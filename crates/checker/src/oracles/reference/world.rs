@@ -240,8 +240,8 @@ impl Node {
         if let Some((_, found)) = self.repair.take_if(|(repair, _)| *repair == name) {
             found.iter().for_each(|write| self.disk.store(write));
         }
-        let Some(place) = self.writes.iter().position(|write| write.name == name) else { return };
-        let write = self.writes.remove(place);
+        let Some(position) = self.writes.iter().position(|write| write.name == name) else { return };
+        let write = self.writes.remove(position);
         self.disk.store(&write);
     }
 }

@@ -6,8 +6,9 @@
 
 mod cover;
 
+#[doc(hidden)]
+pub use crate::compat::testing::*;
 pub use cover::compacted;
-pub use run as story;
 
 use super::{Judge, reference};
 use crate::cluster_state::{ClusterState, NodeState};
