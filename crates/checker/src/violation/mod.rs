@@ -69,7 +69,7 @@ pub struct Violation {
     pub cause: Option<String>,
     /// The path of the scenario's step that found it: `steps[3].then[0]`, `end` or `drill idle`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub step: Option<String>,
+    pub step: Option<Box<str>>,
     /// The rule and what broke it. `None` if only the text is known: in older files, and after [`Violation::new`].
     #[serde(default, skip_serializing_if = "Option::is_none", with = "facts::as_value")]
     pub facts: Option<Box<Facts>>,
@@ -97,7 +97,7 @@ impl Violation {
         if path.is_empty() {
             return self;
         }
-        Self { what: format!("{path}: {}", self.what_without_step()), step: Some(path.to_string()), ..self }
+        Self { what: format!("{path}: {}", self.what_without_step()), step: Some(path.into()), ..self }
     }
 
     /// Returns [`Self::what`] without the path of the step.
