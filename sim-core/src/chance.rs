@@ -13,7 +13,7 @@ pub(crate) enum Domain {
     /// Latency, loss and tie-break of a message.
     Message,
     /// Duplication and reordering of a message.
-    MessageTwist,
+    MessageFault,
     /// Delay of a timer.
     Timer,
     /// Latency of a write.
@@ -201,7 +201,7 @@ mod tests {
             MessageId { epoch: 4, ordinal: 5, ..base },
         ];
         let mut seen =
-            vec![chance.message(Domain::Message, &base), chance.message(Domain::MessageTwist, &base)];
+            vec![chance.message(Domain::Message, &base), chance.message(Domain::MessageFault, &base)];
         seen.extend(others.map(|id| chance.message(Domain::Message, &id)));
         seen.push(Chance::new(8).message(Domain::Message, &base));
         for (k, block) in seen.iter().enumerate() {

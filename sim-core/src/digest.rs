@@ -217,11 +217,11 @@ mod tests {
         assert_ne!(of(&[0]), of(&[0, 0]));
         let base = of(&[0, 0, 0]);
         let mut seen = std::collections::BTreeSet::from([base]);
-        for place in 0..3 {
+        for index in 0..3 {
             for bit in 0..64 {
                 let mut words = [0; 3];
-                words[place] = 1 << bit;
-                assert!(seen.insert(of(&words)), "word {place} bit {bit}");
+                words[index] = 1 << bit;
+                assert!(seen.insert(of(&words)), "word {index} bit {bit}");
             }
         }
     }

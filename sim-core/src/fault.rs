@@ -409,13 +409,13 @@ impl Encode for Fault {
                 digest.word(bytes.unwrap_or(0));
             }
             Self::FlipBits { process, file, offset, bits } => {
-                let place = u64::from(offset.is_some()) << 32 | some_file(file) << 16 | some_kind(bits);
-                digest.pair(24 | place << 8, u64::from(process.0));
+                let location = u64::from(offset.is_some()) << 32 | some_file(file) << 16 | some_kind(bits);
+                digest.pair(24 | location << 8, u64::from(process.0));
                 digest.word(offset.unwrap_or(0));
             }
             Self::Misdirect { process, file, offset } => {
-                let place = u64::from(offset.is_some()) << 8 | u64::from(file.0);
-                digest.pair(25 | place << 8, u64::from(process.0));
+                let location = u64::from(offset.is_some()) << 8 | u64::from(file.0);
+                digest.pair(25 | location << 8, u64::from(process.0));
                 digest.word(offset.unwrap_or(0));
             }
             Self::SetHonesty { process, honesty } => {

@@ -22,8 +22,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         from: ProcessId,
         to: ProcessId,
     ) -> impl Iterator<Item = (MessageId, &P::Message)> {
-        self.world.network.link(from, to).waiting.iter().map(|place| {
-            let Scheduled::Message { id, message, .. } = &self.world.slab[*place as usize] else {
+        self.world.network.link(from, to).waiting.iter().map(|slot| {
+            let Scheduled::Message { id, message, .. } = &self.world.slab[*slot as usize] else {
                 unreachable!("only messages are held")
             };
             (*id, message)

@@ -120,8 +120,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// See [`LinkStatus::held`].
     pub fn held_on(&self, from: ProcessId, to: ProcessId) -> impl DoubleEndedIterator<Item = MessageId> + '_ {
-        self.world.network.link(from, to).waiting.iter().map(|place| {
-            let Scheduled::Message { id, .. } = &self.world.slab[*place as usize] else {
+        self.world.network.link(from, to).waiting.iter().map(|slot| {
+            let Scheduled::Message { id, .. } = &self.world.slab[*slot as usize] else {
                 unreachable!("only messages are held")
             };
             *id
@@ -136,14 +136,14 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Returns the oldest held message that matches.
     pub fn oldest_held(&self, matches: impl Fn(&MessageId) -> bool) -> Option<MessageId> {
         let held = self.find_messages(&[Stage::Held], matches);
-        let oldest = held.into_iter().min_by_key(|(id, place)| (age(&self.world.slab, *place), *id));
+        let oldest = held.into_iter().min_by_key(|(id, slot)| (age(&self.world.slab, *slot), *id));
         oldest.map(|(id, _)| id)
     }
 
     /// Returns the held messages that match, oldest first.
     pub fn all_held(&self, matches: impl Fn(&MessageId) -> bool) -> Vec<MessageId> {
         let mut held = self.find_messages(&[Stage::Held], matches);
-        held.sort_by_key(|(_, place)| age(&self.world.slab, *place));
+        held.sort_by_key(|(_, slot)| age(&self.world.slab, *slot));
         held.into_iter().map(|(id, _)| id).collect()
     }
 

@@ -21,7 +21,7 @@ pub(crate) struct Link {
     /// The number of records when the current stream began. A `fifo` link does not wait for messages of earlier
     /// streams.
     pub(crate) stream: u64,
-    /// The held messages as places in the slab, oldest first.
+    /// The held messages as slots in the slab, oldest first.
     pub(crate) waiting: VecDeque<u32>,
 }
 
@@ -74,7 +74,7 @@ impl MessagePin {
 /// The group of a process that every partition leaves connected to all groups.
 const ALL_GROUPS: u16 = u16::MAX;
 
-/// The place of the message numbers of a link without messages: beyond all others.
+/// The offset of the message numbers of a link without messages: beyond all others.
 const UNUSED: u32 = 1 << 31;
 
 /// Returns whether a partition separates two groups.
@@ -176,9 +176,9 @@ impl Network {
     #[cold]
     fn first_use(&mut self, from: ProcessId, to: ProcessId) -> &mut [Ordinals] {
         let first = self.ordinals.len();
-        let place = u32::try_from(first).ok().filter(|_| first + self.kinds <= UNUSED as usize);
+        let offset = u32::try_from(first).ok().filter(|_| first + self.kinds <= UNUSED as usize);
         self.link_mut(from, to).first_ordinal =
-            place.expect("fewer than 2^31 pairs of link and kind are used");
+            offset.expect("fewer than 2^31 pairs of link and kind are used");
         self.ordinals.resize_with(first + self.kinds, Ordinals::default);
         &mut self.ordinals[first..]
     }

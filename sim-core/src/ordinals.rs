@@ -37,14 +37,14 @@ impl Ordinals {
             (self.epoch, self.next) = (epoch, 0);
             return;
         }
-        let next = match self.place(epoch) {
-            Ok(place) => self.past.remove(place).1,
+        let next = match self.index(epoch) {
+            Ok(index) => self.past.remove(index).1,
             Err(_) => 0,
         };
         if self.next > 0
-            && let Err(place) = self.place(self.epoch)
+            && let Err(index) = self.index(self.epoch)
         {
-            self.past.insert(place, (self.epoch, self.next));
+            self.past.insert(index, (self.epoch, self.next));
             if self.past.len() > PAST_MAX {
                 self.past.remove(0);
             }
@@ -52,7 +52,7 @@ impl Ordinals {
         (self.epoch, self.next) = (epoch, next);
     }
 
-    fn place(&self, epoch: u64) -> Result<usize, usize> {
+    fn index(&self, epoch: u64) -> Result<usize, usize> {
         self.past.binary_search_by_key(&epoch, |(epoch, _)| *epoch)
     }
 }

@@ -85,9 +85,9 @@ impl<P: Process> World<P> {
             scheduled.push((queued.unwrap_or_else(|| Key::new(slot.deadline, tie(), TIMER | index)), what));
         }
         for (process, disk) in ProcessId::all(self.count).zip(&self.disks) {
-            for (place, sync) in disk.syncs.iter().enumerate() {
+            for (position, sync) in disk.syncs.iter().enumerate() {
                 let what = EventKind::Sync { process, write: sync.id };
-                if disk.stalled && place >= disk.released {
+                if disk.stalled && position >= disk.released {
                     others.push(PendingEvent { when: Due::Released, what });
                 } else {
                     scheduled.push((sync.key, what));
@@ -95,7 +95,7 @@ impl<P: Process> World<P> {
             }
         }
         for (from, to) in self.network.held() {
-            let held = self.network.link(from, to).waiting.iter().filter_map(|place| self.event_kind(*place));
+            let held = self.network.link(from, to).waiting.iter().filter_map(|slot| self.event_kind(*slot));
             others.extend(held.map(|what| PendingEvent { when: Due::Released, what }));
         }
         for status in &self.status {
@@ -115,8 +115,8 @@ impl<P: Process> World<P> {
     }
 
     /// Returns what a slab entry stands for, or `None` if it will not happen.
-    fn event_kind(&self, place: u32) -> Option<EventKind<P::Facts>> {
-        match &self.slab[place as usize] {
+    fn event_kind(&self, slot: u32) -> Option<EventKind<P::Facts>> {
+        match &self.slab[slot as usize] {
             Scheduled::Vacant | Scheduled::Cancelled => None,
             Scheduled::Message { id, message, .. } => {
                 Some(EventKind::Message { id: *id, facts: P::facts(message) })

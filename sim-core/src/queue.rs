@@ -128,26 +128,26 @@ impl Heap {
     }
 
     fn push(&mut self, key: Key) {
-        let mut place = self.keys.len();
+        let mut index = self.keys.len();
         self.keys.push(key);
-        while place > 0 {
-            let parent = (place - 1) / ARITY;
+        while index > 0 {
+            let parent = (index - 1) / ARITY;
             if self.keys[parent] <= key {
                 break;
             }
-            self.keys[place] = self.keys[parent];
-            place = parent;
+            self.keys[index] = self.keys[parent];
+            index = parent;
         }
-        self.keys[place] = key;
+        self.keys[index] = key;
     }
 
     fn pop(&mut self) -> Option<Key> {
         let last = self.keys.pop()?;
         let Some(first) = self.keys.first().copied() else { return Some(last) };
         let heap = &mut self.keys[..];
-        let mut place = 0;
+        let mut index = 0;
         loop {
-            let child = place * ARITY + 1;
+            let child = index * ARITY + 1;
             let Some(children) = heap.get(child..heap.len().min(child + ARITY)) else { break };
             if children.is_empty() {
                 break;
@@ -157,10 +157,10 @@ impl Heap {
             if last <= least {
                 break;
             }
-            heap[place] = least;
-            place = child + offset;
+            heap[index] = least;
+            index = child + offset;
         }
-        heap[place] = last;
+        heap[index] = last;
         Some(first)
     }
 }

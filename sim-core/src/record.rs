@@ -178,6 +178,11 @@ pub enum Record<F, N> {
         /// The reason.
         error: DiskError,
     },
+    /// The caller stated something that observers must know ([`Simulation::declare`](crate::Simulation::declare)).
+    Declared {
+        /// The statement.
+        note: N,
+    },
 }
 
 /// The kinds of [`Record`], for use in an [`Interest`].
@@ -205,6 +210,7 @@ pub enum RecordKind {
     Marked,
     WriteFailed,
     OperationFailed,
+    Declared,
 }
 
 /// The kinds of record that an observer wants to receive. The others cost almost nothing.
@@ -315,7 +321,9 @@ impl<F: Encode, N: Encode> Record<F, N> {
     #[inline(always)]
     pub(crate) fn owns_nothing(&self) -> bool {
         match self {
-            Self::Panicked { .. } | Self::Injected { .. } | Self::Marked { .. } => false,
+            Self::Panicked { .. } | Self::Injected { .. } | Self::Marked { .. } | Self::Declared { .. } => {
+                false
+            }
             Self::Sent { facts, .. } | Self::Delivered { facts, .. } => facts.owns_nothing(),
             Self::Noted { note, .. } => note.owns_nothing(),
             Self::Booted { .. }
@@ -362,6 +370,7 @@ impl<F, N> Record<F, N> {
             Self::Marked { .. } => RecordKind::Marked,
             Self::WriteFailed { .. } => RecordKind::WriteFailed,
             Self::OperationFailed { .. } => RecordKind::OperationFailed,
+            Self::Declared { .. } => RecordKind::Declared,
         }
     }
 
@@ -388,7 +397,7 @@ impl<F, N> Record<F, N> {
             | Self::Duplicated { id }
             | Self::Held { id }
             | Self::Released { id } => Some(id.from),
-            Self::Injected { .. } | Self::Marked { .. } => None,
+            Self::Injected { .. } | Self::Marked { .. } | Self::Declared { .. } => None,
         }
     }
 }
@@ -477,6 +486,10 @@ impl<F: Encode, N: Encode> Encode for Record<F, N> {
             Self::Injected { fault } => {
                 digest.word(kind);
                 fault.encode(digest);
+            }
+            Self::Declared { note } => {
+                digest.word(kind);
+                note.encode(digest);
             }
             Self::Marked { text } => {
                 digest.word(kind);

@@ -22,9 +22,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         links.dedup();
         self.recompute_last_due(&links);
         for (since, id, message, condition) in in_flight {
-            let place = self.world.reschedule((id, message, condition));
+            let slot = self.world.reschedule((id, message, condition));
             // The message keeps its age.
-            if let Scheduled::Message { since: rescheduled, .. } = &mut self.world.slab[place as usize] {
+            if let Scheduled::Message { since: rescheduled, .. } = &mut self.world.slab[slot as usize] {
                 *rescheduled = since;
             }
         }

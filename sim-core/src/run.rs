@@ -150,26 +150,26 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Drops a corrupted message on arrival. This happens even if the receiver is paused, because its network stack
     /// verifies the checksum.
     #[cold]
-    fn corrupt_due(&mut self, key: Key, place: u32) -> bool {
+    fn corrupt_due(&mut self, key: Key, slot: u32) -> bool {
         self.world.now = key.due();
-        let (id, ..) = self.world.take_message(place);
+        let (id, ..) = self.world.take_message(slot);
         let reason = if self.is_up(id.to) { DropReason::Corrupt } else { DropReason::Down };
         self.world.drop_message(&mut self.observer, id, reason);
         true
     }
 
     #[inline]
-    fn pending_due(&mut self, key: Key, place: u32) -> bool {
+    fn pending_due(&mut self, key: Key, slot: u32) -> bool {
         let world = &mut self.world;
         // Most events are messages to a running process, so check for them first and leave the rest to a jump table.
         if let Scheduled::Message { id, condition: Condition::Undecided | Condition::Intact, .. } =
-            &world.slab[place as usize]
+            &world.slab[slot as usize]
         {
             let to = id.to;
             let Status { up, paused, .. } = world.status[to.index()];
             if up && !paused {
                 world.now = key.due();
-                let Scheduled::Message { id, message, .. } = world.take(place) else {
+                let Scheduled::Message { id, message, .. } = world.take(slot) else {
                     unreachable!("the entry is a message")
                 };
                 world.stats.delivered += 1;
@@ -188,32 +188,32 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 return true;
             }
         }
-        self.pending_due_slow(key, place)
+        self.pending_due_slow(key, slot)
     }
 
     /// Handles all other entries of the slab.
-    fn pending_due_slow(&mut self, key: Key, place: u32) -> bool {
+    fn pending_due_slow(&mut self, key: Key, slot: u32) -> bool {
         let world = &mut self.world;
-        let (process, room) = match &world.slab[place as usize] {
-            Scheduled::Vacant => unreachable!("the queue refers to a vacant place"),
+        let (process, room) = match &world.slab[slot as usize] {
+            Scheduled::Vacant => unreachable!("the queue refers to a vacant slot"),
             Scheduled::Cancelled => {
-                world.take(place);
+                world.take(slot);
                 return false;
             }
-            Scheduled::Message { condition: Condition::Corrupt, .. } => return self.corrupt_due(key, place),
+            Scheduled::Message { condition: Condition::Corrupt, .. } => return self.corrupt_due(key, slot),
             Scheduled::Message { id, .. } => (id.to, world.has_backlog_room(id.to)),
             Scheduled::Synced { process, .. } | Scheduled::Request { process, .. } => (*process, true),
         };
         world.now = key.due();
         let Status { up, paused, life, .. } = world.status[process.index()];
         if paused && room {
-            if let Scheduled::Message { stage, .. } = &mut world.slab[place as usize] {
+            if let Scheduled::Message { stage, .. } = &mut world.slab[slot as usize] {
                 *stage = Stage::Waiting;
             }
-            world.push_backlog(process, SLAB | place);
+            world.push_backlog(process, SLAB | slot);
             return true;
         }
-        match world.take(place) {
+        match world.take(slot) {
             Scheduled::Message { id, .. } => {
                 let reason = if paused { DropReason::Overflow } else { DropReason::Down };
                 world.drop_message(&mut self.observer, id, reason);

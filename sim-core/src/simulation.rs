@@ -151,8 +151,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             return false;
         }
         if status.paused {
-            let place = self.world.store(Scheduled::Request { process, request });
-            self.world.push_backlog(process, SLAB | place);
+            let slot = self.world.store(Scheduled::Request { process, request });
+            self.world.push_backlog(process, SLAB | slot);
             return true;
         }
         if let Err(report) = catch(|| self.run_handler(process, |p, fx| p.on_request(request, fx))) {
@@ -169,17 +169,23 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub fn request_at(&mut self, at: VirtualTime, process: ProcessId, request: P::Request) {
         assert!(process.0 < self.world.count, "there is no process {process}");
         let at = at.max(self.world.now);
-        let place = self.world.store(Scheduled::Request { process, request });
+        let slot = self.world.store(Scheduled::Request { process, request });
         self.world.requests += 1;
         // Each request has its own tie-break. Otherwise the slab index, which depends on unrelated events, would order
         // requests that are due at the same time.
         let tie = self.world.chance.tie(process, SLAB | self.world.requests & !TAG, at);
-        self.world.queue.push(Key::new(at, tie, SLAB | place));
+        self.world.queue.push(Key::new(at, tie, SLAB | slot));
     }
 
     /// Adds a [`Record::Marked`] to the run, for example to name the current phase of a test.
     pub fn mark(&mut self, text: impl Into<String>) {
         self.world.emit(&mut self.observer, Record::Marked { text: text.into() });
+    }
+
+    /// Adds a [`Record::Declared`]: a note that comes from no process, such as a change of the rules that observers check. Unlike
+    /// a call of the observer, it is part of the digest and of traces.
+    pub fn declare(&mut self, note: P::Note) {
+        self.world.emit(&mut self.observer, Record::Declared { note });
     }
 
     /// Adds a [`Record::Marked`] whose text is only for readers. The digest includes the record but not its text, and the

@@ -81,9 +81,9 @@ impl<P: Process> World<P> {
             (Ok(()), Kind::Replace) => disk.replace(file, bytes),
             (Ok(()), Kind::Append) => {
                 disk.append(file, bytes);
-                if let Some(place) = disk.faults.misdirect.iter().position(|(other, _)| *other == file) {
+                if let Some(index) = disk.faults.misdirect.iter().position(|(other, _)| *other == file) {
                     let mut landed = None;
-                    disk.set_faults(|faults| landed = faults.misdirect.remove(place).1);
+                    disk.set_faults(|faults| landed = faults.misdirect.remove(index).1);
                     let draw = self.chance.damage(process, MISDIRECTION, operation).0;
                     disk.misdirect(|older| {
                         let landed = landed.unwrap_or_else(|| multiply_high(draw, older as u64));
@@ -237,15 +237,15 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         if !paused && sync.notice == Span::ZERO {
             return self.run_sync_handler(process, write, outcome);
         }
-        let place = world.store(Scheduled::Synced { process, life, write, outcome });
+        let slot = world.store(Scheduled::Synced { process, life, write, outcome });
         if sync.notice > Span::ZERO {
             let due = world.now.after(sync.notice);
             // Each notification has its own tie-break. Otherwise the slab index, which depends on unrelated events,
             // would order notifications that are due at the same time.
             let tie = world.chance.tie(process, TAG | crate::chance::lower(write.0), due);
-            world.queue.push(Key::new(due, tie, SLAB | place));
+            world.queue.push(Key::new(due, tie, SLAB | slot));
         } else {
-            world.push_backlog(process, SLAB | place);
+            world.push_backlog(process, SLAB | slot);
         }
     }
 

@@ -215,7 +215,7 @@ impl<F: DeserializeOwned, N: DeserializeOwned> Trace<F, N> {
         let found = self.lines.len();
         if let Some(end) = end {
             if end.records != found as u64 {
-                let message = format!("the end tells of {} records, but there are {found}", end.records);
+                let message = format!("the footer counts {} records, but there are {found}", end.records);
                 return Err(Wrong::from(message).at(found + 2));
             }
             self.end = Some(end);

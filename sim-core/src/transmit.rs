@@ -15,7 +15,7 @@ fn fill<P: Process>(vacant: &mut Scheduled<P>, event: Scheduled<P>) {
 
 /// Where a link puts a message.
 struct Route {
-    place: u32,
+    slot: u32,
     stage: Stage,
     condition: Condition,
 }
@@ -46,9 +46,9 @@ impl<P: Process> World<P> {
         if !self.network.may_send(from) {
             return self.drop_message(observer, id, DropReason::Ordered);
         }
-        if let Some(Route { place, stage, condition }) = self.route(observer, id, &message, block) {
+        if let Some(Route { slot, stage, condition }) = self.route(observer, id, &message, block) {
             fill(
-                &mut self.slab[place as usize],
+                &mut self.slab[slot as usize],
                 Scheduled::Message { id, message, stage, since: self.records, condition },
             );
         }
@@ -57,9 +57,9 @@ impl<P: Process> World<P> {
     /// Puts a message on its link, which drops, holds or schedules it.
     pub(crate) fn transmit(&mut self, observer: DynObserver<'_, P>, id: MessageId, message: P::Message) {
         let block = self.chance.message(Domain::Message, &id);
-        if let Some(Route { place, stage, condition }) = self.route(observer, id, &message, block) {
+        if let Some(Route { slot, stage, condition }) = self.route(observer, id, &message, block) {
             fill(
-                &mut self.slab[place as usize],
+                &mut self.slab[slot as usize],
                 Scheduled::Message { id, message, stage, since: self.records, condition },
             );
         }
@@ -81,8 +81,8 @@ impl<P: Process> World<P> {
             return None;
         }
         if link.held {
-            let place = self.hold_place(observer, id);
-            return Some(Route { place, stage: Stage::Held, condition: Condition::Undecided });
+            let slot = self.hold_slot(observer, id);
+            return Some(Route { slot, stage: Stage::Held, condition: Condition::Undecided });
         }
         let fate = self.network.pinned(&id);
         let LinkQuality { fifo, corrupt, duplicate, reorder, .. } = link.quality;
@@ -99,9 +99,9 @@ impl<P: Process> World<P> {
                 return None;
             }
         };
-        let (due, place) = (self.arrival(&id, latency, fifo), self.allocate());
-        self.queue.push(Key::new(due, lower(block.1), SLAB | place));
-        Some(Route { place, stage: Stage::InFlight, condition })
+        let (due, slot) = (self.arrival(&id, latency, fifo), self.allocate());
+        self.queue.push(Key::new(due, lower(block.1), SLAB | slot));
+        Some(Route { slot, stage: Stage::InFlight, condition })
     }
 
     /// Applies the properties that few links have: duplication, reordering and corruption. Returns the additional
@@ -116,7 +116,7 @@ impl<P: Process> World<P> {
         let quality = self.network.link(id.from, id.to).quality;
         let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);
         if quality.duplicate.ppm() | quality.reorder.ppm() != 0 {
-            let Block(coins, delay) = self.chance.message(Domain::MessageTwist, &id);
+            let Block(coins, delay) = self.chance.message(Domain::MessageFault, &id);
             if id.copy == 0 && quality.duplicate.happens(upper(coins)) {
                 let copy = MessageId { copy: 1, ..id };
                 self.emit(observer, Record::Duplicated { id: copy });
@@ -142,17 +142,17 @@ impl<P: Process> World<P> {
         (id, message, condition): (MessageId, P::Message, Condition),
         since: Option<u64>,
     ) {
-        let place = self.hold_place(observer, id);
+        let slot = self.hold_slot(observer, id);
         let (since, stage) = (since.unwrap_or(self.records), Stage::Held);
-        self.slab[place as usize] = Scheduled::Message { id, message, stage, since, condition };
+        self.slab[slot as usize] = Scheduled::Message { id, message, stage, since, condition };
     }
 
-    /// Records that a message is held, and returns its place in the slab, which the caller must fill.
-    fn hold_place(&mut self, observer: DynObserver<'_, P>, id: MessageId) -> u32 {
+    /// Records that a message is held, and returns its slot in the slab, which the caller must fill.
+    fn hold_slot(&mut self, observer: DynObserver<'_, P>, id: MessageId) -> u32 {
         self.emit(observer, Record::Held { id });
-        let place = self.allocate();
-        self.network.link_mut(id.from, id.to).waiting.push_back(place);
-        place
+        let slot = self.allocate();
+        self.network.link_mut(id.from, id.to).waiting.push_back(slot);
+        slot
     }
 
     /// Returns when a message arrives that enters its link now.
@@ -175,10 +175,10 @@ impl<P: Process> World<P> {
         tie: u32,
     ) -> u32 {
         let (since, stage) = (self.records, Stage::InFlight);
-        let place = self.allocate();
-        self.slab[place as usize] = Scheduled::Message { id, message, stage, since, condition };
-        self.queue.push(Key::new(due, tie, SLAB | place));
-        place
+        let slot = self.allocate();
+        self.slab[slot as usize] = Scheduled::Message { id, message, stage, since, condition };
+        self.queue.push(Key::new(due, tie, SLAB | slot));
+        slot
     }
 
     /// Returns the tie-break of a message.
@@ -204,7 +204,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Schedules a message that needs only a new latency, even if its link is cut. Returns its place in the slab.
+    /// Schedules a message that needs only a new latency, even if its link is cut. Returns its slot in the slab.
     pub(crate) fn reschedule(&mut self, (id, message, condition): (MessageId, P::Message, Condition)) -> u32 {
         let quality = self.network.link(id.from, id.to).quality;
         let block = self.chance.message(Domain::Message, &id);

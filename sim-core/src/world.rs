@@ -266,31 +266,31 @@ impl<P: Process> World<P> {
 
     #[inline]
     pub(crate) fn store(&mut self, pending: Scheduled<P>) -> u32 {
-        let place = self.allocate();
-        self.slab[place as usize] = pending;
-        place
+        let slot = self.allocate();
+        self.slab[slot as usize] = pending;
+        slot
     }
 
-    /// Returns a free place in the slab, which the caller must fill.
+    /// Returns a free slot in the slab, which the caller must fill.
     #[inline(always)]
     pub(crate) fn allocate(&mut self) -> u32 {
         self.free.pop().unwrap_or_else(|| {
-            let place = u32::try_from(self.slab.len()).ok().filter(|place| place & TAG == 0);
+            let slot = u32::try_from(self.slab.len()).ok().filter(|slot| slot & TAG == 0);
             self.slab.push(Scheduled::Vacant);
-            place.expect("fewer than 2^30 events are pending")
+            slot.expect("fewer than 2^30 events are pending")
         })
     }
 
     #[inline]
-    pub(crate) fn take(&mut self, place: u32) -> Scheduled<P> {
-        self.free.push(place);
-        core::mem::replace(&mut self.slab[place as usize], Scheduled::Vacant)
+    pub(crate) fn take(&mut self, slot: u32) -> Scheduled<P> {
+        self.free.push(slot);
+        core::mem::replace(&mut self.slab[slot as usize], Scheduled::Vacant)
     }
 
     /// Removes a message from the slab.
     #[inline]
-    pub(crate) fn take_message(&mut self, place: u32) -> (MessageId, P::Message, Condition) {
-        let Scheduled::Message { id, message, condition, .. } = self.take(place) else {
+    pub(crate) fn take_message(&mut self, slot: u32) -> (MessageId, P::Message, Condition) {
+        let Scheduled::Message { id, message, condition, .. } = self.take(slot) else {
             unreachable!("the entry is not a message")
         };
         (id, message, condition)

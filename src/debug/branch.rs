@@ -208,9 +208,11 @@ impl Recording {
     /// Returns where this run differs from another one, or `None` if the same happens in both.
     #[must_use]
     pub fn parting(&self, other: &Self) -> Option<FirstDifference> {
-        // Marks of steps are not events of the cluster.
+        // Marks of steps and directives are not events of the cluster.
         let happened = |recording: &Self| {
-            let is_said = |index: &usize| matches!(recording.lines()[*index].1, Record::Marked { .. });
+            let is_said = |index: &usize| {
+                matches!(recording.lines()[*index].1, Record::Marked { .. } | Record::Declared { .. })
+            };
             (0..recording.lines().len()).filter(|index| !is_said(index)).collect::<Vec<_>>()
         };
         let (ones, others) = (happened(self), happened(other));

@@ -35,6 +35,7 @@ mod merging;
 #[cfg(unix)]
 mod node_command;
 mod nodes;
+mod old_names;
 mod output_files;
 mod point_of_no_return;
 mod provoke;
@@ -52,6 +53,7 @@ mod support;
 mod terminal;
 mod text_files;
 mod tidy;
+mod trace_verdicts;
 #[cfg(feature = "mutations")]
 mod tutorial;
 mod views;

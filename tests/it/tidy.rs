@@ -89,8 +89,8 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("crates/text", &[]),
     ("crates/checker", &["sim-core", "seaworthy-text"]),
     ("crates/kv", &["sim-core"]),
-    ("crates/node", &["raft-node", "seaworthy-checker"]),
-    ("crates/process", &["sim-core", "seaworthy-checker", "seaworthy-node"]),
+    ("crates/node", &["raft-node", "seaworthy-checker", "seaworthy-text"]),
+    ("crates/process", &["sim-core", "seaworthy-checker", "seaworthy-node", "seaworthy-text"]),
     ("crates/scenario", &["sim-core", "seaworthy-checker", "seaworthy-kv", "seaworthy-text"]),
     (
         "crates/runner",
@@ -101,6 +101,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             "seaworthy-kv",
             "seaworthy-node",
             "seaworthy-scenario",
+            "seaworthy-text",
         ],
     ),
     (
@@ -142,6 +143,20 @@ fn only_the_adapter_uses_the_raft_node() {
             text.lines().any(|line| !line.trim_start().starts_with("//") && line.contains("raft_node::"));
         let may = ["crates/node/", "crates/runner/src/adapter/", "raft-node/", "tests/", "benches/"];
         assert!(!uses_node || may.iter().any(|place| path.starts_with(place)), "{path} uses raft-node");
+    }
+}
+
+#[test]
+fn only_the_adapter_knows_our_server_and_its_files() {
+    let outside = |path: &str| {
+        path.starts_with("crates/runner/src/")
+            && !["/adapter/", "tests.rs", "compat.rs"].iter().any(|part| path.contains(part))
+    };
+    for (path, text) in texts(&[".rs"]).into_iter().filter(|(path, _)| outside(path)) {
+        let mut words = text.split(|c: char| !c.is_alphanumeric() && c != '_');
+        let known =
+            words.find(|word| ["LOG", "TAIL", "SNAPSHOT", "recover_state", "NodeProcess"].contains(word));
+        assert_eq!(known, None, "{path} must ask `NodeKind` or `RunningNode` instead");
     }
 }
 

@@ -52,7 +52,37 @@ pub(crate) mod external {
 
 /// Old names in `oracles`.
 pub(crate) mod oracles {
+    use crate::cluster_state::ClusterState;
+    use crate::oracles::{CommittedLog, Judge};
     pub use crate::oracles::{CommittedLog as Canon, Violations as Found, reference as audit};
+    use crate::violation::Property;
+    use sim_core::ProcessId;
+
+    #[doc(hidden)]
+    impl Judge {
+        #[inline]
+        #[must_use]
+        pub fn mirror(&self) -> &ClusterState {
+            self.cluster()
+        }
+
+        #[must_use]
+        pub fn canon(&self) -> &CommittedLog {
+            self.committed_log()
+        }
+
+        pub fn doubt(&mut self, node: ProcessId, waived: &'static [Property]) {
+            self.allow_data_loss(node, waived);
+        }
+
+        pub fn trust(&mut self, node: ProcessId) {
+            self.forbid_data_loss(node);
+        }
+
+        pub fn take_bereft(&mut self) -> Vec<ProcessId> {
+            self.take_data_losses()
+        }
+    }
 }
 
 /// Old names in `oracles::testing`.

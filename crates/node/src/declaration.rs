@@ -5,8 +5,8 @@ use crate::{BUILTIN, Transition};
 use crate::{Event, Options};
 use core::fmt;
 use core::str::FromStr;
-use seaworthy_checker::diagnostics::did_you_mean;
-use seaworthy_checker::text::escaped;
+use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_text::escaped;
 
 /// Defines an enum with one row per variant: documentation, name in Rust, name in files, and a phrase for messages.
 macro_rules! table {

@@ -2,7 +2,7 @@
 
 use crate::actions::Converting;
 use crate::{Actions, Declaration, Event, MessageFacts, Node, NodeId, Start, Term};
-use core::any::Any;
+use core::any::{Any, TypeId};
 use core::fmt;
 use std::sync::{Arc, OnceLock};
 
@@ -12,6 +12,7 @@ pub struct Implementation {
     declaration: Arc<Declaration>,
     start: Arc<StartFn>,
     with_term: fn(Envelope, Term) -> Envelope,
+    message_type: TypeId,
     /// For nodes in a child process: why that process can no longer be started.
     outage: Option<Arc<OnceLock<String>>>,
 }
@@ -29,6 +30,7 @@ impl Implementation {
             declaration: Arc::new(declaration),
             start: Arc::new(start),
             with_term: Envelope::with_term::<N>,
+            message_type: TypeId::of::<N::Message>(),
             outage: None,
         }
     }
@@ -59,6 +61,12 @@ impl Implementation {
     #[must_use]
     pub fn declaration(&self) -> &Declaration {
         &self.declaration
+    }
+
+    /// Returns whether its nodes can be in one cluster with those of `other`: both have the same type of message.
+    #[must_use]
+    pub fn can_talk_to(&self, other: &Self) -> bool {
+        self.message_type == other.message_type
     }
 
     /// Returns a message of this implementation with another term.
@@ -99,7 +107,9 @@ impl Envelope {
     }
 
     fn open<N: Node>(self) -> N::Message {
-        Arc::unwrap_or_clone(self.message.downcast().expect("all nodes of a cluster have one implementation"))
+        Arc::unwrap_or_clone(
+            self.message.downcast().expect("all nodes of a cluster have one type of message"),
+        )
     }
 }
 

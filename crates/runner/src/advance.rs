@@ -2,7 +2,7 @@
 
 use crate::predicates::{Evaluator, reads_clock_or_traffic};
 use crate::{Cluster, Halt, Reseed, Runner};
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::Predicate;
 use sim_core::{Span, VirtualTime};
 
@@ -57,9 +57,9 @@ impl Runner<'_> {
             let reseeds_after = self.reseed.map_or(u64::MAX, |reseed| reseed.after);
             let pauses_after = reseeds_after.min(self.inspects_after());
             let mut is_over = false;
-            let Self { sim, memory, .. } = self;
+            let Self { sim, kinds, memory, .. } = self;
             sim.run(until, |sim| {
-                stopped = stop(&Evaluator { sim, memory });
+                stopped = stop(&Evaluator { sim, kinds, memory });
                 is_over = stopped
                     || !sim.observer().judge.violations().is_empty()
                     || sim.stats().events >= events_max;
@@ -73,12 +73,8 @@ impl Runner<'_> {
         // No node starts while time passes, so this is early enough to notice lost and damaged data.
         self.check()?;
         if !stopped && self.sim.stats().events >= events_max {
-            let what = format!(
-                "still running after {events_max} events: a livelock, or a longer run than the limit allows \
-                 (set `events_max` in the scenario to raise it)"
-            );
             // Without the step: which one it is depends on the limit.
-            return Err(self.failed_at("", Property::Convergence, None, what));
+            return Err(self.failed_at("", None, Facts::EventLimit { events: events_max }));
         }
         Ok(stopped)
     }

@@ -5,7 +5,7 @@
 
 use super::fault_model::NEEDS_DISKS;
 use super::{Cluster, Runner};
-use crate::adapter::{LOG, TAIL};
+use seaworthy_checker::record::{Damage, Directive};
 use sim_core::{FileId, ProcessId};
 use std::collections::BTreeMap;
 
@@ -22,9 +22,9 @@ pub(super) struct Damages {
 }
 
 impl Damages {
-    /// Whether both copies of the newest writes of a node are damaged.
-    fn are_both_copies(&self, node: ProcessId) -> bool {
-        [LOG, TAIL].iter().all(|copy| self.files.contains_key(&(node, *copy)))
+    /// Returns the damaged files of a node.
+    fn of(&self, node: ProcessId) -> Vec<FileId> {
+        self.files.keys().filter(|(damaged, _)| *damaged == node).map(|(_, file)| *file).collect()
     }
 
     fn landed(&self, sim: &Cluster<'_>) -> impl Iterator<Item = NodeFile> {
@@ -42,9 +42,7 @@ impl Damages {
 }
 
 impl Runner<'_> {
-    /// Notes that a file of a node is damaged. The node repairs one damaged copy from the other, and usually notices damage to
-    /// both. But if the newest writes are damaged in both copies, they look like writes that a crash tore. A node that drops
-    /// them is not at fault, unless it has rewritten a copy in between.
+    /// Notes that a file of a node is damaged.
     pub(super) fn note_damage(&mut self, node: ProcessId, file: FileId) {
         self.note_damage_of(node, file, self.sim.last_replacement(node, file));
     }
@@ -52,12 +50,20 @@ impl Runner<'_> {
     /// Notes damage to the contents that this replacement wrote.
     fn note_damage_of(&mut self, node: ProcessId, file: FileId, replacement: u64) {
         self.damages.files.insert((node, file), replacement);
-        let both = self.damages.are_both_copies(node);
-        let judge = &mut self.sim.observer_mut().judge;
-        judge.damaged(node);
-        if both {
-            judge.allow_data_loss(node, &NEEDS_DISKS);
-        }
+        self.declare_damage(node);
+    }
+
+    /// Tells the oracles how the disk of a node is damaged now.
+    fn declare_damage(&mut self, node: ProcessId) {
+        let damaged = self.damages.of(node);
+        let damage = if damaged.is_empty() {
+            Damage::None
+        } else if self.kinds[node].may_overlook(&damaged) {
+            Damage::Undetectable { waives: NEEDS_DISKS.to_vec() }
+        } else {
+            Damage::Detectable
+        };
+        self.direct(Directive::Damage { node, damage });
     }
 
     /// Notes that the next append to a file will be misdirected.
@@ -68,9 +74,7 @@ impl Runner<'_> {
 
     /// Forgets the damage to a disk that was wiped.
     pub(super) fn forget_damage(&mut self, node: ProcessId) {
-        let files: Vec<NodeFile> =
-            self.damages.files.keys().filter(|(damaged, _)| *damaged == node).copied().collect();
-        files.into_iter().for_each(|file| self.note_repair(file));
+        self.damages.of(node).into_iter().for_each(|file| self.note_repair((node, file)));
     }
 
     /// Notes the damage that appeared or was overwritten since the last call.
@@ -91,15 +95,7 @@ impl Runner<'_> {
     /// Notes that a damaged file was replaced.
     fn note_repair(&mut self, (node, file): NodeFile) {
         self.damages.files.remove(&(node, file));
-        let is_damaged = self.damages.files.keys().any(|(damaged, _)| *damaged == node);
-        let both = self.damages.are_both_copies(node);
-        let judge = &mut self.sim.observer_mut().judge;
-        if !both {
-            judge.forbid_data_loss(node);
-        }
-        if !is_damaged {
-            judge.undamaged(node);
-        }
+        self.declare_damage(node);
     }
 }
 

@@ -5,6 +5,7 @@
 use crate::all_nodes;
 use crate::{Halt, Runner};
 use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::{Difference, Feature};
 use seaworthy_scenario::Scenario;
@@ -93,21 +94,16 @@ fn has_durable_state(node: &NodeState) -> bool {
 
 impl Runner<'_> {
     pub(super) fn is_waived(&self, property: Property) -> bool {
-        self.waived.iter().any(|(waived, _)| *waived == property)
+        self.sim.observer().judge.is_waived(property)
     }
 
     fn waive(&mut self, properties: &[Property], because: &str) {
-        for property in properties {
-            if !self.is_waived(*property) {
-                self.sim.observer_mut().judge.disable(*property);
-                self.waived.push((*property, because.to_string()));
-            }
-        }
+        self.direct(Directive::Waiver { properties: properties.to_vec(), because: because.to_string() });
         self.annotate(format_args!("outside the fault model: {because}"));
     }
 
     fn waive_for_disks(&mut self, because: &str) {
-        let may_panic = crate::build::differs(self.scenario, Difference::PanicsAfterDataLoss);
+        let may_panic = self.kinds.any_differs(Difference::PanicsAfterDataLoss);
         let properties: Vec<Property> =
             NEEDS_DISKS.into_iter().chain(may_panic.then_some(Property::NoPanic)).collect();
         self.waive(&properties, because);
@@ -161,7 +157,7 @@ impl Runner<'_> {
     pub(crate) fn noticed_until(&self, node: ProcessId, by: Span) -> Option<VirtualTime> {
         let until = VirtualTime::from_nanos(by.nanos() / 2);
         let shows = self.sim.now() < until && self.sim.clock(node).0 >= by.nanos();
-        (shows && crate::build::has(self.scenario, Feature::ClockGoesBack)).then_some(until)
+        (shows && self.kinds[node].declaration().has(Feature::ClockGoesBack)).then_some(until)
     }
 
     /// Waives what depends on leases if a clock that was set back may catch up by `time`. A node can sleep through that.

@@ -76,7 +76,7 @@ impl Runner<'_> {
         let Some(mut inspector) = self.inspector.take() else { return Ok(()) };
         let innermost = self.path.len().checked_sub(1);
         let inspection = Inspection {
-            asking: Evaluator { sim: &self.sim, memory: &self.memory },
+            asking: Evaluator { sim: &self.sim, kinds: &self.kinds, memory: &self.memory },
             place: self.path.texts(),
             began: innermost.and_then(|step| inspector.began.get(step).copied()).unwrap_or_default(),
             is_done: inspector.is_done,

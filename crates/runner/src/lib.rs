@@ -44,6 +44,7 @@ pub mod explore;
 mod fault_model;
 mod fit;
 mod inspector;
+mod kind;
 mod liveness;
 mod observers;
 mod outcome;

@@ -243,7 +243,9 @@ impl RequestTracker {
             Note::Accepted { .. } => self.set_reply(process, NodeReply::Accepted),
             Note::Forwarded { .. } => self.set_reply(process, NodeReply::Forwarded),
             Note::Refused { why, .. } => self.set_reply(process, NodeReply::Refused(*why)),
-            Note::StorageFailed { .. } | Note::StorageCorrupt { .. } => self.halted[node] = true,
+            Note::StorageFailed { .. } | Note::StorageCorrupt { .. } | Note::InvalidSnapshot { .. } => {
+                self.halted[node] = true
+            }
             Note::Recovered { snapshot: Some(facts), .. } | Note::Installed(facts) => {
                 self.applied[node] = facts.index;
                 self.serve(process);

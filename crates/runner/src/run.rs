@@ -4,8 +4,10 @@ use crate::runner::Runner;
 use crate::schedule::Log;
 use crate::{Done, DynObserver, Inspector, Limits, Manner, Outcome, Unavailable, build};
 use seaworthy_checker::record::{MessageFacts, Note};
+use seaworthy_node::Implementation;
 use seaworthy_scenario::Scenario;
 use sim_core::Observer;
+use std::collections::BTreeMap;
 
 /// A run of a scenario: set what differs from the defaults, then call [`run`](Self::run).
 ///
@@ -27,6 +29,7 @@ pub struct Run<'a> {
     scenario: &'a Scenario,
     seed: u64,
     limits: Limits,
+    implementations: BTreeMap<u16, Implementation>,
     observer: DynObserver<'a>,
     manner: Manner,
     steps: Option<&'a mut Vec<Done>>,
@@ -50,6 +53,7 @@ impl<'a> Run<'a> {
             scenario,
             seed: scenario.seed.0,
             limits: Limits::of(scenario),
+            implementations: BTreeMap::new(),
             observer: DynObserver::new(()),
             manner: Manner::default(),
             steps: None,
@@ -67,6 +71,14 @@ impl<'a> Run<'a> {
     /// Sets the limits. A lower limit in the scenario still applies.
     pub fn limits(mut self, limits: Limits) -> Self {
         self.limits = limits;
+        self
+    }
+
+    /// Runs another implementation on one node, such as another version. Each node is checked by its own declaration.
+    ///
+    /// All nodes must have the same type of message. Fit the scenario to each implementation with [`adapt`](crate::adapt).
+    pub fn implementation(mut self, node: u16, implementation: Implementation) -> Self {
+        self.implementations.insert(node, implementation);
         self
     }
 
@@ -106,18 +118,18 @@ impl<'a> Run<'a> {
     ///
     /// # Errors
     ///
-    /// If the scenario names a node or an injected bug that this build does not have, or if the node's program does not start.
+    /// If the scenario names a node or an injected bug that this build does not have, if the node's program does not start,
+    /// or if an [`implementation`](Self::implementation) does not fit the cluster.
     pub fn run(self) -> Result<Outcome, Unavailable> {
-        let Self { scenario, seed, limits, observer, manner, steps, reseed, inspector } = self;
-        let sim = build::cluster(scenario, seed, observer, inspector.is_some())?;
+        let Self { scenario, seed, limits, implementations, observer, manner, steps, reseed, inspector } =
+            self;
+        let kinds = build::kinds(scenario, &implementations)?;
+        let sim = build::cluster(scenario, &kinds, seed, observer, inspector.is_some())?;
         let log = (steps.is_some() || manner != Manner::default()).then(|| Log::new(manner));
-        let runner = Runner { log, reseed, inspector, ..Runner::new(scenario, seed, limits, sim) };
+        let runner =
+            Runner { log, reseed, inspector, ..Runner::new(scenario, seed, limits, kinds.clone(), sim) };
         let (outcome, done) = runner.run();
-        if let Some(node) = build::implementation(scenario)?
-            && let Some(outage) = node.outage()
-        {
-            return Err(Unavailable { name: node.declaration().label(), message: outage.clone() });
-        }
+        kinds.check_available()?;
         if let Some(steps) = steps {
             steps.extend(done);
         }

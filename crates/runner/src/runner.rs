@@ -2,10 +2,10 @@
 //!
 //! Owns the state of a run. What each kind of step does is in `steps/`.
 
-use crate::adapter::{LOG, SNAPSHOT, TAIL};
 use crate::build::clients::Clients;
 use crate::damage::Damages;
 use crate::explore::Begun;
+use crate::kind::Kinds;
 use crate::predicates::Memo;
 use crate::run_stats::LinkTraffic;
 use crate::schedule::Log;
@@ -13,8 +13,8 @@ use crate::step_path::StepPath;
 use crate::steps::clients::OpenCalls;
 use crate::{Cluster, Done, Evaluator, Inspector, Limits, Observers, Outcome, Reseed, Verdict, build};
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::record::Hash64;
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_checker::record::{Directive, Hash64};
+use seaworthy_checker::violation::{Facts, Violation};
 use seaworthy_scenario::{Drill, End, Expect, If, Key, Name, Predicate, Scenario, Step};
 use sim_core::{Digest, Fault, ProcessId, RandomStream, Stamp, Traffic, VirtualTime};
 use std::borrow::Cow;
@@ -94,6 +94,7 @@ pub(crate) struct Runner<'s> {
     pub(crate) scenario: &'s Scenario,
     pub(crate) seed: u64,
     pub(crate) limits: Limits,
+    pub(crate) kinds: Kinds,
     pub(crate) sim: Cluster<'s>,
     pub(crate) memory: Memory,
     /// The nodes whose state machines are held.
@@ -104,8 +105,6 @@ pub(crate) struct Runner<'s> {
     pub(crate) provoked_commands: u64,
     /// Calls that no step waited for.
     pub(crate) open_calls: OpenCalls,
-    /// The waived properties, each with its reason.
-    pub(crate) waived: Vec<(Property, String)>,
     /// Until when every node must notice that its clock was set back.
     pub(crate) jumps_show_until: Option<VirtualTime>,
     pub(crate) damages: Damages,
@@ -136,11 +135,18 @@ pub(crate) struct Runner<'s> {
 
 impl<'s> Runner<'s> {
     /// Creates a run that has not begun.
-    pub(crate) fn new(scenario: &'s Scenario, seed: u64, limits: Limits, sim: Cluster<'s>) -> Self {
+    pub(crate) fn new(
+        scenario: &'s Scenario,
+        seed: u64,
+        limits: Limits,
+        kinds: Kinds,
+        sim: Cluster<'s>,
+    ) -> Self {
         Self {
             scenario,
             seed,
             limits: limits.within(scenario),
+            kinds,
             sim,
             memory: Memory {
                 keys: build::keys::numbers(scenario),
@@ -151,7 +157,6 @@ impl<'s> Runner<'s> {
             calls_made: BTreeMap::new(),
             provoked_commands: 0,
             open_calls: OpenCalls::default(),
-            waived: Vec::new(),
             jumps_show_until: None,
             damages: Damages::default(),
             round: 0,
@@ -173,14 +178,16 @@ impl<'s> Runner<'s> {
 impl Runner<'_> {
     /// Runs the scenario. Returns the outcome and the log of steps, which is empty unless there is a log.
     pub(crate) fn run(mut self) -> (Outcome, Vec<Done>) {
-        let halted = self.play();
-        if let Err(Halt::Failed(violation)) = &halted {
-            // An expectation is not part of the cluster's records. Without this mark a run that fails by one would have the
-            // digest of a run that passes.
-            self.sim.mark(format!("{}: {}", violation.property, violation.what));
-        }
+        let failure = match self.play() {
+            Err(Halt::Failed(violation)) => {
+                self.annotate(format_args!("{}: {}", violation.property, violation.what));
+                Some(violation)
+            }
+            Ok(()) | Err(Halt::Found | Halt::Stopped) => None,
+        };
+        self.direct(Directive::End { failure });
         let done = self.log.take().map(|log| log.done).unwrap_or_default();
-        (self.outcome(halted.err()), done)
+        (self.outcome(), done)
     }
 
     /// Starts the processes.
@@ -285,40 +292,32 @@ impl Runner<'_> {
         self.check_open_calls()
     }
 
+    /// Tells the oracles something, as a record.
+    pub(crate) fn direct(&mut self, directive: Directive) {
+        self.sim.declare(directive.into());
+    }
+
     pub(crate) fn now(&self) -> Stamp {
         Stamp { number: self.sim.records(), at: self.sim.now() }
     }
 
     /// Returns a violation at the current step.
-    pub(crate) fn failed(
-        &self,
-        property: Property,
-        node: Option<ProcessId>,
-        what: impl Into<String>,
-    ) -> Halt {
-        self.failed_at(&self.path.text(), property, node, what)
+    pub(crate) fn failed(&self, node: Option<ProcessId>, facts: Facts) -> Halt {
+        self.failed_at(&self.path.text(), node, facts)
     }
 
     /// Returns a violation at `path` in the scenario.
-    pub(crate) fn failed_at(
-        &self,
-        path: &str,
-        property: Property,
-        node: Option<ProcessId>,
-        what: impl Into<String>,
-    ) -> Halt {
-        let what = what.into();
-        let what = if path.is_empty() { what } else { format!("{path}: {what}") };
-        Halt::Failed(Violation::new(property, self.now(), node, what))
+    pub(crate) fn failed_at(&self, path: &str, node: Option<ProcessId>, facts: Facts) -> Halt {
+        Halt::Failed(Violation::of(facts, self.now(), node).in_step(path))
     }
 
-    /// Returns the violation for an expectation of the current step that was not met.
-    pub(crate) fn unmet(&self, what: impl Into<String>) -> Halt {
-        self.failed(Property::Expectation, None, what)
+    /// Returns the violation for a current step that cannot be executed.
+    pub(crate) fn impossible(&self, reason: impl Into<String>) -> Halt {
+        self.failed(None, Facts::StepImpossible { reason: reason.into() })
     }
 
     pub(crate) fn evaluator(&self) -> Evaluator<'_> {
-        Evaluator { sim: &self.sim, memory: &self.memory }
+        Evaluator { sim: &self.sim, kinds: &self.kinds, memory: &self.memory }
     }
 
     /// Returns the random draws of a step. They depend on the seed, on the text of the step and on how often it was reached,
@@ -330,22 +329,15 @@ impl Runner<'_> {
         RandomStream::new(self.seed ^ times.rotate_left(32), "steps", which)
     }
 
-    fn outcome(self, halted: Option<Halt>) -> Outcome {
-        let Self { scenario, seed, mut sim, waived, excused, healed_instead, skipped_drills, ending, .. } =
-            self;
-        let over = Stamp { number: sim.records(), at: sim.now() };
-        sim.observer_mut().judge.conclude(over);
+    fn outcome(self) -> Outcome {
+        let Self { scenario, seed, kinds, sim, excused, healed_instead, skipped_drills, ending, .. } = self;
         let (records, at, digest) = (sim.records(), sim.now(), sim.digest());
         let (checkpoints, stats) = (sim.checkpoints().to_vec(), sim.stats().clone());
-        let files = all_nodes(&sim).flat_map(|node| [LOG, TAIL, SNAPSHOT].map(|file| (node, file)));
+        let files =
+            all_nodes(&sim).flat_map(|node| kinds[node].files().iter().map(move |file| (node, *file)));
         let misdirected = files.map(|(node, file)| sim.misdirected_appends(node, file)).sum();
         let Observers { judge, stats: collector, .. } = sim.into_observer();
-        let mut violations = judge.violations().to_vec();
-        if let Some(Halt::Failed(violation)) = halted {
-            violations.push(violation);
-        }
-        // What `conclude` found comes after an expectation that failed.
-        violations.sort_by_key(|violation| violation.record);
+        let violations = judge.verdict();
         let verdict = match scenario.expect {
             Expect::Pass if violations.is_empty() => Verdict::Passed,
             Expect::Violation(property) if violations.iter().any(|found| found.property == property) => {
@@ -359,7 +351,7 @@ impl Runner<'_> {
             seed,
             verdict,
             violations,
-            voided: waived,
+            voided: judge.waivers().to_vec(),
             excused,
             healed_instead,
             skipped_drills,

@@ -141,7 +141,7 @@ impl Runner<'_> {
         let mut draws = if is_random(target) { Some(self.draws(step)) } else { None };
         self.evaluator()
             .resolve(target, draws.as_mut())
-            .map_err(|why| self.unmet(format!("`{target}`: {why}")))
+            .map_err(|why| self.impossible(format!("`{target}`: {why}")))
     }
 
     /// Returns the only node that the target of a step means now.
@@ -152,7 +152,9 @@ impl Runner<'_> {
     ) -> Result<ProcessId, crate::Halt> {
         match self.nodes(step, target)?.as_slice() {
             [node] => Ok(*node),
-            nodes => Err(self.unmet(format!("{} nodes match `{target}` now, expected one", nodes.len()))),
+            nodes => {
+                Err(self.impossible(format!("{} nodes match `{target}` now, expected one", nodes.len())))
+            }
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use crate::form::{read_forms, schema};
 use core::str::FromStr;
-use seaworthy_checker::diagnostics::did_you_mean;
 use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_text::diagnostics::did_you_mean;
 use serde::de::Error;
 use serde::{Serialize, Serializer};
 

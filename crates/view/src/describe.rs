@@ -242,6 +242,7 @@ impl Words {
                 None => format!("write {} durable", write.0),
             },
             Record::Noted { process, note } => return self.note(*process, note),
+            Record::Declared { note } => return self.note(ProcessId(0), note),
             Record::Injected { fault } => self.fault(fault),
             Record::Marked { text } => inert(text, self.ascii),
             Record::WriteFailed { write, error, .. } => format!("write {} fails: {error}", write.0),

@@ -3,7 +3,7 @@
 use crate::describe::{Words, listed};
 use crate::phrase::Phrase;
 use seaworthy_checker::record::{
-    Action, Bytes, Call, Effect, Members, Note, Outcome, ReadKind, Refusal, Role,
+    Action, Bytes, Call, Damage, Directive, Effect, Members, Note, Outcome, ReadKind, Refusal, Role,
 };
 use seaworthy_text::{inert, quoted};
 use sim_core::ProcessId;
@@ -69,10 +69,11 @@ impl Words {
             Note::ReadAsked { read, kind } => format!("takes {} read {read}", kind.name()),
             Note::ReadReady { read, index } => format!("serves read {read} at {index}"),
             Note::ReadRefused { read } => format!("refuses read {read}"),
-            Note::StorageFailed { what } if what.starts_with(Note::INVALID_SNAPSHOT) => {
-                format!("stops: {}", inert(what, self.ascii))
-            }
-            Note::StorageFailed { what } => format!("stops, disk: {}", inert(what, self.ascii)),
+            Note::StorageFailed { what } | Note::InvalidSnapshot { what } => match note.invalid_snapshot() {
+                Some(what) => format!("stops: it received an invalid snapshot: {}", inert(what, self.ascii)),
+                None => format!("stops, disk: {}", inert(what, self.ascii)),
+            },
+            Note::Directive(directive) => describe(directive),
             Note::StorageCorrupt { what } => format!("does not start, disk: {}", inert(what, self.ascii)),
             Note::Mending { write, cut_bytes, repaired_frames } => {
                 format!(
@@ -175,5 +176,19 @@ pub(super) fn persisted(hard: Option<&(u64, Option<ProcessId>)>, log: Option<&(u
         (Some((term, vote)), last) => state(*term, *vote, last),
         (None, Some(last)) => format!("log {last}"),
         (None, None) => NOTHING.to_string(),
+    }
+}
+
+/// Describes what the runner tells the oracles.
+fn describe(directive: &Directive) -> String {
+    match directive {
+        Directive::Rules(_) => "the checks begin".to_string(),
+        Directive::InitialDisk { node, .. } => format!("the disk of node {node} is not empty"),
+        Directive::Waiver { properties, .. } => format!("{} properties are waived", properties.len()),
+        Directive::Damage { node, damage: Damage::None } => format!("the disk of node {node} is repaired"),
+        Directive::Damage { node, .. } => format!("the disk of node {node} is damaged"),
+        Directive::RepeatAllowed { follower } => format!("data may be sent to node {follower} again"),
+        Directive::Checked(property) => format!("{property} is checked"),
+        Directive::End { .. } => "the checks end".to_string(),
     }
 }

@@ -66,6 +66,7 @@ fn is_essential(record: &Record) -> bool {
                 | Note::Members { index: 1.., .. }
                 | Note::Installed(_)
                 | Note::StorageFailed { .. }
+                | Note::InvalidSnapshot { .. }
                 | Note::StorageCorrupt { .. }
         ),
         _ => false,
@@ -85,7 +86,10 @@ pub(crate) fn is_shown(record: &Record, letter: Letter, before: Mark) -> bool {
         | Record::WriteFailed { .. }
         | Record::OperationFailed { .. } => true,
         Record::TimerFired { timer, .. } => *timer == ELECTION,
-        Record::TimerSet { .. } | Record::WriteIssued { .. } | Record::WriteDurable { .. } => false,
+        Record::TimerSet { .. }
+        | Record::WriteIssued { .. }
+        | Record::WriteDurable { .. }
+        | Record::Declared { .. } => false,
         Record::Dropped { .. }
         | Record::Duplicated { .. }
         | Record::Held { .. }

@@ -218,12 +218,12 @@ impl Disk {
     pub(crate) fn flip(
         &mut self,
         durable: &[Vec<u8>],
-        place: (Option<FileId>, Option<u64>),
+        location: (Option<FileId>, Option<u64>),
         bits: Option<u8>,
         draws: (u64, u64),
     ) {
         let lengths: Vec<u64> = durable.iter().map(|file| file.len() as u64).collect();
-        let (file, offset) = match place {
+        let (file, offset) = match location {
             (Some(file), Some(offset)) => (file, offset),
             (Some(file), None) => (file, multiply_high(draws.0, lengths[file.index()])),
             (None, _) => {

@@ -39,8 +39,8 @@ struct Harm {
 
 impl Harm {
     fn show(&self, file: &mut [u8]) {
-        for (place, byte) in file.iter_mut().skip(self.offset).zip(&self.bytes) {
-            *place = if self.turns { *place ^ *byte } else { *byte };
+        for (old, byte) in file.iter_mut().skip(self.offset).zip(&self.bytes) {
+            *old = if self.turns { *old ^ *byte } else { *byte };
         }
     }
 }
@@ -136,10 +136,10 @@ impl Model {
             Some(_) => CrashMode { kept: CrashKeeps::Prefix, torn: true },
             None => mode,
         };
-        if let Some(place) = torn_here {
-            stakes[..place].iter().for_each(|k| kept[*k] = whole(*k));
-            if self.done[stakes[place]].is_append {
-                kept[stakes[place]] = Some(prefix(stakes[place]));
+        if let Some(index) = torn_here {
+            stakes[..index].iter().for_each(|k| kept[*k] = whole(*k));
+            if self.done[stakes[index]].is_append {
+                kept[stakes[index]] = Some(prefix(stakes[index]));
             }
             return kept;
         }
@@ -271,8 +271,8 @@ fn the_disk_agrees_with_a_simple_model() {
                     let durable = disk.durable(&crash);
                     if !durable[file].is_empty() {
                         let offset = stream.index(durable[file].len());
-                        let place = (Some(id), Some(offset as u64));
-                        disk.flip(&durable, place, Some(5), (0, 0));
+                        let at = (Some(id), Some(offset as u64));
+                        disk.flip(&durable, at, Some(5), (0, 0));
                         let of = model.last_durable_replacement(file);
                         let (when, bytes) = (model.time, vec![5]);
                         model.flips.push(Harm { when, number: 0, file, of, offset, bytes, turns: true });

@@ -102,7 +102,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             if file.index() < P::FILES.len() { Ok(()) } else { Err(FaultError::UnknownFile(file)) }
         };
         let holds =
-            |place: Option<usize>, from, to| place.map(|_| ()).ok_or(FaultError::NothingHeld { from, to });
+            |index: Option<usize>, from, to| index.map(|_| ()).ok_or(FaultError::NothingHeld { from, to });
         match fault {
             Fault::Cut { from, to, .. }
             | Fault::Restore { from, to }

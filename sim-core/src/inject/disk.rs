@@ -40,14 +40,14 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(super) fn flip(
         &mut self,
         process: ProcessId,
-        place: (Option<FileId>, Option<u64>),
+        location: (Option<FileId>, Option<u64>),
         bits: Option<u8>,
     ) {
         let durable = self.world.durable_files(process);
         let disk = &mut self.world.disks[process.index()];
         disk.flips += 1;
         let block = self.world.chance.damage(process, FLIP, disk.flips);
-        disk.flip(&durable, place, bits, (block.0, block.1));
+        disk.flip(&durable, location, bits, (block.0, block.1));
         if !self.world.status[process.index()].up {
             disk.apply_damage();
         }

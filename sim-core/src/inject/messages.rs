@@ -20,8 +20,8 @@ pub(crate) fn matching(
 }
 
 /// Returns the age of a message: the number of records when it was put on its link.
-pub(crate) fn age<P: Process>(slab: &[Scheduled<P>], place: u32) -> u64 {
-    let Scheduled::Message { since, .. } = &slab[place as usize] else {
+pub(crate) fn age<P: Process>(slab: &[Scheduled<P>], slot: u32) -> u64 {
+    let Scheduled::Message { since, .. } = &slab[slot as usize] else {
         unreachable!("only messages have an age")
     };
     *since
@@ -36,16 +36,16 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         matches: impl Fn(&MessageId) -> bool,
     ) {
         let taken = self.find_messages(stages, matches);
-        for (id, place) in &taken {
-            let (id, place) = (*id, *place);
+        for (id, slot) in &taken {
+            let (id, slot) = (*id, *slot);
             let link = self.world.network.link_mut(id.from, id.to);
-            match link.waiting.iter().position(|waiting| *waiting == place) {
+            match link.waiting.iter().position(|waiting| *waiting == slot) {
                 Some(position) => {
                     link.waiting.remove(position);
-                    self.world.take(place);
+                    self.world.take(slot);
                 }
                 // The queue still has its key.
-                None => self.world.slab[place as usize] = Scheduled::Cancelled,
+                None => self.world.slab[slot as usize] = Scheduled::Cancelled,
             }
             self.world.drop_message(&mut self.observer, id, reason);
         }
@@ -86,12 +86,12 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         matches: impl Fn(&MessageId) -> bool,
     ) -> Vec<(MessageId, u32)> {
         let mut found = Vec::new();
-        for (pending, place) in self.world.slab.iter().zip(0..u32::MAX) {
+        for (pending, slot) in self.world.slab.iter().zip(0..u32::MAX) {
             if let Scheduled::Message { id, stage, .. } = pending
                 && matches(id)
                 && stages.contains(stage)
             {
-                found.push((*id, place));
+                found.push((*id, slot));
             }
         }
         found.sort_unstable();
@@ -104,9 +104,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         found: Vec<(MessageId, u32)>,
     ) -> Vec<(u64, MessageId, P::Message, Condition)> {
         let mut taken = Vec::new();
-        for (_, place) in found {
+        for (_, slot) in found {
             // The queue still has its key.
-            let pending = core::mem::replace(&mut self.world.slab[place as usize], Scheduled::Cancelled);
+            let pending = core::mem::replace(&mut self.world.slab[slot as usize], Scheduled::Cancelled);
             let Scheduled::Message { id, message, since, condition, .. } = pending else {
                 unreachable!("only messages were asked for")
             };
@@ -139,15 +139,15 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         // They may be older than the messages that were already held.
         let World { slab, network, .. } = &mut self.world;
         let waiting = network.link_mut(from, to).waiting.make_contiguous();
-        waiting.sort_by_key(|place| age(slab, *place));
+        waiting.sort_by_key(|slot| age(slab, *slot));
         self.recompute_last_due(&[(from, to)]);
     }
 
     pub(super) fn release(&mut self, from: ProcessId, to: ProcessId) {
         let link = self.world.network.link_mut(from, to);
         link.held = false;
-        for place in core::mem::take(&mut link.waiting) {
-            let (id, message, condition) = self.world.take_message(place);
+        for slot in core::mem::take(&mut link.waiting) {
+            let (id, message, condition) = self.world.take_message(slot);
             self.world.emit(&mut self.observer, Record::Released { id });
             match condition {
                 Condition::Undecided => self.world.transmit(&mut self.observer, id, message),
@@ -177,8 +177,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         if !copy {
             return self.deliver_at((id.from, id.to), position);
         }
-        let place = self.world.network.link(id.from, id.to).waiting[position];
-        let Scheduled::Message { message, .. } = &self.world.slab[place as usize] else {
+        let slot = self.world.network.link(id.from, id.to).waiting[position];
+        let Scheduled::Message { message, .. } = &self.world.slab[slot as usize] else {
             unreachable!("only messages are held")
         };
         let message = message.clone();
@@ -190,9 +190,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     }
 
     fn deliver_at(&mut self, (from, to): (ProcessId, ProcessId), position: usize) {
-        let place = self.world.network.link_mut(from, to).waiting.remove(position);
-        let place = place.expect("the position was just found");
-        let (id, message, _) = self.world.take_message(place);
+        let slot = self.world.network.link_mut(from, to).waiting.remove(position);
+        let slot = slot.expect("the position was just found");
+        let (id, message, _) = self.world.take_message(slot);
         self.world.emit(&mut self.observer, Record::Released { id });
         let tie = self.world.message_tie(&id);
         self.world.deliver_now(id, message, tie);
@@ -201,14 +201,14 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Delivers the held messages that match, oldest first and before any other event that is due now.
     pub(super) fn deliver_all(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let mut held = self.find_messages(&[Stage::Held], matches);
-        held.sort_by_key(|(id, place)| (age(&self.world.slab, *place), *id));
-        let places: BTreeSet<u32> = held.iter().map(|(_, place)| *place).collect();
+        held.sort_by_key(|(id, slot)| (age(&self.world.slab, *slot), *id));
+        let slots: BTreeSet<u32> = held.iter().map(|(_, slot)| *slot).collect();
         let links: BTreeSet<_> = held.iter().map(|(id, _)| (id.from, id.to)).collect();
         for (from, to) in links {
-            self.world.network.link_mut(from, to).waiting.retain(|place| !places.contains(place));
+            self.world.network.link_mut(from, to).waiting.retain(|slot| !slots.contains(slot));
         }
-        for (tie, (id, place)) in (0..).zip(held) {
-            let (_, message, _) = self.world.take_message(place);
+        for (tie, (id, slot)) in (0..).zip(held) {
+            let (_, message, _) = self.world.take_message(slot);
             self.world.emit(&mut self.observer, Record::Released { id });
             self.world.deliver_now(id, message, tie);
         }
@@ -219,10 +219,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         // Forget the copy counters of messages that are no longer pending.
         let names: BTreeSet<MessageId> = pending.iter().map(|(id, _)| id.original()).collect();
         self.world.network.copies.retain(|id, _| names.contains(id));
-        for (id, place) in pending.into_iter().filter(|(id, _)| matches(id)) {
+        for (id, slot) in pending.into_iter().filter(|(id, _)| matches(id)) {
             let Some(copied) = self.world.network.next_copy(id) else { continue };
-            let Scheduled::Message { message, stage, condition, .. } = &self.world.slab[place as usize]
-            else {
+            let Scheduled::Message { message, stage, condition, .. } = &self.world.slab[slot as usize] else {
                 unreachable!("only messages were asked for")
             };
             let (id, message, stage, condition) = (copied, message.clone(), *stage, *condition);
@@ -240,9 +239,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let network = &self.world.network;
         let is_loose = |id: &MessageId| matches(id) && !network.link(id.from, id.to).quality.fifo;
         let in_flight: BTreeSet<u32> =
-            self.find_messages(&[Stage::InFlight], is_loose).into_iter().map(|(_, place)| place).collect();
+            self.find_messages(&[Stage::InFlight], is_loose).into_iter().map(|(_, slot)| slot).collect();
         let held: BTreeSet<u32> =
-            self.find_messages(&[Stage::Held], is_loose).into_iter().map(|(_, place)| place).collect();
+            self.find_messages(&[Stage::Held], is_loose).into_iter().map(|(_, slot)| slot).collect();
         let mut arrivals: Vec<Key> = self
             .world
             .queue
@@ -253,12 +252,12 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.permute(&arrivals.iter().map(|key| key.what()).collect::<Vec<_>>());
         for (from, to) in self.world.network.held() {
             let waiting = self.world.network.link(from, to).waiting.iter().copied();
-            let places: Vec<u32> = waiting.filter(|place| held.contains(place)).collect();
+            let slots: Vec<u32> = waiting.filter(|slot| held.contains(slot)).collect();
             // A position in the queue determines the age of the message there: the first is the oldest.
-            let ages: Vec<u64> = places.iter().map(|place| age(&self.world.slab, *place)).collect();
-            self.permute(&places);
-            for (place, age) in places.into_iter().zip(ages) {
-                if let Scheduled::Message { since, .. } = &mut self.world.slab[place as usize] {
+            let ages: Vec<u64> = slots.iter().map(|slot| age(&self.world.slab, *slot)).collect();
+            self.permute(&slots);
+            for (slot, age) in slots.into_iter().zip(ages) {
+                if let Scheduled::Message { since, .. } = &mut self.world.slab[slot as usize] {
                     *since = age;
                 }
             }
@@ -267,22 +266,22 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Exchanges messages at random. Each message has its own draw, so one message more or less does not change the
     /// order of the others.
-    fn permute(&mut self, places: &[u32]) {
+    fn permute(&mut self, slots: &[u32]) {
         let World { slab, chance, now, .. } = &mut self.world;
-        let mut drawn: Vec<(u64, MessageId, u32)> = Vec::with_capacity(places.len());
-        for place in places {
-            let Scheduled::Message { id, .. } = &slab[*place as usize] else {
+        let mut drawn: Vec<(u64, MessageId, u32)> = Vec::with_capacity(slots.len());
+        for slot in slots {
+            let Scheduled::Message { id, .. } = &slab[*slot as usize] else {
                 unreachable!("only messages were asked for")
             };
-            drawn.push((chance.shuffle(id, *now), *id, *place));
+            drawn.push((chance.shuffle(id, *now), *id, *slot));
         }
         drawn.sort_unstable();
         let taken: Vec<Scheduled<P>> = drawn
             .into_iter()
             .map(|(_, _, from)| core::mem::replace(&mut slab[from as usize], Scheduled::Vacant))
             .collect();
-        for (place, message) in places.iter().zip(taken) {
-            slab[*place as usize] = message;
+        for (slot, message) in slots.iter().zip(taken) {
+            slab[*slot as usize] = message;
         }
     }
 }

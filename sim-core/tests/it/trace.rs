@@ -93,7 +93,7 @@ fn invalid_traces_are_rejected_with_position_and_reason() {
         (with(3, &format!("\"{}\"", "é".repeat(100_000))), "é…, expected struct Line"),
         (format!("{text}{}", lines[1]), "something follows the end"),
         (format!("{text}\nnonsense"), "something follows the end"),
-        (lines[..3].join("\n") + "\n" + lines.last().unwrap(), "the end tells of"),
+        (lines[..3].join("\n") + "\n" + lines.last().unwrap(), "the footer counts"),
     ] {
         let error = parse(&text).unwrap_err();
         assert!(error.contains(expected), "{error:?} does not contain {expected:?}");

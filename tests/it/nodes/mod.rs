@@ -3,6 +3,7 @@
 mod command_line;
 mod fitting;
 mod invalid_actions;
+mod mixed;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;
 mod search;

@@ -100,6 +100,6 @@ fn errors_of_disk_steps_say_what_to_do() {
     fails(r#""steps": [LED, { "wipe": "l" }]"#, "`crash` it first");
     fails(
         r#""steps": [LED, { "rot": { "nodes": "l", "file": "snapshot" } }]"#,
-        "choose another file or offset",
+        "choose another file or place",
     );
 }

@@ -1,7 +1,7 @@
 //! The legal differences from the Raft paper that change what the oracles check.
 
-/// How the nodes of a cluster differ from the Raft paper. By default they do not.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+/// How a node differs from the Raft paper. By default it does not.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub struct Differences {
     /// A node uses a configuration only once it is applied, as etcd does.
     pub configuration_on_apply: bool,

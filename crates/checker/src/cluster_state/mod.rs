@@ -33,15 +33,14 @@ use std::sync::Arc;
 pub struct ClusterState {
     /// The nodes, in the order of their ids. Other processes, such as clients, are ignored.
     pub nodes: Vec<NodeState>,
-    pub(crate) differences: Differences,
     version: u64,
 }
 
 /// Leaves out the version, which only counts changes.
 impl Hash for ClusterState {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { nodes, differences, version: _ } = self;
-        (nodes, differences).hash(state);
+        let Self { nodes, version: _ } = self;
+        nodes.hash(state);
     }
 }
 
@@ -62,11 +61,7 @@ impl ClusterState {
     #[must_use]
     pub fn new(count: u16) -> Self {
         let members = Arc::new(Members::voters(count));
-        Self {
-            nodes: vec![NodeState::new(members); usize::from(count)],
-            differences: Differences::default(),
-            version: 0,
-        }
+        Self { nodes: vec![NodeState::new(members); usize::from(count)], version: 0 }
     }
 
     /// Sets the disk that a node has when the run begins.
@@ -144,6 +139,7 @@ impl ClusterState {
             | Record::WriteIssued { .. }
             | Record::Injected { .. }
             | Record::OperationFailed { .. }
+            | Record::Declared { .. }
             | Record::Marked { .. } => false,
         };
         self.version += u64::from(changed);

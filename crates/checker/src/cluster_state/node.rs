@@ -1,5 +1,6 @@
 //! The state of one node: its memory, its disk, and its pending writes.
 
+use super::Differences;
 use super::disk::{DiskState, Finding, FoundState, PendingWrites, Survival};
 use super::log::LogState;
 use crate::record::{Hash64, Members, Note, Role, SnapshotFacts};
@@ -51,6 +52,8 @@ pub struct NodeState {
     /// The base of the log which the node is about to report.
     recovered_base: u64,
     pending: PendingWrites,
+    /// How the node may differ from the Raft paper.
+    pub(crate) differences: Differences,
 }
 
 impl NodeState {
@@ -77,6 +80,7 @@ impl NodeState {
             repairing_write: None,
             recovered_base: 0,
             pending: PendingWrites::default(),
+            differences: Differences::default(),
         }
     }
 
@@ -206,6 +210,8 @@ impl NodeState {
             | Note::ReadReady { .. }
             | Note::ReadRefused { .. }
             | Note::StorageFailed { .. }
+            | Note::InvalidSnapshot { .. }
+            | Note::Directive(_)
             | Note::StorageCorrupt { .. }
             | Note::AwaitsSession { .. }
             | Note::Submitted { .. }

@@ -4,9 +4,9 @@
 macro_rules! kinds {
     ($($kind:ident, $name:literal, $what:literal;)*) => {
         /// A kind of event. A header lists the kinds that the file records whenever they happen.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
         pub enum EventKind {
-            $(#[doc = $what] $kind,)*
+            $(#[doc = $what] #[serde(rename = $name)] $kind,)*
         }
 
         impl EventKind {

@@ -51,7 +51,7 @@ impl Oracle for CommitLegality {
         if let Err(breach) = check(node, *index, seen) {
             let is_inherited =
                 matches!(breach, Breach::OtherTerm { .. }) && *index <= seen.canon.last_index();
-            if is_inherited && seen.mirror.differences.inherited_commit_index {
+            if is_inherited && node.differences.inherited_commit_index {
                 return;
             }
             violations.add(Self::PROPERTY, stamp, *process, || breach.facts(*index, node, seen));

@@ -75,11 +75,11 @@ impl ConfigSafety {
         node: &NodeState,
         index: u64,
         members: &Members,
-        Seen { mirror: cluster, canon: committed }: Seen<'_>,
+        Seen { canon: committed, .. }: Seen<'_>,
     ) -> Check {
         let Some(start) = self.starting_points.get_mut(process.index()) else { return Ok(()) };
         start.has_reported = true;
-        if cluster.differences.configuration_on_apply {
+        if node.differences.configuration_on_apply {
             return on_apply::check_report(node, (index, members), start.covered, committed);
         }
         if index == 0 && start.snapshot.is_none() && start.initial.is_none() {
@@ -114,9 +114,9 @@ impl ConfigSafety {
         process: ProcessId,
         node: &NodeState,
         action: NodeAction,
-        Seen { mirror: cluster, canon: committed }: Seen<'_>,
+        Seen { canon: committed, .. }: Seen<'_>,
     ) -> Check {
-        if cluster.differences.configuration_on_apply {
+        if node.differences.configuration_on_apply {
             return on_apply::check_action(node, action, committed);
         }
         let Some(start) = self.starting_points.get(process.index()) else { return Ok(()) };

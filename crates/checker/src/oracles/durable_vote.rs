@@ -115,7 +115,7 @@ impl DurableVote {
         }
         if node.durable.term < term || ballot.durable != Some(candidate) {
             let disk = match ballot.durable {
-                None if cluster.differences.late_sends && node.durable.term > term => return Ok(()),
+                None if node.differences.late_sends && node.durable.term > term => return Ok(()),
                 Some(other) if node.durable.term >= term => DiskVote::OtherVote(other),
                 _ if node.durable.term >= term => DiskVote::NoVote,
                 _ => DiskVote::OlderTerm(node.durable.term),

@@ -24,7 +24,7 @@ const FREE_REPEATS: u64 = 3;
 const FRAMING: (u64, u64) = (64, 32);
 
 /// What a node may send to one follower while it leads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub struct SendLimits {
     /// The most unacknowledged messages with entries.
     pub messages: u64,
@@ -37,8 +37,8 @@ pub struct SendLimits {
 /// The oracle for [`Property::ResendLimit`] and [`Property::InFlightLimit`]. Without limits it checks nothing.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct FlowControl {
-    /// By leader.
-    limits: Vec<SendLimits>,
+    /// By leader. `None` for one that is not checked.
+    limits: Vec<Option<SendLimits>>,
     /// By follower.
     streams: Vec<Stream>,
 }
@@ -63,7 +63,10 @@ struct Stream {
 }
 
 impl FlowControl {
-    pub(super) fn new(limits: Vec<SendLimits>) -> Self {
+    pub(super) fn new(mut limits: Vec<Option<SendLimits>>) -> Self {
+        if limits.iter().all(Option::is_none) {
+            limits.clear();
+        }
         Self { streams: vec![Stream::default(); limits.len()], limits }
     }
 
@@ -124,7 +127,8 @@ impl FlowControl {
         violations: &mut Violations,
     ) {
         let MessageId { from, to, .. } = *id;
-        let (Some(leader), Some(limits)) = (cluster.node(from), self.limits.get(from.index()).copied())
+        let (Some(leader), Some(limits)) =
+            (cluster.node(from), self.limits.get(from.index()).copied().flatten())
         else {
             return;
         };
@@ -219,7 +223,7 @@ mod tests {
 
     /// Returns what these messages between leader 0 and follower 1 break, if each has `size` bytes and they are `gap` ms apart.
     fn broken(messages: &[MessageFacts], size: u32, gap: u64) -> Vec<Property> {
-        let (mut oracle, mut violations) = (FlowControl::new(vec![LIMITS; 2]), Violations::default());
+        let (mut oracle, mut violations) = (FlowControl::new(vec![Some(LIMITS); 2]), Violations::default());
         for (number, facts) in (0..).zip(messages) {
             let from = u16::from(facts.kind() % 2);
             let id = MessageId {

@@ -4,14 +4,16 @@ use super::flow_control::FlowControl;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
 use crate::cluster_state::{ClusterState, Differences, DiskState, Finding};
 use crate::record::{Note, Record};
-use crate::violation::{Property, Violation};
+use crate::violation::{Facts, Property, Violation};
+use directives::Findings;
 use oracles::Oracles;
-use sim_core::{Interest, ProcessId, Stamp};
+use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeMap;
 
 /// Checks every safety property while a run happens.
 ///
-/// It is a [`sim_core::Observer`]: show it the records of a run, then read [`Judge::violations`].
+/// It is a [`sim_core::Observer`]: show it the records of a run, then read [`Judge::verdict`]. It needs nothing else,
+/// because the rules, the waivers and the end of a run are records too ([`Directive`](crate::record::Directive)).
 #[derive(Clone, Debug, Hash)]
 pub struct Judge {
     cluster: ClusterState,
@@ -26,13 +28,14 @@ pub struct Judge {
     data_losses: Vec<ProcessId>,
     /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
     invalid_snapshot: Option<(Stamp, ProcessId)>,
+    findings: Findings,
 }
 
 /// Damage that a node may not be able to detect.
-#[derive(Clone, Copy, Debug, Hash)]
+#[derive(Clone, Debug, Hash)]
 struct UndetectableDamage {
     /// The properties that Raft cannot guarantee if the node loses data.
-    waived: &'static [Property],
+    waived: Vec<Property>,
     /// Whether it no longer counts once the node has reported what it found.
     ends_with_next_report: bool,
 }
@@ -45,13 +48,15 @@ macro_rules! show {
     }};
 }
 
+mod directives;
 mod observe;
 mod oracles;
 mod service;
 
 impl Judge {
     /// The kinds of record that the judge needs.
-    pub const INTEREST: Interest = ClusterState::INTEREST.union(Oracles::INTEREST);
+    pub const INTEREST: Interest =
+        ClusterState::INTEREST.union(Oracles::INTEREST).union(Interest::of(&[RecordKind::Declared]));
 
     /// The properties that are checked record by record, in the order of [`Property::ALL`].
     pub const SAFETY: [Property; Oracles::PROPERTIES.len()] = Oracles::PROPERTIES;
@@ -69,6 +74,7 @@ impl Judge {
             damaged_disks: BTreeMap::new(),
             data_losses: Vec::new(),
             invalid_snapshot: None,
+            findings: Findings::default(),
         }
     }
 
@@ -91,22 +97,9 @@ impl Judge {
         &self.cluster
     }
 
-    #[doc(hidden)]
-    #[inline]
-    #[must_use]
-    pub fn mirror(&self) -> &ClusterState {
-        &self.cluster
-    }
-
     /// Returns what the cluster has committed.
     #[must_use]
     pub fn committed_log(&self) -> &CommittedLog {
-        &self.committed
-    }
-
-    #[doc(hidden)]
-    #[must_use]
-    pub fn canon(&self) -> &CommittedLog {
         &self.committed
     }
 
@@ -125,8 +118,7 @@ impl Judge {
     #[must_use]
     pub fn invalid_snapshot(&self) -> Option<Violation> {
         let (stamp, node) = self.invalid_snapshot?;
-        let what = format!("{node} received a snapshot that no state machine wrote");
-        Some(Violation::new(Property::SnapshotConsistency, stamp, Some(node), what))
+        Some(Violation::of(Facts::InvalidSnapshot {}, stamp, Some(node)))
     }
 
     /// Returns how often each property of [`Judge::SAFETY`] was checked. A count of 0 means that the run says nothing about it.
@@ -155,9 +147,9 @@ impl Judge {
         self.oracles.election_safety.count_no_votes();
     }
 
-    /// Checks the nodes by the rules for these differences.
+    /// Checks all nodes by the rules for these differences.
     pub fn allow(&mut self, differences: Differences) {
-        self.cluster.differences = differences;
+        self.cluster.nodes.iter_mut().for_each(|node| node.differences = differences);
     }
 
     /// Stops checking `property`. For faults under which Raft does not guarantee it.
@@ -177,8 +169,9 @@ impl Judge {
 
     /// Stops checking the properties in `waived` if `node` finds an older state on its disk than was durable there. For damage
     /// that the node cannot always distinguish from the effect of a crash.
-    pub fn allow_data_loss(&mut self, node: ProcessId, waived: &'static [Property]) {
-        self.damaged_disks.insert(node, UndetectableDamage { waived, ends_with_next_report: false });
+    pub fn allow_data_loss(&mut self, node: ProcessId, waived: &[Property]) {
+        self.damaged_disks
+            .insert(node, UndetectableDamage { waived: waived.to_vec(), ends_with_next_report: false });
     }
 
     /// Ends [`Judge::allow_data_loss`], because the damage is gone. If the node runs but has not reported what it found, this
@@ -204,21 +197,6 @@ impl Judge {
     #[must_use]
     pub fn has_data_losses(&self) -> bool {
         !self.data_losses.is_empty()
-    }
-
-    #[doc(hidden)]
-    pub fn doubt(&mut self, node: ProcessId, waived: &'static [Property]) {
-        self.allow_data_loss(node, waived);
-    }
-
-    #[doc(hidden)]
-    pub fn trust(&mut self, node: ProcessId) {
-        self.forbid_data_loss(node);
-    }
-
-    #[doc(hidden)]
-    pub fn take_bereft(&mut self) -> Vec<ProcessId> {
-        self.take_data_losses()
     }
 
     // Frequent notes first, as `if`s: they predict better than a jump table.
@@ -285,9 +263,10 @@ impl Judge {
             Note::ReadAsked { .. } | Note::ReadReady { .. } | Note::ReadRefused { .. } => {
                 show!(self, stamp, record, Read);
             }
-            Note::StorageFailed { what } => {
-                let is_checked = !self.violations.is_closed(Property::SnapshotConsistency);
-                if is_checked && what.starts_with(Note::INVALID_SNAPSHOT) {
+            Note::StorageFailed { .. } | Note::InvalidSnapshot { .. } => {
+                if note.invalid_snapshot().is_some()
+                    && !self.violations.is_closed(Property::SnapshotConsistency)
+                {
                     self.invalid_snapshot.get_or_insert((stamp, process));
                 }
             }
@@ -296,7 +275,7 @@ impl Judge {
             Note::Append { .. } | Note::Apply { .. } | Note::Persist { .. } | Note::Commit { .. } => {
                 unreachable!("`note` handles frequent notes")
             }
-            Note::AwaitsSession { .. } => {}
+            Note::AwaitsSession { .. } | Note::Directive(_) => {}
             Note::Submitted { .. } | Note::Call(_) | Note::Return(_) => {
                 self.linearizability.observe(stamp, record);
             }
@@ -306,7 +285,7 @@ impl Judge {
     #[cold]
     fn recover(&mut self, stamp: Stamp, record: &Record, process: ProcessId) {
         self.cluster.apply(stamp, record);
-        if let Some(damage) = self.damaged_disks.get(&process).copied()
+        if let Some(damage) = self.damaged_disks.get(&process)
             && let Some(node) = self.cluster.node(process)
         {
             if node.found == Finding::Older {

@@ -130,7 +130,7 @@ impl MessageSanity {
         let MessageFacts::AppendEntries { commit, .. } = &mut facts else { return false };
         core::mem::take(commit) <= seen.canon.last_index()
             && (self.is_sane(process, node, &facts)
-                || (seen.mirror.differences.late_sends && self.is_only_late(process, node, &facts)))
+                || (node.differences.late_sends && self.is_only_late(process, node, &facts)))
     }
 
     /// Checks the messages that are not sent all the time.
@@ -188,8 +188,8 @@ impl Oracle for MessageSanity {
                 let Some(node) = seen.mirror.node(id.from) else { return };
                 violations.count_check(Self::PROPERTY);
                 let is_sane = self.is_sane(id.from, node, facts)
-                    || (seen.mirror.differences.late_sends && self.is_only_late(id.from, node, facts))
-                    || (seen.mirror.differences.inherited_commit_index
+                    || (node.differences.late_sends && self.is_only_late(id.from, node, facts))
+                    || (node.differences.inherited_commit_index
                         && self.only_inherits(id.from, node, *facts, seen));
                 if !is_sane {
                     let length = self.claimable_length(id.from, node, facts.term());

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId};
-use std::collections::BTreeSet;
 
 /// A configuration (Raft §6; joint configurations and learners: thesis chapter 4). Each list is in ascending order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Hash)]
@@ -53,17 +52,6 @@ impl Members {
         let mut majority =
             |voters: &[ProcessId]| 2 * voters.iter().filter(|voter| holds(**voter)).count() > voters.len();
         majority(&self.voters) && (self.outgoing.is_empty() || majority(&self.outgoing))
-    }
-
-    /// Describes the voters for which `holds` is true: how many ("2 of 5 voters") and which ("0, 1", or "none").
-    #[cold]
-    pub(crate) fn describe_quorum(&self, holds: impl Fn(ProcessId) -> bool) -> (String, String) {
-        let voters: BTreeSet<ProcessId> = self.voters.iter().chain(&self.outgoing).copied().collect();
-        let names: Vec<String> =
-            voters.iter().filter(|voter| holds(**voter)).map(ToString::to_string).collect();
-        let joint = if self.is_joint() { "a joint configuration's " } else { "" };
-        let count = format!("{} of {joint}{} voters", names.len(), voters.len());
-        (count, if names.is_empty() { "none".to_string() } else { names.join(", ") })
     }
 }
 

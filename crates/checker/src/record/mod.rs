@@ -4,12 +4,14 @@
 //! trace from elsewhere.
 
 mod client;
+mod directive;
 mod facts;
 mod members;
 mod note;
 pub mod timers;
 
 pub use client::{Action, Bytes, Call, Outcome, ReadKind, Return};
+pub use directive::{Damage, Directive, InitialDisk, NodeRules};
 pub use facts::{MESSAGE_KINDS, MessageFacts, Reply};
 pub use members::Members;
 pub use note::{Effect, Note, Refusal, SnapshotFacts};

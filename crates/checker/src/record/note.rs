@@ -1,6 +1,6 @@
 //! What a process notes about itself, when it happens.
 
-use crate::record::{Call, Hash64, Members, ReadKind, Return, Role};
+use crate::record::{Call, Directive, Hash64, Members, ReadKind, Return, Role};
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId, WriteId};
 
@@ -160,7 +160,7 @@ pub enum Note {
         /// The node's name for the read.
         read: u64,
     },
-    /// The node has stopped, because its disk failed or it received an invalid snapshot ([`Note::INVALID_SNAPSHOT`]).
+    /// The node has stopped, because its disk failed.
     StorageFailed {
         /// What failed, in a sentence.
         what: Box<str>,
@@ -204,6 +204,13 @@ pub enum Note {
         /// The last index that was dropped from the log. Never 0.
         base: u64,
     },
+    /// The node has stopped, because it received a snapshot that no state machine wrote.
+    InvalidSnapshot {
+        /// What is wrong with the snapshot, in a sentence.
+        what: Box<str>,
+    },
+    /// Not a note of a process: what the runner tells the oracles.
+    Directive(Box<Directive>),
 }
 
 /// The description of a snapshot.
@@ -317,6 +324,8 @@ impl Encode for Note {
             | Self::Submitted { .. }
             | Self::Mending { .. }
             | Self::RecoveredBase { .. }
+            | Self::InvalidSnapshot { .. }
+            | Self::Directive(_)
             | Self::Return(_) => self.encode_rare(digest),
         }
     }
@@ -340,9 +349,6 @@ const _: fn(&Note) = |note| {
 };
 
 impl Note {
-    /// The prefix of the reason in [`Note::StorageFailed`] when a node stops on an invalid snapshot.
-    pub const INVALID_SNAPSHOT: &str = "it received an invalid snapshot: ";
-
     /// Encodes the rare notes outside the hot path. The numbers continue those of `encode`.
     #[cold]
     #[inline(never)]
@@ -404,6 +410,11 @@ impl Note {
             }
             Self::AwaitsSession { waits } => digest.pair(28, u64::from(*waits)),
             Self::RecoveredBase { base } => digest.pair(29, *base),
+            Self::InvalidSnapshot { what: _ } => digest.word(30),
+            Self::Directive(directive) => {
+                digest.word(31);
+                directive.encode(digest);
+            }
             Self::Submitted { client, number, command } => {
                 digest.pair(25 | client << 8, *number);
                 digest.word(command.0);

@@ -5,6 +5,23 @@
 
 use super::signature::{Kind, without_numbers};
 use super::{Property, RuleId, Violation};
+use crate::record::Note;
+
+impl Note {
+    /// The prefix of the reason in [`Note::StorageFailed`] with which older traces record [`Note::InvalidSnapshot`].
+    #[doc(hidden)]
+    pub const INVALID_SNAPSHOT: &str = "it received an invalid snapshot: ";
+
+    /// Returns what is wrong with the snapshot, if the note says that a node stopped on an invalid one.
+    #[must_use]
+    pub fn invalid_snapshot(&self) -> Option<&str> {
+        match self {
+            Self::InvalidSnapshot { what } => Some(what),
+            Self::StorageFailed { what } => what.strip_prefix(Self::INVALID_SNAPSHOT),
+            _ => None,
+        }
+    }
+}
 
 /// A rule, the words of its signature, and a pattern for the text without numbers. The first row that matches counts.
 ///

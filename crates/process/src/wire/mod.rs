@@ -13,7 +13,7 @@ pub(crate) use event::{event, start};
 pub(crate) use hello::{declaration, hello};
 pub(crate) use message::Message;
 
-use seaworthy_checker::text::escaped;
+use seaworthy_text::escaped;
 use serde::de::DeserializeOwned;
 
 /// The most characters of a child's text that a message quotes.

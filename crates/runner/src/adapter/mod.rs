@@ -2,10 +2,11 @@
 //!
 //! It turns simulator events into events of a node (`node.rs`), and the node's actions into effects and records (`server.rs`).
 //! Around the node it adds a state machine (`service.rs`) and files (`store.rs`). Clients are processes too (`client.rs`). It
-//! decides nothing about Raft.
+//! decides nothing about Raft. `kind.rs` is all that the rest of the runner sees of the server.
 
 mod client;
 mod facts;
+mod kind;
 #[cfg(feature = "mutations")]
 mod mutations;
 mod node;
@@ -17,9 +18,9 @@ mod service;
 mod store;
 
 pub use client::{ClientConfig, ClientProcess};
+pub(crate) use kind::InServer;
 pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
-pub(crate) use recovered::recover_configurations;
 pub use recovered::{RecoveredState, recover_state};
 pub use request::{Reading, Request};
 pub use service::{ServiceOptions, bytes as snapshot_bytes, facts as snapshot_facts};
@@ -36,12 +37,12 @@ pub use raft_node::{
 #[doc(hidden)]
 pub use crate::compat::adapter::*;
 
+use crate::kind::RunningNode;
 use raft_node::{Entries, Message as Raft};
 pub use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, GIVE_UP, HEARTBEAT, THINK, TIMEOUT};
 use seaworthy_checker::record::{MESSAGE_KINDS, MessageFacts, Note};
 use seaworthy_kv as kv;
 use seaworthy_node::{BuiltinSettings, Envelope, Guest, GuestSettings};
-use server::Server;
 use sim_core::{DiskError, DiskView, Effects, Label, Process, ProcessId, TimerId, WriteId};
 
 /// A message between processes.
@@ -119,22 +120,13 @@ impl AnyProcess {
         }
     }
 
-    /// Returns the server, if this is a node of any implementation.
-    pub(crate) fn server(&self) -> Option<&Server> {
+    /// Returns the node, if this is one of any kind.
+    pub(crate) fn running(&self) -> Option<&dyn RunningNode> {
         match self {
-            Self::Node(node) => Some(&node.server),
-            Self::Guest(node) => Some(&node.server),
+            Self::Node(node) => Some(node),
+            Self::Guest(node) => Some(&**node),
             Self::Refused | Self::Client(_) => None,
         }
-    }
-
-    /// Returns an entry of the node's log.
-    pub(crate) fn entry(&self, index: u64) -> Option<&Entry> {
-        if let Self::Guest(guest) = self {
-            return guest.node.entry(LogIndex(index));
-        }
-        let view = self.node()?.node().view();
-        view.log.get(usize::try_from(index.checked_sub(view.base.0.0 + 1)?).ok()?)
     }
 
     /// Returns the client, if this is one.

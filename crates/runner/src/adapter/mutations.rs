@@ -6,8 +6,8 @@
 
 use core::fmt;
 use core::str::FromStr;
-use seaworthy_checker::diagnostics::did_you_mean;
 use seaworthy_node::{Feature, Tampering};
+use seaworthy_text::diagnostics::did_you_mean;
 
 /// An injected bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

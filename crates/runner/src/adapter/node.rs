@@ -78,13 +78,13 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
     /// Returns the number of committed entries that are not applied.
     #[must_use]
     pub fn behind(&self) -> usize {
-        self.server.behind()
+        self.server.service.behind()
     }
 
     /// Whether the state machine is held.
     #[must_use]
     pub const fn holds_applies(&self) -> bool {
-        self.server.holds_applies()
+        self.server.service.is_held()
     }
 
     /// Whether a joint configuration is in force that the leader leaves by itself.
@@ -176,7 +176,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             ELECTION => Timer::Election,
             HEARTBEAT => Timer::Heartbeat,
             BATCH => Timer::Batch,
-            APPLY if !self.server.holds_applies() => return self.catch_up(usize::MAX, fx),
+            APPLY if !self.server.service.is_held() => return self.catch_up(usize::MAX, fx),
             _ => return,
         };
         self.step(Event::Timer(timer), fx);

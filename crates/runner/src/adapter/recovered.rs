@@ -46,7 +46,7 @@ pub fn recover_state(log: &[u8], tail: &[u8], snapshot: &[u8]) -> Result<Recover
 }
 
 /// Reads the configuration of the snapshot, or else takes `initial`, and then all later ones in the log, each with its index.
-pub(crate) fn recover_configurations(
+pub(super) fn recover_configurations(
     log: &[u8],
     tail: &[u8],
     snapshot: &[u8],

@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 /// A server without its Raft node.
 #[derive(Clone, Debug, Hash)]
-pub(crate) struct Server {
+pub(super) struct Server {
     pub(super) store: Store,
     pub(super) service: Service,
     /// Reads whose index is not known yet.
@@ -30,7 +30,7 @@ pub(crate) struct Server {
     /// Whether the node is of another implementation.
     pub(super) is_guest: bool,
     /// Whether a joint configuration is in force that the leader leaves by itself.
-    pub(crate) leaves_joint: bool,
+    pub(super) leaves_joint: bool,
     /// Whether the node's next snapshot comes from its own state machine.
     took_snapshot: bool,
     /// Whether the node has handed over entries, or asked for a snapshot, since it last learned what is applied.
@@ -109,23 +109,8 @@ impl Server {
         Some((server, durable))
     }
 
-    pub(crate) const fn machine(&self) -> &Machine {
+    pub(super) const fn machine(&self) -> &Machine {
         self.service.machine()
-    }
-
-    /// Returns the number of committed entries that are not applied.
-    pub(crate) fn behind(&self) -> usize {
-        self.service.behind()
-    }
-
-    /// Returns the number of reads that the node has neither served nor refused.
-    pub(crate) const fn waiting_reads(&self) -> usize {
-        self.reads.len()
-    }
-
-    /// Whether the state machine is held.
-    pub(crate) const fn holds_applies(&self) -> bool {
-        self.service.is_held()
     }
 
     fn take_reader(&mut self, id: ReadId) -> Option<Reader> {
@@ -241,10 +226,7 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
                 panic!("invalid action: the node installs a snapshot that no state machine wrote: {what}")
             }
             Err(what) => {
-                notes::rare(
-                    self.fx,
-                    Note::StorageFailed { what: format!("{}{what}", Note::INVALID_SNAPSHOT).into() },
-                );
+                notes::rare(self.fx, Note::InvalidSnapshot { what: what.into() });
                 self.fx.stop();
             }
         }

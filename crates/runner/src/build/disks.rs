@@ -5,14 +5,21 @@ use crate::adapter::{
     self, Durable, Entry, EntryKind, HardState, LogIndex, Payload, Snapshot, Term, node_id,
 };
 use crate::build::{first_membership, machine_options};
-use seaworthy_checker::cluster_state::{DiskState, LogState};
-use seaworthy_checker::record::Hash64;
+use crate::kind::NodeKind;
+use seaworthy_checker::cluster_state::DiskState;
+use seaworthy_checker::record::{Directive, Hash64, InitialDisk};
 use seaworthy_kv::Machine;
 use seaworthy_scenario::{DiskOptions, InitialEntry, InitialSnapshot, InitialState, Keep, NodeKey, Scenario};
 use sim_core::{CrashKeeps, CrashMode, DiskQuality, Fault, Latency, ProcessId, RandomStream, Span};
 use std::sync::Arc;
 
-pub(super) fn set_up(sim: &mut Cluster<'_>, scenario: &Scenario, node: ProcessId, seed: u64) {
+pub(super) fn set_up(
+    sim: &mut Cluster<'_>,
+    scenario: &Scenario,
+    node: ProcessId,
+    kind: &dyn NodeKind,
+    seed: u64,
+) {
     let disk = scenario.storage.of(node.0);
     sim.set_disk_quality(node, quality(&disk));
     let mode = crash_mode(&disk);
@@ -24,10 +31,10 @@ pub(super) fn set_up(sim: &mut Cluster<'_>, scenario: &Scenario, node: ProcessId
     }
     if let Some(initial) = scenario.initial.get(&NodeKey(node.0)) {
         let disk = durable(scenario, node, initial);
-        sim.observer_mut().judge.begin_with(node, contents(&disk));
+        sim.declare(Directive::InitialDisk { node, disk: contents(&disk) }.into());
         let salt = RandomStream::new(seed, "salt", u64::from(node.0)).below(1 << 32);
         let salt = u32::try_from(salt).expect("it is below its bound");
-        for (file, bytes) in adapter::files(&disk, salt) {
+        for (file, bytes) in kind.files_with(&disk, salt) {
             sim.put_file(node, file, bytes);
         }
     }
@@ -37,7 +44,7 @@ pub(super) fn set_up(sim: &mut Cluster<'_>, scenario: &Scenario, node: ProcessId
 pub fn beginnings(scenario: &Scenario) -> impl Iterator<Item = (ProcessId, DiskState)> {
     scenario.initial.iter().map(|(key, initial)| {
         let node = ProcessId(key.0);
-        (node, contents(&durable(scenario, node, initial)))
+        (node, DiskState::from(&contents(&durable(scenario, node, initial))))
     })
 }
 
@@ -67,16 +74,14 @@ pub(crate) const fn kept(keep: Keep) -> CrashKeeps {
 }
 
 /// Converts the contents of a disk to the type that the checks use.
-fn contents(disk: &Durable) -> DiskState {
-    let facts = disk.snapshot.as_deref();
-    let facts = facts.map(|it| adapter::snapshot_facts(it).expect("the snapshot was just written"));
-    let mut log = LogState::default();
-    if let Some(facts) = &facts {
-        log.install(facts);
+fn contents(disk: &Durable) -> InitialDisk {
+    let facts = |snapshot| adapter::snapshot_facts(snapshot).expect("the snapshot was just written");
+    InitialDisk {
+        term: disk.hard.term.0,
+        vote: disk.hard.vote.map(|vote| ProcessId(vote.0)),
+        snapshot: disk.snapshot.as_deref().map(facts),
+        log: disk.log.iter().map(|entry| (entry.term.0, adapter::command_hash(entry))).collect(),
     }
-    disk.log.iter().for_each(|entry| log.push(entry.term.0, adapter::command_hash(entry)));
-    let vote = disk.hard.vote.map(|vote| ProcessId(vote.0));
-    DiskState { term: disk.hard.term.0, vote, log, snapshot: facts.map(Arc::new) }
 }
 
 fn durable(scenario: &Scenario, node: ProcessId, initial: &InitialState) -> Durable {

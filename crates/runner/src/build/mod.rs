@@ -4,24 +4,26 @@ pub mod clients;
 pub(crate) mod clocks;
 pub mod disks;
 pub(crate) mod keys;
+mod kinds;
 mod names;
 mod resolved;
 
 #[doc(hidden)]
 pub use crate::compat::build::*;
+pub(crate) use kinds::kinds;
 pub use names::{Unavailable, implementation, injected_bug, mutation, named_implementation, unknown_name};
 pub use resolved::resolved;
 
-use crate::adapter::{
-    Config, Configuration, ELECTION, NodeConfig, NodeOptions, ProcessConfig, ServiceOptions, node_id,
-};
+use crate::adapter::{Config, Configuration, ELECTION, NodeConfig, NodeOptions, ServiceOptions, node_id};
+use crate::kind::{Kinds, NodeKind};
 use crate::run_stats::LinkTraffic;
 use crate::{Cluster, DynObserver, Observers, RequestTracker, StatsCollector};
 use clients::Clients;
 use seaworthy_checker::cluster_state::Differences;
 use seaworthy_checker::oracles::{Judge, SendLimits};
+use seaworthy_checker::record::{Directive, NodeRules};
 use seaworthy_kv as kv;
-use seaworthy_node::{Builtin, Difference, Feature, GuestSettings};
+use seaworthy_node::{Difference, Feature};
 use seaworthy_scenario::{Fate, Pin, RaftOptions, Scenario, Target};
 use sim_core::{Fault, ProcessId, Settings, Simulation};
 
@@ -94,61 +96,52 @@ fn machine_options(raft: &RaftOptions) -> kv::Config {
     kv::Config::new(raft.sessions_max).expect("the scenario was checked")
 }
 
-/// Whether the node of a scenario differs from the built-in one in this way.
-pub(crate) fn differs(scenario: &Scenario, difference: Difference) -> bool {
-    matches!(implementation(scenario), Ok(Some(node)) if node.declaration().differs(difference))
+/// Returns how a node is checked.
+fn rules(kind: &dyn NodeKind, raft: &RaftOptions) -> NodeRules {
+    let node = kind.declaration();
+    NodeRules {
+        unreported: kind.unreported().to_vec(),
+        differences: Differences {
+            configuration_on_apply: node.differs(Difference::ConfigurationOnApply),
+            late_sends: node.differs(Difference::LateSends),
+            inherited_commit_index: node.differs(Difference::InheritedCommitIndex),
+        },
+        send_limits: node.has(Feature::FlowControl).then(|| SendLimits {
+            messages: if node.has(Feature::InFlightMessages) {
+                raft.in_flight_messages.into()
+            } else {
+                u64::MAX
+            },
+            bytes: raft.in_flight_bytes.filter(|_| node.has(Feature::InFlightBytes)).unwrap_or(u64::MAX),
+            overdue: raft.election_timeout.1,
+        }),
+    }
 }
 
-/// Whether the node of a scenario has a feature. The built-in one has all.
-pub(crate) fn has(scenario: &Scenario, feature: Feature) -> bool {
-    !matches!(implementation(scenario), Ok(Some(node)) if !node.declaration().has(feature))
-}
-
-/// Returns what each node may send as the leader.
-fn send_limits(scenario: &Scenario) -> Vec<SendLimits> {
-    let [counts_messages, counts_bytes] =
-        [Feature::InFlightMessages, Feature::InFlightBytes].map(|limit| has(scenario, limit));
-    let limits = |raft: RaftOptions| SendLimits {
-        messages: if counts_messages { raft.in_flight_messages.into() } else { u64::MAX },
-        bytes: raft.in_flight_bytes.filter(|_| counts_bytes).unwrap_or(u64::MAX),
-        overdue: raft.election_timeout.1,
-    };
-    (0..scenario.nodes).map(|node| limits(scenario.options_of(node))).collect()
-}
-
+/// Returns the simulation of a scenario, before any process starts.
 pub(crate) fn cluster<'w>(
     scenario: &Scenario,
+    kinds: &Kinds,
     seed: u64,
     observer: DynObserver<'w>,
     may_be_cloned: bool,
 ) -> Result<Cluster<'w>, Unavailable> {
     let mutation = mutation(scenario)?;
-    let tampering = mutation.and_then(names::tampering);
-    // With a bug around it, the built-in node runs like any other.
-    let guest = implementation(scenario)?.or_else(|| tampering.map(|_| Builtin::implementation()));
-    let guest = guest.map(|implementation| GuestSettings {
-        implementation,
-        nodes: scenario.nodes,
-        tampering,
-        may_be_cloned,
-        is_repairing: false,
-    });
     let founders = first_membership(scenario);
-    let nodes = ProcessId::all(scenario.nodes).map(|node| {
-        let knows_founders = guest.is_some() || founders.contains(node_id(node));
-        let raft = Config {
-            id: node_id(node),
-            membership: if knows_founders { founders.clone() } else { Configuration::default() },
-            options: node_options(&scenario.options_of(node.0), mutation),
-        };
-        let service = service_options(&scenario.options_of(node.0), mutation);
-        match &guest {
-            Some(guest) => ProcessConfig::Guest(Box::new((NodeConfig { raft, service }, guest.clone()))),
-            None => ProcessConfig::Node(Box::new(NodeConfig { raft, service })),
-        }
-    });
+    let (nodes, node_rules): (Vec<_>, Vec<_>) = ProcessId::all(scenario.nodes)
+        .map(|node| {
+            let (kind, options) = (&kinds[node], scenario.options_of(node.0));
+            let raft = Config {
+                id: node_id(node),
+                membership: founders.clone(),
+                options: node_options(&options, mutation),
+            };
+            let config = NodeConfig { raft, service: service_options(&options, mutation) };
+            (kind.process(config, may_be_cloned), rules(kind, &options))
+        })
+        .unzip();
     let clients = Clients::of(scenario);
-    let configs: Vec<_> = nodes.chain(clients.configs(scenario)).collect();
+    let configs: Vec<_> = nodes.into_iter().chain(clients.configs(scenario)).collect();
     let bystanders = u16::try_from(configs.len()).unwrap_or(u16::MAX) - scenario.nodes;
     let settings = Settings { link: scenario.network.quality(), bystanders, ..Settings::default() };
     let requests = RequestTracker::new(scenario.nodes, clients::binds_an_answering_node(&scenario.steps));
@@ -156,23 +149,14 @@ pub(crate) fn cluster<'w>(
     let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
     // An inspector can ask for any predicate.
     stats.links = (may_be_cloned || LinkTraffic::is_needed_by(&scenario.steps)).then(LinkTraffic::default);
-    let mut judge = Judge::new(scenario.nodes);
-    let differences = Differences {
-        configuration_on_apply: differs(scenario, Difference::ConfigurationOnApply),
-        late_sends: differs(scenario, Difference::LateSends),
-        inherited_commit_index: differs(scenario, Difference::InheritedCommitIndex),
-    };
-    judge.allow(differences);
-    if differences.configuration_on_apply {
+    if kinds.any_differs(Difference::ConfigurationOnApply) {
         stats.expect_configurations_on_apply();
     }
-    if has(scenario, Feature::FlowControl) {
-        judge.check_flow_control(send_limits(scenario));
-    }
-    let observer = Observers { judge, requests, stats, caller: observer };
+    let observer = Observers { judge: Judge::new(scenario.nodes), requests, stats, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);
+    sim.declare(Directive::Rules(node_rules).into());
     for node in ProcessId::all(scenario.nodes) {
-        disks::set_up(&mut sim, scenario, node, seed);
+        disks::set_up(&mut sim, scenario, node, &kinds[node], seed);
         clocks::set_up(&mut sim, scenario, node);
     }
     for rule in &scenario.network.links {
@@ -207,8 +191,8 @@ fn ends(scenario: &Scenario, clients: &Clients, target: &Target) -> Vec<ProcessI
     match target {
         Target::All => all().collect(),
         Target::AllBut(other) => {
-            let but = ends(scenario, clients, other);
-            all().filter(|node| !but.contains(node)).collect()
+            let excluded = ends(scenario, clients, other);
+            all().filter(|node| !excluded.contains(node)).collect()
         }
         Target::Clients => clients.all().collect(),
         Target::Client(client) => clients.process(client).into_iter().collect(),

@@ -1,10 +1,10 @@
 //! Looks up what a scenario names: its implementation of Raft and its injected bug.
 
 use core::fmt;
-use seaworthy_checker::diagnostics::did_you_mean;
-use seaworthy_checker::text::escaped;
-use seaworthy_node::{BUILTIN, Difference, Implementation, Tampering};
+use seaworthy_node::{BUILTIN, Declaration, Difference, Implementation, Tampering};
 use seaworthy_scenario::Scenario;
+use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_text::escaped;
 
 /// The scenario names a node or an injected bug that this program does not have, or a bug that its node cannot have.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,22 +41,31 @@ pub fn injected_bug(name: &str) -> Result<Bug, Unavailable> {
 /// Returns the injected bug that a scenario names, if its node can have it.
 pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
     let bug = scenario.mutation.as_deref().map(injected_bug).transpose()?;
-    #[cfg(feature = "mutations")]
     if let Some(bug) = bug
         && let Some(implementation) = implementation(scenario)?
     {
-        let (name, declaration) = (bug.name(), implementation.declaration());
-        let lacking = bug.needs().iter().find(|feature| !declaration.has(**feature));
-        let message = match (bug.of_node(), lacking) {
-            (Some(_), _) => format!("the injected bug `{name}` exists only in the built-in node"),
-            (_, Some(feature)) => {
-                format!("the injected bug `{name}` needs {feature}, which {} lacks", declaration.name())
-            }
-            (None, None) => return Ok(Some(bug)),
-        };
-        return Err(Unavailable { name: name.to_owned(), message });
+        check_bug(bug, implementation.declaration())?;
     }
     Ok(bug)
+}
+
+/// Fails if a node cannot have a bug.
+#[cfg(feature = "mutations")]
+pub(super) fn check_bug(bug: Bug, node: &Declaration) -> Result<(), Unavailable> {
+    let name = bug.name();
+    let message = if bug.of_node().is_some() && node.name() != BUILTIN {
+        format!("the injected bug `{name}` exists only in the built-in node")
+    } else if let Some(feature) = bug.needs().iter().find(|feature| !node.has(**feature)) {
+        format!("the injected bug `{name}` needs {feature}, which {} lacks", node.name())
+    } else {
+        return Ok(());
+    };
+    Err(Unavailable { name: name.to_owned(), message })
+}
+
+#[cfg(not(feature = "mutations"))]
+pub(super) const fn check_bug(bug: Bug, _: &Declaration) -> Result<(), Unavailable> {
+    match bug {}
 }
 
 /// Returns the bug if it tampers with the events and actions of a node.

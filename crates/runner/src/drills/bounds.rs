@@ -2,9 +2,10 @@
 
 use super::calm::SPARE;
 use super::{Abort, Calm, require};
+use crate::kind::running;
 use crate::{Cluster, state_of};
 use seaworthy_checker::cluster_state::LogState;
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::{Facts, Kept};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{RaftOptions, Step};
 use sim_core::ProcessId;
@@ -23,11 +24,7 @@ impl Calm<'_, '_> {
         self.on(node, Step::HoldApplies)?;
         self.load(max + UNCOMMITTED + 1)?;
         let unapplied = self.state(node).log.last_index().saturating_sub(self.state(node).applied);
-        self.demand(Property::BoundedState, unapplied <= max + UNCOMMITTED, node, || {
-            format!(
-                "node {node} holds {unapplied} entries that are not applied, but `unapplied_entries` is {max}"
-            )
-        })?;
+        self.demand(unapplied <= max + UNCOMMITTED, node, Facts::TooManyUnapplied { count: unapplied, max })?;
         self.on(node, Step::ReleaseApplies)
     }
 
@@ -43,10 +40,9 @@ impl Calm<'_, '_> {
             let options = self.options(node);
             self.wait(self.times.election.1.times(2), |sim| excess(sim, node, &options, compacts).is_none())?;
             let excess = excess(&self.run.sim, node, &options, compacts);
-            self.demand(Property::BoundedState, excess.is_none(), node, || {
-                let (what, count, max) = excess.unwrap_or_default();
-                format!("node {node} is idle and keeps {what}: {count}, expected at most {max}")
-            })?;
+            let holds = excess.is_none();
+            let (kept, count, max) = excess.unwrap_or((Kept::Sessions, 0, 0));
+            self.demand(holds, node, Facts::KeepsTooMuch { kept, count, max })?;
         }
         Ok(())
     }
@@ -58,15 +54,19 @@ fn excess(
     node: ProcessId,
     options: &RaftOptions,
     compacts: bool,
-) -> Option<(&'static str, u64, u64)> {
-    let (state, server) = (state_of(sim, node), sim.process(node)?.server()?);
+) -> Option<(Kept, u64, u64)> {
+    let (state, node) = (state_of(sim, node), running(sim, node)?);
     let keep = if compacts { options.snapshot_keep } else { u64::MAX };
     let length = |log: &LogState| log.last_index() - log.base();
     let sizes = [
-        ("entries in memory after a snapshot", length(&state.log), keep),
-        ("entries on disk after a snapshot", length(&state.durable.log), keep),
-        ("unanswered reads", server.waiting_reads() as u64, 0),
-        ("sessions", server.machine().sessions() as u64, options.sessions_max.into()),
+        (Kept::EntriesInMemory, length(&state.log), keep),
+        (Kept::EntriesOnDisk, length(&state.durable.log), keep),
+        (Kept::Reads, node.waiting_reads() as u64, 0),
+        (
+            Kept::Sessions,
+            node.store().map_or(0, |store| store.sessions() as u64),
+            options.sessions_max.into(),
+        ),
     ];
     sizes.into_iter().find(|(_, count, max)| count > max)
 }

@@ -2,9 +2,10 @@
 
 use super::{Abort, require};
 use crate::liveness::fast_enough;
-use crate::{Cluster, Runner, all_nodes, build, state_of};
+use crate::{Cluster, Runner, all_nodes, state_of};
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::record::Directive;
+use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Nodes, RaftOptions, Step, Target};
 use sim_core::{DiskQuality, Fault, LinkQuality, ProcessId, Span};
@@ -134,7 +135,7 @@ impl<'r, 's> Calm<'r, 's> {
     }
 
     pub(super) fn has(&self, feature: Feature) -> bool {
-        build::has(self.run.scenario, feature)
+        self.run.kinds.all_have(feature)
     }
 
     pub(super) fn followers(&self) -> Vec<ProcessId> {
@@ -178,16 +179,10 @@ impl<'r, 's> Calm<'r, 's> {
         Ok(())
     }
 
-    /// Counts a check of a property, and fails the run unless it holds.
-    pub(super) fn demand(
-        &mut self,
-        property: Property,
-        holds: bool,
-        node: ProcessId,
-        what: impl FnOnce() -> String,
-    ) -> Result<(), Abort> {
-        self.run.sim.observer_mut().judge.count_check(property);
-        if holds { Ok(()) } else { Err(self.run.failed(property, Some(node), what()).into()) }
+    /// Counts a check of the property of `facts`, and fails the run with them unless it `holds`.
+    pub(super) fn demand(&mut self, holds: bool, node: ProcessId, facts: Facts) -> Result<(), Abort> {
+        self.run.direct(Directive::Checked(facts.rule_id().property()));
+        if holds { Ok(()) } else { Err(self.run.failed(Some(node), facts).into()) }
     }
 
     /// Waits for a goal, and returns whether it was reached in time. The leader must stay meanwhile.
@@ -197,9 +192,7 @@ impl<'r, 's> Calm<'r, 's> {
         if !goal(&self.run.sim) {
             self.run.run_to(self.run.sim.now().after(within), |sim| goal(sim) || !leads(sim))?;
         }
-        self.demand(Property::LeaderStability, leads(&self.run.sim), leader, || {
-            format!("node {leader} lost the leadership of term {term}, although a quorum could reach it")
-        })?;
+        self.demand(leads(&self.run.sim), leader, Facts::LeaderDeposed { term })?;
         Ok(goal(&self.run.sim))
     }
 
@@ -228,9 +221,7 @@ impl<'r, 's> Calm<'r, 's> {
                 let NodeState { applied, durable, .. } = state_of(sim, node);
                 *applied >= last && durable.log.last_index() >= last && durable.term == term
             })?;
-            self.demand(Property::CatchUp, has_all, node, || {
-                format!("node {node} did not store and apply the leader's log within {within}")
-            })?;
+            self.demand(has_all, node, Facts::LagsWithoutLoad { within })?;
         }
         self.pass(self.times.round_trip)
     }

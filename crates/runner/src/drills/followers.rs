@@ -2,7 +2,7 @@
 
 use super::calm::SPARE;
 use super::{Abort, Calm, require};
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Compact, ReadKind, Step, Target};
 use sim_core::{Fault, InFlight};
@@ -52,8 +52,6 @@ impl Calm<'_, '_> {
             self.load(1)?;
         }
         let pace = self.times.pace();
-        self.demand(Property::CatchUp, !lags(self), node, || {
-            format!("node {node} did not catch up within {within}, at one write every {pace}")
-        })
+        self.demand(!lags(self), node, Facts::LagsUnderLoad { within, pace })
     }
 }

@@ -4,7 +4,7 @@ use super::calm::SPARE;
 use super::{Abort, Calm, require};
 use crate::{Cluster, state_of};
 use seaworthy_checker::record::Members;
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Answer, Change, MemberChange, MemberChanges, Step, Target, Transfer, Transition};
 use sim_core::{ProcessId, VirtualTime};
@@ -109,8 +109,6 @@ impl Calm<'_, '_> {
         if let Some(new) = new {
             (self.leader, self.term) = (new, self.state(new).term);
         }
-        self.demand(Property::PlannedChange, new.is_some(), old, || {
-            format!("no node took over from node {old} within {within}, the shortest election timeout")
-        })
+        self.demand(new.is_some(), old, Facts::NoSuccessor { within })
     }
 }

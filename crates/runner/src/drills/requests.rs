@@ -3,7 +3,7 @@
 use super::{Abort, Calm};
 use crate::request_tracker::ReadResult;
 use crate::{Cluster, state_of};
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Propose, Read, ReadAnswer, ReadKind, Step, Target};
 use sim_core::{ProcessId, Span, VirtualTime};
@@ -48,10 +48,8 @@ impl Calm<'_, '_> {
         }))?;
         let reads = self.run.sim.observer().requests.tracked_reads();
         let is_served = reads.iter().any(|read| matches!(read.end, Some(ReadResult::Served(_))));
-        let kind = crate::steps::read_kind(kind).name();
-        self.demand(Property::Availability, is_served, node, || {
-            format!("node {node} did not serve a {kind} read within {within}")
-        })
+        let kind = crate::steps::read_kind(kind);
+        self.demand(is_served, node, Facts::ReadNotServed { kind, within })
     }
 
     /// Proposes a command to the leader. Returns its index, if the leader appended it.
@@ -76,9 +74,7 @@ impl Calm<'_, '_> {
         let is_applied =
             |sim: &Cluster<'_>| index.is_some_and(|index| state_of(sim, leader).applied >= index);
         let is_served = self.wait(self.time_until(deadline), is_applied)?;
-        self.demand(Property::Availability, is_served, leader, || {
-            format!("node {leader} did not serve a write within {within}")
-        })
+        self.demand(is_served, leader, Facts::WriteNotServed { within })
     }
 
     fn time_until(&self, then: VirtualTime) -> Span {

@@ -8,6 +8,7 @@ use seaworthy_scenario::{
     Call, End, Expect, If, Predicate, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step,
 };
 use sim_core::{ProcessId, RandomStream, Span, Stamp, VirtualTime};
+use std::collections::BTreeMap;
 
 /// A step that has begun.
 pub(crate) struct Begun {
@@ -59,8 +60,9 @@ impl<'s> Course<'s> {
     /// If the scenario names a node or an injected bug that this build does not have.
     pub fn of(scenario: &'s Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         let mut dangers = Dangers::default();
-        let sim = build::cluster(scenario, seed, DynObserver::new(&mut dangers), false)?;
-        let mut runner = Runner::new(scenario, seed, limits, sim);
+        let kinds = build::kinds(scenario, &BTreeMap::new())?;
+        let sim = build::cluster(scenario, &kinds, seed, DynObserver::new(&mut dangers), false)?;
+        let mut runner = Runner::new(scenario, seed, limits, kinds, sim);
         runner.begun = Some(Vec::new());
         let played = runner.boot().and_then(|()| runner.all(&scenario.steps, "steps"));
         let (mut begun, end) = (runner.begun.take().unwrap_or_default(), runner.now());

@@ -4,7 +4,8 @@
 
 use super::state::State;
 use super::{Bounds, Variation};
-use crate::adapter::{AnyProcess, ELECTION, HEARTBEAT};
+use crate::adapter::{ELECTION, HEARTBEAT};
+use crate::kind::running;
 use crate::{Runner, all_nodes, state_of};
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_scenario::{
@@ -60,7 +61,7 @@ impl State<'_> {
         let mut nodes = 0;
         for node in all_nodes(sim) {
             nodes += 1;
-            let Some(server) = sim.process(node).and_then(AnyProcess::server) else {
+            let Some(process) = running(sim, node) else {
                 events.push(Event::Node(node, Action::Start));
                 continue;
             };
@@ -69,7 +70,7 @@ impl State<'_> {
             let may_keep = writes && sim.crash_mode(node).kept != CrashKeeps::Nothing;
             let actions = [
                 (Action::Write, writes),
-                (Action::Apply, server.holds_applies() && server.behind() > 0),
+                (Action::Apply, process.is_held() && process.unapplied() > 0),
                 (Action::ElectionTimeout, may_fire(ELECTION)),
                 (Action::Heartbeat, may_fire(HEARTBEAT)),
                 (Action::Crash, may(Variation::Crashes)),

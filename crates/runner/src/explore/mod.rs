@@ -81,7 +81,8 @@ impl Variation {
     /// Whether the node of a scenario can handle it.
     #[must_use]
     pub fn fits(self, scenario: &Scenario) -> bool {
-        self != Self::Reads || crate::build::has(scenario, seaworthy_node::Feature::Reads)
+        let node = crate::build::implementation(scenario).ok().flatten();
+        self != Self::Reads || node.is_none_or(|node| node.declaration().has(seaworthy_node::Feature::Reads))
     }
 }
 

@@ -5,16 +5,19 @@ use super::state::{Parts, State};
 use crate::adapter::AnyProcess;
 use crate::damage::Damages;
 use crate::fault_model::NEEDS_LEASES;
+use crate::kind::Kinds;
 use crate::steps::clients::OpenCalls;
 use crate::{
     Cluster, DynObserver, Halt, Limits, Observers, Outcome, RequestTracker, Run, Runner, StatsCollector,
     Unavailable, all_nodes, build,
 };
 use seaworthy_checker::oracles::Judge;
+use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_node::BUILTIN;
 use seaworthy_scenario::{Held, Hold, Nodes, Partition, Scenario, SlowDisk, Step, Target};
 use sim_core::{InFlight, Latency, ProcessId, Simulation, Span};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A violation that a search found.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +52,7 @@ pub(super) struct Origin {
     observers: (Judge, RequestTracker, StatsCollector),
     damages: Damages,
     held_applies: BTreeSet<ProcessId>,
-    pub(super) waived: Vec<(Property, String)>,
+    pub(super) kinds: Kinds,
     /// A violation on the way to this state.
     pub(super) violation: Option<Violation>,
 }
@@ -57,17 +60,22 @@ pub(super) struct Origin {
 impl Origin {
     /// Runs a scenario to the end of its steps, and holds everything there.
     pub(super) fn at_end_of(mut scenario: Scenario) -> Result<Self, Unavailable> {
-        let sim = build::cluster(&scenario, scenario.seed.0, DynObserver::new(()), true)?;
-        let mut runner = Runner::new(&scenario, scenario.seed.0, Limits::of(&scenario), sim);
+        let kinds = build::kinds(&scenario, &BTreeMap::new())?;
+        let sim = build::cluster(&scenario, &kinds, scenario.seed.0, DynObserver::new(()), true)?;
+        let mut runner = Runner::new(&scenario, scenario.seed.0, Limits::of(&scenario), kinds, sim);
         let mut steps = Vec::new();
         let played = runner.boot().and_then(|()| runner.all(&scenario.steps, "steps"));
         let played = played.and_then(|()| runner.hold_everything(&mut steps));
         let violation = runner.verdict(played, true).err();
         let Observers { judge, requests, stats, .. } = runner.sim.observer();
         let (sim, observers) = (runner.sim.unwatched(), (judge.clone(), requests.clone(), stats.clone()));
-        let Runner { damages, held_applies, waived, .. } = { runner };
+        let Runner { damages, held_applies, kinds, .. } = { runner };
         scenario.steps.extend(steps);
-        Ok(Self { scenario, sim, observers, damages, held_applies, waived, violation })
+        Ok(Self { scenario, sim, observers, damages, held_applies, kinds, violation })
+    }
+
+    pub(super) fn waivers(&self) -> &[(Property, String)] {
+        self.observers.0.waivers()
     }
 
     fn cluster(&self) -> Cluster<'_> {
@@ -78,19 +86,14 @@ impl Origin {
     /// Returns the start state.
     pub(super) fn state(&self) -> State<'_> {
         let sim = self.cluster();
-        State {
-            parts: Parts::of(&sim),
-            sim,
-            damages: self.damages.clone(),
-            waived: self.waived.clone(),
-            interventions: 0,
-        }
+        State { parts: Parts::of(&sim), sim, damages: self.damages.clone(), interventions: 0 }
     }
 
     /// Returns a runner for the events of any state that comes from this one.
     pub(super) fn runner(&self) -> Runner<'_> {
         let scenario = &self.scenario;
-        let mut runner = Runner::new(scenario, scenario.seed.0, Limits::of(scenario), self.cluster());
+        let mut runner =
+            Runner::new(scenario, scenario.seed.0, Limits::of(scenario), self.kinds.clone(), self.cluster());
         runner.held_applies.clone_from(&self.held_applies);
         runner
     }
@@ -176,19 +179,20 @@ impl Runner<'_> {
         self.run_due_events(steps)
     }
 
-    /// Ends the checks that a correct node can fail if its timers fire early or late.
+    /// Ends the checks that a correct node can fail if its timers fire early or late. This adds no record: the
+    /// scenario of a finding keeps these checks, and its records must have the same numbers as those of the search.
     fn end_checks_of_timing(&mut self) {
         self.open_calls = OpenCalls::default();
-        self.sim.observer_mut().judge.check_flow_control(Vec::new());
-        let scenario = self.scenario;
         // The built-in node measures its leases with its clock.
-        if scenario.implementation.is_some()
-            && (0..scenario.nodes).any(|node| scenario.options_of(node).lease_reads)
-        {
-            for property in NEEDS_LEASES {
-                self.sim.observer_mut().judge.disable(property);
-                self.waived.push((property, "the node may measure its leases with timers".to_string()));
-            }
+        let may_use_timers = |node: ProcessId| {
+            self.kinds[node].declaration().name() != BUILTIN && self.scenario.options_of(node.0).lease_reads
+        };
+        let (waives_leases, now) = (all_nodes(&self.sim).any(may_use_timers), self.now());
+        let judge = &mut self.sim.observer_mut().judge;
+        judge.check_flow_control(Vec::new());
+        if waives_leases {
+            let because = "the node may measure its leases with timers".to_string();
+            judge.follow(now, &Directive::Waiver { properties: NEEDS_LEASES.to_vec(), because });
         }
     }
 }

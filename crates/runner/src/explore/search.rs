@@ -11,7 +11,7 @@ use super::hash::hash;
 use super::origin::{Finding, Origin};
 use super::state::State;
 use super::{Bounds, Course, Start};
-use crate::{Runner, Unavailable, build};
+use crate::{Runner, Unavailable};
 use seaworthy_checker::violation::{Property, Violation};
 use std::collections::BTreeMap;
 
@@ -120,11 +120,7 @@ pub fn search(
     let origins =
         starts.iter().map(|start| Origin::at_end_of(course.until(start))).collect::<Result<Vec<_>, _>>()?;
     let exploration = Tree::new(&origins, bounds).grow(spread, completed)?;
-    if let Some(node) = build::implementation(course.scenario)?
-        && let Some(outage) = node.outage()
-    {
-        return Err(Unavailable { name: node.declaration().label(), message: outage.clone() });
-    }
+    origins.iter().try_for_each(|origin| origin.kinds.check_available())?;
     Ok(exploration)
 }
 
@@ -143,7 +139,7 @@ impl<'a> Tree<'a> {
         let mut seen: BTreeMap<u128, u8> = BTreeMap::new();
         let (mut level, mut waived, mut stop) = (Vec::new(), Vec::new(), None);
         for (choice, origin) in (0u32..).zip(self.origins) {
-            add_waived(&mut waived, &origin.waived);
+            add_waived(&mut waived, origin.waivers());
             if let Some(violation) = &origin.violation {
                 stop = Some(Stop::Violation(vec![choice], violation.clone()));
                 break;
@@ -251,7 +247,7 @@ impl<'a> Tree<'a> {
             let mut next = state.clone();
             let verdict = next.advance(event, self.bounds, runner, &mut Vec::new());
             verdict.map_err(|violation| Stop::Violation([&path[..], &[choice]].concat(), violation))?;
-            add_waived(&mut batch.waived, &next.waived[state.waived.len()..]);
+            add_waived(&mut batch.waived, &next.waivers()[state.waivers().len()..]);
             let new = next.hash();
             // A message that changes nothing is as good as lost, and the state before it has every branch of the one after it.
             if Some(new) != if_ignored {

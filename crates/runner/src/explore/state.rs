@@ -24,7 +24,6 @@ const WRITES_MAX: usize = 64;
 pub(super) struct State<'s> {
     pub(super) sim: Cluster<'s>,
     pub(super) damages: Damages,
-    pub(super) waived: Vec<(Property, String)>,
     pub(super) parts: Parts,
     /// The number of interventions since the start state.
     pub(super) interventions: u8,
@@ -87,11 +86,14 @@ impl<'s> State<'s> {
         self.parts.messages.iter().fold(rest, |sum, (_, contents)| sum.wrapping_add(*contents))
     }
 
+    pub(super) fn waivers(&self) -> &[(Property, String)] {
+        self.sim.observer().judge.waivers()
+    }
+
     /// Exchanges this state with the one that a runner has.
     fn exchange(&mut self, runner: &mut Runner<'s>) {
         swap(&mut self.sim, &mut runner.sim);
         swap(&mut self.damages, &mut runner.damages);
-        swap(&mut self.waived, &mut runner.waived);
     }
 
     /// Lets an event happen, and appends its steps to `steps`. After a violation the state is no longer usable.

@@ -1,7 +1,8 @@
 //! Computes the time limits of the liveness check from the options of the cluster.
 
-use crate::adapter::SNAPSHOT;
+use crate::kind::running;
 use crate::{Runner, all_nodes};
+use seaworthy_scenario::File;
 use seaworthy_scenario::{End, Live, RaftOptions};
 use sim_core::Span;
 
@@ -57,13 +58,9 @@ impl Runner<'_> {
 
     /// Returns the maximum number of parts of a snapshot: twice the size of the largest one, because it may have grown.
     pub(crate) fn snapshot_parts(&self) -> u64 {
-        let largest = all_nodes(&self.sim).map(|node| self.sim.file(node, SNAPSHOT).len()).max();
-        let machine = |node| {
-            self.sim
-                .process(node)
-                .and_then(|member| member.server())
-                .map(|node| node.machine().snapshot().len())
-        };
+        let stored = |node| Some(self.sim.file(node, self.kinds[node].file(File::Snapshot)?).len());
+        let largest = all_nodes(&self.sim).filter_map(stored).max();
+        let machine = |node| Some(running(&self.sim, node)?.store()?.snapshot().len());
         let machines = all_nodes(&self.sim).filter_map(machine).max();
         let bytes = 2 * (largest.unwrap_or(0).max(machines.unwrap_or(0)) as u64) + 1_024;
         // A step may have requested a snapshot even if nodes take none by themselves.

@@ -2,10 +2,11 @@
 
 use super::core::Core;
 use crate::adapter::Request;
+use crate::kind::{RunningNode, running};
 use crate::{Cluster, Halt, Runner, state_of};
 use core::fmt;
 use seaworthy_checker::record::{Hash64, Role};
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::{Facts, Goal};
 use seaworthy_scenario::{Propose, Step, Target};
 use sim_core::{Fault, ProcessId, Span, VirtualTime};
 
@@ -138,12 +139,7 @@ impl<'a> Leadership<'a> {
         }
         let last = leader.log.last_index();
         let is_joint = leader.members.is_joint();
-        if is_joint
-            && sim
-                .process(self.leader)
-                .and_then(|member| member.server())
-                .is_some_and(|node| node.leaves_joint)
-        {
+        if is_joint && running(sim, self.leader).is_some_and(RunningNode::will_leave_joint) {
             return Err(Pending::Joint);
         }
         for node in [self.leader].into_iter().chain(self.followers(sim)) {
@@ -212,7 +208,7 @@ impl Runner<'_> {
             let leadership = match Leadership::of(&self.sim, core, refused) {
                 Ok(leadership) => leadership,
                 Err(pending) => {
-                    return Err(self.no_progress("elect a leader that all follow", budget, pending));
+                    return Err(self.no_progress(Goal::Elect, budget, pending));
                 }
             };
             let since = self.sim.now();
@@ -238,11 +234,7 @@ impl Runner<'_> {
                 return Ok(());
             }
             if self.sim.now() >= due.at {
-                return Err(self.no_progress(
-                    "come to rest under one leader",
-                    budget.plus(long),
-                    Pending::Deposed,
-                ));
+                return Err(self.no_progress(Goal::KeepLeader, budget.plus(long), Pending::Deposed));
             }
         }
     }
@@ -272,7 +264,7 @@ impl Runner<'_> {
                     return Ok(false);
                 }
                 if self.sim.now() >= due.at {
-                    return Err(self.no_progress("take a command", due.within, Pending::Command));
+                    return Err(self.no_progress(Goal::Accept, due.within, Pending::Command));
                 }
                 continue;
             };
@@ -296,11 +288,7 @@ impl Runner<'_> {
             return match goal(&self.sim) {
                 Ok(()) => Ok(true),
                 Err(_) if is_over(&self.sim) => Ok(false),
-                Err(pending) => Err(self.no_progress(
-                    "commit a command, agree and serve its clients",
-                    due.within,
-                    pending,
-                )),
+                Err(pending) => Err(self.no_progress(Goal::Commit, due.within, pending)),
             };
         }
     }
@@ -388,7 +376,7 @@ impl Runner<'_> {
                 Err(pending) => pending,
             };
             if self.sim.now() >= deadline {
-                return Err(self.no_progress("come to rest", rest.times(8), pending));
+                return Err(self.no_progress(Goal::Idle, rest.times(8), pending));
             }
         }
     }
@@ -408,10 +396,8 @@ impl Runner<'_> {
         command
     }
 
-    fn no_progress(&self, goal: &str, within: Span, pending: Pending) -> Halt {
-        // Signatures in capsules contain this text up to `within`, so it must not change.
-        let what = format!("healed, the cluster did not {goal} within {within}: {pending}");
-        self.failed(Property::Convergence, None, what)
+    fn no_progress(&self, goal: Goal, within: Span, pending: Pending) -> Halt {
+        self.failed(None, Facts::NoProgress { goal, within, obstacle: pending.to_string() })
     }
 }
 

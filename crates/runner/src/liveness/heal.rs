@@ -3,6 +3,7 @@
 use super::core::Core;
 use crate::adapter::Request;
 use crate::build::disks;
+use crate::kind::{RunningNode, running};
 use crate::{Halt, Runner, all_nodes};
 use seaworthy_scenario::{Nodes, Step, Target};
 use sim_core::{ClockChange, DiskQuality, Fault, InFlight, Latency, LinkQuality, ProcessId, Ratio, Span};
@@ -97,12 +98,7 @@ impl Runner<'_> {
         if !self.sim.is_up(process) {
             self.inject(&Fault::Restart { process })?;
         }
-        let holds = self
-            .sim
-            .process(process)
-            .and_then(|member| member.server())
-            .is_some_and(|node| node.holds_applies());
-        if holds {
+        if running(&self.sim, process).is_some_and(RunningNode::is_held) {
             self.log_action(Step::ReleaseApplies(Nodes { nodes: Target::Node(process.0) }));
             self.sim.request(process, Request::HoldApplies(false));
         }

@@ -10,8 +10,9 @@ mod heal;
 
 pub(crate) use heal::fast_enough;
 
-use crate::adapter::{self, LOG, SNAPSHOT, TAIL, recover_configurations, recover_state};
-use crate::build::{differs, membership};
+use crate::adapter;
+use crate::build::membership;
+use crate::kind::Recovered;
 use crate::step_path::StepPath;
 use crate::{Halt, Observers, Runner, all_nodes};
 use core::{Core, EVERY_NODE, NodeFacts, Survey};
@@ -167,36 +168,25 @@ impl Runner<'_> {
             boots: true,
         };
         let state = &self.sim.observer().judge.cluster().nodes[node.index()];
-        let is_on_apply = differs(self.scenario, Difference::ConfigurationOnApply);
+        let kind = &self.kinds[node];
         if state.up {
             facts.may_lead = state.leads() || state.role == Role::Candidate;
             facts.members = Arc::clone(&state.members);
             facts.members_index = state.members_index;
             facts.last = (state.log.last_term(), state.log.last_index());
-            if is_on_apply {
+            if kind.declaration().differs(Difference::ConfigurationOnApply) {
                 let later = state.members_index.max(state.log.base()) + 1..=state.log.last_index();
                 facts.unapplied =
                     later.filter_map(|index| Some((index, self.evaluator().in_log(node, index)?))).collect();
             }
             return facts;
         }
-        let file = |file| self.sim.file(node, file);
-        match recover_state(file(LOG), file(TAIL), file(SNAPSHOT)) {
-            // Only the node knows how much of its log it will apply when it starts.
-            Ok(found) if is_on_apply => {
-                facts.unapplied =
-                    recover_configurations(file(LOG), file(TAIL), file(SNAPSHOT), self.first_members(node));
-                let (index, members) = facts.unapplied.remove(0);
-                (facts.members_index, facts.members, facts.last) = (index, Arc::new(members), found.last);
+        match kind.recover(&|file| self.sim.file(node, file), self.first_members(node)) {
+            Some(Recovered { configuration: (members_index, members), unapplied, last }) => {
+                NodeFacts { members: Arc::new(members), members_index, unapplied, last, ..facts }
             }
-            Ok(found) => {
-                facts.members = Arc::new(found.members.unwrap_or_else(|| self.first_members(node)));
-                facts.members_index = found.members_index;
-                facts.last = found.last;
-            }
-            Err(_) => facts.boots = false,
+            None => NodeFacts { boots: false, ..facts },
         }
-        facts
     }
 
     /// Whether a fault outside the model, or a violation that is known, can have cost committed entries. The healing may just

@@ -2,7 +2,7 @@
 
 use super::{Evaluation, Evaluator, no};
 use crate::adapter::AnyProcess;
-use crate::steps::file_id;
+use crate::kind::running;
 use seaworthy_checker::record::Bytes;
 use seaworthy_kv as kv;
 use seaworthy_scenario::{Amount, ClientsDone, Count, DiskBytes, Key, Target, ValueIs};
@@ -36,7 +36,9 @@ impl Evaluator<'_> {
         let bounds = Count { at_least: asked.at_least, at_most: asked.at_most, equals: None };
         for node in self.nonempty(&asked.of)? {
             let bytes = match asked.file {
-                Some(file) => self.sim.file(node, file_id(file)).len() as u64,
+                Some(role) => {
+                    self.kinds[node].file(role).map_or(0, |file| self.sim.file(node, file).len() as u64)
+                }
                 None => self.sim.disk_bytes(node),
             };
             if !bounds.holds(bytes) {
@@ -47,7 +49,7 @@ impl Evaluator<'_> {
     }
 
     fn machine(&self, node: ProcessId) -> Option<&kv::Machine> {
-        self.sim.process(node).and_then(AnyProcess::server).map(|node| node.machine())
+        running(self.sim, node)?.store()
     }
 
     /// Returns the value of a key in the state machine of a node, or `None` if the node is down.

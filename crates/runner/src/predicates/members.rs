@@ -1,7 +1,7 @@
 //! Predicates about configurations.
 
 use super::{Evaluation, Evaluator, no};
-use crate::adapter::{self, EntryKind};
+use crate::kind::running;
 use crate::steps::listed;
 use seaworthy_checker::record::Members;
 use seaworthy_scenario::{InConfig, MembersAre, Membership, Target};
@@ -21,10 +21,7 @@ impl Evaluator<'_> {
 
     /// Returns the configuration at an index in the log of a node.
     pub(crate) fn in_log(&self, node: ProcessId, index: u64) -> Option<Members> {
-        match &self.sim.process(node)?.entry(index)?.kind {
-            EntryKind::Change(membership) => Some(adapter::members(membership)),
-            EntryKind::Noop | EntryKind::Command(_) => None,
-        }
+        running(self.sim, node)?.configuration_at(index)
     }
 
     pub(super) fn members(&self, asked: &MembersAre, explain: bool) -> Evaluation {

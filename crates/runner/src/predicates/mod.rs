@@ -12,6 +12,7 @@ mod memo;
 pub(crate) use logs::index_of;
 pub(crate) use memo::Memo;
 
+use crate::kind::Kinds;
 use crate::{Cluster, Memory};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_scenario::{Count, CountOf, Predicate, Target};
@@ -21,6 +22,7 @@ use sim_core::ProcessId;
 pub struct Evaluator<'a> {
     /// The simulation.
     pub sim: &'a Cluster<'a>,
+    pub(crate) kinds: &'a Kinds,
     pub(crate) memory: &'a Memory,
 }
 

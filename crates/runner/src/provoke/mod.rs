@@ -10,8 +10,7 @@ mod reactions;
 mod traffic;
 mod triggers;
 
-use crate::{Cluster, Halt, Runner, build, fit};
-use seaworthy_node::Implementation;
+use crate::{Cluster, Halt, Runner, fit};
 use seaworthy_scenario::{Provoke, Reaction, Step, Trigger};
 use sim_core::{ProcessId, RandomStream, Span, VirtualTime};
 use traffic::Traffic;
@@ -31,8 +30,6 @@ struct Involved {
 /// A chain in progress.
 struct Chain<'r, 's> {
     run: &'r mut Runner<'s>,
-    /// The node, unless it is the built-in one.
-    guest: Option<Implementation>,
     triggers: &'r [Trigger],
     reactions: &'r [Reaction],
     /// When to break off.
@@ -74,7 +71,6 @@ impl<'r, 's> Chain<'r, 's> {
         let round_trip = one_way.times(2).min(timeout).max(Span::from_nanos(timeout.nanos() / 100 + 1));
         let processes = || ProcessId::all(run.sim.count());
         Self {
-            guest: build::implementation(scenario).ok().flatten(),
             triggers: if provoke.on.is_empty() { Trigger::ALL } else { &provoke.on },
             reactions: if provoke.with.is_empty() { Reaction::ALL } else { &provoke.with },
             stop: provoke
@@ -207,9 +203,9 @@ impl Chain<'_, '_> {
         Ok(true)
     }
 
-    /// Executes a step. Returns false if the node lacks a feature for it.
+    /// Executes a step. Returns false if a node lacks a feature for it.
     fn step(&mut self, step: &Step) -> Result<bool, Halt> {
-        if self.guest.as_ref().is_some_and(|guest| fit::lacking_for(step, guest.declaration()).is_some()) {
+        if self.run.kinds.declarations().any(|node| fit::lacking_for(step, node).is_some()) {
             return Ok(false);
         }
         self.run.step(step)?;

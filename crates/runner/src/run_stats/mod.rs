@@ -179,6 +179,8 @@ impl StatsCollector {
             | Note::ReadReady { .. }
             | Note::ReadRefused { .. }
             | Note::StorageFailed { .. }
+            | Note::InvalidSnapshot { .. }
+            | Note::Directive(_)
             | Note::StorageCorrupt { .. }
             | Note::Mending { .. }
             | Note::RecoveredBase { .. }

@@ -4,7 +4,7 @@ use crate::adapter::Request;
 use crate::request_tracker::CallResult;
 use crate::{Halt, Runner};
 use seaworthy_checker::record::{Bytes, Outcome};
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::Facts;
 use seaworthy_kv as kv;
 use seaworthy_kv::{Asked, Script, Value};
 use seaworthy_scenario::{
@@ -86,8 +86,8 @@ impl Runner<'_> {
             self.annotate("await clients: done");
             return Ok(());
         }
-        let why = self.evaluator().explain(&done).err().unwrap_or_default();
-        Err(self.unmet(format!("await_clients: not done within {}: {why}", awaited.within)))
+        let reason = self.evaluator().explain(&done).err().unwrap_or_default();
+        Err(self.failed(None, Facts::ClientsNotDone { within: awaited.within, reason }))
     }
 
     pub(super) fn call(&mut self, step: &Step, call: &Call) -> Result<(), Halt> {
@@ -164,14 +164,14 @@ impl Runner<'_> {
 
     /// Returns the result of a call. Fails if it is not the expected one.
     fn checked_result(&self, open: &OpenCall) -> Result<CallResult, Halt> {
-        let unmet = |what: String| self.failed_at(&open.path, Property::Expectation, None, what);
+        let failed = |facts| self.failed_at(&open.path, None, facts);
         let Some(result) = self.sim.observer().requests.call_result(open.client, open.number) else {
-            return Err(unmet("the call has not returned".to_string()));
+            return Err(failed(Facts::CallNotReturned {}));
         };
         match &open.expect {
             Some(expected) if !is_met(expected, result, open.to_one) => {
                 let expected = serde_json::to_string(expected).unwrap_or_default();
-                Err(unmet(format!("the call returned {}, expected {expected}", words(result))))
+                Err(failed(Facts::UnexpectedCallResult { returned: words(result), expected }))
             }
             _ => Ok(result.clone()),
         }

@@ -17,7 +17,7 @@ impl Runner<'_> {
         expected: Answer,
     ) -> Result<(), Halt> {
         if nodes.is_empty() && expected != Answer::Any {
-            return Err(self.unmet(format!("no node matches `{target}` now, so none answers")));
+            return Err(self.impossible(format!("no node matches `{target}` now, so none answers")));
         }
         Ok(())
     }

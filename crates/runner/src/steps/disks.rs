@@ -1,21 +1,11 @@
 //! Steps about disks.
 
-use crate::adapter::{LOG, SNAPSHOT, TAIL};
 use crate::{Halt, Runner};
 use seaworthy_scenario::{
     DiskOperation, FailWrite, File, FilePlace, FillDisk, LieAboutFsync, MisdirectWrite, Nodes, Rot, SlowDisk,
     Step,
 };
-use sim_core::{DiskQuality, Fault, FileId, FsyncMode, Unsynced};
-
-/// Returns the file of the simulator.
-pub(crate) const fn file_id(file: File) -> FileId {
-    match file {
-        File::Log => LOG,
-        File::Tail => TAIL,
-        File::Snapshot => SNAPSHOT,
-    }
-}
+use sim_core::{DiskQuality, Fault, FileId, FsyncMode, ProcessId, Unsynced};
 
 const fn offset(at: FilePlace) -> Option<u64> {
     match at {
@@ -25,6 +15,14 @@ const fn offset(at: FilePlace) -> Option<u64> {
 }
 
 impl Runner<'_> {
+    /// Returns the file of a node that a step names.
+    fn file_of(&self, node: ProcessId, role: File) -> Result<FileId, Halt> {
+        let kind = &self.kinds[node];
+        kind.file(role).ok_or_else(|| {
+            self.impossible(format!("{} on node {node} has no such file", kind.declaration().name()))
+        })
+    }
+
     pub(super) fn fill_disk(&mut self, step: &Step, fill: &FillDisk) -> Result<(), Halt> {
         for process in self.annotate_step(step, &fill.nodes, "")? {
             let bytes = Some(self.sim.disk_bytes(process).saturating_add(fill.free));
@@ -42,8 +40,8 @@ impl Runner<'_> {
     }
 
     pub(super) fn misdirect_write(&mut self, step: &Step, misdirect: &MisdirectWrite) -> Result<(), Halt> {
-        let (file, offset) = (file_id(misdirect.file), offset(misdirect.at));
         for process in self.annotate_step(step, &misdirect.nodes, "")? {
+            let (file, offset) = (self.file_of(process, misdirect.file)?, offset(misdirect.at));
             self.expect_damage(process, file);
             self.inject(&Fault::Misdirect { process, file, offset })?;
         }
@@ -60,7 +58,7 @@ impl Runner<'_> {
         for process in self.annotate_step(step, &nodes.nodes, "")? {
             if self.sim.is_up(process) {
                 let what = format!("the disk of node {process} cannot be wiped while the node is up");
-                return Err(self.unmet(format!("{what}: `crash` it first")));
+                return Err(self.impossible(format!("{what}: `crash` it first")));
             }
             self.waive_for_wipe(process);
             self.inject(&Fault::WipeDisk { process })?;
@@ -73,7 +71,7 @@ impl Runner<'_> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
         if let Some(node) = nodes.iter().find(|node| self.sim.syncs_stalled(**node) == 0) {
             let what = format!("node {node} has no stalled write to complete");
-            return Err(self.unmet(format!("{what}: `hold_writes` it before it writes")));
+            return Err(self.impossible(format!("{what}: `hold_writes` it before it writes")));
         }
         nodes.into_iter().try_for_each(|process| self.inject(&Fault::CompleteSync { process }))?;
         self.catch_up()
@@ -106,15 +104,15 @@ impl Runner<'_> {
     }
 
     pub(super) fn rot(&mut self, step: &Step, rot: &Rot) -> Result<(), Halt> {
-        let (file, offset) = (file_id(rot.file), offset(rot.at));
         let mut order = [1u8, 2, 4, 8, 16, 32, 64, 128];
         for process in self.annotate_step(step, &rot.nodes, "")? {
+            let (file, offset) = (self.file_of(process, rot.file)?, offset(rot.at));
             self.draws(rot).shuffle(&mut order);
             let count = usize::try_from(rot.bits).unwrap_or(usize::MAX).min(order.len());
             let bits = order[..count].iter().fold(0, |all, bit| all | bit);
             let fault = Fault::FlipBits { process, file: Some(file), offset, bits: Some(bits) };
             self.sim.inject(&fault).map_err(|why| {
-                self.unmet(format!("{why}: choose another file or offset, or let the node write first"))
+                self.impossible(format!("{why}: choose another file or place, or let the node write first"))
             })?;
             self.note_damage(process, file);
         }

@@ -4,6 +4,7 @@ use crate::predicates::index_of;
 use crate::steps::listed;
 use crate::{Bound, Halt, Marked, Runner, all_nodes};
 use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{
     Always, Assert, Branch, If, Name, Pick, Predicate, Sleep, Step, Stop, Until, Which,
 };
@@ -46,9 +47,10 @@ impl Runner<'_> {
         let subject = match self.evaluator().explain(&until.that) {
             Ok(subject) if held => subject,
             Ok(_) => unreachable!("the predicate did not hold a moment ago"),
-            Err(why) => {
-                let asked = text(&until.that);
-                return Err(self.unmet(format!("until {asked}: did not hold within {}: {why}", until.within)));
+            Err(reason) => {
+                let facts =
+                    Facts::UntilTimedOut { predicate: text(&until.that), within: until.within, reason };
+                return Err(self.failed(None, facts));
             }
         };
         self.annotate(met("until", &until.that, subject));
@@ -61,7 +63,9 @@ impl Runner<'_> {
                 self.annotate(met("assert", &assert.that, subject));
                 self.bind_result(assert.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
             }
-            Err(why) => Err(self.unmet(format!("assert {}: {why}", text(&assert.that)))),
+            Err(reason) => {
+                Err(self.failed(None, Facts::AssertFailed { predicate: text(&assert.that), reason }))
+            }
         }
     }
 
@@ -71,8 +75,8 @@ impl Runner<'_> {
         let broken = always.that.clone().negated();
         let deadline = self.sim.now().after(always.during);
         if self.advance_until(&broken, deadline)? {
-            let why = self.evaluator().explain(&always.that).err().unwrap_or_default();
-            return Err(self.unmet(format!("always {asked}: {why}")));
+            let reason = self.evaluator().explain(&always.that).err().unwrap_or_default();
+            return Err(self.failed(None, Facts::AlwaysFailed { predicate: asked, reason }));
         }
         Ok(())
     }
@@ -91,7 +95,7 @@ impl Runner<'_> {
     ) -> Result<(), Halt> {
         match name {
             Some(name) if found.is_empty() => {
-                Err(self.unmet(format!("{reason}, so `{name}` cannot be bound")))
+                Err(self.impossible(format!("{reason}, so `{name}` cannot be bound")))
             }
             Some(name) => {
                 self.bind(name, found);
@@ -106,7 +110,7 @@ impl Runner<'_> {
         let count = usize::from(pick.count);
         if nodes.len() < count {
             let why = format!("{} nodes match `{}` now, not enough to pick {count}", nodes.len(), pick.from);
-            return Err(self.unmet(why));
+            return Err(self.impossible(why));
         }
         self.draws(pick).shuffle(&mut nodes);
         nodes.truncate(count);

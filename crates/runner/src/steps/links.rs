@@ -79,7 +79,7 @@ impl Runner<'_> {
             let nodes = self.nodes(step, target)?;
             if let Some(node) = nodes.iter().find(|node| groups.iter().flatten().any(|other| other == *node))
             {
-                return Err(self.unmet(format!("node {node} is in two groups of the partition")));
+                return Err(self.impossible(format!("node {node} is in two groups of the partition")));
             }
             groups.push(nodes);
         }

@@ -14,7 +14,7 @@ impl Runner<'_> {
         for one in &change.changes.0 {
             let nodes = self.nodes(step, one.nodes())?;
             if nodes.is_empty() {
-                return Err(self.unmet(format!("no node matches `{one}` now")));
+                return Err(self.impossible(format!("no node matches `{one}` now")));
             }
             changes.extend(nodes.into_iter().map(node_id).map(|node| match one {
                 MemberChange::AddVoter(_) => adapter::Change::AddVoter(node),

@@ -128,7 +128,7 @@ impl Runner<'_> {
         let Some(id) = self.message_to_deliver((from, to), |id| is_like_it(id) && which.has(id), is_like_it)
         else {
             let what = format!("no such message is held on {from}→{to}: {what}{which}");
-            return Err(self.unmet(format!("{what}; `hold` that link first")));
+            return Err(self.impossible(format!("{what}; `hold` that link first")));
         };
         if which == Which::default() && !one.copy {
             self.inject(&Fault::DeliverOne { from, to, kind })?;
@@ -151,7 +151,7 @@ impl Runner<'_> {
                 if count > held {
                     let what =
                         format!("{held} messages are held on {matching}, not enough to deliver {count}");
-                    return Err(self.unmet(format!("{what}: `hold` those links first")));
+                    return Err(self.impossible(format!("{what}: `hold` those links first")));
                 }
                 (count, format!("{count} messages"))
             }
@@ -165,7 +165,9 @@ impl Runner<'_> {
         }
         let is_quiet = self.sim.oldest_held(|id| matching.has(id)).is_none();
         if deliver.count == HowMany::UntilQuiet && !is_quiet {
-            return Err(self.unmet(format!("more messages are still held after {DELIVERIES_MAX} deliveries")));
+            return Err(
+                self.impossible(format!("more messages are still held after {DELIVERIES_MAX} deliveries"))
+            );
         }
         Ok(())
     }

@@ -14,15 +14,14 @@ mod processes;
 mod reads;
 mod snapshots;
 
-pub(super) use disks::file_id;
 pub(super) use reads::read_kind;
 
 use crate::adapter::Request;
 use crate::request_tracker::NodeReply;
 use crate::{Halt, Runner};
 use core::fmt;
-use seaworthy_checker::record::Refusal;
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::record::{Directive, Refusal};
+use seaworthy_checker::violation::{self, Facts};
 use seaworthy_node::Difference;
 use seaworthy_scenario::{Answer, Nodes, Step, Target};
 use sim_core::{Fault, ProcessId, Span};
@@ -47,7 +46,7 @@ impl Runner<'_> {
     }
 
     pub(super) fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
-        self.sim.inject(fault).map_err(|why| self.unmet(why.to_string()))
+        self.sim.inject(fault).map_err(|why| self.impossible(why.to_string()))
     }
 
     /// Executes all events that are due now.
@@ -93,7 +92,7 @@ impl Runner<'_> {
     fn ask(&mut self, node: ProcessId, request: Request) -> Response {
         self.sim.observer_mut().requests.forget_reply(node);
         if let Request::Unreachable { node: follower } | Request::SendSnapshot { to: follower } = request {
-            self.sim.observer_mut().judge.allow_repeat(follower);
+            self.direct(Directive::RepeatAllowed { follower });
         }
         if !self.sim.request(node, request) {
             return Response::Down;
@@ -117,7 +116,7 @@ impl Runner<'_> {
             let response = self.ask(node, request());
             let retries = expected == Answer::Accepted
                 && response == Response::Replied(NodeReply::Refused(Refusal::NotLeader))
-                && crate::build::differs(self.scenario, Difference::SlowStart)
+                && self.kinds[node].declaration().differs(Difference::SlowStart)
                 && self.evaluator().node(node).leads()
                 && self.sim.now() < began.after(self.scenario.options_of(node.0).election_timeout.1);
             if !retries {
@@ -138,7 +137,7 @@ impl Runner<'_> {
         for node in self.annotate_step(step, target, rest)? {
             if self.ask(node, request(node)) == Response::Down {
                 let what = format!("node {node} is down and cannot {}: `restart` it first", step.verb());
-                return Err(self.unmet(what));
+                return Err(self.impossible(what));
             }
         }
         Ok(())
@@ -162,15 +161,17 @@ impl Runner<'_> {
         if is_met {
             return Ok(());
         }
-        let did = match response {
-            Response::Down => "is down and does not answer".to_string(),
-            Response::Paused => "is paused and does not answer".to_string(),
-            Response::Silent => format!("does not reply to {what}"),
-            Response::Replied(NodeReply::Accepted) => format!("accepts {what}"),
-            Response::Replied(NodeReply::Forwarded) => format!("forwards {what}"),
-            Response::Replied(NodeReply::Refused(why)) => format!("refuses {what}: {}", reason(why)),
+        let response = match response {
+            Response::Down => violation::Response::Down,
+            Response::Paused => violation::Response::Paused,
+            Response::Silent => violation::Response::Silent,
+            Response::Replied(NodeReply::Accepted) => violation::Response::Accepted,
+            Response::Replied(NodeReply::Forwarded) => violation::Response::Forwarded,
+            Response::Replied(NodeReply::Refused(why)) => {
+                violation::Response::Refused(reason(why).to_string())
+            }
         };
-        Err(self.failed(Property::Expectation, Some(node), format!("node {node} {did}")))
+        Err(self.failed(Some(node), Facts::UnexpectedResponse { request: what.to_string(), response }))
     }
 }
 

@@ -109,7 +109,7 @@ impl Runner<'_> {
         }
         if let Some(node) = writes(&self.sim) {
             let what = format!("the disk of node {node} did not finish within {SHUTDOWN_MAX}");
-            return Err(self.unmet(format!("{what}: `release_writes` it first, or `crash` the node")));
+            return Err(self.impossible(format!("{what}: `release_writes` it first, or `crash` the node")));
         }
         nodes.into_iter().try_for_each(|process| self.inject(&Fault::Crash { process }))
     }

@@ -5,7 +5,7 @@ use crate::request_tracker::ReadResult;
 use crate::steps::Listed;
 use crate::{Cluster, Halt, Runner};
 use seaworthy_checker::record::{self};
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{Read, ReadAnswer, ReadKind, Step};
 use sim_core::ProcessId;
 
@@ -24,7 +24,7 @@ impl Runner<'_> {
         let kind = read_kind(read.kind);
         let nodes = self.nodes(step, &read.at)?;
         if nodes.is_empty() && read.expect != ReadAnswer::Any {
-            return Err(self.unmet(format!("no node matches `{}` now, so none answers", read.at)));
+            return Err(self.impossible(format!("no node matches `{}` now, so none answers", read.at)));
         }
         self.annotate(format_args!("{} read at {}", kind.name(), Listed(&nodes)));
         let key = read.key.as_ref().and_then(|key| self.memory.keys.get(key).copied());
@@ -65,14 +65,16 @@ impl Runner<'_> {
         });
         let what = self.evaluator().value_read(node, read.key.as_ref()).filter(|_| index.is_some());
         self.annotate(format_args!("read at {node}: {words}{}", what.unwrap_or_default()));
-        let unmet = |what: String| Err(self.failed(Property::Expectation, Some(node), what));
+        let failed = |at_least| {
+            Err(self.failed(Some(node), Facts::UnexpectedReadResult { result: words.to_string(), at_least }))
+        };
         if read.expect != ReadAnswer::Any && read.expect != came {
-            return unmet(format!("the read at node {node} was {words}"));
+            return failed(None);
         }
         if let (Some(least), Some(index)) = (read.at_least_index, index)
             && index < least
         {
-            return unmet(format!("the read at node {node} was {words}, expected at least {least}"));
+            return failed(Some(least));
         }
         Ok(index.is_some())
     }

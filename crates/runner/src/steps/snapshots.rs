@@ -1,6 +1,7 @@
 //! Steps about snapshots, compaction and held state machines.
 
 use crate::adapter::Request;
+use crate::kind::running;
 use crate::request_tracker::NodeReply;
 use crate::steps::{Response, reason};
 use crate::{Halt, Runner};
@@ -21,9 +22,9 @@ impl Runner<'_> {
                     }
                 };
                 let what = format!("node {node} sends no snapshot to node {to}: {why}");
-                return Err(
-                    self.unmet(format!("{what}; it must be the leader, and have taken one with `snapshot`"))
-                );
+                return Err(self.impossible(format!(
+                    "{what}; it must be the leader, and have taken one with `snapshot`"
+                )));
             }
         }
         Ok(())
@@ -51,11 +52,11 @@ impl Runner<'_> {
     pub(super) fn complete_apply(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
         for node in nodes {
-            let behind =
-                self.sim.process(node).and_then(|member| member.server()).map_or(0, |it| it.behind());
-            if behind == 0 {
+            if running(&self.sim, node).is_none_or(|node| node.unapplied() == 0) {
                 let what = format!("node {node} has no entry to apply");
-                return Err(self.unmet(format!("{what}: `hold_applies` it before something is committed")));
+                return Err(
+                    self.impossible(format!("{what}: `hold_applies` it before something is committed"))
+                );
             }
             self.ask(node, Request::ApplyOne);
         }

@@ -16,7 +16,7 @@ use crate::document::{EVENTS_MAX, NODES_MAX, Scenario, nodes_message};
 use crate::name::Name;
 use crate::path::{Path, Segment};
 use core::fmt;
-use seaworthy_checker::diagnostics::nearest;
+use seaworthy_text::diagnostics::nearest;
 use sim_core::Span;
 use std::collections::BTreeSet;
 
@@ -47,7 +47,7 @@ impl fmt::Display for Finding {
 pub const SPAN_MAX: Span = Span::from_secs(100 * 24 * 60 * 60);
 
 /// The most problems reported for one file. Each costs a walk through the file.
-pub(crate) const TOLD_MAX: usize = 100;
+pub(crate) const SHOWN_MAX: usize = 100;
 
 /// What a name stands for.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,7 +72,7 @@ pub(crate) struct Checker {
     /// The same names in the order of their first binding, so that a branch can be undone.
     given: Vec<Known>,
     findings: Vec<Finding>,
-    /// The number of findings beyond [`TOLD_MAX`].
+    /// The number of findings beyond [`SHOWN_MAX`].
     untold: usize,
 }
 
@@ -118,7 +118,7 @@ impl Checker {
     }
 
     pub(crate) fn find(&mut self, message: String, at_key: bool) {
-        if self.findings.len() < TOLD_MAX {
+        if self.findings.len() < SHOWN_MAX {
             self.findings.push(Finding { path: self.path.clone(), at_key, message });
         } else {
             self.untold += 1;
@@ -136,7 +136,7 @@ impl Checker {
         word: &str,
         candidates: impl IntoIterator<Item = &'a str>,
     ) -> Option<&'a str> {
-        if self.findings.len() < TOLD_MAX { nearest(word, candidates) } else { None }
+        if self.findings.len() < SHOWN_MAX { nearest(word, candidates) } else { None }
     }
 
     pub(crate) fn give(&mut self, known: Known) {

@@ -170,8 +170,8 @@ impl Scenario {
             let range = respelt.original(&flaw.range);
             Flaw { range, ..flaw.clone() }.helped(help).problem(name, text)
         };
-        let problems = flaws.iter().enumerate().take(check::TOLD_MAX).map(problem).collect();
-        Err(ScenarioError::new(problems, omitted + flaws.len().saturating_sub(check::TOLD_MAX)))
+        let problems = flaws.iter().enumerate().take(check::SHOWN_MAX).map(problem).collect();
+        Err(ScenarioError::new(problems, omitted + flaws.len().saturating_sub(check::SHOWN_MAX)))
     }
 
     /// Checks a scenario that was built rather than read. Each text of the error says where and what.

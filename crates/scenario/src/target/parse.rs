@@ -3,7 +3,7 @@
 use super::{Client, Target};
 use crate::name::{RESERVED, is_identifier};
 use core::str::FromStr;
-use seaworthy_checker::diagnostics::did_you_mean;
+use seaworthy_text::diagnostics::did_you_mean;
 
 impl FromStr for Target {
     type Err = String;

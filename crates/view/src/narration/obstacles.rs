@@ -122,6 +122,9 @@ impl Traffic {
             Record::Noted { process, note: Note::StorageFailed { what } | Note::StorageCorrupt { what } } => {
                 self.stopped.insert(*process, escaped(what));
             }
+            Record::Noted { process, note: Note::InvalidSnapshot { what } } => {
+                self.stopped.insert(*process, format!("it received an invalid snapshot: {}", escaped(what)));
+            }
             Record::Booted { process, .. } => drop(self.stopped.remove(process)),
             _ => {}
         }

@@ -46,7 +46,9 @@ impl Judge {
             Record::Paused { .. } | Record::Resumed { .. } | Record::WriteFailed { .. } => {
                 self.cluster.apply(stamp, record);
             }
-            Record::OperationFailed { .. }
+            Record::Declared { note: Note::Directive(directive) } => self.follow(stamp, directive),
+            Record::Declared { .. }
+            | Record::OperationFailed { .. }
             | Record::Delivered { .. }
             | Record::Dropped { .. }
             | Record::Duplicated { .. }

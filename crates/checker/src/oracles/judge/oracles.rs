@@ -7,12 +7,12 @@ use sim_core::{Interest, Stamp};
 
 /// Whether an oracle is called at a moment, first or last.
 const fn is_called<O: Oracle>(moment: u8, last: bool) -> bool {
-    let mut place = 0;
-    while place < O::MOMENTS.len() {
-        if O::MOMENTS[place] as u8 == moment {
+    let mut index = 0;
+    while index < O::MOMENTS.len() {
+        if O::MOMENTS[index] as u8 == moment {
             return O::RUNS_LAST == last;
         }
-        place += 1;
+        index += 1;
     }
     false
 }

@@ -8,7 +8,7 @@ use sim_core::ProcessId;
 impl Judge {
     /// Checks [`Property::ResendLimit`] and [`Property::InFlightLimit`] too, with the limits of each node in order.
     pub fn check_flow_control(&mut self, limits: Vec<SendLimits>) {
-        self.flow_control = FlowControl::new(limits);
+        self.flow_control = FlowControl::new(limits.into_iter().map(Some).collect());
     }
 
     /// Allows the leader to repeat data to a follower once more, because its host asks for that.

@@ -225,6 +225,8 @@ impl Node {
             | Note::ReadReady { .. }
             | Note::ReadRefused { .. }
             | Note::StorageFailed { .. }
+            | Note::InvalidSnapshot { .. }
+            | Note::Directive(_)
             | Note::StorageCorrupt { .. }
             | Note::AwaitsSession { .. }
             | Note::Submitted { .. }

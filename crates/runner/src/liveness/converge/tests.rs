@@ -7,6 +7,7 @@ use crate::{Limits, build};
 use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{Effect, Members, Note, Record};
+use seaworthy_checker::violation::Property;
 use seaworthy_scenario::Scenario;
 use sim_core::{Observer, Stamp, VirtualTime};
 
@@ -21,8 +22,9 @@ fn scenario() -> Scenario {
 
 /// Returns a run after its steps.
 fn played(scenario: &Scenario) -> Runner<'_> {
-    let sim = build::cluster(scenario, 1, DynObserver::new(()), true).unwrap();
-    let mut runner = Runner::new(scenario, 1, Limits::default(), sim);
+    let kinds = build::kinds(scenario, &Default::default()).unwrap();
+    let sim = build::cluster(scenario, &kinds, 1, DynObserver::new(()), true).unwrap();
+    let mut runner = Runner::new(scenario, 1, Limits::default(), kinds, sim);
     runner.play().unwrap();
     runner
 }

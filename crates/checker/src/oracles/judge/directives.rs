@@ -1,0 +1,102 @@
+//! Follows the directives of a run, and gives its verdict.
+
+use super::{FlowControl, Judge};
+use crate::external::EventKind;
+use crate::oracles::Reports;
+use crate::record::{Damage, Directive, NodeRules};
+use crate::violation::{Property, Violation};
+use core::hash::{Hash, Hasher};
+use sim_core::{ProcessId, Stamp};
+
+/// What directives have said that only reports need.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Findings {
+    waivers: Vec<(Property, String)>,
+    failure: Option<Violation>,
+}
+
+/// Hashes nothing: no later check depends on it.
+impl Hash for Findings {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl Judge {
+    /// Follows a directive as if it were the record at `stamp`. One about a node that does not exist is ignored.
+    pub fn follow(&mut self, stamp: Stamp, directive: &Directive) {
+        let exists = |node: &ProcessId| self.cluster.node(*node).is_some();
+        match directive {
+            Directive::Rules(nodes) => self.set_rules(nodes),
+            Directive::InitialDisk { node, disk } if exists(node) => self.begin_with(*node, disk.into()),
+            Directive::Damage { node, damage } if exists(node) => self.set_damage(*node, damage),
+            Directive::InitialDisk { .. } | Directive::Damage { .. } => {}
+            Directive::Waiver { properties, because } => {
+                properties.iter().for_each(|one| self.waive(*one, because))
+            }
+            Directive::RepeatAllowed { follower } => self.allow_repeat(*follower),
+            Directive::Checked(property) => self.count_check(*property),
+            Directive::End { failure } => {
+                // Views show a violation at its record, and they do not show directives.
+                self.conclude(Stamp { number: stamp.number.saturating_sub(1), ..stamp });
+                self.findings.failure.clone_from(failure);
+            }
+        }
+    }
+
+    fn set_rules(&mut self, nodes: &[NodeRules]) {
+        self.flow_control = FlowControl::new(nodes.iter().map(|rules| rules.send_limits).collect());
+        for (node, rules) in self.cluster.nodes.iter_mut().zip(nodes) {
+            node.differences = rules.differences;
+        }
+        for (node, rules) in nodes.iter().enumerate().filter(|(_, rules)| !rules.unreported.is_empty()) {
+            for property in Self::SAFETY {
+                if let Some(lack) = property.lacks(Reports::ALL.without(&rules.unreported)) {
+                    self.waive(property, &format!("node {node} does not report {lack}"));
+                }
+            }
+            if rules.unreported.contains(&EventKind::Vote) {
+                self.count_no_votes();
+            }
+        }
+    }
+
+    fn waive(&mut self, property: Property, because: &str) {
+        if !self.is_waived(property) {
+            self.disable(property);
+            self.findings.waivers.push((property, because.to_string()));
+        }
+    }
+
+    fn set_damage(&mut self, node: ProcessId, damage: &Damage) {
+        if *damage == Damage::None {
+            self.undamaged(node);
+        } else {
+            self.damaged(node);
+        }
+        match damage {
+            Damage::Undetectable { waives } => self.allow_data_loss(node, waives),
+            Damage::None | Damage::Detectable => self.forbid_data_loss(node),
+        }
+    }
+
+    /// Returns the waived properties in the order of their waivers, each with its first reason.
+    #[must_use]
+    pub fn waivers(&self) -> &[(Property, String)] {
+        &self.findings.waivers
+    }
+
+    /// Returns whether the property is among [`Judge::waivers`].
+    #[must_use]
+    pub fn is_waived(&self, property: Property) -> bool {
+        self.waivers().iter().any(|(waived, _)| *waived == property)
+    }
+
+    /// Returns all violations of a run whose records the judge has seen to the end, in the order of their records:
+    /// [`Judge::violations`], and the failure in [`Directive::End`].
+    #[must_use]
+    pub fn verdict(&self) -> Vec<Violation> {
+        let mut all: Vec<Violation> =
+            self.violations().iter().chain(&self.findings.failure).cloned().collect();
+        all.sort_by_key(|violation| violation.record);
+        all
+    }
+}

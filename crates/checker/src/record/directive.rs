@@ -1,0 +1,169 @@
+//! What the runner tells the oracles. It does so only through records, so that a trace alone gives the verdict.
+
+use crate::cluster_state::{Differences, DiskState, LogState};
+use crate::external::EventKind;
+use crate::oracles::SendLimits;
+use crate::record::{Hash64, Note, Record, SnapshotFacts};
+use crate::violation::{Property, RuleId, Violation};
+use serde::{Deserialize, Serialize};
+use sim_core::{Digest, Encode, ProcessId};
+use std::sync::Arc;
+
+/// A statement about the run that comes from no node. It is recorded as [`Note::Directive`] in [`Record::Declared`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Directive {
+    /// The rules for each node, in order. This is the first record of a run.
+    Rules(Vec<NodeRules>),
+    /// The disk of a node is not empty when the run begins.
+    InitialDisk {
+        /// The node.
+        node: ProcessId,
+        /// The contents.
+        disk: InitialDisk,
+    },
+    /// These properties are no longer checked, after a fault that Raft need not survive.
+    Waiver {
+        /// The properties.
+        properties: Vec<Property>,
+        /// The fault, in a sentence.
+        because: String,
+    },
+    /// The damage to the disk of a node has changed.
+    Damage {
+        /// The node.
+        node: ProcessId,
+        /// The damage from now on.
+        damage: Damage,
+    },
+    /// The host has asked a leader to send data to a follower once more.
+    RepeatAllowed {
+        /// The follower.
+        follower: ProcessId,
+    },
+    /// The runner has checked a property that no oracle checks.
+    Checked(Property),
+    /// The run is over. This is its last record.
+    End {
+        /// The violation that the runner has found itself: in a step, the liveness check or a drill.
+        failure: Option<Violation>,
+    },
+}
+
+/// How one node is checked.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeRules {
+    /// What the node does without reporting it. The properties whose oracles need such reports are waived.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreported: Vec<EventKind>,
+    /// How it differs from the Raft paper.
+    pub differences: Differences,
+    /// What it may send as the leader. `None` if its flow control is not checked.
+    pub send_limits: Option<SendLimits>,
+}
+
+/// The contents of a disk when a run begins.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InitialDisk {
+    /// The term.
+    pub term: u64,
+    /// The vote in that term.
+    pub vote: Option<ProcessId>,
+    /// The snapshot.
+    pub snapshot: Option<SnapshotFacts>,
+    /// The term and the command of each entry after the snapshot.
+    pub log: Vec<(u64, Hash64)>,
+}
+
+/// The damage to a disk.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Damage {
+    /// No file is damaged.
+    None,
+    /// The node may refuse to start, but must not lose data.
+    Detectable,
+    /// The node may take the damage for the effect of a crash, and lose data.
+    Undetectable {
+        /// The properties that are no longer checked if it does.
+        waives: Vec<Property>,
+    },
+}
+
+impl Directive {
+    /// Returns the directive in a record, if it has one.
+    #[must_use]
+    pub fn of(record: &Record) -> Option<&Self> {
+        match record {
+            Record::Declared { note: Note::Directive(directive) } => Some(directive),
+            _ => None,
+        }
+    }
+}
+
+impl From<Directive> for Note {
+    fn from(directive: Directive) -> Self {
+        Self::Directive(Box::new(directive))
+    }
+}
+
+impl From<&InitialDisk> for DiskState {
+    fn from(InitialDisk { term, vote, snapshot, log: entries }: &InitialDisk) -> Self {
+        let mut log = LogState::default();
+        snapshot.iter().for_each(|facts| log.install(facts));
+        entries.iter().for_each(|(term, command)| log.push(*term, *command));
+        Self { term: *term, vote: *vote, log, snapshot: snapshot.clone().map(Arc::new) }
+    }
+}
+
+/// Leaves out all sentences, so that rewording one changes no digest.
+impl Encode for Directive {
+    fn encode(&self, digest: &mut Digest) {
+        let some = |node: Option<ProcessId>| node.map_or(0, |node| u64::from(node.0) + 1);
+        let bits = |properties: &[Property]| properties.iter().fold(0, |bits, one| bits | 1 << *one as u32);
+        match self {
+            Self::Rules(nodes) => {
+                digest.pair(0, nodes.len() as u64);
+                nodes.iter().for_each(|rules| rules.encode(digest));
+            }
+            Self::InitialDisk { node, disk: InitialDisk { term, vote, snapshot, log } } => {
+                digest.pair(1 | u64::from(node.0) << 8 | some(*vote) << 24, *term);
+                digest.pair(u64::from(snapshot.is_some()), log.len() as u64);
+                snapshot.iter().for_each(|facts| facts.encode(digest));
+                log.iter().for_each(|(term, command)| digest.pair(*term, command.0));
+            }
+            Self::Waiver { properties, because: _ } => digest.pair(2, bits(properties)),
+            Self::Damage { node, damage } => {
+                let (level, waives) = match damage {
+                    Damage::None => (0, 0),
+                    Damage::Detectable => (1, 0),
+                    Damage::Undetectable { waives } => (2, bits(waives)),
+                };
+                digest.pair(3 | u64::from(node.0) << 8 | level << 24, waives);
+            }
+            Self::RepeatAllowed { follower } => digest.pair(4, follower.0.into()),
+            Self::Checked(property) => digest.pair(5, *property as u64),
+            Self::End { failure: None } => digest.word(6),
+            Self::End { failure: Some(violation) } => {
+                digest.pair(
+                    7 | (violation.property as u64) << 8 | some(violation.node) << 16,
+                    violation.record,
+                );
+                digest.text(violation.rule_id().map_or("", RuleId::name));
+            }
+        }
+    }
+}
+
+impl Encode for NodeRules {
+    fn encode(&self, digest: &mut Digest) {
+        let Differences { configuration_on_apply, late_sends, inherited_commit_index } = self.differences;
+        let flags = [configuration_on_apply, late_sends, inherited_commit_index, self.send_limits.is_some()];
+        let unreported = self.unreported.iter().fold(0, |bits, kind| bits | 1 << *kind as u32);
+        digest.pair(flags.into_iter().fold(0, |bits, flag| bits << 1 | u64::from(flag)), unreported);
+        if let Some(SendLimits { messages, bytes, overdue }) = self.send_limits {
+            digest.pair(messages, bytes);
+            digest.word(overdue.nanos());
+        }
+    }
+}

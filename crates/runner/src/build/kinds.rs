@@ -1,0 +1,52 @@
+//! Resolves what runs on each node of a scenario.
+
+use super::names::{self, Unavailable};
+use crate::adapter::InServer;
+use crate::kind::{Kinds, NodeKind};
+use seaworthy_node::{Builtin, GuestSettings, Implementation};
+use seaworthy_scenario::Scenario;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Returns the kind of each node: the implementation that `own` has for it, or else that of the scenario.
+pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result<Kinds, Unavailable> {
+    let bug = names::mutation(scenario)?;
+    let tampering = bug.and_then(names::tampering);
+    let guest = |implementation| -> Arc<dyn NodeKind> {
+        let nodes = scenario.nodes;
+        Arc::new(InServer::Guest(GuestSettings {
+            implementation,
+            nodes,
+            tampering,
+            may_be_cloned: false,
+            is_repairing: false,
+        }))
+    };
+    let usual = match names::implementation(scenario)? {
+        Some(named) => named,
+        // With a bug around it, or next to other implementations, the built-in node runs like any other.
+        None if tampering.is_some() || !own.is_empty() => Builtin::implementation(),
+        None => return Ok(Kinds(vec![Arc::new(InServer::Builtin); scenario.nodes.into()])),
+    };
+    let mut kinds = vec![guest(usual.clone()); scenario.nodes.into()];
+    let first = own.get(&0).unwrap_or(&usual);
+    let others = (0..scenario.nodes).map(|node| own.get(&node).unwrap_or(&usual));
+    if let Some((node, other)) = (0..).zip(others).find(|(_, other)| !other.can_talk_to(first)) {
+        let (name, first) = (other.declaration().label(), first.declaration().label());
+        let message = format!(
+            "{name} on node {node} cannot read the messages of {first} on node 0: their types differ"
+        );
+        return Err(Unavailable { name, message });
+    }
+    for (node, implementation) in own {
+        let name = implementation.declaration().label();
+        let Some(kind) = kinds.get_mut(usize::from(*node)) else {
+            let message =
+                format!("there is no node {node} to run {name}: the cluster has {} nodes", scenario.nodes);
+            return Err(Unavailable { name, message });
+        };
+        bug.map_or(Ok(()), |bug| names::check_bug(bug, implementation.declaration()))?;
+        *kind = guest(implementation.clone());
+    }
+    Ok(Kinds(kinds))
+}

@@ -1,0 +1,124 @@
+//! The one interface between the runner and every kind of node.
+//!
+//! Steps, disk faults, the liveness check and drills ask [`NodeKind`] what runs on a node and how it uses its disk, ask
+//! [`RunningNode`] what records do not show, and act through a [`Request`](crate::adapter::Request). They know neither our server
+//! nor our log format, so a program with its own storage only has to implement these traits in `adapter/`.
+
+use crate::adapter::{Durable, NodeConfig, ProcessConfig};
+use crate::{Cluster, Unavailable};
+use core::ops::Index;
+use seaworthy_checker::external::EventKind;
+use seaworthy_checker::record::Members;
+use seaworthy_kv::Machine;
+use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_scenario::File;
+use sim_core::{FileId, ProcessId};
+use std::sync::Arc;
+
+/// Returns the contents of a file of one node.
+pub(crate) type Files<'a> = &'a dyn Fn(FileId) -> &'a [u8];
+
+/// What runs on a node, and how it uses its disk.
+pub(crate) trait NodeKind: Send + Sync {
+    /// Returns its name, features and differences.
+    fn declaration(&self) -> &Declaration;
+
+    /// Returns what it does without a record of it, reported or inferred. The oracles that need those are left out.
+    fn unreported(&self) -> &[EventKind];
+
+    /// Returns what the simulator starts. `may_be_cloned` says whether the run may copy the running node.
+    fn process(&self, config: NodeConfig, may_be_cloned: bool) -> ProcessConfig;
+
+    /// Returns why such nodes can no longer be started, if that is so. A run then says nothing about them.
+    fn outage(&self) -> Option<&str>;
+
+    /// Returns the file that has this role in scenarios, if it has one.
+    fn file(&self, role: File) -> Option<FileId>;
+
+    /// Returns all its files.
+    fn files(&self) -> &[FileId];
+
+    /// Returns whether a correct node may take damage to these files for the effect of a crash, and lose durable data.
+    fn may_overlook(&self, damaged: &[FileId]) -> bool;
+
+    /// Returns the files that hold this state. `salt` is a random number for formats that need one.
+    fn files_with(&self, state: &Durable, salt: u32) -> Vec<(FileId, Vec<u8>)>;
+
+    /// Returns what a node would start with from these files, or `None` if it would refuse to start. `initial` is its
+    /// configuration if they hold none.
+    fn recover(&self, files: Files<'_>, initial: Members) -> Option<Recovered>;
+}
+
+/// What a node would start with.
+pub(crate) struct Recovered {
+    /// The configuration that it uses at first, with its index.
+    pub(crate) configuration: (u64, Members),
+    /// The later ones in its log, if it uses a configuration only once it is applied.
+    pub(crate) unapplied: Vec<(u64, Members)>,
+    /// The term and index of its last entry.
+    pub(crate) last: (u64, u64),
+}
+
+/// What the records of a running node do not show.
+pub(crate) trait RunningNode {
+    /// Returns its key-value store, if it runs ours.
+    fn store(&self) -> Option<&Machine>;
+
+    /// Returns the number of committed entries that wait to be applied.
+    fn unapplied(&self) -> usize;
+
+    /// Returns whether its state machine is held.
+    fn is_held(&self) -> bool;
+
+    /// Returns the number of reads that it has neither served nor refused.
+    fn waiting_reads(&self) -> usize;
+
+    /// Returns whether it uses a joint configuration that a leader leaves by itself.
+    fn will_leave_joint(&self) -> bool;
+
+    /// Returns the configuration in the entry at an index of its log, if that holds one.
+    fn configuration_at(&self, index: u64) -> Option<Members>;
+}
+
+/// Returns a node unless it is down, or has refused to start.
+pub(crate) fn running<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> Option<&'a dyn RunningNode> {
+    sim.process(node)?.running()
+}
+
+/// The kind of each node of a cluster, resolved once before a run.
+#[derive(Clone)]
+pub(crate) struct Kinds(pub(crate) Vec<Arc<dyn NodeKind>>);
+
+impl Index<ProcessId> for Kinds {
+    type Output = dyn NodeKind;
+
+    fn index(&self, node: ProcessId) -> &Self::Output {
+        &*self.0[node.index()]
+    }
+}
+
+impl Kinds {
+    /// Returns the declaration of each kind. Neighbours of one kind count once.
+    pub(crate) fn declarations(&self) -> impl Iterator<Item = &Declaration> {
+        self.0.chunk_by(Arc::ptr_eq).map(|same| same[0].declaration())
+    }
+
+    pub(crate) fn all_have(&self, feature: Feature) -> bool {
+        self.declarations().all(|node| node.has(feature))
+    }
+
+    pub(crate) fn any_differs(&self, difference: Difference) -> bool {
+        self.declarations().any(|node| node.differs(difference))
+    }
+
+    /// Fails if a kind of node can no longer be started.
+    pub(crate) fn check_available(&self) -> Result<(), Unavailable> {
+        let outage = self.0.iter().find_map(|kind| Some((kind.declaration(), kind.outage()?)));
+        outage.map_or(Ok(()), |(node, message)| {
+            Err(Unavailable { name: node.label(), message: message.into() })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,111 @@
+//! Runs a kind of node that answers differently from our server, to see that the runner asks instead of assuming.
+
+use super::{Files, Kinds, NodeKind, Recovered};
+use crate::adapter::{Durable, InServer, LOG, NodeConfig, ProcessConfig};
+use crate::{DynObserver, Limits, Outcome, Runner, build};
+use seaworthy_checker::external::EventKind;
+use seaworthy_checker::record::{Damage, Directive, Members, Record};
+use seaworthy_checker::violation::Property;
+use seaworthy_node::Declaration;
+use seaworthy_scenario::{File, Scenario};
+use sim_core::{FileId, ProcessId, Stamp};
+use std::sync::Arc;
+
+/// The built-in node, which claims to have only a log, to notice no damage to it, never to start again, and not to report reads.
+struct OnlyLog;
+
+impl NodeKind for OnlyLog {
+    fn declaration(&self) -> &Declaration {
+        InServer::Builtin.declaration()
+    }
+
+    fn unreported(&self) -> &[EventKind] {
+        &[EventKind::ReadReady]
+    }
+
+    fn process(&self, config: NodeConfig, may_be_cloned: bool) -> ProcessConfig {
+        InServer::Builtin.process(config, may_be_cloned)
+    }
+
+    fn outage(&self) -> Option<&str> {
+        None
+    }
+
+    fn file(&self, role: File) -> Option<FileId> {
+        (role == File::Log).then_some(LOG)
+    }
+
+    fn files(&self) -> &[FileId] {
+        &[LOG]
+    }
+
+    fn may_overlook(&self, _: &[FileId]) -> bool {
+        true
+    }
+
+    fn files_with(&self, state: &Durable, salt: u32) -> Vec<(FileId, Vec<u8>)> {
+        InServer::Builtin.files_with(state, salt)
+    }
+
+    fn recover(&self, _: Files<'_>, _: Members) -> Option<Recovered> {
+        None
+    }
+}
+
+/// Runs steps after an election on three nodes, of which node 2 is [`OnlyLog`].
+fn run(steps: &str, end: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
+    let text = format!(
+        r#"{{ "name": "kinds", "nodes": 3, "end": {end}, "steps": [{{ "campaign": 0 }}, {{ "sleep": "100ms" }}, {steps}] }}"#
+    );
+    let scenario =
+        Scenario::parse("kinds.json", &text).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
+    let kinds = Kinds(vec![Arc::new(InServer::Builtin), Arc::new(InServer::Builtin), Arc::new(OnlyLog)]);
+    let mut records = Vec::new();
+    let sim = build::cluster(&scenario, &kinds, seed, DynObserver::new(&mut records), false).unwrap();
+    let (outcome, _) = Runner::new(&scenario, seed, Limits::default(), kinds, sim).run();
+    (outcome, records)
+}
+
+const STOP: &str = r#"{ "stop": "only the steps matter" }"#;
+
+#[test]
+fn a_property_is_waived_if_one_node_lacks_the_reports_for_it() {
+    let (outcome, _) = run(r#"{ "sleep": "1ms" }"#, STOP, 1);
+    assert_eq!(outcome.voided, [(Property::ReadSafety, "node 2 does not report read_ready".to_string())]);
+}
+
+#[test]
+fn a_disk_fault_asks_each_node_for_its_file() {
+    let rot = |node: u16| {
+        run(&format!(r#"{{ "rot": {{ "nodes": {node}, "file": "tail" }} }}"#), STOP, 1).0.violations
+    };
+    assert_eq!(rot(1), []);
+    assert!(rot(2)[0].what.ends_with("on node 2 has no such file"), "{:?}", rot(2));
+}
+
+#[test]
+fn each_node_says_which_damage_it_may_overlook() {
+    let (_, records) = run(r#"{ "rot": { "nodes": [1, 2], "file": "log" } }"#, STOP, 1);
+    let damages = records.iter().filter_map(|(_, record)| match Directive::of(record)? {
+        Directive::Damage { node, damage } => Some((*node, matches!(damage, Damage::Undetectable { .. }))),
+        _ => None,
+    });
+    assert_eq!(damages.collect::<Vec<_>>(), [(ProcessId(1), false), (ProcessId(2), true)]);
+}
+
+#[test]
+fn the_liveness_check_asks_each_node_whether_it_would_start() {
+    let is_ever_healed = |node: u16| {
+        (0..10).any(|seed| {
+            let (outcome, records) = run(
+                &format!(r#"{{ "crash": {node} }}"#),
+                r#"{ "live": { "core": { "quorum": {} } } }"#,
+                seed,
+            );
+            assert_eq!(outcome.violations, []);
+            records.iter().any(|(_, record)| *record == Record::Booted { process: ProcessId(node), life: 2 })
+        })
+    };
+    assert!(is_ever_healed(1));
+    assert!(!is_ever_healed(2));
+}

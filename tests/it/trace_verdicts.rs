@@ -1,0 +1,57 @@
+//! A trace alone gives the verdict: a new judge that reads only the file agrees with the run.
+
+use crate::support::{can_run, example_scenarios};
+use seaworthy::adapter::AnyProcess;
+use seaworthy::oracles::Judge;
+use seaworthy::record::{Directive, MessageFacts, Note, Record};
+use seaworthy::{Limits, Run};
+use sim_core::trace::{End, Header, Trace, TraceWriter};
+use sim_core::{Observer, Stamp};
+use std::collections::BTreeSet;
+
+/// Longer runs are cut off here, as livelocks: they would take most of the time.
+const EVENTS_MAX: u64 = 1_500;
+
+/// Writes records as a trace, and reads them back.
+fn through_a_file(nodes: u16, records: &[(Stamp, Record)]) -> Vec<(Stamp, Record)> {
+    let about = serde_json::Value::Null;
+    let mut writer = TraceWriter::new(Vec::new(), &Header::of::<AnyProcess>(nodes, about.clone()));
+    records.iter().for_each(|(stamp, record)| writer.observe(*stamp, record));
+    let file = writer.finish(End { records: records.len() as u64, digest: String::new(), about }).unwrap();
+    Trace::<MessageFacts, Note>::parse(&String::from_utf8(file).unwrap()).unwrap().lines
+}
+
+fn judged<'a>(nodes: u16, records: impl IntoIterator<Item = &'a (Stamp, Record)>) -> Judge {
+    let mut judge = Judge::new(nodes);
+    records.into_iter().for_each(|(stamp, record)| judge.observe(*stamp, record));
+    judge
+}
+
+/// Returns the name of the directive in a record.
+fn name(record: &Record) -> Option<String> {
+    serde_json::to_value(Directive::of(record)?).unwrap().as_object()?.keys().next().cloned()
+}
+
+#[test]
+fn the_trace_of_every_example_scenario_gives_its_verdict() {
+    // The directives without which some result changes.
+    let mut needed = BTreeSet::new();
+    for (path, scenario) in example_scenarios().iter().filter(|(_, scenario)| can_run(scenario)) {
+        let mut records = Vec::new();
+        let run = Run::new(scenario).limits(Limits { events_max: EVENTS_MAX });
+        let outcome = run.observer(&mut records).run().unwrap();
+        let records = through_a_file(scenario.nodes, &records);
+        let result = |judge: Judge| (judge.verdict(), judge.waivers().to_vec(), judge.service_counts());
+        let expected = (outcome.violations, outcome.voided, outcome.service_checks);
+        assert_eq!(result(judged(scenario.nodes, &records)), expected, "{}", path.display());
+        for directive in records.iter().filter_map(|(_, record)| name(record)).collect::<BTreeSet<_>>() {
+            let others = records.iter().filter(|(_, record)| name(record).as_ref() != Some(&directive));
+            if !needed.contains(&directive) && result(judged(scenario.nodes, others)) != expected {
+                needed.insert(directive);
+            }
+        }
+    }
+    for directive in ["rules", "initial_disk", "waiver", "damage", "checked", "end"] {
+        assert!(needed.contains(directive), "no example needs `{directive}`, only {needed:?}");
+    }
+}
