@@ -17,3 +17,10 @@ impl RaftNode {
         Self::start_repairing(config, durable, now, out)
     }
 }
+
+#[cfg(feature = "mutations")]
+#[doc(hidden)]
+#[expect(non_upper_case_globals, reason = "this was a variant")]
+impl crate::Mutation {
+    pub const LaterTermNotTold: Self = Self::HigherTermNotSent;
+}

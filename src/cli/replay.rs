@@ -31,7 +31,10 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
         }
     };
     if args.approximate {
-        return Err(Failure::new(Exit::Usage, "--nearly needs a capsule: a seed has no recorded schedule"));
+        return Err(Failure::new(
+            Exit::Usage,
+            "--approximate needs a capsule: a seed has no recorded schedule",
+        ));
     }
     let nodes = Nodes::new(&args.node, output)?;
     let Subject { scenario, limits, replay, .. } = Subject::of_seed(

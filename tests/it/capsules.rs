@@ -229,7 +229,7 @@ fn invalid_arguments_of_capsule_commands_are_explained() {
     expect(&["regress", scenario], 3, "this is a scenario");
     expect(&["replay", "./Cargo.toml"], 3, "invalid capsule: ");
     expect(&["replay", "nonsense"], 2, "for a capsule, give its path, such as ./failure.json");
-    expect(&["replay", "5", "--nearly"], 2, "--nearly needs a capsule");
+    expect(&["replay", "5", "--nearly"], 2, "--approximate needs a capsule");
     expect(&["replay", "./x.json", "--digest", "0000000000000000"], 2, "need a seed, not a capsule");
     expect(&["regress", "crates/view"], 4, "no capsules in crates/view (*.json");
     expect(&["regress"], 2, "required");

@@ -126,7 +126,7 @@ fn invalid_records_are_refused() {
         (
             "end",
             r#"{"end":{"records":9,"digest":"00","about":null}}"#,
-            "column 1: the end tells of 9 records, but there are 1",
+            "column 1: the footer counts 9 records, but there are 1",
         ),
     ];
     for (name, line, expected) in cases {

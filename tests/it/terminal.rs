@@ -172,7 +172,7 @@ fn an_edited_capsule_is_not_drawn() {
 fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes() {
     for (bug, cause) in [
         ("parts_in_any_order", "  node 2 has stopped: it received an invalid snapshot"),
-        ("later_term_not_told", "  node 2 still leads term 1, but node 0 is in term"),
+        ("higher_term_not_sent", "  node 2 still leads term 1, but node 0 is in term"),
         ("compacts_during_snapshot", "snapshots as installed"),
     ] {
         let scenario =

@@ -104,3 +104,10 @@ impl How {
     pub const Nearly: Self = Self::Approximately;
     pub const Not: Self = Self::Skipped;
 }
+
+#[cfg(feature = "mutations")]
+#[doc(hidden)]
+#[expect(non_upper_case_globals, reason = "this was a variant")]
+impl crate::adapter::HostMutation {
+    pub const VouchesBeforeMended: Self = Self::AcksBeforeRepair;
+}

@@ -66,7 +66,7 @@ catalogue! {
             "a voter answers a pre-vote only if it grants it",
             "etcd #8243; canonical/raft #279";
         /// With `check_quorum`, a node of a later term can then neither lead nor follow.
-        LaterTermNotTold "later_term_not_told" breaks "convergence":
+        HigherTermNotSent "higher_term_not_sent" breaks "convergence":
             "a follower does not answer a leader of an earlier term",
             "etcd #5468";
         /// Another leader is elected within the lease.

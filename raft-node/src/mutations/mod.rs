@@ -133,6 +133,8 @@ impl FromStr for Mutation {
     type Err = UnknownMutation;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
+        // Files of earlier versions have this name.
+        let name = if name == "later_term_not_told" { "higher_term_not_sent" } else { name };
         let named = Self::ALL
             .into_iter()
             .chain(Self::FRESH)

@@ -27,7 +27,7 @@ impl Mutation {
                 node.adopt_term(term, out);
                 None
             }
-            Self::LaterTermNotTold if is_earlier => Some(()),
+            Self::HigherTermNotSent if is_earlier => Some(()),
             Self::EarlierRoundAnswered if is_earlier => {
                 node.reject_earlier_term(request.from, request.prev.0, request.round, out);
                 Some(())

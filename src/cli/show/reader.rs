@@ -135,7 +135,7 @@ impl TraceReader {
             if end.records != found {
                 return error(
                     line,
-                    format!("the end tells of {} records, but there are {found}", end.records),
+                    format!("the footer counts {} records, but there are {found}", end.records),
                 );
             }
             self.end = Some(end);

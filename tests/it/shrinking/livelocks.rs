@@ -18,7 +18,7 @@ fn livelocks_shrink_to_a_small_cluster() {
         r#"{ "campaign": 2 }"#.to_string(),
     ];
     let text = format!(
-        r#"{{ "name": "later", "nodes": 3, "mutation": "later_term_not_told", "raft": {{ "check_quorum": true }},
+        r#"{{ "name": "later", "nodes": 3, "mutation": "higher_term_not_sent", "raft": {{ "check_quorum": true }},
             "steps": [{}] }}"#,
         steps.join(", ")
     );

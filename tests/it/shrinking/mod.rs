@@ -180,7 +180,7 @@ fn voters_settings_and_the_liveness_check_are_simplified() {
     assert!(voters == Some(1) && alone.size.events() <= 9, "{}", alone.scenario.to_text());
 
     let chain = shrink_text(
-        r#"{ "name": "asked", "nodes": 5, "raft": { "check_quorum": true }, "mutation": "later_term_not_told",
+        r#"{ "name": "asked", "nodes": 5, "raft": { "check_quorum": true }, "mutation": "higher_term_not_sent",
             "seed": "0xaf22affe66de6694",
             "steps": [{ "hold": "all" }, { "hold_timers": "all" }, { "sleep": "1ms" },
                 { "tick": { "nodes": 3, "timer": "election" } }, { "sleep": "1ms" },
@@ -198,7 +198,7 @@ fn voters_settings_and_the_liveness_check_are_simplified() {
 #[test]
 fn steps_are_replaced_by_the_disks_that_they_leave() {
     let result = shrink_text(
-        r#"{ "name": "later", "nodes": 3, "raft": { "check_quorum": true }, "mutation": "later_term_not_told",
+        r#"{ "name": "later", "nodes": 3, "raft": { "check_quorum": true }, "mutation": "higher_term_not_sent",
             "seed": "0x6c54ef0f8cabcb11", "storage": { "write": { "uniform": ["0ms", "24ms"] } },
             "steps": [{ "hold": "all" }, { "hold_timers": "all" }, { "sleep": "2ms" },
                 { "tick": { "nodes": 1, "timer": "election" } }, { "sleep": "2ms" },

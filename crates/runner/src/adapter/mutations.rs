@@ -78,7 +78,7 @@ catalogue! {
             "Alagappan et al., FAST 2018";
         /// One corrupt byte may then destroy the only copy of what the node acknowledged (section 3.4 of the same paper: a torn
         /// write and a corrupt one look alike).
-        VouchesBeforeMended "vouches_before_mended" breaks "message_sanity":
+        AcksBeforeRepair "acks_before_repair" breaks "message_sanity":
             "a node that starts acknowledges what a crash left on its disk before the repair is durable",
             "Alagappan et al., FAST 2018";
         /// Every crash may then cost a node, although its disk holds everything that it acknowledged (section 2.3 of the same
@@ -243,6 +243,12 @@ impl FromStr for Mutation {
     type Err = NoSuchMutation;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
+        // Files of earlier versions have these names.
+        let name = match name {
+            "later_term_not_told" => "higher_term_not_sent",
+            "vouches_before_mended" => "acks_before_repair",
+            name => name,
+        };
         let named =
             Self::every().chain(Self::FRESH).chain(Self::HELD_OUT).find(|mutation| mutation.name() == name);
         named.ok_or_else(|| NoSuchMutation(name.to_owned()))

@@ -114,7 +114,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         server.is_guest = is_guest;
         let repairs = server.store.is_repairing();
         #[cfg(feature = "mutations")]
-        let repairs = repairs && service.mutation != Some(super::HostMutation::VouchesBeforeMended);
+        let repairs = repairs && service.mutation != Some(super::HostMutation::AcksBeforeRepair);
         let mut start = Start::new(raft.id, raft.membership.clone(), raft.options.clone());
         start.durable = durable;
         start.metadata = server.store.metadata().to_vec();
