@@ -86,7 +86,7 @@ pub use {
 // These are rarely needed.
 #[doc(hidden)]
 pub use {
-    compat::{Coming, Honesty, Kept, Planned, Stream, What, When},
+    compat::*,
     digest::{Checkpoint, Checkpoints},
     panics::catch,
     ratio::RatioError,

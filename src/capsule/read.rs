@@ -70,14 +70,16 @@ impl Capsule {
         if let Some(rule) = facts.as_deref().map(Facts::rule_id).filter(|rule| rule.property() != *property) {
             return wrong(format!("its `violation` has the rule {rule}, expected one of {property}"));
         }
-        if capsule.sim_version != SIM_VERSION {
-            // The rules for signatures may have changed since.
-            capsule.signature = capsule.violation.signature();
-        } else if capsule.violation.signature() != capsule.signature {
-            return wrong(format!(
-                "its `signature` is not that of its `violation`: expected {:?}",
-                capsule.violation.signature().as_str()
-            ));
+        let signature = capsule.violation.signature();
+        if signature != capsule.signature {
+            if capsule.sim_version == SIM_VERSION {
+                let expected = signature.as_str();
+                return wrong(format!(
+                    "its `signature` is not that of its `violation`: expected {expected:?}"
+                ));
+            }
+            // The rules for signatures have changed since.
+            capsule.signature = signature;
         }
         capsule.check_scenario("scenario", &capsule.scenario)?;
         let scheduled = capsule.schedule.scenario(&capsule.scenario, &capsule.violation);

@@ -3,7 +3,7 @@
 use super::Capsule;
 use super::schedule::Rerun;
 use crate::SIM_VERSION;
-use crate::execute::{How, Manner, Nearest, Outcome, Unavailable, run, run_logged};
+use crate::execute::{How, Manner, Nearest, Outcome, Run, Unavailable};
 use crate::fingerprint::Divergence;
 use crate::scenario::{Expect, Scenario};
 use crate::shrink::run_reproduction;
@@ -141,7 +141,8 @@ impl Capsule {
             others.push((outcome, bound(&reproduction.scenario)));
         }
         // Liveness violations and failed expectations may depend on more than the schedule.
-        let (whole, ()) = run(&self.expecting_nothing(&self.scenario), self.seed.0, self.limits(), ())?;
+        let scenario = self.expecting_nothing(&self.scenario);
+        let whole = Run::new(&scenario).seed(self.seed.0).limits(self.limits()).run()?;
         if self.breaks(&whole) {
             return Ok(Replayed { answer: Answer::StillFails, outcome: whole });
         }
@@ -181,7 +182,8 @@ impl Capsule {
     fn follow(&self, scenario: &Scenario) -> Result<(Outcome, Option<usize>), Unavailable> {
         let scenario = self.expecting_nothing(scenario);
         let manner = Manner::AsNear(Nearest::Oldest);
-        let (outcome, (), done) = run_logged(&scenario, scenario.seed.0, self.limits(), (), manner)?;
+        let mut done = Vec::new();
+        let outcome = Run::new(&scenario).limits(self.limits()).manner(manner).log(&mut done).run()?;
         let events = done.iter().filter(|done| !crate::shrink::is_set_up(&done.step));
         let impossible = events.enumerate().find(|(_, done)| done.how == How::Skipped);
         Ok((outcome, impossible.map(|(index, _)| index + 1)))

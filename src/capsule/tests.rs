@@ -115,7 +115,8 @@ fn a_capsule_is_reproduced_whatever_its_sentences_say() {
 fn a_capsule_that_has_only_texts_is_reproduced() {
     let mut json: serde_json::Value = serde_json::from_str(&capsule().to_json()).expect("it is JSON");
     json["violation"].as_object_mut().expect("an object").remove("facts").expect("it has facts");
-    json["signature"] = "durable_vote: # gave its vote in term # to # before it was durable (its disk held no vote in that term)".into();
+    let old = "durable_vote: # gave its vote in term # to # before it was durable (its disk held no vote in that term)";
+    json["signature"] = old.into();
     let read = Capsule::parse(&json.to_string()).expect("the old signature is that of the old text");
     assert_eq!(read.signature, capsule().signature);
     assert_eq!(answer(&read), Answer::Reproduced);

@@ -68,7 +68,7 @@ pub(crate) fn save(
     shrinks: bool,
     output: &mut Output,
 ) -> Result<Option<Saved>, Unavailable> {
-    let made = if shrinks { Capsule::with_story } else { Capsule::of };
+    let made = if shrinks { Capsule::with_reproduction } else { Capsule::of };
     let Some(capsule) = made(scenario, outcome, limits)? else { return Ok(None) };
     let path = match capsule::keep(folder, &capsule) {
         Ok(path) => Some(path),
@@ -190,7 +190,7 @@ pub(crate) fn replay(path: &Path, args: &Replay, output: &mut Output) -> Result<
     let capsule = read(path, &Nodes::new(&args.node, output)?)?;
     let unknown = |error: Unavailable| Failure::file(path, error);
     let replayed =
-        if args.approximate { capsule.replay_nearly() } else { capsule.replay() }.map_err(unknown)?;
+        if args.approximate { capsule.replay_approximately() } else { capsule.replay() }.map_err(unknown)?;
     let (what, exit) = explained(&replayed.answer, &capsule);
     if args.format == Format::Json {
         let document = json!({

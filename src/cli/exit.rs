@@ -36,7 +36,7 @@ Exit codes:
    3  an input file is invalid or cannot be read, or an output file cannot be written
    4  there was nothing to run
    5  a replay gave another digest than expected, or a capsule's schedule can no longer be followed
-   6  undecided: a history or events could not be checked, or merged results are incomplete
+   6  undecided: a history or events could not be checked, merged results are incomplete, or explore stopped early
   70  internal error: a bug in seaworthy
  130  a campaign was interrupted before it found a failure";
 }

@@ -1,4 +1,4 @@
-//! The limits of each command, for the page docs/limits.md.
+//! The limits of each command, for the page docs/performance.md.
 
 use super::files::CAPSULE_MAX;
 use super::play::KEPT_MAX;

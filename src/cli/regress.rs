@@ -82,7 +82,7 @@ fn check(path: &Path, nodes: &Nodes) -> Result<Checked, Failure> {
     let is_injected = capsule.scenario.mutation.is_some();
     if matches!(replayed.answer, Answer::Differs { .. }) && !is_injected {
         // After a fix the same seed gives another run, so follow the recorded schedule instead.
-        let approximate = capsule.replay_nearly().map_err(|error| Failure::file(path, error))?;
+        let approximate = capsule.replay_approximately().map_err(|error| Failure::file(path, error))?;
         if matches!(approximate.answer, Answer::Fixed | Answer::StillFails | Answer::FailsOtherwise { .. }) {
             replayed = approximate;
         }

@@ -1,7 +1,7 @@
 //! The heading of an HTML report.
 
 use crate::execute::build::disks::beginnings;
-use crate::execute::{Limits, Outcome, Unavailable, run};
+use crate::execute::{Limits, Outcome, Run, Unavailable};
 use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
 use crate::record::Record;
 use crate::scenario::{Scenario, Seed};
@@ -86,7 +86,8 @@ impl Likelihood {
             Some(_) => quick_point_of_no_return(scenario, outcome, limits)?,
         };
         let Some(found) = found else { return Ok(Self::default()) };
-        let (_, lines) = run(scenario, outcome.seed, limits, Vec::new())?;
+        let mut lines = Vec::new();
+        Run::new(scenario).seed(outcome.seed).limits(limits).observer(&mut lines).run()?;
         Ok(Self { point_of_no_return: since(scenario.nodes, &lines, &found), curve: curve(&found) })
     }
 

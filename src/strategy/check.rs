@@ -34,7 +34,7 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
     if outcome.verdict.as_expected() {
         return Ok(());
     }
-    let capsule = Capsule::with_story(scenario, &outcome, limits)
+    let capsule = Capsule::with_reproduction(scenario, &outcome, limits)
         .map_err(|error| TestCaseError::fail(error.to_string()))?;
     let message = match capsule {
         Some(capsule) => failure(scenario, &outcome, folder, &capsule),

@@ -63,7 +63,7 @@ fn saved_branches_end_as_in_the_debugger() {
 #[test]
 fn capsules_open_at_the_minimal_reproduction_or_the_whole_run() {
     // A capsule of this version, so that the numbers of its records still hold.
-    let name = "tests/capsules/durable_vote-c1cc70e08730525c.json";
+    let name = "tests/capsules/durable_vote-b1156f7b6574b008.json";
     let capsule = std::fs::read_to_string(root().join(name)).expect("the file exists");
     let capsule: serde_json::Value = serde_json::from_str(&capsule).expect("it is JSON");
     for (args, violation) in

@@ -260,7 +260,7 @@ fn the_manual_has_no_history() {
     let is_manual =
         |path: &str| path.starts_with("docs/") || ["README.md", "scenarios/README.md"].contains(&path);
     let mut found = Vec::new();
-    for (path, document) in texts(&[".md", ".svg"]).into_iter().filter(|(path, _)| is_manual(path)) {
+    for (path, document) in texts(&[".md", ".svg", ".json"]).into_iter().filter(|(path, _)| is_manual(path)) {
         // The findings in etcd name the commits of its repository that fix them.
         let ours = document.split("Commits are those of\n[etcd-io/raft]").next().unwrap_or(&document);
         for (number, line) in (1..).zip(ours.lines()) {

@@ -80,7 +80,9 @@ fn a_correct_log_passes_and_its_leaders_are_listed() {
     assert!(out.contains(&format!("\n  leaders: {LEADERS}\n")), "{out}");
     assert!(out.contains("checked: election_safety 2, durable_vote 24, log_matching"), "{out}");
     assert!(
-        out.contains("not checked: state_machine_safety (needs apply), message_sanity (sends are told late"),
+        out.contains(
+            "not checked: state_machine_safety (needs apply), message_sanity (sends are logged late"
+        ),
         "{out}"
     );
 }

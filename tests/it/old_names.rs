@@ -49,7 +49,11 @@ fn uses(files: &[(String, String)]) -> Vec<String> {
     let mut found = Vec::new();
     for (compat_path, compat_code) in compat {
         let own_crate = compat_path.trim_end_matches("compat.rs");
-        for old in names_after(compat_code, &["as", "fn", "const"]).into_iter().filter(|name| *name != "fn") {
+        // `and` is also a method of `Option`.
+        for old in names_after(compat_code, &["as", "fn", "const"])
+            .into_iter()
+            .filter(|name| !["fn", "and"].contains(name))
+        {
             // Where a current item has the same name, only a path through the root of the crate is certain.
             let is_ambiguous = current.contains(old);
             let is_used = |path: &str, code: &str| {

@@ -161,7 +161,7 @@ fn invalid_input_is_explained() {
 
 #[test]
 fn the_scorecards_of_the_documentation_have_the_standard_situations() {
-    for name in ["499fc97", "raft-rs", "openraft"] {
+    for name in ["raft-rs", "openraft"] {
         let saved = std::fs::read_to_string(root().join(format!("docs/scorecard/{name}.json"))).unwrap();
         let mut card = Scorecard::new(&Situation::standard(), 0..20);
         assert_eq!(card.merge(Scorecard::parse(&saved).unwrap()), Ok(()), "{name}");

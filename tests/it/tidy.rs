@@ -198,10 +198,9 @@ fn texts_avoid_unusual_phrases() {
 }
 
 #[test]
-fn the_changelog_has_the_version() {
+fn the_changelog_names_the_current_meaning_of_seeds() {
     let changelog = std::fs::read_to_string(root().join("CHANGELOG.md")).expect("there is a changelog");
-    let version = env!("CARGO_PKG_VERSION");
-    assert!(changelog.contains("## Unreleased") || changelog.contains(&format!("## {version}")));
+    assert!(changelog.contains(&format!("`SIM_VERSION` is {}.", seaworthy::SIM_VERSION)));
 }
 
 #[test]

@@ -8,7 +8,7 @@ mod panic;
 mod play;
 
 use seaworthy::capsule::{Answer, Capsule, Replayed};
-use seaworthy::execute::{Limits, run};
+use seaworthy::execute::{Limits, Run};
 use seaworthy::fuzz;
 use seaworthy::scenario::Scenario;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -98,7 +98,7 @@ pub extern "C" fn set_bug() -> usize {
 #[unsafe(no_mangle)]
 pub extern "C" fn digest_of_file(seed: u64) -> u64 {
     let Ok(scenario) = Scenario::parse("scenario", &question_text()) else { return 0 };
-    run(&scenario, seed, Limits::default(), ()).map_or(0, |(outcome, ())| outcome.digest)
+    Run::new(&scenario).seed(seed).limits(Limits::default()).run().map_or(0, |outcome| outcome.digest)
 }
 
 /// Returns whether the failure of the capsule that is the question is reproduced: exactly, or by nearest match if another version
@@ -112,5 +112,5 @@ pub extern "C" fn reproduces() -> bool {
 /// Returns the digest of the run that `fuzz` draws from `seed`.
 #[unsafe(no_mangle)]
 pub extern "C" fn digest_of_seed(seed: u64) -> u64 {
-    run(&fuzz::draw(seed), seed, fuzz::LIMITS, ()).map_or(0, |(outcome, ())| outcome.digest)
+    Run::new(&fuzz::draw(seed)).seed(seed).limits(fuzz::LIMITS).run().map_or(0, |outcome| outcome.digest)
 }

@@ -1,7 +1,7 @@
 //! Runs a scenario for the playground: returns the verdict as JSON, followed by the HTML report.
 
 use crate::locked;
-use seaworthy::execute::{Limits, Outcome, Unavailable, run, unknown_name};
+use seaworthy::execute::{Limits, Run, Unavailable, unknown_name};
 use seaworthy::fingerprint::Fingerprint;
 use seaworthy::record::{MessageFacts, Note, Record};
 use seaworthy::report::{Likelihood, Replay, about_scenario};
@@ -76,7 +76,7 @@ pub(crate) fn play(question: &str) -> String {
 
 fn run_and_answer(input: &Question, scenario: &Scenario, seed: u64) -> Result<String, Unavailable> {
     let limits = Limits::of(scenario);
-    let (outcome, KeepRecords) = run(scenario, seed, limits, KeepRecords)?;
+    let outcome = Run::new(scenario).seed(seed).observer(KeepRecords).run()?;
     let kept = locked(&RECORDS);
     let likelihood = Likelihood::of_steps(scenario, &outcome, limits)?;
     let replay = Replay {
@@ -126,8 +126,7 @@ pub(crate) fn expects_panic(question: &str) -> bool {
 /// Returns whether a run fails. False if the text is not a scenario: see [`wrong`].
 pub(crate) fn fails(question: &str, seed: u64) -> bool {
     let Ok((scenario, _)) = Question::read(question).scenario() else { return false };
-    let is_wrong = |(outcome, ()): (Outcome, ())| !outcome.verdict.as_expected();
-    run(&scenario, seed, Limits::of(&scenario), ()).is_ok_and(is_wrong)
+    Run::new(&scenario).seed(seed).run().is_ok_and(|outcome| !outcome.verdict.as_expected())
 }
 
 /// A buffer that refuses to grow beyond [`PAGE_MAX`].

@@ -82,7 +82,7 @@ pub use schema::schema;
 pub use seaworthy_text::diagnostics::{FileError as ScenarioError, Problem};
 
 #[doc(hidden)]
-pub use compat::Also;
+pub use compat::*;
 pub use seed::Seed;
 pub use signed::{Drift, Jump};
 pub use steps::*;

@@ -217,10 +217,13 @@ impl<W: Write> ChromeWriter<W> {
                 let name = format!("commit index of {process}");
                 self.event('C', 0, at, &name, format_args!("\"args\":{{\"index\":{index}}}"))
             }
-            Record::Marked { text } => {
-                let more = format_args!("\"s\":\"p\",\"args\":{{\"record\":{}}}", stamp.number);
-                self.event('i', 0, at, text, more)
-            }
+            Record::Marked { text } => self.event(
+                'i',
+                0,
+                at,
+                text,
+                format_args!("\"s\":\"p\",\"args\":{{\"record\":{}}}", stamp.number),
+            ),
             _ => Ok(()),
         }
     }
@@ -271,12 +274,22 @@ impl<W: Write> ChromeWriter<W> {
         };
         let length = next.map_or(SLICE_MAX, |next| next.since(at).nanos().min(SLICE_MAX));
         let (length, records, track) = (Micros(length), Value::from(records), self.track(node));
-        let more = format_args!("\"dur\":{length},\"args\":{{\"records\":{records}}}");
-        self.event('X', track, at, &names.join("; "), more)?;
+        self.event(
+            'X',
+            track,
+            at,
+            &names.join("; "),
+            format_args!("\"dur\":{length},\"args\":{{\"records\":{records}}}"),
+        )?;
         for (phase, sent) in arrows {
             let bound = if phase == 'f' { ",\"bp\":\"e\"" } else { "" };
-            let more = format_args!("\"cat\":\"message\",\"id\":{sent}{bound}");
-            self.event(phase, track, at, "message", more)?;
+            self.event(
+                phase,
+                track,
+                at,
+                "message",
+                format_args!("\"cat\":\"message\",\"id\":{sent}{bound}"),
+            )?;
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! `--node` in a program that has only the built-in node. `examples/small-raft/check` covers a program with more.
+//! `--node` in a program that has only the built-in node. `cargo xtask small-raft` covers a program with more.
 
 use crate::support::{program, text};
 use std::path::Path;

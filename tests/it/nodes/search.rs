@@ -68,7 +68,7 @@ fn a_capsule_tells_whether_the_next_version_fixes_the_bug() {
     };
     release("1", true);
     let scenario = drawn("evolving", 500).find(|scenario| run(scenario).violation().is_some()).unwrap();
-    let capsule = Capsule::with_story(&scenario, &run(&scenario), LIMITS).unwrap().unwrap();
+    let capsule = Capsule::with_reproduction(&scenario, &run(&scenario), LIMITS).unwrap().unwrap();
     let capsule = Capsule::parse(&capsule.to_json()).unwrap();
     assert_eq!(capsule.violation.property, Property::CommitLegality);
     let story = capsule.story.as_ref().unwrap();

@@ -142,7 +142,12 @@ impl Linearizability {
         let facts = match checked.verdict {
             Verdict::Linearizable => return,
             Verdict::Violation(explanation) => {
-                Facts::NotLinearizable { operations: explanation.render(&self.history), applied }
+                let calls = explanation
+                    .operations
+                    .iter()
+                    .map(|id| self.history.operations()[id.0].call.number)
+                    .collect();
+                Facts::NotLinearizable { operations: explanation.render(&self.history), calls, applied }
             }
             Verdict::Undecided { steps, .. } => Facts::Undecided { steps, applied },
         };

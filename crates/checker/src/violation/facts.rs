@@ -233,8 +233,9 @@ rules! {
         CommittedNotOnQuorum "committed_not_on_quorum" { index: u64, disks: Quorum }
     }
     Linearizability {
-        /// No order explains the `operations`. `applied` explains why the order of application does not.
-        NotLinearizable "not_linearizable" { operations: String, applied: Option<String> }
+        /// No order explains the `operations`, which begin at the records `calls`. `applied` explains why the order of
+        /// application does not.
+        NotLinearizable "not_linearizable" { operations: String, calls: Vec<u64>, applied: Option<String> }
         /// The search gave up after this many `steps`. `applied` explains why the order of application is no proof.
         Undecided "undecided" { steps: u64, applied: Option<String> }
         /// The calls and returns form no history.
@@ -316,8 +317,8 @@ impl Facts {
     /// Returns the facts without the explanations that neither a signature nor a replay depends on.
     pub(super) fn without_prose(&self) -> Self {
         match self.clone() {
-            Self::NotLinearizable { .. } => {
-                Self::NotLinearizable { operations: String::new(), applied: None }
+            Self::NotLinearizable { calls, .. } => {
+                Self::NotLinearizable { operations: String::new(), calls, applied: None }
             }
             Self::Undecided { steps, .. } => Self::Undecided { steps, applied: None },
             Self::InvalidHistory { .. } => Self::InvalidHistory { error: String::new() },

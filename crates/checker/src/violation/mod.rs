@@ -116,7 +116,7 @@ impl Violation {
     /// Returns the violation without the details that differ between runs.
     #[must_use]
     pub fn signature(&self) -> Signature {
-        self.kind().map_or_else(|| Signature(old_texts::signature(self)), |kind| kind.signature())
+        self.kind().map_or_else(|| Signature::new(old_texts::signature(self)), |kind| kind.signature())
     }
 
     /// Returns whether the same step found both violations: a step at the same path, or one that asks for the same.
@@ -135,6 +135,16 @@ impl Violation {
             && self.step_path() == other.step_path()
             && self.signature() == other.signature()
             && facts.is_none_or(|(own, other)| own.without_prose() == other.without_prose())
+    }
+
+    /// Returns the records of the calls that no order explains. Empty unless linearizability is violated.
+    #[must_use]
+    pub fn conflicting_calls(&self) -> Vec<u64> {
+        match self.own_facts() {
+            Some(Facts::NotLinearizable { calls, .. }) => calls.clone(),
+            None if self.property == Property::Linearizability => old_texts::calls(&self.what),
+            _ => Vec::new(),
+        }
     }
 
     /// Returns the first line of the text, without control characters.

@@ -23,6 +23,11 @@ impl Note {
     }
 }
 
+/// Returns the records of the calls that the text of a violation of linearizability lists.
+pub(super) fn calls(what: &str) -> Vec<u64> {
+    what.split(" called #").skip(1).filter_map(|rest| rest.split(' ').next()?.parse().ok()).collect()
+}
+
 /// A rule, the words of its signature, and a pattern for the text without numbers. The first row that matches counts.
 ///
 /// In a pattern, `*` skips text, `$` takes quoted text, and `%` takes one more word for the signature: see [`WORDS`].

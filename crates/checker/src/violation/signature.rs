@@ -1,6 +1,7 @@
 //! Decides which facts separate one failure from another. Shrinking and the groups of a campaign rest on it.
 
 use super::{Facts, Property, Response, RuleId, SecondLeader, old_texts};
+use core::cmp::Ordering;
 use core::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -9,22 +10,30 @@ use serde_json::Value;
 ///
 /// It has the property, the rule, the variants among the facts, the step, and quoted text without numbers:
 /// `durable_vote: vote_not_durable older_term`, or `expectation: assert_failed in steps[#]: no_leader: # leads term #`.
-/// A signature of an earlier version takes this form when it is read.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(from = "String")]
-pub struct Signature(pub(super) String);
+/// A signature of an earlier version takes this form when it is read, and is written again as it was.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub struct Signature {
+    text: String,
+    /// The text in the file that it was read from, if that differs. It does not count in comparisons.
+    stored: Option<String>,
+}
 
 impl Signature {
+    pub(super) const fn new(text: String) -> Self {
+        Self { text, stored: None }
+    }
+
     /// Returns the signature as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
-        &self.0
+        &self.text
     }
 
     /// Returns the rule, or `None` for a violation without one, and for linearizability, whose rules share a signature.
     #[must_use]
     pub fn rule_id(&self) -> Option<RuleId> {
-        let (property, rest) = self.0.split_once(": ")?;
+        let (property, rest) = self.text.split_once(": ")?;
         let rule: RuleId = rest.split([' ', ':']).next()?.parse().ok()?;
         (rule.property().name() == property).then_some(rule)
     }
@@ -32,17 +41,44 @@ impl Signature {
 
 impl From<String> for Signature {
     fn from(text: String) -> Self {
-        let stored = Self(text);
-        match stored.rule_id() {
-            Some(_) => stored,
-            None => old_texts::kind_of_signature(&stored.0).map_or(stored, |kind| kind.signature()),
+        let read = Self::new(text);
+        let old = read.rule_id().is_none().then(|| old_texts::kind_of_signature(&read.text));
+        match old.flatten() {
+            Some(kind) => Self { stored: Some(read.text), ..kind.signature() },
+            None => read,
         }
+    }
+}
+
+impl From<Signature> for String {
+    fn from(signature: Signature) -> Self {
+        signature.stored.unwrap_or(signature.text)
+    }
+}
+
+impl PartialEq for Signature {
+    fn eq(&self, other: &Self) -> bool {
+        self.text == other.text
+    }
+}
+
+impl Eq for Signature {}
+
+impl PartialOrd for Signature {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Signature {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.text.cmp(&other.text)
     }
 }
 
 impl fmt::Display for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        f.write_str(&self.text)
     }
 }
 
@@ -68,7 +104,7 @@ impl Kind {
         let (rule, property) = (self.rule, self.rule.property());
         // The operations differ in every run, and so does whether the search ends in time.
         if property == Property::Linearizability {
-            return Signature(property.to_string());
+            return Signature::new(property.to_string());
         }
         let mut text = format!("{property}: {rule}");
         self.words.iter().for_each(|word| text.extend([" ", word]));
@@ -76,7 +112,7 @@ impl Kind {
         if !self.quoted.is_empty() {
             text.extend([": ", &self.quoted]);
         }
-        Signature(text)
+        Signature::new(text)
     }
 
     /// Returns what a step asked for: the rule, and the first part of the quoted text, such as the predicate.

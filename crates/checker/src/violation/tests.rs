@@ -184,6 +184,9 @@ fn a_follower_and_a_leader_break_different_rules() {
 fn the_process_of_a_history_is_replaced_by_its_client_or_left_out() {
     let found = text(Property::Linearizability, None, "  process 7   get\n  process 12  put\n  why");
     assert_eq!(found.details(), "  get\n  put\n  why");
+    let listed =
+        Violation { what: "  process 7  get  called #12 at 1ms  returned #20".to_string(), ..found.clone() };
+    assert_eq!(listed.conflicting_calls(), [12]);
     let named = found.details_with_clients(|process| (process == 7).then_some(1));
     assert_eq!(named, "  client 1  get\n  put\n  why");
 }

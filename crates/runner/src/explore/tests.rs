@@ -6,7 +6,7 @@ use super::state::State;
 use super::{Bounds, Course, Ending, Variation, one_by_one};
 use crate::adapter::{AnyProcess, LOG, SNAPSHOT, TAIL};
 use crate::{Limits, Run, Runner};
-use seaworthy_checker::record::Record;
+use seaworthy_checker::record::{Directive, Record};
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::Scenario;
 use sim_core::{ProcessId, RandomStream, VirtualTime};
@@ -172,6 +172,7 @@ fn every_branch_is_a_valid_scenario_with_the_same_digest() {
             }
         }
         let read = Scenario::parse("branch.json", &branch.to_text()).unwrap();
+        state.sim.declare(Directive::End { failure: None }.into());
         assert_eq!(Run::new(&read).run().unwrap().digest, state.sim.digest(), "seed {seed}");
     }
 }

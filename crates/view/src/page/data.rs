@@ -82,6 +82,9 @@ struct Broken<'a> {
     headline: String,
     what: String,
     cause: Option<&'a str>,
+    /// The first records of the calls that are not linearizable.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    calls: Vec<u64>,
 }
 
 /// All data of the script.
@@ -175,6 +178,7 @@ impl<'a> Data<'a> {
             headline: violation.headline(),
             what: run.details(violation).trim_end().to_string(),
             cause: violation.cause.as_deref(),
+            calls: violation.conflicting_calls(),
         });
         Self {
             name: &about.name,

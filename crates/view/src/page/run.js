@@ -135,10 +135,8 @@ const processName = (process) => (process < 0 ? "" : isNode(process) ? `node ${p
 
 /** The first records of the calls that are not linearizable. */
 const conflicting = new Set();
-for (const violation of data.violations.filter(({ property }) => property === "linearizability")) {
-  for (const [, called] of violation.what.matchAll(/ called #(\d+)/g)) {
-    if (isKept(called) && actor[recordOf(called)] >= data.nodes) conflicting.add(recordOf(called));
-  }
+for (const called of data.violations.flatMap(({ calls }) => calls ?? [])) {
+  if (isKept(called) && actor[recordOf(called)] >= data.nodes) conflicting.add(recordOf(called));
 }
 
 /** The violations and the point of no return, if their records are in the report. */
