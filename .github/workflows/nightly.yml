@@ -32,5 +32,4 @@ jobs:
           # Cargo cannot install from a shallow clone.
           fetch-depth: 0
       - uses: ./.github/actions/setup
-      - uses: mamba-org/setup-micromamba@v2
       - run: cargo xtask nightly --install --online --size "$SIZE"

@@ -68,7 +68,7 @@ impl Capsule {
         }
         let Violation { property, facts, .. } = &capsule.violation;
         if let Some(rule) = facts.as_deref().map(Facts::rule_id).filter(|rule| rule.property() != *property) {
-            return wrong(format!("its `violation` has the rule {rule}, expected one of {property}"));
+            return wrong(format!("its `violation` has the rule {rule}, which is no rule of {property}"));
         }
         let signature = capsule.violation.signature();
         if signature != capsule.signature {

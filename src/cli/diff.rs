@@ -67,7 +67,7 @@ pub(crate) fn diff(args: &Diff, output: &mut Output) -> Result<Exit, Failure> {
         one.fill(common + 1)?;
         other.fill(common + 1)?;
         match (one.lines.get(common), other.lines.get(common)) {
-            (Some(left), Some(right)) if left == right => common += 1,
+            (Some(left), Some(right)) if crate::view::diff::agree(left, right) => common += 1,
             _ => break,
         }
         if common > BEFORE {

@@ -24,7 +24,8 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
     let about = &header.about;
     let word = |value: &Value| value.as_str().unwrap_or_default().to_string();
     let of_end = |field: &str| end.map(|end| &end.about[field]).unwrap_or(&Value::Null);
-    let violations: Vec<Violation> = serde_json::from_value(of_end("violations").clone()).unwrap_or_default();
+    let violations: Vec<Violation> =
+        of_end("violations").as_array().into_iter().flatten().filter_map(violation).collect();
     let scenario = scenario(header);
     let property = violations.first().map(|violation| violation.property);
     let said = end.map_or_else(|| "CUT OFF".to_string(), |_| word(of_end("verdict")));
@@ -46,6 +47,15 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
         disks: scenario.map(|scenario| disks_of(&scenario, header)).unwrap_or_default(),
         ..About::default()
     }
+}
+
+/// Reads a violation at the end of a trace. If its rule is unknown, because a later version wrote it, its text still counts.
+fn violation(value: &Value) -> Option<Violation> {
+    serde_json::from_value(value.clone()).ok().or_else(|| {
+        let mut fields = value.as_object()?.clone();
+        fields.remove("facts");
+        serde_json::from_value(fields.into()).ok()
+    })
 }
 
 /// Returns the scenario of a trace, if the trace holds one.

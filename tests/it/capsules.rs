@@ -268,7 +268,7 @@ fn capsules_with_the_wrong_property_are_not_reproduced() {
     let mut capsule: Value = serde_json::from_str(&whole).expect("JSON");
     capsule["violation"]["property"] = "no_panic".into();
     std::fs::write(&path, capsule.to_string()).expect("the file can be written");
-    expect(&["replay", as_text(&path)], 3, "has the rule vote_not_durable, expected one of no_panic");
+    expect(&["replay", as_text(&path)], 3, "has the rule vote_not_durable, which is no rule of no_panic");
     capsule["violation"]["facts"] =
         serde_json::json!({ "rule": "panicked", "message": "oh", "location": "here" });
     capsule["signature"] = "no_panic: panicked: oh (here)".into();

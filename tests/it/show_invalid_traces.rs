@@ -251,3 +251,13 @@ fn names_and_texts_in_traces_are_never_treated_as_markup() {
         }
     }
 }
+
+#[test]
+fn a_violation_of_an_unknown_rule_is_shown_by_its_text() {
+    let violation = r#"{"property":"durable_vote","record":2,"at":0,"node":0,"what":"x","cause":null,"facts":{"rule":"new"}}"#;
+    let end = format!(
+        r#"{{"end":{{"records":5,"digest":"0","about":{{"verdict":"FAIL","violations":[{violation}]}}}}}}"#
+    );
+    let shown = show_all("unknown_rule", &(with(5, &[]) + &end));
+    assert!(shown[0].contains("FAIL durable_vote"), "{}", shown[0]);
+}

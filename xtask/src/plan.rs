@@ -45,7 +45,7 @@ impl Task {
     }
 }
 
-/// The tasks in the order in which they start. Those that need no build of the program fill the time that it takes.
+/// The tasks in the order in which they start. Those that need no build of the program come early, and run while it is built.
 static TASKS: &[Task] = &[
     task("tests", When::Both, tests::run, "the README's test command").with(Priority::High),
     task("format", When::Gate, lints::format, "rustfmt"),
@@ -70,6 +70,7 @@ static TASKS: &[Task] = &[
     task("oldest-rust", When::Night, lints::oldest_rust, "the workspace compiles with its `rust-version`"),
     task("features", When::Night, lints::features, "clippy without the default features"),
     task("fuzz-targets", When::Night, lints::fuzz_targets, "tests/fuzz compiles"),
+    task("peers", When::Night, lints::peers, "the tests and lints of benches/peers"),
     task("large-results", When::Night, campaign::large_results, "`merge` reads more than 1 GiB"),
     task("deny", When::Night, lints::deny, "cargo-deny: licenses, sources, advisories"),
     task("workflows", When::Night, lints::workflows, "actionlint"),

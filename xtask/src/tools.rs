@@ -37,9 +37,9 @@ fn provide<T>(
     find: impl Fn() -> Option<T>,
     install: impl FnOnce() -> Result<()>,
 ) -> Result<T> {
-    /// Package managers do not run twice at once.
+    /// Package managers do not run twice at once, and no task may find a tool that is half installed.
     static INSTALLING: Mutex<()> = Mutex::new(());
-    if job.options.install && find().is_none() {
+    if job.options.install {
         let _turn = INSTALLING.lock().unwrap_or_else(PoisonError::into_inner);
         if find().is_none()
             && let Err(error) = install()

@@ -1,5 +1,5 @@
 name: Set up
-description: Adds Go and Node.js to the Rust container. The tasks install the other tools themselves.
+description: Adds Go, Node.js and micromamba to the Rust container. The tasks install the other tools themselves.
 runs:
   using: composite
   steps:
@@ -10,6 +10,7 @@ runs:
     - uses: actions/setup-node@v4
       with:
         node-version: 20
+    - uses: mamba-org/setup-micromamba@v2
     # The checkout belongs to another user than the container's.
     - run: git config --global --add safe.directory '*'
       shell: bash

@@ -184,9 +184,22 @@ fn describe(directive: &Directive) -> String {
     match directive {
         Directive::Rules(_) => "the checks begin".to_string(),
         Directive::InitialDisk { node, .. } => format!("the disk of node {node} is not empty"),
-        Directive::Waiver { properties, .. } => format!("{} properties are waived", properties.len()),
+        Directive::Waiver { properties, .. } if properties.len() > 2 => {
+            format!("{} properties are waived", properties.len())
+        }
+        Directive::Waiver { properties, .. } => {
+            format!(
+                "waived: {}",
+                properties.iter().map(|property| property.name()).collect::<Vec<_>>().join(", ")
+            )
+        }
         Directive::Damage { node, damage: Damage::None } => format!("the disk of node {node} is repaired"),
-        Directive::Damage { node, .. } => format!("the disk of node {node} is damaged"),
+        Directive::Damage { node, damage: Damage::Detectable } => {
+            format!("the disk of node {node} is damaged")
+        }
+        Directive::Damage { node, damage: Damage::Undetectable { .. } } => {
+            format!("the disk of node {node} is damaged in a way that it may not notice")
+        }
         Directive::RepeatAllowed { follower } => format!("data may be sent to node {follower} again"),
         Directive::Checked(property) => format!("{property} is checked"),
         Directive::End { .. } => "the checks end".to_string(),

@@ -81,7 +81,12 @@ impl Program<'_> {
     pub(super) fn shows_findings(&self, example: &str) -> Result<usize> {
         let count = files(format!("examples/{example}/findings"), ".json")?.len();
         let ran = self.passes(&format!("run examples/{example}/findings --format json"))?;
-        ran.check(array(&ran.json()?, "runs")?.len() == count, "a finding was skipped")?;
+        let report = ran.json()?;
+        let violates = |run: &&Value| run["violations"].as_array().is_some_and(|all| !all.is_empty());
+        ran.check(
+            array(&report, "runs")?.iter().filter(violates).count() == count,
+            "a finding does not occur",
+        )?;
         self.job.say(format!("{count} findings occur"));
         Ok(count)
     }

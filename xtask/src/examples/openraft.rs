@@ -61,12 +61,13 @@ fn few_random_runs_fail(node: &Program, runs: u64) -> Result<()> {
     at_most(&node.run(&format!("fuzz --seed 1 {options}"))?.json()?, runs / 150 + 3, runs / 200 + 2)
 }
 
-/// The second bound leaves out snapshots that are confirmed too early, whose rate depends on how many the search draws. They
-/// are the only known violations of `message_sanity`.
+/// The second bound leaves out snapshots that are confirmed too early, whose rate depends on how many the search draws.
 fn at_most(report: &Value, all_max: u64, others_max: u64) -> Result<()> {
     let all = number(report, "failed")?;
-    let early = array(report, "failures")?.iter().filter(|failure| failure["property"] == "message_sanity");
-    let others = all - early.filter_map(|failure| failure["count"].as_u64()).max().unwrap_or(0);
+    let early = array(report, "failures")?
+        .iter()
+        .filter(|failure| failure["signature"] == "message_sanity: ack_not_durable");
+    let others = all - early.filter_map(|failure| failure["count"].as_u64()).sum::<u64>();
     ensure!(all <= all_max, "{all} runs fail, expected at most {all_max}");
     ensure!(
         others <= others_max,

@@ -41,10 +41,19 @@ pub(crate) fn xtask(job: &Job) -> Result<()> {
     job.run(&mut command).map(drop)
 }
 
+pub(crate) fn peers(job: &Job) -> Result<()> {
+    tools::component(job, "clippy", "clippy")?;
+    tools::program(job, "protoc", "protobuf-compiler")?;
+    tools::program(job, "python3-config", "python3-dev")?;
+    let mut command = builds::cargo_in(job, "peers", "test --quiet --locked");
+    builds::compile_with_clippy(command.current_dir(root().join("benches/peers")), &[]);
+    job.run(&mut command).map(drop)
+}
+
 /// Scripts that are not linted. Add none: the list only shrinks.
 const UNLINTED: &str = include_str!("../../unlinted.txt");
 
-/// Returns the files with one of these endings that are not exempt. Released files never change, so they are.
+/// Returns the files with one of these endings that are not exempt. Released files are exempt, because they never change.
 fn linted<'a>(files: &'a str, endings: &[&str]) -> Vec<&'a str> {
     let is_exempt =
         |file: &str| file.starts_with("tests/released/") || UNLINTED.lines().any(|line| line == file);

@@ -43,9 +43,10 @@ pub(crate) fn run(job: &Job) -> Result<()> {
 
     let mut path = tools::path_with(&directory.join("bin"))?;
     path.push(":/usr/sbin");
-    // A shell is the first process, because it reaps the daemons' orphans. A third of the runs must take a few seconds.
+    // A shell is the first process, because it reaps the daemons' orphans.
     let mut command = job.command("unshare", NAMESPACES);
     command.args(["bash", "-c", r#""$@"; exit $?"#, "bash"]).arg(env::current_exe()?);
+    // A third of the runs must take a few seconds.
     command.args([INSIDE, job.size.pick(["6000", "30000", "30000"])]).current_dir(&directory);
     // The variables of a real Slurm must not reach this one.
     command.env_clear().env("PATH", path).env("SLURM_CONF", directory.join("slurm.conf"));

@@ -15,7 +15,10 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         command.env("SEAWORTHY_FULL_TESTS", "1");
     }
     if job.size == Size::Full {
-        command.env("SEAWORTHY_KILLS", "100").env("SEAWORTHY_EXPORTED_RUNS", "10000");
+        command
+            .env("SEAWORTHY_KILLS", "100")
+            .env("SEAWORTHY_KILL_SEED", "2")
+            .env("SEAWORTHY_EXPORTED_RUNS", "10000");
     }
     job.run(&mut command).map(drop)
 }

@@ -130,11 +130,19 @@ impl Difference {
     }
 }
 
+/// Returns whether two runs are still the same at these records. Directives only say how a run is checked, so runs with
+/// different options do not diverge at their rules.
+#[must_use]
+pub fn agree(one: &(Stamp, Record), other: &(Stamp, Record)) -> bool {
+    let are_directives = matches!((&one.1, &other.1), (Record::Declared { .. }, Record::Declared { .. }));
+    one == other || (are_directives && one.0 == other.0)
+}
+
 /// Compares two runs. Shows at most `shown` records of each after the divergence, and never more than [`SHOWN_MAX`].
 #[must_use]
 pub fn diff(one: &Side<'_>, other: &Side<'_>, shown: usize) -> Difference {
     let shown = shown.min(SHOWN_MAX);
-    let common = one.lines.iter().zip(other.lines).take_while(|(left, right)| left == right).count();
+    let common = one.lines.iter().zip(other.lines).take_while(|(left, right)| agree(left, right)).count();
     let all = one.dropped() + common;
     let lengths = [one, other].map(|side| side.length.unwrap_or(side.lines.len()));
     let about = one

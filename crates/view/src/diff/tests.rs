@@ -2,7 +2,7 @@
 
 use super::{Difference, Row, Side, diff, html, text};
 use crate::tests::trace::Trace;
-use seaworthy_checker::record::Record;
+use seaworthy_checker::record::{Directive, NodeRules, Record};
 use sim_core::Stamp;
 
 fn compared(one: &[(Stamp, Record)], other: &[(Stamp, Record)], shown: usize) -> Difference {
@@ -30,6 +30,17 @@ fn the_same_run_does_not_part_from_itself() {
     assert!(difference.is_none() && difference.rows.is_empty());
     assert!(difference.sentence().starts_with("Every record is the same: "));
     assert_eq!(difference.about, [("verdict", "PASS".to_string(), "FAIL".to_string())]);
+}
+
+#[test]
+fn runs_do_not_diverge_at_their_rules() {
+    let with_rules = |nodes| {
+        let mut lines = Trace::elected().lines;
+        lines[0].1 = Record::Declared { note: Directive::Rules(vec![NodeRules::default(); nodes]).into() };
+        lines
+    };
+    assert!(compared(&with_rules(3), &with_rules(2), 40).is_none());
+    assert_eq!(compared(&with_rules(3), &Trace::elected().lines, 40).common, 0);
 }
 
 #[test]

@@ -195,7 +195,7 @@ fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
         Clue::Words(expected) => {
             let keys: &[&str] = match key {
                 "expect" => &["violation", "value"],
-                "end" if plain.starts_with('"') && plain.contains(' ') => &["stop"],
+                "end" if plain.starts_with('"') && (plain.contains(' ') || plain == r#""stop""#) => &["stop"],
                 _ if matches!(value, Value::Array(_)) => &["uniform"],
                 _ => &["constant"],
             };
