@@ -27,11 +27,26 @@ const FRAMING: (u64, u64) = (64, 32);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub struct SendLimits {
     /// The most unacknowledged messages with entries.
+    #[serde(with = "limit")]
     pub messages: u64,
     /// The number of unacknowledged bytes of commands at which it must stop.
+    #[serde(with = "limit")]
     pub bytes: u64,
     /// After how long it may repeat data without another reason.
     pub overdue: Span,
+}
+
+/// Writes `u64::MAX`, which means no limit, as `null`: many JSON readers round large numbers.
+mod limit {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(limit: &u64, to: S) -> Result<S::Ok, S::Error> {
+        (*limit != u64::MAX).then_some(limit).serialize(to)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
+        Ok(Option::deserialize(from)?.unwrap_or(u64::MAX))
+    }
 }
 
 /// The oracle for [`Property::ResendLimit`] and [`Property::InFlightLimit`]. Without limits it checks nothing.

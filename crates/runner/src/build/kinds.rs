@@ -26,7 +26,10 @@ pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) ->
         Some(named) => named,
         // With a bug around it, or next to other implementations, the built-in node runs like any other.
         None if tampering.is_some() || !own.is_empty() => Builtin::implementation(),
-        None => return Ok(Kinds(vec![Arc::new(InServer::Builtin); scenario.nodes.into()])),
+        None => {
+            let builtin: Arc<dyn NodeKind> = Arc::new(InServer::Builtin);
+            return Ok(Kinds(vec![builtin; scenario.nodes.into()]));
+        }
     };
     let mut kinds = vec![guest(usual.clone()); scenario.nodes.into()];
     let first = own.get(&0).unwrap_or(&usual);
