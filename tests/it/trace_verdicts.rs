@@ -17,8 +17,10 @@ fn through_a_file(nodes: u16, records: &[(Stamp, Record)]) -> Vec<(Stamp, Record
     let about = serde_json::Value::Null;
     let mut writer = TraceWriter::new(Vec::new(), &Header::of::<AnyProcess>(nodes, about.clone()));
     records.iter().for_each(|(stamp, record)| writer.observe(*stamp, record));
-    let file = writer.finish(End { records: records.len() as u64, digest: String::new(), about }).unwrap();
-    Trace::<MessageFacts, Note>::parse(&String::from_utf8(file).unwrap()).unwrap().lines
+    let file = writer
+        .finish(End { records: records.len() as u64, digest: String::new(), about })
+        .expect("a vector takes any text");
+    Trace::<MessageFacts, Note>::parse(&String::from_utf8_lossy(&file)).expect("the trace is valid").lines
 }
 
 fn judged<'a>(nodes: u16, records: impl IntoIterator<Item = &'a (Stamp, Record)>) -> Judge {
@@ -29,7 +31,7 @@ fn judged<'a>(nodes: u16, records: impl IntoIterator<Item = &'a (Stamp, Record)>
 
 /// Returns the name of the directive in a record.
 fn name(record: &Record) -> Option<String> {
-    serde_json::to_value(Directive::of(record)?).unwrap().as_object()?.keys().next().cloned()
+    serde_json::to_value(Directive::of(record)?).ok()?.as_object()?.keys().next().cloned()
 }
 
 #[test]
