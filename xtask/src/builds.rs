@@ -73,7 +73,7 @@ pub(crate) fn test_arguments() -> Result<String> {
 /// A build of the root package.
 pub(crate) struct Build {
     pub(crate) program: PathBuf,
-    library: PathBuf,
+    rlib: PathBuf,
 }
 
 impl Build {
@@ -95,7 +95,7 @@ impl Build {
             let path = messages.iter().find(is_wanted).and_then(|message| message["filenames"][0].as_str());
             path.map(PathBuf::from).with_context(|| format!("Cargo has built no {kind} of seaworthy"))
         };
-        Ok(Self { program: file("bin")?, library: file("lib")? })
+        Ok(Self { program: file("bin")?, rlib: file("lib")? })
     }
 }
 
@@ -126,7 +126,7 @@ pub(crate) fn cargo_for_examples(job: &Job, subcommand: &str) -> Result<Command>
     let mut command = cargo_in(job, "examples", &arguments);
     if job.size != Size::Full && subcommand != "clean" {
         let build = sized(job)?;
-        let library = format!("--extern=seaworthy={}", build.library.display());
+        let library = format!("--extern=seaworthy={}", build.rlib.display());
         let dependencies = format!("-Ldependency={}", build.program.with_file_name("deps").display());
         compile_with_clippy(command.arg("--no-default-features"), &[library, dependencies]);
     }
@@ -185,7 +185,7 @@ mod tests {
         let messages = [("bin", true, "tests"), ("lib", false, "rlib"), ("bin", false, "program")];
         let messages = messages.map(|(kind, is_test, file)| message(kind, is_test, file));
         let build = Build::from_messages(&messages.concat()).unwrap();
-        assert_eq!((build.program, build.library), ("program".into(), "rlib".into()));
+        assert_eq!((build.program, build.rlib), ("program".into(), "rlib".into()));
         assert!(Build::from_messages(&messages[..2].concat()).is_err());
     }
 }
