@@ -53,6 +53,12 @@ pub fn short(text: &str) -> Cow<'_, str> {
     }
 }
 
+/// Returns a moment of a run, given in nanoseconds, as all output shows it: `571.368ms`. The rest is cut off, not rounded.
+#[must_use]
+pub fn time(nanos: u64) -> String {
+    format!("{}.{:03}ms", nanos / 1_000_000, nanos / 1_000 % 1_000)
+}
+
 fn escape(text: &str, unruly: impl Fn(Option<char>, char) -> bool) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
