@@ -76,6 +76,9 @@ pub(crate) struct Common {
     #[arg(short, long, global = true, env = "SEAWORTHY_QUIET", hide_env = true)]
     #[arg(value_parser = clap::builder::FalseyValueParser::new())]
     pub(crate) quiet: bool,
+    /// Also print options, statistics and digests
+    #[arg(short, long, global = true)]
+    pub(crate) verbose: bool,
     /// When to use colour: auto, always or never
     #[arg(long, global = true, value_name = "WHEN", value_enum, default_value_t = Color::Auto)]
     #[arg(env = "SEAWORTHY_COLOR", hide_env = true, hide_possible_values = true)]

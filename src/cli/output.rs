@@ -17,6 +17,7 @@ pub(crate) struct Output {
     /// The first file besides the result that could not be written.
     unwritten: Option<Failure>,
     pub(crate) quiet: bool,
+    pub(crate) verbose: bool,
     /// Whether standard output takes colour.
     pub(crate) color: bool,
     /// Whether standard error takes colour.
@@ -48,6 +49,7 @@ impl Output {
             closed: false,
             unwritten: None,
             quiet: common.quiet,
+            verbose: common.verbose && !common.quiet,
             color: wants(anstream::AutoStream::choice(&io::stdout())),
             error_color: wants(anstream::AutoStream::choice(&io::stderr())),
             width,

@@ -143,7 +143,7 @@ fn open(
 /// Prints the seed and every option before the run, so that a crash of the program does not lose them.
 pub(crate) fn announce(scenario: &Scenario, seeds: &str, output: &mut Output) {
     output.info(&format!("{}  seed {seeds}", escaped(&scenario.name)));
-    for line in resolved(scenario) {
+    for line in resolved(scenario).into_iter().filter(|_| output.verbose).collect::<Vec<_>>() {
         output.info(&format!("  {}", escaped(&line)));
     }
 }
