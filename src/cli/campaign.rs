@@ -315,7 +315,10 @@ fn replay<'a>(
         return Ok(Kind::recorded(group, &replay));
     }
     let (scenario, limits) = scenario_of(campaign, context.strategy, found.seed.0);
-    let outcome = execute::Run::new(&scenario).seed(found.seed.0).limits(limits).run()?;
+    let outcome = execute::Run::new(&scenario).seed(found.seed.0).limits(limits).run();
+    let Some(outcome) = interrupt::unless_abandoned(outcome)? else {
+        return Ok(Kind::recorded(group, &replay));
+    };
     if let Err(divergence) = found.digest.check(&outcome) {
         let mut what = format!("run {} is not reproduced: {divergence}", found.run + 1);
         if let Some(node) = &scenario.implementation {

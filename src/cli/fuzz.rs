@@ -103,13 +103,15 @@ impl Plan<'_> {
         let Some(node) = &self.campaign.implementation else { return Ok(()) };
         for seed in (0..self.bound.unwrap_or(u64::MAX).min(RUNS_TWICE)).map(|run| self.seed_of(run)) {
             let (scenario, limits) = scenario_of(&self.campaign, self.args.strategy, seed);
-            let run = || execute::Run::new(&scenario).seed(seed).limits(limits).run();
-            let first = run()?;
+            let run =
+                || interrupt::unless_abandoned(execute::Run::new(&scenario).seed(seed).limits(limits).run());
+            let Some(first) = run()? else { break };
             // A failure is replayed anyway, before it is reported.
             if !first.verdict.as_expected() || interrupt::is_requested() {
                 break;
             }
-            if let Err(divergence) = Fingerprint::of(&first).check(&run()?) {
+            let Some(second) = run()? else { break };
+            if let Err(divergence) = Fingerprint::of(&first).check(&second) {
                 let what =
                     format!("{node} is not deterministic: seed {} gives two different runs", Seed(seed));
                 return Err(Failure::new(
@@ -135,12 +137,13 @@ impl Plan<'_> {
             let outcome = if self.args.coverage {
                 let mut coverage = Coverage::new(scenario.nodes);
                 let outcome =
-                    execute::Run::new(&scenario).seed(seed).limits(limits).observer(&mut coverage).run()?;
+                    execute::Run::new(&scenario).seed(seed).limits(limits).observer(&mut coverage).run();
                 states.add(&coverage.states());
                 outcome
             } else {
-                execute::Run::new(&scenario).seed(seed).limits(limits).run()?
+                execute::Run::new(&scenario).seed(seed).limits(limits).run()
             };
+            let Some(outcome) = interrupt::unless_abandoned(outcome)? else { break };
             runs += 1;
             if outcome.verdict.as_expected() {
                 tally.add(&outcome, matches!(scenario.end, End::Live(_)));
@@ -376,6 +379,10 @@ fn run_chunks(
                 return Flow::Stop;
             }
         };
+        // Its first run was abandoned.
+        if chunk.runs == 0 {
+            return Flow::Stop;
+        }
         // A chunk after one that was cut leaves a gap in the results. Only a failure is worth that.
         if was_cut && chunk.failed.is_empty() {
             return Flow::Continue;

@@ -276,6 +276,30 @@ fn ctrl_c_is_no_finding_and_no_signal_leaves_a_process() {
 }
 
 #[test]
+#[expect(clippy::disallowed_types, reason = "the promise is about wall time")]
+fn sigterm_ends_a_campaign_within_five_seconds_although_a_node_hangs() {
+    let hang = "sleep 600 & echo $! >>pids; : >ready; wait";
+    // The first runs are made twice, before the campaign. The last node also has a failure to report.
+    let late = format!("n=$((n + 1)); [ $n -lt 40 ] || {{ {hang}; }}");
+    let failing = format!(r#"{late}; [ $n != 30 ] || {{ echo '{{"panic":"bug"}}'; continue; }}"#);
+    for (script, code, failed) in [(hang, 130, 0), (&late, 130, 0), (&failing, 1, 1)] {
+        let mock = Mock::new("sigterm", script, CAMPAIGN);
+        let options = "--runs 200 --max-fail 9 --jobs 1 --node-timeout 10min --format json --results results";
+        let mut command = mock.command(&format!("fuzz scenario.json {options}"), "sh node.sh");
+        let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        wait_until(|| mock.0.join("ready").exists());
+        let began = std::time::Instant::now();
+        assert!(kill("TERM", &child.id().to_string()));
+        let (out, errors) = streams(child.wait_with_output(), code);
+        assert!(began.elapsed() < Duration::from_secs(5), "{script}: {:?}", began.elapsed());
+        let report: Value = serde_json::from_str(&out).unwrap();
+        assert!(report["failed"] == failed && !errors.contains("the program"), "{report}{errors}");
+        assert_eq!(report["runs_done"] == 0, script == hang, "the runs before the hang are kept: {report}");
+        mock.assert_no_process_is_left();
+    }
+}
+
+#[test]
 fn a_program_that_cannot_be_started_again_is_an_error_and_no_finding() {
     for command in ["run scenario.json", "fuzz scenario.json --runs 5"] {
         let (output, errors) = Mock::new("gone", "rm node.sh; exit 1", CAMPAIGN).run(command, 3);

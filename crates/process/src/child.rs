@@ -4,6 +4,8 @@ use crate::group::Group;
 use crate::pipes::{Pipes, Received};
 use std::io;
 use std::process::ExitStatus;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 /// The longest answer, in bytes.
@@ -15,10 +17,23 @@ const ERRORS_MAX: usize = 64 << 10;
 /// The longest single wait. In between, an exit is noticed even if another process keeps the pipes open.
 const SLICE: Duration = Duration::from_millis(50);
 
+/// How long an answer may still take once the user has asked to stop.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+static STOP: OnceLock<Arc<AtomicBool>> = OnceLock::new();
+
+/// Names the flag that is set when the user asks to stop. From then on, a program that does not answer within two seconds is
+/// given up, whatever its time limit is: its runs end with an error, not with a finding. Only the first call counts.
+pub fn stop_waiting_when(flag: Arc<AtomicBool>) {
+    STOP.get_or_init(|| flag);
+}
+
 /// Why there is no valid answer. The process is of no use afterwards.
 #[derive(Debug)]
 pub(crate) enum Fault {
     Hang,
+    /// The user did not want to wait for the time limit.
+    Abandoned,
     Exit(ExitStatus),
     /// What the program did, and the line that shows it.
     Invalid(String, Vec<u8>),
@@ -32,6 +47,7 @@ impl Fault {
                 "did not answer within --node-timeout: it hangs, or does not end its line and flush it"
                     .to_string()
             }
+            Self::Abandoned => "had not answered when the command was interrupted".to_string(),
             Self::Invalid(what, _) => what.clone(),
             // Some shells wait for the program, and report its signal as a code above 128.
             Self::Exit(status) => match status.code() {
@@ -60,7 +76,7 @@ impl Child {
     /// Writes a line, and reads the next one. The time limit covers both.
     pub(crate) fn exchange(&mut self, line: &str, mut left: Duration) -> Result<Vec<u8>, Fault> {
         self.pipes.send(line.as_bytes());
-        let (mut searched, mut exit) = (0, None);
+        let (mut searched, mut exit, mut left_at_stop) = (0, None, None);
         loop {
             let output = &mut self.received.output;
             let end = output[searched..].iter().position(|byte| *byte == b'\n').map(|index| searched + index);
@@ -75,6 +91,10 @@ impl Child {
             }
             if left.is_zero() {
                 return Err(exit.map_or(Fault::Hang, Fault::Exit));
+            }
+            let is_stopping = STOP.get().is_some_and(|flag| flag.load(Ordering::Relaxed));
+            if is_stopping && *left_at_stop.get_or_insert(left) - left >= PATIENCE {
+                return Err(Fault::Abandoned);
             }
             if !self.wait(&mut left) {
                 // An exit counts after one more wait, which reads the last output.

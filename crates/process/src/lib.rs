@@ -12,5 +12,6 @@ mod pipes;
 mod program;
 mod wire;
 
+pub use child::stop_waiting_when;
 pub use loss::Loss;
 pub use program::Program;

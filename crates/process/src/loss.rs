@@ -1,4 +1,4 @@
-//! Tells which violations cost a child process.
+//! Finds out which violations cost a child process.
 
 use crate::program::lock;
 use seaworthy_checker::violation::{Facts, Violation};

@@ -70,6 +70,10 @@ impl ProcessNode {
             }
         }
         let (answer, errors) = result.map_err(|Failed { problem: (what, details), loss, .. }| {
+            // The run ends with the error of the program, so this is no finding.
+            if self.program.is_out() {
+                return what;
+            }
             loss.report(&what);
             self.show(&what, event, &details);
             let mut losses = lock(&self.program.losses);
@@ -112,8 +116,10 @@ impl ProcessNode {
             }
             Err(fault) => {
                 worker.lose();
+                self.program.count_loss(&fault);
                 let (output, is_doubtful) = match &fault {
                     Fault::Hang | Fault::Exit(_) => (child.unread(), true),
+                    Fault::Abandoned => (child.unread(), false),
                     // The first line of a run may be left over from the previous run.
                     Fault::Invalid(_, line) => {
                         (line.as_slice(), self.slot == 0 && self.journal.as_deref() == Some(""))

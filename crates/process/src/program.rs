@@ -26,6 +26,8 @@ pub struct Program {
     /// The findings that cost a process, by the digest of the node's events. A report repeats a run several times, and need not
     /// wait for the same hang again.
     pub(crate) losses: Mutex<BTreeMap<u64, String>>,
+    /// The number of lost processes, by cause.
+    lost: Mutex<BTreeMap<String, u64>>,
     /// Why no further process can be started.
     outage: Arc<OnceLock<String>>,
 }
@@ -71,6 +73,7 @@ impl Program {
             workers: Mutex::new(vec![(this_thread(), Arc::new(Mutex::new(worker)))]),
             console: Mutex::new(console),
             losses: Mutex::default(),
+            lost: Mutex::default(),
             outage: Arc::default(),
         }))
     }
@@ -80,6 +83,32 @@ impl Program {
     pub fn implementation(self: &Arc<Self>) -> Implementation {
         Implementation::new::<ProcessNode>(self.declaration.clone(), Arc::clone(self))
             .in_child_process(Arc::clone(&self.outage))
+    }
+
+    /// Returns how many processes were lost so far, by cause, such as "the program exited with code 1". This includes the losses
+    /// that did not recur in a new process, and so are in no violation.
+    #[must_use]
+    pub fn lost_processes(&self) -> BTreeMap<String, u64> {
+        lock(&self.lost).clone()
+    }
+
+    /// Records that a fault cost a process. After one was abandoned, no other is started.
+    pub(crate) fn count_loss(&self, fault: &Fault) {
+        let cause = match fault {
+            Fault::Abandoned => {
+                self.outage.get_or_init(|| format!("--node-command: {}", fault.message()));
+                return;
+            }
+            // Their texts have no bound.
+            Fault::Invalid(..) => "the program broke the protocol".to_string(),
+            Fault::Hang | Fault::Exit(_) => fault.message(),
+        };
+        *lock(&self.lost).entry(cause).or_default() += 1;
+    }
+
+    /// Returns whether all further runs end with an error.
+    pub(crate) fn is_out(&self) -> bool {
+        self.outage.get().is_some()
     }
 
     /// Ends all processes. Each gets a second to end by itself, for example to write a coverage report.
@@ -109,7 +138,7 @@ impl Program {
     /// Starts one more process, in at most two attempts. After a failure it starts none any more.
     pub(crate) fn spawn(&self) -> Result<Child, Problem> {
         const FAILED: &str = "the program could not be started again";
-        if self.outage.get().is_none() {
+        if !self.is_out() {
             let why = match greet(&self.command, self.timeout).or_else(|_| greet(&self.command, self.timeout))
             {
                 Ok((mut child, declaration)) if declaration == self.declaration => {
@@ -151,6 +180,7 @@ fn greet(command: &str, timeout: Duration) -> Result<(Child, Declaration), Probl
     let what = match &fault {
         Fault::Exit(status) if status.code() == Some(127) => "the command was not found".into(),
         Fault::Exit(status) if status.code() == Some(126) => "the command cannot be executed".into(),
+        Fault::Abandoned => fault.message(),
         Fault::Exit(_) => format!("{} before it answered `hello`", fault.message()),
         Fault::Invalid(_, line) => {
             return Err((

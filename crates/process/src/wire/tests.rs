@@ -145,7 +145,7 @@ fn an_invalid_action_gets_its_reason() {
     for (action, reason) in [
         (r#"{"sned":{}}"#, "column 19: unknown variant `sned`"),
         (r#"{"forward":{"to":1},"term":{"term":1}}"#, "an action is an object with one field"),
-        (r#"{"forward":{"to":-1}}"#, "integer `-1`"),
+        (r#"{"forward":{"to":-1}}"#, "`to`: expected a whole number from 0 to 65535, found `-1`"),
         (r#"{"persist":{"term":1,"voted_for":1}}"#, "unknown field `voted_for`"),
         (r#"{"persist":{"vote":1}}"#, "but no `term`"),
         (r#"{"persist":{"entries":[{"term":1}]}}"#, "`first`"),
@@ -155,7 +155,22 @@ fn an_invalid_action_gets_its_reason() {
         (&send("7"), "must be a JSON object"),
         (&send(r#"{"type":"ClientReply","term":1}"#), "unknown message type `ClientReply`"),
         (&send(r#"{"type":"RequestVoteResponse","term":1}"#), "lacks the field `vote_granted`"),
-        (&send(r#"{"type":"TimeoutNow","term":"1"}"#), "`term` of the message: invalid type"),
+        (&send(r#"{"type":"TimeoutNow","term":"1"}"#), "`term` of the message: expected a whole number"),
+        (
+            r#"{"set_timer":{"timer":"batch","min_ns":1,"max_ns":2.5}}"#,
+            "column 65: `max_ns`: expected a whole number of 0 or more, found `2.5`",
+        ),
+        (r#"{"appended":{"entries":[{"term":1}],"first":"a\":{"}}"#, "`first`: expected a whole number"),
+        (r#"{"appended":{"first":1,"entries":{"term":1}}}"#, "`entries`: expected an array, found an object"),
+        (
+            r#"{"configuration":{"index":1,"configuration":{"voters":[0,true]}}}"#,
+            "`voters`: expected a whole",
+        ),
+        (r#"{"forward":{"to":NaN}}"#, "column 30: `to`: `NaN` is not JSON: expected a finite number or null"),
+        (&send(r#"{"type":"Forward","term":1,"lag":[1,-Infinity]}"#), "`lag`: `-Infinity` is not JSON"),
+        (&send(r#"{"type":"Forward","term":1,"lag":nan}"#), "`lag`: `nan` is not JSON"),
+        (r#"{"forward":{"to":None}}"#, "`to`: `None` is not JSON: expected true, false or null"),
+        ("{'forward':1}", "column 14: key must be a string; write each answer on one line"),
     ] {
         let error = actions(&answer(action)).unwrap_err();
         assert!(error.contains(reason), "{action}: {error}");
