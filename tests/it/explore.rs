@@ -61,7 +61,7 @@ fn figure_8_is_found_from_the_state_before_the_second_election() {
         [("run found.json", 1), (&format!("replay {replay}"), 1), ("explain found.json", 0)]
     {
         assert!(
-            seaworthy(&here, command, code).contains("committed up to 2, an entry of term 2"),
+            seaworthy(&here, command, code).contains("committed index 2, an entry of term 2"),
             "{command}"
         );
     }

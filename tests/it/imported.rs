@@ -45,7 +45,7 @@ fn replies_marked_as_details_are_imported() {
     assert!(out.starts_with("PASS standard input  3 nodes, "), "{out}");
     assert!(!reported.contains("not understood"), "{reported}");
     let refused = ELECTION.replace("VoteGranted:true", "VoteGranted:false");
-    assert!(verdict(&refused).0.contains("with the votes of 1 of 3 voters only (1)"));
+    assert!(verdict(&refused).0.contains("with only the vote of node 1 (1 of 3 voters)"));
 }
 
 #[test]
@@ -71,7 +71,7 @@ fn nodes_keep_their_numbers() {
     assert!(out.starts_with("PASS standard input  3 nodes, "), "{out}");
     assert!(reported.contains("\"2\" leads term 1"), "{reported}");
     let (out, _) = verdict(&log.replace("VoteGranted:true", "VoteGranted:false"));
-    assert!(out.contains("\"2\" leads term 1 with the votes of 1 of 3 voters only (\"2\")"), "{out}");
+    assert!(out.contains("leader of term 1 with only the vote of node \"2\" (1 of 3 voters)"), "{out}");
 }
 
 #[test]

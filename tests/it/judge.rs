@@ -130,16 +130,16 @@ fn a_second_leader_in_a_term_is_reported_at_its_line() {
         "term=2",
         "term=1",
         "election_safety",
-        "two leaders in term 1: 2 (since 0.171722s) and 3",
+        "term 1 has two leaders: node 2 (since 171.722ms) and node 3",
     );
 }
 
 #[test]
 fn a_second_vote_in_a_term_is_reported_at_its_line() {
-    let what = "3 voted for 3 in term 1, though it had given its vote to 2";
+    let what = "node 3 voted for node 3 in term 1, but had already granted its vote to node 2";
     change_line(116, "currentTerm=2", "currentTerm=1", "durable_vote", what);
     // The node logs a vote for another candidate.
-    let what = "4 voted for 1 in term 1, though it had given its vote to 2";
+    let what = "node 4 voted for node 1 in term 1, but had already granted its vote to node 2";
     change_line(122, "votedFor=2", "votedFor=1", "durable_vote", what);
 }
 
@@ -158,21 +158,24 @@ fn an_inserted_second_vote_is_reported_at_its_line() {
         out.contains("durable_vote is violated at line 45 (line 50 of \"twice.txt\"), at 0.174075s"),
         "{out}"
     );
-    assert!(out.contains("0 voted for 4 in term 1, though it had given its vote to 2"), "{out}");
+    assert!(
+        out.contains("node 0 voted for node 4 in term 1, but had already granted its vote to node 2"),
+        "{out}"
+    );
 }
 
 #[test]
 fn other_violations_are_reported_at_their_lines() {
-    let what = "3 leads term 3 with the votes of 0 of 5 voters only (none)";
+    let what = "node 3 became leader of term 3 with the vote of no node (0 of 5 voters)";
     change_line(135, "term=2", "term=3", "election_safety", what);
     change_line(
         142,
         "term=2",
         "term=0",
         "monotonic_durable_term",
-        "the term on 0's disk went back from 1 to 0",
+        "the disk of node 0 went back from term 1 to term 0",
     );
-    let what = "2 committed up to 1, but its log ends at 0";
+    let what = "node 2 committed index 1, but its log ends at index 0";
     change_line(50, "commitIndex := 0", "commitIndex := 1", "commit_legality", what);
 }
 
@@ -183,8 +186,10 @@ fn conflicting_logs_and_a_decreasing_commit_index_are_reported() {
     conflict[44] = conflict[44].replace("log=[]", "log=[{Command:y Term:1}]");
     let (code, out, _) = import_and_judge("conflict", &conflict.join("\n"));
     assert_eq!(code, Some(1));
-    let violation =
-        out.lines().find(|line| line.contains("0 and 3 have an entry of term 1 at 1")).expect("a violation");
+    let violation = out
+        .lines()
+        .find(|line| line.contains("node 0 and node 3 both have index 1 of term 1"))
+        .expect("a violation");
     assert!(
         violation.contains("log_matching is violated at line") && violation.contains("(line 45 of"),
         "{out}"

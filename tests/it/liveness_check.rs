@@ -25,8 +25,8 @@ fn liveness_check(records: &[(Stamp, Record)]) -> (Vec<u16>, &[(Stamp, Record)])
         .enumerate()
         .find_map(|(place, (_, record))| begins(record).map(|text| (place, text)))
         .expect("the beginning of the liveness check is recorded");
-    let names = text.split(' ').next().unwrap_or_default();
-    (names.split(',').map(|name| name.parse().expect("nodes are numbers")).collect(), &records[place..])
+    let (names, _) = text.split_once(" over ").expect("it names the links");
+    (names.split([',', ' ']).filter_map(|name| name.parse().ok()).collect(), &records[place..])
 }
 
 /// Returns the links between nodes that delivered messages.
@@ -149,7 +149,7 @@ fn the_cluster_must_make_progress_without_a_node_that_cannot_start() {
 fn the_liveness_check_is_skipped_if_no_quorum_can_start() {
     let (outcome, records) = play(3, &damaged("[0, 1]"), 1);
     let why = outcome.excused.expect("no node can be elected");
-    assert!(why.contains("cannot start from their disks: 0,1"), "{why}");
+    assert!(why.contains("nodes 0 and 1 cannot start"), "{why}");
     assert!(last_mark(&records).contains(&why));
 }
 
@@ -164,7 +164,7 @@ fn a_pending_change_on_a_paused_leader_counts_towards_the_quorum() {
     };
     // Node 0 cannot start, so the voters 0 and 1 have no quorum.
     let why = play(3, &steps(2), 1).0.excused.expect("0 and 1 have no quorum without 0");
-    assert!(why.contains("no quorum of 0,1 is left"), "{why}");
+    assert!(why.contains("leaves no quorum of nodes 0 and 1"), "{why}");
     assert_eq!(play(3, &steps(0), 1).0.excused, None);
 }
 

@@ -16,7 +16,7 @@ fn stalls(fields: &str, missing: &str) {
 fn the_cluster_must_elect_a_leader() {
     let same_timeouts = r#""nodes": 2, "network": { "latency": { "constant": "1ms" } },
         "storage": { "write": { "constant": "1ms" } }, "raft": { "election_timeout": ["150ms", "150ms"] }"#;
-    stalls(same_timeouts, "did not elect a leader that all follow within");
+    stalls(same_timeouts, "had no leader that all nodes follow (time limit");
     stalls(same_timeouts, ": no node leads");
     passes(&same_timeouts.replace(r#"["150ms", "150ms"]"#, r#"["150ms", "300ms"]"#));
 }
@@ -27,7 +27,7 @@ fn every_node_must_follow_the_leader() {
     let isolated = r#"{ "isolate": "l" }, { "until": { "that": { "single_leader": { "not": "l" } } } }"#;
     stalls(&end(&format!(r#"{isolated}, {{ "sleep": "60ms" }}"#)), "leads too");
     stalls(&end(r#"{ "isolate": "f" }, { "sleep": "1s" }"#), "is a candidate");
-    stalls(&end(r#"{ "crash": "f" }, { "campaign": "g" }, { "sleep": "100ms" }"#), "not in the leader's");
+    stalls(&end(r#"{ "crash": "f" }, { "campaign": "g" }, { "sleep": "100ms" }"#), ", but the leader (node");
     passes(&end(r#"{ "sleep": "1s" }"#).replace("1ms", "100ms"));
 }
 
@@ -53,14 +53,17 @@ fn every_log_must_match_the_log_of_the_leader() {
             within,
         )
     };
-    stalls(&lagging("100ms"), "the log of node 2 is not the leader's");
+    stalls(
+        &lagging("100ms"),
+        "the leader's log: the log ends at index 6 on node 2, but at index 101 on node 0",
+    );
     passes(&lagging("5s"));
 }
 
 #[test]
 fn every_node_must_learn_the_commit_index() {
     let rare = r#""raft": { "election_timeout": ["10s", "20s"], "heartbeat": "3s" }"#;
-    stalls(&led_by_0(rare, "", "1s"), "node 1 has the commit index 0");
+    stalls(&led_by_0(rare, "", "1s"), "node 1 has committed up to index 0, but its log ends at index 1");
     passes(&led_by_0(rare, "", "5s"));
 }
 
@@ -71,8 +74,8 @@ fn every_node_must_apply_the_committed_entries() {
             r#"{SLOW_ELECTIONS}, "node_options": {{ "{node}": {{ "apply_delay": {{ "constant": "5s" }} }} }}"#
         )
     };
-    stalls(&led_by_0(&slow(0), "", "2s"), "the leader has not applied the command");
-    stalls(&led_by_0(&slow(2), "", "2s"), "node 2 has applied only 0 entries");
+    stalls(&led_by_0(&slow(0), "", "2s"), "the leader (node 0) has not applied a new command");
+    stalls(&led_by_0(&slow(2), "", "2s"), "node 2 has applied up to index 0, but committed up to index 1");
     passes(&led_by_0(&slow(2), "", "8s"));
 }
 
@@ -96,7 +99,7 @@ fn every_client_must_get_its_answer() {
             "end": {{ "live": {{ "within": "{within}" }} }}"#
         )
     };
-    stalls(&workload("5s"), "process 3 still waits for an answer");
+    stalls(&workload("5s"), "client 0 still waits for an answer");
     passes(&workload("30s"));
     let caller = |within: &str| {
         format!(
@@ -105,7 +108,7 @@ fn every_client_must_get_its_answer() {
             "end": {{ "live": {{ "within": "{within}" }} }}"#
         )
     };
-    stalls(&caller("150ms"), "process 3 still waits for an answer");
+    stalls(&caller("150ms"), "client 0 still waits for an answer");
     passes(&caller("3s"));
 }
 
@@ -119,7 +122,7 @@ fn the_check_is_skipped_if_no_quorum_can_start_from_its_disks() {
         )
     };
     let two = passes(&damaged("[0, 1]"));
-    let because = "no quorum of 0,1,2 is left without the nodes that cannot start from their disks: 0,1";
+    let because = "nodes 0 and 1 cannot start from the disk, which leaves no quorum of nodes 0, 1 and 2";
     assert_eq!((two.excused.as_deref(), two.voided), (Some(because), Vec::new()));
     assert_eq!(passes(&damaged("[1]")).excused, None);
 }
@@ -134,7 +137,7 @@ fn the_check_is_skipped_if_no_quorum_has_the_committed_entries() {
         )
     };
     let two = passes(&lied("[0, 1]"));
-    let because = "no quorum has the entries committed up to 2 on its disks any more";
+    let because = "no quorum has the entries committed up to index 2 on its disks any more";
     assert_eq!(two.excused.as_deref(), Some(because));
     assert_eq!(passes(&lied("[1]")).excused, None);
 }

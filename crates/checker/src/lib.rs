@@ -28,7 +28,7 @@
 //!         {"at":3,"node":"a","event":"role","role":"leader","term":1}
 //!         {"at":4,"node":"c","event":"role","role":"leader","term":1}"#;
 //!     let run = judge(&Events::read(events.as_bytes())?, ())?;
-//!     assert_eq!(run.violations[0].what, "two leaders in term 1: \"a\" (since 0.003s) and \"c\"");
+//!     assert_eq!(run.violations[0].what, "term 1 has two leaders: node \"a\" (since 3.000ms) and node \"c\"");
 //!     Ok(())
 //! }
 //! ```

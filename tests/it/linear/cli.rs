@@ -48,18 +48,18 @@ fn stale_reads_are_explained_in_a_few_lines() {
     assert_eq!(
         out,
         "FAIL stale_read.ndjson  not linearizable on key \"x\"  3 of 3 operations:\n  \
-           process 1  put \"old\"  called #2 at 0.100s  returned #3 at 0.110s  ok\n  \
-           process 2  put \"new\"  called #4 at 0.300s  returned #5 at 0.320s  ok\n  \
-           process 3  get        called #6 at 0.400s  returned #7 at 0.405s  read \"old\"\n  \
-           \"old\" must come before \"new\" (#2 returned before #4 was called), \
-         and after it (#4 returned before #6 was called)\n"
+           process 1  put \"old\"  called #2 at 100.000ms  returned #3 at 110.000ms  ok\n  \
+           process 2  put \"new\"  called #4 at 300.000ms  returned #5 at 320.000ms  ok\n  \
+           process 3  get        called #6 at 400.000ms  returned #7 at 405.000ms  read \"old\"\n  \
+           get #6 returned \"old\", although it began after put #4 of \"new\" had completed, \
+         and put #4 of \"new\" began after put #2 of \"old\" had completed\n"
     );
 }
 
 #[test]
 fn lost_updates_and_lost_appends_are_explained() {
     let (out, _) = run(&["lost_update.ndjson"], b"", 1);
-    assert!(out.contains("#4 and #5 both replaced the value of #2, which can be replaced once"), "{out}");
+    assert!(out.contains("cas #4 to 11 and cas #5 to 12 both replaced the value of put #2 of 10"), "{out}");
     let (out, _) = run(&["append.ndjson"], b"", 1);
     assert!(out.contains("#8 and #10 saw different values right before #5"), "{out}");
 }

@@ -131,7 +131,7 @@ fn state_machines_with_different_entries_are_not_equal() {
     let apart = format!(
         r#""steps": [LED, {{ "hold_applies": "f" }}, {put}, {{ "sleep": "100ms" }}, {{ "assert": "machine_equal" }}]"#
     );
-    fails(&apart, "differ in their state machines");
+    fails(&apart, "the state machines differ: node");
     fails(
         &apart.replace(r#""machine_equal""#, r#"{ "value": { "of": "f", "key": "x", "equals": "1" } }"#),
         "is absent",
@@ -143,9 +143,9 @@ fn messages_show_times_and_nodes_as_scenarios_write_them() {
     let passed = |bounds: &str| {
         format!(r#""steps": [{{ "sleep": "1500us" }}, {{ "assert": {{ "elapsed": {{ {bounds} }} }} }}]"#)
     };
-    fails(&passed(r#""at_most": "1ms""#), "0.001500s have passed, expected at most 1ms");
+    fails(&passed(r#""at_most": "1ms""#), "1.500ms have passed, expected at most 1ms");
     let both = passed(r#""at_least": "2ms", "at_most": "1s""#);
-    fails(&both, "0.001500s have passed, expected at least 2ms and at most 1s");
+    fails(&both, "1.500ms have passed, expected at least 2ms and at most 1s");
     let vote =
         |steps: &str| format!(r#""steps": [{steps}{{ "assert": {{ "vote": {{ "of": 1, "is": 2 }} }} }}]"#);
     fails(&vote(""), "node 1 has voted for no node");
@@ -185,7 +185,7 @@ fn a_call_is_served_by_any_answer_and_time_without_one_is_measured() {
     fails(&check(r#""calls": { "outcome": "served", "at_least": 2 }"#), "1 calls match");
     passes(&check(r#""without_service": { "at_least": "2s", "at_most": "2s" }"#));
     passes(&check(r#""without_service": { "since": "m", "at_most": "0ms" }"#));
-    fails(&check(r#""without_service": { "at_most": "1999ms" }"#), "2.000s was the longest time");
+    fails(&check(r#""without_service": { "at_most": "1999ms" }"#), "2s was the longest time");
 }
 
 #[test]

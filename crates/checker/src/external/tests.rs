@@ -59,10 +59,10 @@ fn a_candidate_votes_for_itself_without_an_event() {
         "role vote",
         &[LEADS[0], LEADS[2]],
         Property::ElectionSafety,
-        "with the votes of 1 of 3 voters only (\"b\")",
+        "with only the vote of node \"b\" (1 of 3 voters)",
     );
     let again = [LEADS[0], LEADS[1], LEADS[2], r#"b vote "term":1,"for":"c""#];
-    breaks("role vote", &again, Property::DurableVote, "\"b\" voted for \"c\" in term 1, though");
+    breaks("role vote", &again, Property::DurableVote, "\"b\" voted for node \"c\" in term 1, but");
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn leaders_need_no_votes_if_the_file_records_none() {
         "role",
         &two,
         Property::ElectionSafety,
-        "two leaders in term 1: \"b\" (since 0.000s) and \"c\"",
+        "term 1 has two leaders: node \"b\" (since 0.000ms) and node \"c\"",
     );
     assert_eq!(judged.violations[0].cause, None);
 }
@@ -95,7 +95,7 @@ fn applying_alone_is_enough_to_compare_state_machines() {
     assert!(matches!(how(&judged, Property::LogMatching), How::Untold { .. }));
     breaks("apply", &lines, Property::StateMachineSafety, "\"b\" applied ");
     let gap = [lines[0], &apply("a", 3, "x")];
-    breaks("apply", &gap, Property::StateMachineSafety, "\"a\" applied 3, where 2 was next");
+    breaks("apply", &gap, Property::StateMachineSafety, "\"a\" applied index 3, but index 2 was next");
 }
 
 #[test]
@@ -109,17 +109,12 @@ fn without_persist_events_entries_in_memory_count_as_durable() {
     let without = ALL.replace(" persist", "");
     holds(&without, &[&lines[..], &[commit]].concat());
     let alone = [&lines[..lines.len() - 1], &[commit]].concat();
-    breaks(&without, &alone, Property::CommitLegality, "durable on 1 of 3 voters only (\"b\")");
-    breaks(
-        ALL,
-        &[&lines[..], &["b persist", commit]].concat(),
-        Property::CommitLegality,
-        "durable on 1 of 3",
-    );
+    breaks(&without, &alone, Property::CommitLegality, "durable only on node \"b\" (1 of 3 voters)");
+    breaks(ALL, &[&lines[..], &["b persist", commit]].concat(), Property::CommitLegality, "(1 of 3 voters)");
     holds(ALL, &[&lines[..], &["b persist", "a persist", commit]].concat());
     // Only log entries up to the index are persisted.
     let partly = [&lines[..], &["b persist", r#"a persist "index":0"#, commit]].concat();
-    breaks(ALL, &partly, Property::CommitLegality, "durable on 1 of 3");
+    breaks(ALL, &partly, Property::CommitLegality, "(1 of 3 voters)");
 }
 
 #[test]
@@ -132,15 +127,15 @@ fn only_persisted_state_must_survive_a_crash() {
         let judged = holds(ALL, &[&lines[..], &[&boot(found)]].concat());
         assert!(matches!(how(&judged, Property::Durability), How::Judged { but: None, .. }));
     }
-    let what = "\"a\" found a log up to 0 on its disk, which held one up to 1";
+    let what = "\"a\" recovered a log up to index 0, but its disk held one up to index 1";
     breaks(ALL, &[&lines[..], &[r#"a boot "term":1,"last_index":0"#]].concat(), Property::Durability, what);
-    let what = "\"a\" found a log up to 3 on its disk";
+    let what = "\"a\" recovered a log up to index 3";
     breaks(ALL, &[&lines[..], &[&boot(3)]].concat(), Property::Durability, what);
     breaks(
         ALL,
         &[&lines[..], &[r#"a boot "term":0,"last_index":1"#]].concat(),
         Property::Durability,
-        "found term 0",
+        "recovered term 0",
     );
     let silent = holds(ALL, &[&lines[..], &["a boot"]].concat());
     let How::Judged { but: Some(but), .. } = how(&silent, Property::Durability) else {
@@ -164,7 +159,7 @@ fn nodes_may_begin_with_different_snapshots() {
     holds(ALL, &lines);
     // One log has the same hash wherever it was compacted, and another log has another hash.
     let otherwise = [&begin[..], &[&third, &fourth, r#"a truncate "from":3"#, &other, &fourth]].concat();
-    breaks(ALL, &otherwise, Property::LogMatching, "another log up to it than it had before");
+    breaks(ALL, &otherwise, Property::LogMatching, "before, but with other entries up to it");
 }
 
 #[test]
@@ -189,7 +184,7 @@ fn a_durable_state_machine_continues_after_a_restart() {
     holds(&kinds, &[&lines[..], &[&goes_on, r#"b commit "index":2"#, &apply(2)]].concat());
     let second = apply(2);
     let anew = [&lines[..], &[boot, r#"b commit "index":2"#, &second]].concat();
-    breaks(&kinds, &anew, Property::StateMachineSafety, "\"b\" applied 2, where 1 was next");
+    breaks(&kinds, &anew, Property::StateMachineSafety, "\"b\" applied index 2, but index 1 was next");
     let error = judged(&kinds, &[r#"a boot "applied":1"#]).expect_err("it is the first");
     assert_eq!((error.line, error.message.starts_with("`applied`")), (2, true), "{error}");
 }
@@ -246,10 +241,10 @@ fn one_call_may_compact_and_truncate() {
     let compacted = holds(kinds, &with(r#"a truncate "from":1,"to":2"#));
     assert!(matches!(how(&compacted, Property::NoTruncationBelowCommit), How::Judged { .. }));
     holds(kinds, &with(r#"a truncate "from":3,"to":3"#));
-    let what = "\"a\" removed its log from 2 on, though it knew 2 to be committed";
+    let what = "\"a\" truncated its log from index 2, but had committed index 2";
     let property = Property::NoTruncationBelowCommit;
     breaks(kinds, &with(r#"a truncate "from":2,"to":3"#), property, what);
-    breaks(kinds, &with(r#"a truncate "from":1,"to":3"#), property, "\"a\" removed its log from 1 on");
+    breaks(kinds, &with(r#"a truncate "from":1,"to":3"#), property, "\"a\" truncated its log from index 1");
     let error = judged(kinds, &with(r#"a truncate "from":2,"to":2"#)).expect_err("a hole");
     assert!(error.message.starts_with("`to`: found 2, expected a range at the beginning"), "{error}");
 }

@@ -74,11 +74,11 @@ impl fmt::Display for Rendered<'_> {
             }
             Inconsistency::RealTime { early, late } => write!(
                 f,
-                "{} (index {}) returned before {} (index {}) was called, but took effect after it",
-                name(late),
-                index(late),
+                "{} took effect at index {}, although it began after {} had completed at index {}",
                 name(early),
-                index(early)
+                index(early),
+                name(late),
+                index(late)
             ),
         }
     }
@@ -211,7 +211,7 @@ mod tests {
         assert_eq!(claim(&script, &positions), Err(wrong.clone()));
         assert_eq!(
             wrong.render(&script.history, &positions),
-            "put #1 (index 2) returned before put #3 (index 1) was called, but took effect after it"
+            "put #3 took effect at index 1, although it began after put #1 had completed at index 2"
         );
         let checked = check_with_certificate(&script.history, &script.model, &positions, 100);
         assert!(matches!(checked.verdict, Verdict::Violation(_)));

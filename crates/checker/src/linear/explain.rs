@@ -1,7 +1,9 @@
 //! Explains why a history is not linearizable, by a few conflicting operations.
 
 use crate::linear::history::{Action, History, Moment, Operation, OperationId, Outcome};
+use crate::linear::part::Item;
 use crate::linear::value::Value;
+use seaworthy_text::time;
 use sim_core::VirtualTime;
 
 /// Operations that cannot be ordered.
@@ -53,7 +55,11 @@ impl Explanation {
 
 /// Returns the number of an event, and its time if the history has times.
 fn moment(moment: Moment, timed: bool) -> String {
-    if timed { format!("#{} at {}", moment.number, moment.at) } else { format!("#{}", moment.number) }
+    if timed {
+        format!("#{} at {}", moment.number, time(moment.at.nanos()))
+    } else {
+        format!("#{}", moment.number)
+    }
 }
 
 fn row(operation: &Operation, keys: bool, timed: bool) -> [String; 5] {
@@ -100,4 +106,43 @@ fn answered(outcome: &Outcome) -> String {
 /// Describes the value of a key.
 pub(crate) fn held(value: Option<&Value>) -> String {
     value.map_or_else(|| "nothing".to_string(), ToString::to_string)
+}
+
+/// Names an operation by its action, its call and the value that it writes: `put #3 of "a"`.
+pub(crate) fn named(item: &Item<'_>) -> String {
+    let name = format!("{} #{}", item.action.name(), item.call);
+    match item.action {
+        Action::Put(value) | Action::Append(value) => format!("{name} of {value}"),
+        Action::Cas { new, .. } if !item.reads() => format!("{name} to {new}"),
+        _ => name,
+    }
+}
+
+/// Says that `late` began after `early` had returned. If the result of `late` `is_wrong`, it is named too.
+pub(crate) fn began_after(late: &Item<'_>, early: &Item<'_>, is_wrong: bool) -> String {
+    let saw = |item: &Item<'_>| {
+        let verb = if matches!(item.action, Action::Get) { "returned" } else { "found" };
+        item.observed().map(|seen| format!("{verb} {}", held(seen)))
+    };
+    let had = saw(early).filter(|_| early.reads()).unwrap_or_else(|| "completed".to_string());
+    let after = format!("began after {} had {had}", named(early));
+    match saw(late).filter(|_| is_wrong) {
+        Some(saw) => format!("{} {saw}, although it {after}", named(late)),
+        None => format!("{} {after}", named(late)),
+    }
+}
+
+/// Explains operations for which a search found no order.
+pub(crate) fn without_order(items: &[Item<'_>]) -> String {
+    let last = items.iter().max_by_key(|item| item.call);
+    let is_after_all =
+        |last: &&Item<'_>| items.iter().all(|item| item.call == last.call || item.end < last.call);
+    match last.filter(is_after_all).map(|last| (last, last.outcome)) {
+        Some((last, Outcome::Read(seen))) if items.len() > 1 => format!(
+            "{} returned {} after the other calls had completed, but no order of them leaves that value",
+            named(last),
+            held(seen.as_ref())
+        ),
+        _ => "no order of these calls fits both their results and their times".to_string(),
+    }
 }

@@ -17,7 +17,7 @@
 //! history.call(2, "x".into(), Action::Get, at(30))?;
 //! history.end(2, Outcome::Read(None), at(40))?;
 //! let Verdict::Violation(explanation) = check(&history, &Model::kv(), 1_000).verdict else { panic!() };
-//! assert!(explanation.why.contains("#1 returned before #3 was called"));
+//! assert!(explanation.why.contains("get #3 returned nothing, although it began after put #1"));
 //! # Ok::<(), seaworthy_checker::linear::Misfit>(())
 //! ```
 
@@ -175,8 +175,8 @@ fn search_of(parts: &[&Part<'_>], model: &Model, budget: u64, checked: &mut Chec
         Decision::Linearizable => Verdict::Linearizable,
         Decision::Violation(index) => {
             let shrunk = search::shrink(&parts[index].items, initial, budget);
-            let why = "no order of these fits what they returned and when";
-            violation(parts[index], shrunk.items.into_iter(), why.to_string(), shrunk.reduced)
+            let why = explain::without_order(&shrunk.items);
+            violation(parts[index], shrunk.items.into_iter(), why, shrunk.reduced)
         }
         Decision::Undecided(indexes) => {
             let keys = indexes.iter().filter_map(|index| parts[*index].key.cloned()).collect();

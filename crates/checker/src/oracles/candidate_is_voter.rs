@@ -80,7 +80,8 @@ mod tests {
         let violation = ready().candidacy(3, 2).breaks_only(CandidateIsVoter);
         assert_eq!(
             violation.what,
-            "3 campaigns in term 2 without a vote: it is no voter in the configuration at 0, which it knows to be committed"
+            "node 3 started an election in term 2, but is not a voter in its initial configuration, which it knows \
+             to be committed"
         );
     }
 

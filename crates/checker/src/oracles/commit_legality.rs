@@ -19,8 +19,8 @@ use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::NodeState;
 use crate::external::EventKind;
 use crate::record::{Hash64, Note, Record};
-use crate::violation::{Facts, Property, Quorum};
-use sim_core::{Interest, RecordKind, Stamp};
+use crate::violation::{Facts, Mismatch, Property, Quorum};
+use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::CommitLegality`].
 #[derive(Clone, Debug, Hash)]
@@ -113,18 +113,25 @@ impl Breach {
         node: &NodeState,
         Seen { mirror: cluster, canon: committed }: Seen<'_>,
     ) -> Facts {
+        let prefix = node.log.prefix_at(index);
+        let holds = |process| cluster.node(process).is_some_and(|node| holds(node, index, prefix));
+        let disks = Quorum::of(&node.members, holds);
         match *self {
             Self::BeyondLog => Facts::CommitBeyondLog { index, last: node.log.last_index() },
             Self::OtherLog => {
                 let shared = index.min(committed.last_index());
                 let differs_at = committed.first_difference(&node.log, shared).unwrap_or(shared);
-                Facts::CommitOfOtherLog { index, differs_at }
+                let entry = committed.get(differs_at).map(|entry| (entry.term, entry.command));
+                let mismatch = Some(Mismatch::of_entries(differs_at, &node.log, entry));
+                Facts::CommitOfOtherLog { index, differs_at, mismatch }
             }
-            Self::OtherTerm { term } => Facts::CommitOfOlderTerm { index, term: node.term, entry_term: term },
+            Self::OtherTerm { term } => {
+                Facts::CommitOfOlderTerm { index, term: node.term, entry_term: term, disks: Some(disks) }
+            }
             Self::NoQuorum => {
-                let prefix = node.log.prefix_at(index);
-                let holds = |process| cluster.node(process).is_some_and(|node| holds(node, index, prefix));
-                Facts::CommitWithoutQuorum { index, disks: Quorum::of(&node.members, holds) }
+                let all = (0..).map(ProcessId).take(cluster.nodes.len());
+                let others = all.filter(|other| !node.members.is_voter(*other) && holds(*other)).collect();
+                Facts::CommitWithoutQuorum { index, disks, others: Some(others) }
             }
             Self::NotByLeader => Facts::CommitWithoutLeader { index, committed: committed.last_index() },
         }
@@ -154,7 +161,10 @@ mod tests {
     #[test]
     fn a_copy_in_memory_does_not_count() {
         let violation = one_short_of_a_quorum().commit(0, 1).breaks_only(CommitLegality);
-        assert_eq!(violation.what, "0 committed up to 1 with the entry durable on 2 of 5 voters only (0, 1)");
+        assert_eq!(
+            violation.what,
+            "node 0 committed index 1, which is durable only on nodes 0 and 1 (2 of 5 voters)"
+        );
     }
 
     #[test]
@@ -173,7 +183,8 @@ mod tests {
         let violation = run.commit(0, 1).breaks_only(CommitLegality);
         assert_eq!(
             violation.what,
-            "0, leader of term 2, committed up to 1, an entry of term 1, by counting replicas"
+            "node 0, leader of term 2, committed index 1, an entry of term 1, by counting replicas: it is durable on \
+             nodes 0 and 1 (2 of 3 voters)"
         );
     }
 
@@ -184,7 +195,7 @@ mod tests {
         let violation = run.commit(2, 1).breaks_only(CommitLegality);
         assert_eq!(
             violation.what,
-            "2, not leading, committed up to 1, where no leader has committed beyond 0"
+            "node 2 is not a leader and committed index 1, but no leader has committed beyond index 0"
         );
     }
 
@@ -192,7 +203,7 @@ mod tests {
     fn committing_beyond_the_end_of_the_log_is_a_violation() {
         let run = one_short_of_a_quorum().durable(2).commit(0, 1);
         let violation = run.clone().commit(3, 1).breaks_only(CommitLegality);
-        assert_eq!(violation.what, "3 committed up to 1, but its log ends at 0");
+        assert_eq!(violation.what, "node 3 committed index 1, but its log ends at index 0");
         run.commit(0, u64::MAX).breaks_only(CommitLegality);
     }
 
@@ -201,7 +212,11 @@ mod tests {
         let run = run(3).boot_all().elect(2, 1, &[1]).lead(2, "x");
         let run = run.elect(0, 2, &[1]).lead(0, "a").replicate(0, 1, 1).commit(0, 1).follows(2, 2).holds();
         let violation = run.commit(2, 1).breaks_only(CommitLegality);
-        assert_eq!(violation.what, "2 committed up to 1, but its entry at 1 is not the one committed there");
+        assert_eq!(
+            violation.what,
+            "node 2 committed index 1, but its log differs from the committed log at index 1: index 1 has term 1 on \
+             node 2, but term 2 in the committed log"
+        );
     }
 
     #[test]
@@ -223,7 +238,7 @@ mod tests {
         let run = in_a_joint_configuration().replicate(0, 1, 2).replicate(0, 2, 2);
         run.clone().replicate(0, 3, 2).commit(0, 2).holds();
         let violation = run.commit(0, 2).breaks_only(CommitLegality);
-        let what = "0 committed up to 2 with the entry durable on 3 of a joint configuration's 5 voters only (0, 1, 2)";
+        let what = "node 0 committed index 2, which is durable only on nodes 0, 1 and 2 (3 of 5 voters of a joint configuration)";
         assert_eq!(violation.what, what);
         let others = in_a_joint_configuration().replicate(0, 3, 2).replicate(0, 4, 2);
         others.clone().replicate(0, 2, 2).commit(0, 2).holds();
@@ -255,6 +270,10 @@ mod tests {
     fn commits_below_the_floor_are_compared_only_at_the_floor() {
         let run = compacted(2).follows(2, 2).append(2, 2, "x").commit(2, 1).keeps(CommitLegality);
         let violation = run.append(2, 2, "b").commit(2, 2).breaks(CommitLegality);
-        assert_eq!(violation.what, "2 committed up to 2, but its entry at 2 is not the one committed there");
+        assert_eq!(
+            violation.what,
+            "node 2 committed index 2, but its log differs from the committed log at index 2: a compacted entry has \
+             one term or command on node 2, but another in the committed log"
+        );
     }
 }

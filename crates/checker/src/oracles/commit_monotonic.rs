@@ -65,6 +65,6 @@ mod tests {
     #[test]
     fn a_decreasing_commit_index_is_a_violation() {
         let violation = two_committed().commit(1, 1).breaks_only(CommitMonotonic);
-        assert_eq!(violation.what, "1 took its commit index back from 2 to 1");
+        assert_eq!(violation.what, "node 1 lowered its commit index from index 2 to index 1");
     }
 }

@@ -30,7 +30,7 @@ use super::{Check, CommittedLog, Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::NodeState;
 use crate::external::EventKind;
 use crate::record::{Members, Note, Record, Role};
-use crate::violation::{Facts, NodeAction, Property};
+use crate::violation::{Facts, Mismatch, NodeAction, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::ConfigSafety`].
@@ -100,7 +100,10 @@ impl ConfigSafety {
             };
         }
         match before {
-            Some((_, expected)) if expected != members => Err(Facts::ConfigDiffersFromLog { index }.into()),
+            Some((_, expected)) if expected != members => {
+                let mismatch = Some(Mismatch::of_configurations(members, expected));
+                Err(Facts::ConfigDiffersFromLog { index, mismatch }.into())
+            }
             Some((last, _)) if last > index.max(start.covered) => {
                 Err(Facts::ConfigNotLatest { index, latest: last }.into())
             }
@@ -122,7 +125,8 @@ impl ConfigSafety {
         let Some(start) = self.starting_points.get(process.index()) else { return Ok(()) };
         match start.expected(node, committed) {
             Some((_, expected)) if *expected != *node.members => {
-                Err(Facts::ActedWithOtherConfig { action, index: node.members_index }.into())
+                let mismatch = Some(Mismatch::of_configurations(&node.members, expected));
+                Err(Facts::ActedWithOtherConfig { action, index: node.members_index, mismatch }.into())
             }
             Some(_) | None => Ok(()),
         }
@@ -146,7 +150,8 @@ fn check_change(
     if overlap(before, members) {
         return Ok(());
     }
-    Err(Facts::ChangeWithoutOverlap { index }.into())
+    Err(Facts::ChangeWithoutOverlap { index, mismatch: Some(Mismatch::of_configurations(members, before)) }
+        .into())
 }
 
 /// Returns whether every quorum of one configuration overlaps every quorum of the other, by the rules for changes.
@@ -252,14 +257,20 @@ mod tests {
         run.clone().configure(1, voters(&[0, 1, 3])).holds();
         let run = run.configure_note(1, joint(&[0, 1, 4], &[0, 1, 3]));
         let violation = run.breaks_only(ConfigSafety);
-        assert_eq!(violation.what, "1 made a configuration at 3 before it committed an entry of its term 2");
+        assert_eq!(
+            violation.what,
+            "node 1 appended a configuration at index 3 before it committed an entry of its term 2"
+        );
     }
 
     #[test]
     fn a_change_before_the_last_one_is_committed_is_a_violation() {
         let run = ready().configure(0, voters(&[0, 1, 2, 3]));
         let violation = run.configure_note(0, voters(&[0, 1, 2, 3, 4])).breaks_only(ConfigSafety);
-        assert_eq!(violation.what, "0 made a configuration at 3, while the one at 2 is not committed");
+        assert_eq!(
+            violation.what,
+            "node 0 appended a configuration at index 3, but the one at index 2 is not committed"
+        );
     }
 
     #[test]
@@ -267,7 +278,10 @@ mod tests {
         // The bug of 2015: 1 leads term 2 and has every committed entry, but none of its own term.
         let run = ready().elect(1, 2, &[2]);
         let violation = run.clone().configure_note(1, voters(&[0, 1, 2, 3])).breaks_only(ConfigSafety);
-        assert_eq!(violation.what, "1 made a configuration at 2 before it committed an entry of its term 2");
+        assert_eq!(
+            violation.what,
+            "node 1 appended a configuration at index 2 before it committed an entry of its term 2"
+        );
         let run = run.lead(1, "b").replicate(1, 2, 2).commit(1, 2);
         run.configure(1, voters(&[0, 1, 2, 3])).holds();
     }
@@ -275,7 +289,11 @@ mod tests {
     #[test]
     fn changing_two_voters_at_once_is_a_violation() {
         let violation = ready().configure_note(0, voters(&[0, 1, 3])).breaks_only(ConfigSafety);
-        assert_eq!(violation.what, "0 made a configuration at 2 that need not overlap with the one before");
+        assert_eq!(
+            violation.what,
+            "node 0 appended a configuration at index 2 whose quorums need not overlap those of the one before: the \
+             configuration has nodes 0, 1 and 3 as voters now, but nodes 0, 1 and 2 as voters before"
+        );
         ready().configure_note(0, joint(&[0, 1, 3], &[0, 1])).breaks_only(ConfigSafety);
     }
 
@@ -311,7 +329,8 @@ mod tests {
         let violation = run.breaks(ConfigSafety);
         assert_eq!(
             violation.what,
-            "0 starts an election with the configuration at 2, but its log says another"
+            "node 0 ran an election with the configuration at index 2, but its log implies another: the \
+             configuration has nodes 0, 1, 2 and 3 as voters in use, but nodes 0, 1 and 2 as voters by its log"
         );
     }
 
@@ -321,7 +340,8 @@ mod tests {
         let others = Note::Members { index: 2, members: Box::new(voters(&[0, 1, 2])) };
         assert_eq!(
             run.note(1, others).breaks_only(ConfigSafety).what,
-            "1 holds another configuration at 2 than its log says"
+            "node 1 uses the configuration at index 2, but its log implies another: the configuration has nodes 0, 1 \
+             and 2 as voters in use, but nodes 0, 1, 2 and 3 as voters by its log"
         );
     }
 
@@ -363,7 +383,8 @@ mod tests {
         restart_and_campaign(run.clone().replicate(0, 1, 2).replicate(0, 3, 2).commit(0, 2).cover(0))
             .keeps(ConfigSafety);
         let violation = restart_and_campaign(run).breaks(ConfigSafety);
-        let what = "0 starts an election with the configuration at 2, but its log says another";
+        let what = "node 0 ran an election with the configuration at index 2, but its log implies another: the \
+             configuration has nodes 0, 1, 2 and 3 as voters in use, but nodes 0, 1 and 2 as voters by its log";
         assert_eq!(violation.what, what);
     }
 
@@ -397,7 +418,10 @@ mod tests {
         let run = ready().configure(0, voters(&[0, 1, 2, 3])).receive(0, 1, 2);
         let reported = Note::Members { index: 1, members: Box::new(voters(&[0, 1, 2, 3])) };
         let violation = run.note(1, reported).breaks_only(ConfigSafety);
-        assert_eq!(violation.what, "1 holds the configuration at 1, though its log has one at 2");
+        assert_eq!(
+            violation.what,
+            "node 1 uses the configuration at index 1, but its log has a later one at index 2"
+        );
     }
 
     #[test]

@@ -23,7 +23,7 @@ use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{DiskState, Finding};
 use crate::external::EventKind;
 use crate::record::{Note, Record};
-use crate::violation::{Facts, Property, Quorum};
+use crate::violation::{Facts, Mismatch, Property, Quorum};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeSet;
 
@@ -69,6 +69,10 @@ fn difference(note: &Note, durable: &DiskState) -> Facts {
         Facts::RecoveredOtherSnapshot {
             found,
             durable: durable.snapshot.as_ref().map_or(0, |facts| facts.index),
+            mismatch: snapshot
+                .as_ref()
+                .zip(durable.snapshot.as_ref())
+                .and_then(|(own, held)| Mismatch::of_snapshots(own, held)),
         }
     }
 }
@@ -157,7 +161,10 @@ mod tests {
         assert_eq!((run.node(1).log.last_index(), old), (3, 2));
         run.clone().crash(1).boot_with(1, old, hash).holds();
         let violation = run.durable(1).crash(1).boot_with(1, old, hash).breaks_only(Durability);
-        assert_eq!(violation.what, "1 found a log up to 2 on its disk, which held one up to 3");
+        assert_eq!(
+            violation.what,
+            "node 1 recovered a log up to index 2, but its disk held one up to index 3"
+        );
     }
 
     #[test]
@@ -165,7 +172,7 @@ mod tests {
         let run = one_committed().append(0, 1, "c").persist_log(0, 3).term(0, 2).persist_hard(0).crash(0);
         let held = run.node(0).durable.clone();
         let found = run.boot_finding(0, 2, None, (held.log.last_index(), held.log.last_prefix()), None);
-        assert_eq!(found.breaks_only(Durability).what, "0 found term 2 on its disk, which held 1");
+        assert_eq!(found.breaks_only(Durability).what, "node 0 recovered term 2, but its disk held term 1");
     }
 
     #[test]
@@ -173,7 +180,10 @@ mod tests {
         let run = one_committed().crash(0);
         let hash = run.node(0).durable.log.prefix_at(1).unwrap();
         let violation = run.boot_with(0, 1, hash).breaks_only(Durability);
-        assert_eq!(violation.what, "0 found a log up to 1 on its disk, which held one up to 2");
+        assert_eq!(
+            violation.what,
+            "node 0 recovered a log up to index 1, but its disk held one up to index 2"
+        );
     }
 
     #[test]
@@ -185,7 +195,7 @@ mod tests {
         let what = "the log is corrupt at byte 7".into();
         let run = boots(one_committed().crash(1)).note(1, Note::StorageCorrupt { what });
         let violation = run.clone().breaks_only(Durability);
-        let says = "1 does not start from its disk, which is undamaged: the log is corrupt at byte 7";
+        let says = "node 1 does not start from its disk, which is undamaged: the log is corrupt at byte 7";
         assert_eq!(violation.what, says);
         let mut judge = Judge::new(3);
         judge.damaged(ProcessId(1));
@@ -205,12 +215,15 @@ mod tests {
     #[test]
     fn recovering_another_log_or_vote_is_a_violation() {
         let violation = one_committed().crash(0).boot_with(0, 2, Hash64(7)).breaks_only(Durability);
-        assert_eq!(violation.what, "0 found a log up to 2 on its disk, which held another");
+        assert_eq!(
+            violation.what,
+            "node 0 recovered a log up to index 2 with other terms or commands than its disk held"
+        );
         let run = one_committed().crash(1);
         let log = run.node(1).durable.log.clone();
         let run = run.boot_finding(1, 1, None, (log.last_index(), log.last_prefix()), None);
         let violation = run.breaks(Durability);
-        assert_eq!(violation.what, "1 found a vote for none on its disk, which held one for 0");
+        assert_eq!(violation.what, "node 1 recovered no vote, but its disk held a vote for node 0");
     }
 
     #[test]
@@ -222,7 +235,10 @@ mod tests {
         let log = run.node(0).durable.log.clone();
         let run = run.boot_finding(0, 1, Some(ProcessId(0)), (log.last_index(), log.last_prefix()), None);
         let violation = run.breaks(Durability);
-        assert_eq!(violation.what, "0 found a snapshot up to 0 on its disk, which held one up to 1");
+        assert_eq!(
+            violation.what,
+            "node 0 recovered no snapshot, but its disk held a snapshot up to index 1"
+        );
     }
 
     #[test]
@@ -230,7 +246,10 @@ mod tests {
         let lose = |from: u64| one_committed().truncate(1, from).persist_log(1, from).durable(1);
         lose(2).holds();
         let violation = lose(1).breaks(Durability);
-        assert_eq!(violation.what, "what was committed up to 1 is on the disks of 0 only");
+        assert_eq!(
+            violation.what,
+            "the committed log up to index 1 is durable only on node 0 (1 of 3 voters)"
+        );
     }
 
     #[test]

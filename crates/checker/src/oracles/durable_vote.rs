@@ -216,8 +216,7 @@ mod tests {
     fn a_vote_that_never_became_durable_is_a_violation() {
         let run = run(3).boot_all().decides(1, 1, 0).term(1, 2).persist_hard(1).durable(1);
         let violation = run.send(1, 0, grant(1)).breaks_only(DurableVote);
-        let what =
-            "1 gave its vote in term 1 to 0 before it was durable (its disk held no vote in that term)";
+        let what = "node 1 granted its vote in term 1 to node 0 before the vote was durable (its disk held no vote in that term)";
         assert_eq!(violation.what, what);
     }
 
@@ -240,14 +239,15 @@ mod tests {
     #[test]
     fn a_vote_sent_before_its_write_is_durable_is_a_violation() {
         let run = run(3).boot_all().decides(1, 1, 0).persist_hard(1).send(1, 0, grant(1));
-        let what = "1 gave its vote in term 1 to 0 before it was durable (its disk held term 0)";
+        let what =
+            "node 1 granted its vote in term 1 to node 0 before the vote was durable (its disk held term 0)";
         assert_eq!(run.breaks(DurableVote).what, what);
     }
 
     #[test]
     fn a_vote_for_another_node_than_the_durable_one_is_a_violation() {
         let run = run(3).boot_all().decides(1, 1, 2).persist_hard(1).durable(1).send(1, 0, grant(1));
-        let what = "1 gave its vote in term 1 to 0 before it was durable (its disk held a vote for 2)";
+        let what = "node 1 granted its vote in term 1 to node 0 before the vote was durable (its disk held a vote for node 2)";
         assert_eq!(run.breaks_only(DurableVote).what, what);
     }
 
@@ -257,8 +257,9 @@ mod tests {
             let run = run(3).boot_all().decides(1, 2, 0).persist_hard(1).durable(1);
             let run = run.persist(1, Some(forgetful), None).durable(1).keeps(DurableVote);
             let holds = if forgetful.0 == 1 { "term 1" } else { "no vote in that term" };
-            let what =
-                format!("1 gave its vote in term 2 to 0 before it was durable (its disk held {holds})");
+            let what = format!(
+                "node 1 granted its vote in term 2 to node 0 before the vote was durable (its disk held {holds})"
+            );
             assert_eq!(run.send(1, 0, grant(2)).breaks(DurableVote).what, what);
         }
     }
@@ -274,33 +275,42 @@ mod tests {
     #[test]
     fn a_candidate_that_votes_for_another_node_is_a_violation() {
         let violation = run(3).boot_all().candidate(0, 1).vote(0, 1, 1).breaks_only(DurableVote);
-        assert_eq!(violation.what, "0 voted for 1 in term 1, though it had given its vote to 0");
+        assert_eq!(
+            violation.what,
+            "node 0 voted for node 1 in term 1, but had already granted its vote to node 0"
+        );
     }
 
     #[test]
     fn sending_two_votes_in_a_term_across_a_restart_is_a_violation() {
         let run = run(3).boot_all().votes(1, 1, 0).restart(1).send(1, 2, grant(1));
-        assert_eq!(run.breaks_only(DurableVote).what, "1 gave two votes in term 1: to 0 and to 2");
+        assert_eq!(
+            run.breaks_only(DurableVote).what,
+            "node 1 granted two votes in term 1: to node 0 and to node 2"
+        );
     }
 
     #[test]
     fn two_decisions_without_a_restart_are_a_violation() {
         let run = run(3).boot_all().decides(1, 1, 0).vote(1, 1, 2);
-        assert_eq!(run.breaks_only(DurableVote).what, "1 voted twice in term 1: for 0, then for 2");
+        assert_eq!(
+            run.breaks_only(DurableVote).what,
+            "node 1 voted twice in term 1: for node 0, then for node 2"
+        );
     }
 
     #[test]
     fn a_decision_against_the_durable_vote_is_a_violation() {
         let run = run(3).boot_all().decides(1, 1, 0).persist_hard(1).durable(1).restart(1);
         let violation = run.vote(1, 1, 2).breaks_only(DurableVote);
-        assert_eq!(violation.what, "1 voted for 2 in term 1, though its disk held a vote for 0");
+        assert_eq!(violation.what, "node 1 voted for node 2 in term 1, but its disk held a vote for node 0");
     }
 
     #[test]
     fn sending_two_votes_in_a_term_is_a_violation_even_if_the_second_is_durable() {
         let run = run(3).boot_all().votes(1, 1, 0).persist(1, Some((1, Some(ProcessId(2)))), None).durable(1);
         let violation = run.send(1, 2, grant(1)).breaks(DurableVote);
-        assert_eq!(violation.what, "1 gave two votes in term 1: to 0 and to 2");
+        assert_eq!(violation.what, "node 1 granted two votes in term 1: to node 0 and to node 2");
     }
 
     #[test]
@@ -310,7 +320,7 @@ mod tests {
         let run = terms.fold(run, |run, term| run.term(1, term).persist_hard(1).durable(1));
         let judge = run.vote(1, 1, 2).judge();
         let found: Vec<&str> = judge.violations().iter().map(|violation| violation.what.as_str()).collect();
-        assert_eq!(found, ["1 voted for 2 in term 1, though it had given its vote to 0"]);
+        assert_eq!(found, ["node 1 voted for node 2 in term 1, but had already granted its vote to node 0"]);
     }
 
     #[test]

@@ -79,6 +79,7 @@ impl Oracle for ElectionSafety {
                     violations.add(Self::PROPERTY, stamp, *process, || Facts::TooFewVotes {
                         term,
                         votes: votes.quorum(term, *process, &node.members),
+                        others: Some(votes.not_counting(term, *process, &node.members)),
                     });
                 }
             }
@@ -146,6 +147,18 @@ impl Votes {
         Quorum::of(members, |voter| self.has_voted(term, voter, candidate))
     }
 
+    /// Returns the votes for a candidate that do not count in `term`, with their terms: those of nodes that are no voters, and
+    /// the last earlier one of each voter that has not voted for it in `term`.
+    fn not_counting(&self, term: u64, candidate: ProcessId, members: &Members) -> Vec<(ProcessId, u64)> {
+        let mut last = BTreeMap::new();
+        for (then, votes) in self.terms.range(..=term) {
+            last.extend(
+                votes.iter().filter(|vote| vote.candidate == candidate).map(|vote| (vote.voter, *then)),
+            );
+        }
+        last.into_iter().filter(|(voter, then)| members.is_voter(*voter) != (*then == term)).collect()
+    }
+
     fn has_voted(&self, term: u64, voter: ProcessId, candidate: ProcessId) -> bool {
         self.of(term).iter().any(|vote| (vote.voter, vote.candidate) == (voter, candidate))
     }
@@ -199,8 +212,11 @@ mod tests {
     fn a_second_leader_of_a_term_is_a_violation_even_after_the_first_is_gone() {
         let run = run(3).boot_all().elect(0, 1, &[1]).crash(0).candidate(2, 1);
         let violation = run.role(2, Leader, 1).breaks_only(ElectionSafety);
-        assert_eq!(violation.what, "two leaders in term 1: 0 (since 0.019s) and 2");
-        assert_eq!(violation.cause.as_deref(), Some("2 had the votes of 1 of 3 voters in term 1"));
+        assert_eq!(violation.what, "term 1 has two leaders: node 0 (since 19.000ms) and node 2");
+        assert_eq!(
+            violation.cause.as_deref(),
+            Some("in term 1, node 2 had only the vote of node 2 (1 of 3 voters)")
+        );
     }
 
     #[test]
@@ -208,11 +224,11 @@ mod tests {
         let run = run(3).boot_all().candidate(0, 7).candidate(1, 7);
         let run = run.decides(2, 7, 0).role(0, Leader, 7);
         let again = run.clone().vote(2, 7, 1).role(1, Leader, 7).breaks(ElectionSafety);
-        assert_eq!(again.cause.as_deref(), Some("2 voted twice in term 7 (for 0, then 1)"));
+        assert_eq!(again.cause.as_deref(), Some("node 2 voted twice in term 7: for node 0, then for node 1"));
         let restarted = run.restart(2).decides(2, 7, 1).role(1, Leader, 7).breaks(ElectionSafety);
         assert_eq!(
             restarted.cause.as_deref(),
-            Some("2 voted twice in term 7 (for 0, then 1 after a restart)")
+            Some("node 2 voted twice in term 7: for node 0, then for node 1 after a restart")
         );
     }
 
@@ -226,12 +242,19 @@ mod tests {
         let run = run(5).boot_all().candidate(0, 3).votes(1, 3, 0);
         run.clone().votes(2, 3, 0).role(0, Leader, 3).holds();
         let violation = run.clone().role(0, Leader, 3).breaks_only(ElectionSafety);
-        assert_eq!(violation.what, "0 leads term 3 with the votes of 2 of 5 voters only (0, 1)");
+        assert_eq!(
+            violation.what,
+            "node 0 became leader of term 3 with only the votes of nodes 0 and 1 (2 of 5 voters)"
+        );
         // Votes in another term, or for another candidate, do not count.
         run.clone().votes(2, 4, 0).role(0, Leader, 3).breaks_only(ElectionSafety);
         run.clone().votes(2, 3, 4).role(0, Leader, 3).breaks_only(ElectionSafety);
         let without_votes = run.follows(0, 4).role(0, Leader, 4).breaks(ElectionSafety);
-        assert_eq!(without_votes.what, "0 leads term 4 with the votes of 0 of 5 voters only (none)");
+        assert_eq!(
+            without_votes.what,
+            "node 0 became leader of term 4 with the vote of no node (0 of 5 voters); the vote of node 0 was for \
+             term 3; the vote of node 1 was for term 3"
+        );
     }
 
     #[test]
@@ -243,7 +266,8 @@ mod tests {
         let violation = new.clone().role(0, Leader, 2).breaks(ElectionSafety);
         assert_eq!(
             violation.what,
-            "0 leads term 2 with the votes of 3 of a joint configuration's 5 voters only (0, 3, 4)"
+            "node 0 became leader of term 2 with only the votes of nodes 0, 3 and 4 (3 of 5 voters of a joint \
+             configuration); the vote of node 1 was for term 1; node 5 voted for it, but is not a voter"
         );
         run.votes(1, 2, 0).votes(2, 2, 0).role(0, Leader, 2).breaks(ElectionSafety);
         new.votes(1, 2, 0).role(0, Leader, 2).keeps(ElectionSafety);

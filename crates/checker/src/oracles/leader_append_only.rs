@@ -85,13 +85,19 @@ mod tests {
     #[test]
     fn a_leader_that_removes_its_last_entry_is_a_violation() {
         let violation = leader_with_two_entries().truncate(0, 2).breaks_only(LeaderAppendOnly);
-        assert_eq!(violation.what, "0, leader of term 1, removed its own log at 2 of 2");
+        assert_eq!(
+            violation.what,
+            "node 0, leader of term 1, truncated its own log at index 2 (the log ended at index 2)"
+        );
     }
 
     #[test]
     fn a_leader_that_appends_in_the_middle_is_a_violation() {
         let violation = leader_with_two_entries().append_at(0, 2, 1, "b").breaks_only(LeaderAppendOnly);
-        assert_eq!(violation.what, "0, leader of term 1, overwrote its own log at 2 of 2");
+        assert_eq!(
+            violation.what,
+            "node 0, leader of term 1, overwrote its own log at index 2 (the log ended at index 2)"
+        );
     }
 
     #[test]
@@ -101,7 +107,10 @@ mod tests {
         run.clone().compact(0, 1).holds();
         let facts = run.facts(0);
         let violation = run.installs(0, facts).breaks_only(LeaderAppendOnly);
-        assert_eq!(violation.what, "0, leader of term 1, replaced its own log at 2 of 2");
+        assert_eq!(
+            violation.what,
+            "node 0, leader of term 1, installed a snapshot over its own log at index 2 (the log ended at index 2)"
+        );
     }
 
     #[test]

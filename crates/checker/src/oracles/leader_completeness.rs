@@ -67,7 +67,10 @@ mod tests {
     #[test]
     fn a_leader_without_a_committed_entry_is_a_violation() {
         let violation = one_committed().elect(2, 2, &[1]).breaks_only(LeaderCompleteness);
-        assert_eq!(violation.what, "2 leads term 2 without the entry at 1, which was committed in term 1");
+        assert_eq!(
+            violation.what,
+            "node 2 leads term 2 without the entry at index 1, which was committed in term 1"
+        );
     }
 
     #[test]
@@ -102,7 +105,7 @@ mod tests {
         run.clone().role(2, Leader, 1).keeps(LeaderCompleteness);
         run.role(2, Leader, 2).keeps(LeaderCompleteness);
         let violation = compacted(2).elect(2, 3, &[1]).breaks_only(LeaderCompleteness);
-        let what = "2 leads term 3 without the entry at 2, which was committed in term 2";
+        let what = "node 2 leads term 3 without the entry at index 2, which was committed in term 2";
         assert_eq!(violation.what, what);
     }
 }

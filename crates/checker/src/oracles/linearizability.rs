@@ -240,7 +240,7 @@ mod tests {
         let run = reads(run, 5, ReadKind::Log, Some("b"), 2);
         let (what, cause) = concludes(&run).unwrap();
         assert!(what.contains("get"), "{what}");
-        assert!(cause.is_some_and(|cause| cause.starts_with("in the order of application, ")));
+        assert!(cause.is_some_and(|cause| cause.starts_with("in the order of the log, ")));
         let mut judge = run.judge();
         judge.disable(Property::Linearizability);
         judge.conclude(run.history.last().unwrap().0);

@@ -21,7 +21,7 @@ use super::{Check, Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, LogCell, NodeState};
 use crate::external::EventKind;
 use crate::record::{Hash64, Note, Record, Role};
-use crate::violation::{Facts, Property};
+use crate::violation::{Facts, Mismatch, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -71,7 +71,7 @@ impl LogMatching {
     }
 
     #[inline]
-    fn append(&mut self, process: ProcessId, node: &NodeState, index: u64) -> Check {
+    fn append(&mut self, process: ProcessId, node: &NodeState, index: u64, cluster: &ClusterState) -> Check {
         let Some(cell) = node.log.get(index).filter(|_| index == node.log.last_index()) else {
             let (base, last) = (node.log.base(), node.log.last_index());
             if (1..=base).contains(&index) {
@@ -89,7 +89,7 @@ impl LogMatching {
             return Err(Facts::EntryFromFutureTerm { index, term, node_term: node.term }.into());
         }
         match known {
-            Some(known) if known.prefix != prefix => Err(differs(process, index, term, known)),
+            Some(known) if known.prefix != prefix => Err(differs(process, (index, term), known, cluster)),
             None if index > self.first.base()
                 && node.leader_of != Some(term)
                 && self.led_terms.contains(&term) =>
@@ -111,14 +111,25 @@ impl LogMatching {
         violations: &mut Violations,
     ) {
         if let Some(node) = cluster.node(process) {
-            violations.record_check(Self::PROPERTY, stamp, process, self.append(process, node, index));
+            violations.record_check(
+                Self::PROPERTY,
+                stamp,
+                process,
+                self.append(process, node, index, cluster),
+            );
         }
     }
 
     /// Checks the last entry of a log that was found on a disk or came with a snapshot.
-    fn check_last_entry(&mut self, process: ProcessId, index: u64, term: u64, prefix: Hash64) -> Check {
+    fn check_last_entry(
+        &mut self,
+        process: ProcessId,
+        (index, term): (u64, u64),
+        prefix: Hash64,
+        cluster: &ClusterState,
+    ) -> Check {
         match self.first_seen(index, term, FirstSeen { prefix, node: process }) {
-            Some(known) if known.prefix != prefix => Err(differs(process, index, term, known)),
+            Some(known) if known.prefix != prefix => Err(differs(process, (index, term), known, cluster)),
             Some(_) | None => Ok(()),
         }
     }
@@ -136,11 +147,21 @@ impl LogMatching {
 }
 
 #[cold]
-fn differs(process: ProcessId, index: u64, term: u64, known: FirstSeen) -> Box<Facts> {
+fn differs(
+    process: ProcessId,
+    (index, term): (u64, u64),
+    known: FirstSeen,
+    cluster: &ClusterState,
+) -> Box<Facts> {
+    // The earlier log can be compared if its node still has it.
+    let logs = cluster.node(known.node).into_iter().flat_map(|node| [&node.log, &node.durable.log]);
+    let mut earlier = logs.filter(|log| log.prefix_at(index) == Some(known.prefix));
+    let both = cluster.node(process).zip(earlier.next());
+    let mismatch = both.and_then(|(node, earlier)| Mismatch::of_logs(&node.log, earlier));
     Box::new(if known.node == process {
-        Facts::LogChanged { index, term }
+        Facts::LogChanged { index, term, mismatch }
     } else {
-        Facts::LogsDiffer { index, term, other: known.node }
+        Facts::LogsDiffer { index, term, other: known.node, mismatch }
     })
 }
 
@@ -162,11 +183,15 @@ impl Oracle for LogMatching {
             // If a node wrote only part of what it had changed, its disk holds a log that never existed in memory.
             Note::Recovered { last_index, .. } => {
                 match (node.log.term_at(last_index), node.log.prefix_at(last_index)) {
-                    (Some(term), Some(prefix)) => self.check_last_entry(*process, last_index, term, prefix),
+                    (Some(term), Some(prefix)) => {
+                        self.check_last_entry(*process, (last_index, term), prefix, seen.mirror)
+                    }
                     _ => Ok(()),
                 }
             }
-            Note::Installed(ref facts) => self.check_last_entry(*process, facts.index, facts.term, facts.log),
+            Note::Installed(ref facts) => {
+                self.check_last_entry(*process, (facts.index, facts.term), facts.log, seen.mirror)
+            }
             Note::Role { role: Role::Leader, term } => {
                 self.led_terms.insert(term);
                 if self.led_terms.len() > Self::LED_TERMS_MAX {
@@ -207,7 +232,11 @@ mod tests {
         let run = two_equal_logs().elect(2, 2, &[1]).lead(2, "x").lead(2, "y").replicate(2, 1, 2);
         let run = run.elect(0, 3, &[2]).follows(1, 3).truncate(0, 1).append_at(0, 1, 1, "a");
         let violation = run.append_at(0, 2, 2, "y").breaks(LogMatching);
-        assert_eq!(violation.what, "0 and 2 have an entry of term 2 at 2, but different logs up to it");
+        assert_eq!(
+            violation.what,
+            "node 0 and node 2 both have index 2 of term 2, but different entries up to it: index 1 has term 1 on \
+             node 0, but term 2 on node 2"
+        );
     }
 
     #[test]
@@ -215,7 +244,11 @@ mod tests {
         let run = two_equal_logs().follows(2, 1).append(2, 1, "a");
         run.clone().append(2, 1, "b").holds();
         let violation = run.append(2, 1, "other").breaks_only(LogMatching);
-        assert_eq!(violation.what, "2 and 0 have an entry of term 1 at 2, but different logs up to it");
+        assert_eq!(
+            violation.what,
+            "node 2 and node 0 both have index 2 of term 1, but different entries up to it: index 2 has one command \
+             on node 2, but another on node 0"
+        );
     }
 
     #[test]
@@ -227,7 +260,10 @@ mod tests {
         };
         made(false).holds();
         let violation = made(true).breaks_only(LogMatching);
-        assert_eq!(violation.what, "1 made an entry of term 1 at 1 that no leader of that term had made");
+        assert_eq!(
+            violation.what,
+            "node 1 appended an entry of term 1 at index 1 that the leader of that term did not create"
+        );
     }
 
     #[test]
@@ -235,7 +271,7 @@ mod tests {
         let run = run(3).boot_all().term(0, 5).append(0, 4, "a").append(0, 4, "b").append(0, 3, "c");
         assert_eq!(
             run.breaks_only(LogMatching).what,
-            "0 appended an entry of term 3 behind one of term 4, at 3"
+            "node 0 appended an entry of term 3 at index 3, after one of term 4"
         );
     }
 
@@ -244,7 +280,7 @@ mod tests {
         let run = run(3).boot_all().term(0, 4).append(0, 4, "a").holds();
         assert_eq!(
             run.append(0, 5, "b").breaks_only(LogMatching).what,
-            "0 appended an entry of term 5 at 2, but is in term 4"
+            "node 0 appended an entry of term 5 at index 2, but is in term 4"
         );
     }
 
@@ -252,7 +288,7 @@ mod tests {
     fn a_gap_is_a_violation() {
         for index in [0, 4, u64::MAX] {
             let violation = two_equal_logs().append_at(0, index, 1, "d").breaks(LogMatching);
-            let what = format!("0 appended at {index}, leaving a gap behind 2, the end of its log");
+            let what = format!("node 0 appended index {index}, but its log ended at index 2");
             assert_eq!(violation.what, what);
         }
     }
@@ -269,7 +305,11 @@ mod tests {
         run.clone().follows(2, 1).install(2, facts.clone()).holds();
         let facts = SnapshotFacts { log: Hash64(7), ..facts };
         let violation = run.follows(2, 1).installs(2, facts).breaks(LogMatching);
-        assert_eq!(violation.what, "2 and 0 have an entry of term 1 at 2, but different logs up to it");
+        assert_eq!(
+            violation.what,
+            "node 2 and node 0 both have index 2 of term 1, but different entries up to it: \
+             a compacted entry has one term or command on node 2, but another on node 0"
+        );
     }
 
     #[test]
@@ -323,7 +363,11 @@ mod tests {
         let run = changed().note_written(0, 2).restart(0);
         assert_eq!(run.node(0).durable.log.get(1).map(|cell| cell.command), Some(command("a")));
         let violation = run.breaks(LogMatching);
-        assert_eq!(violation.what, "0 and 2 have an entry of term 2 at 2, but different logs up to it");
+        assert_eq!(
+            violation.what,
+            "node 0 and node 2 both have index 2 of term 2, but different entries up to it: index 1 has term 1 on \
+             node 0, but term 2 on node 2"
+        );
     }
 
     impl Run {
@@ -338,7 +382,11 @@ mod tests {
         let facts = SnapshotFacts { index: 3, term: 1, log, state, members: voters(&[0, 1, 2]) };
         let run = two_equal_logs().follows(2, 1).installs(2, facts).keeps(LogMatching);
         let violation = run.append(0, 1, "c").breaks(LogMatching);
-        assert_eq!(violation.what, "0 and 2 have an entry of term 1 at 3, but different logs up to it");
+        assert_eq!(
+            violation.what,
+            "node 0 and node 2 both have index 3 of term 1, but different entries up to it: a compacted entry has \
+             one term or command on node 0, but another on node 2"
+        );
     }
 
     #[test]
@@ -349,7 +397,11 @@ mod tests {
         let run = finds(run, 0, 7).keeps(LogMatching);
         finds(run.clone(), 1, 7).keeps(LogMatching);
         let violation = finds(run, 1, 8).breaks(LogMatching);
-        assert_eq!(violation.what, "1 and 0 have an entry of term 0 at 1, but different logs up to it");
+        assert_eq!(
+            violation.what,
+            "node 1 and node 0 both have index 1 of term 0, but different entries up to it: a compacted entry has \
+             one term or command on node 1, but another on node 0"
+        );
     }
 
     #[test]

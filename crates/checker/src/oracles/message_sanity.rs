@@ -287,7 +287,10 @@ mod tests {
         let run = leader_of_term_2().term(2, 5).persist_hard(2);
         run.clone().durable(2).send(2, 0, refused).holds();
         let violation = run.send(2, 0, refused).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "2 sent term 5 to 0 before it was durable (its disk held term 0)");
+        assert_eq!(
+            violation.what,
+            "node 2 sent term 5 to node 0 before it was durable (its disk held term 0)"
+        );
     }
 
     #[test]
@@ -295,7 +298,10 @@ mod tests {
         let run = leader_of_term_2().lead(0, "b").receive(0, 1, 2).send(1, 0, accepted(2, 1)).holds();
         run.clone().durable(1).send(1, 0, accepted(2, 2)).holds();
         let violation = run.send(1, 0, accepted(2, 2)).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "1 acknowledged entries up to 2 to leader 0, but its disk ends at 1");
+        assert_eq!(
+            violation.what,
+            "node 1 acknowledged index 2 to node 0, but the log on its disk ends at index 1"
+        );
     }
 
     #[test]
@@ -304,31 +310,49 @@ mod tests {
         run.clone().durable(1).send(1, 0, accepted(2, 2)).holds();
         run.clone().send(1, 0, accepted(2, 1)).holds();
         let violation = run.send(1, 0, accepted(2, 2)).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "1 acknowledged entries up to 2 to leader 0, but its disk ends at 1");
+        assert_eq!(
+            violation.what,
+            "node 1 acknowledged index 2 to node 0, but the log on its disk ends at index 1"
+        );
         // Neither does its term.
         let run = leader_of_term_2().term(2, 5).persist_hard(2).crash(2).boot_mending(2, 1);
         let refused = MessageFacts::RequestVoteResponse { term: 5, granted: false };
         run.clone().durable(2).send(2, 0, refused).holds();
         let violation = run.send(2, 0, refused).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "2 sent term 5 to 0 before it was durable (its disk held term 0)");
+        assert_eq!(
+            violation.what,
+            "node 2 sent term 5 to node 0 before it was durable (its disk held term 0)"
+        );
     }
 
     #[test]
     fn append_entries_from_another_node_than_the_leader_is_a_violation() {
         let violation = leader_of_term_2().send(1, 0, heartbeat(2, 0)).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "1 sent AppendEntries of term 2 to 0, but does not lead that term");
+        assert_eq!(
+            violation.what,
+            "node 1 sent AppendEntries of term 2 to node 0, but does not lead that term"
+        );
         let violation = leader_of_term_2().send(0, 1, heartbeat(1, 0)).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "0 sent AppendEntries of term 1 to 1, but does not lead that term");
+        assert_eq!(
+            violation.what,
+            "node 0 sent AppendEntries of term 1 to node 1, but does not lead that term"
+        );
         let deposed = leader_of_term_2().term(0, 3).persist_hard(0).durable(0);
         let violation = deposed.send(0, 1, heartbeat(2, 0)).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "0 sent AppendEntries of term 2 to 1, but does not lead that term");
+        assert_eq!(
+            violation.what,
+            "node 0 sent AppendEntries of term 2 to node 1, but does not lead that term"
+        );
         leader_of_term_2().role(0, Role::Follower, 2).send(0, 1, heartbeat(2, 0)).breaks_only(MessageSanity);
     }
 
     #[test]
     fn sending_a_commit_index_that_the_leader_has_not_reached_is_a_violation() {
         let violation = leader_of_term_2().send(0, 1, heartbeat(2, 2)).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "0 told 1 that 2 is committed, but knows it only up to 1");
+        assert_eq!(
+            violation.what,
+            "node 0 told node 1 that index 2 is committed, but has committed only up to index 1"
+        );
     }
 
     #[test]
@@ -338,7 +362,7 @@ mod tests {
         let violation = run.send(1, 2, request_vote(3, 2, 2)).breaks_only(MessageSanity);
         assert_eq!(
             violation.what,
-            "1 claimed to 2 a log up to 2, but had one up to 1 when it started the election"
+            "node 1 sent RequestVote with last index 2 to node 2, but its log ended at index 1 when it started the election"
         );
     }
 
@@ -378,7 +402,11 @@ mod tests {
         run.clone().send(0, 1, answer).holds();
         let beyond = MessageFacts::ReadIndexResponse { term: 2, read: 1, index: Some(7) };
         let violation = run.clone().send(0, 1, beyond).breaks_only(MessageSanity);
-        assert!(violation.what.starts_with("0 told 1 that 7 is committed, but knows it only up to "));
+        assert!(
+            violation
+                .what
+                .starts_with("node 0 told node 1 that index 7 is committed, but has committed only")
+        );
         // After a restart, the node has confirmed no index.
         let violation = run.restart(0).send(0, 1, answer).breaks_only(MessageSanity);
         assert_eq!(violation.what, "0 sent ReadIndexResponse of term 2 to 1, but does not lead that term");
@@ -396,14 +424,17 @@ mod tests {
         of(1).into_iter().fold(leader_of_term_2(), |run, facts| run.send(0, 1, facts)).holds();
         for (facts, kind) in of(1).into_iter().zip(["InstallSnapshot", "ReadIndexResponse", "TimeoutNow"]) {
             let violation = leader_of_term_2().send(1, 0, facts).breaks_only(MessageSanity);
-            assert_eq!(violation.what, format!("1 sent {kind} of term 2 to 0, but does not lead that term"));
+            assert_eq!(
+                violation.what,
+                format!("node 1 sent {kind} of term 2 to node 0, but does not lead that term")
+            );
         }
         // The same holds for a leader of another term, and for one that has noted a higher term.
         let deposed = leader_of_term_2().term(0, 3).persist_hard(0).durable(0);
         for facts in [of(1)[0], of(1)[2]] {
             let violation = deposed.clone().send(0, 1, facts).breaks_only(MessageSanity);
             assert!(
-                violation.what.ends_with("of term 2 to 1, but does not lead that term"),
+                violation.what.ends_with("of term 2 to node 1, but does not lead that term"),
                 "{}",
                 violation.what
             );
@@ -412,7 +443,10 @@ mod tests {
         leader_of_term_2().send(0, 1, orders).breaks_only(MessageSanity);
         for facts in &of(2)[..2] {
             let violation = leader_of_term_2().send(0, 1, *facts).breaks_only(MessageSanity);
-            assert_eq!(violation.what, "0 told 1 that 2 is committed, but knows it only up to 1");
+            assert_eq!(
+                violation.what,
+                "node 0 told node 1 that index 2 is committed, but has committed only up to index 1"
+            );
         }
     }
 
@@ -426,7 +460,10 @@ mod tests {
         let run = run.install(2, facts).send(2, 0, under_way);
         run.clone().durable(2).send(2, 0, done).holds();
         let violation = run.send(2, 0, done).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "2 acknowledged entries up to 1 to leader 0, but its disk ends at 0");
+        assert_eq!(
+            violation.what,
+            "node 2 acknowledged index 1 to node 0, but the log on its disk ends at index 0"
+        );
     }
 
     #[test]
@@ -434,7 +471,10 @@ mod tests {
         let done = MessageFacts::ClientReply { number: 7, reply: Reply::Done(1) };
         leader_of_term_2().apply(0).send(0, 9, done).holds();
         let violation = leader_of_term_2().send(0, 9, done).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "0 answered 9 as of 1, but has applied only up to 0");
+        assert_eq!(
+            violation.what,
+            "node 0 answered a client as of index 1, but has applied only up to index 0"
+        );
     }
 
     #[test]

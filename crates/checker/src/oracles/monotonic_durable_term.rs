@@ -92,15 +92,18 @@ mod tests {
     #[test]
     fn a_lower_durable_term_is_a_violation() {
         let violation = write(voted(), 1, None).breaks_only(MonotonicDurableTerm);
-        assert_eq!(violation.what, "the term on 1's disk went back from 2 to 1");
+        assert_eq!(violation.what, "the disk of node 1 went back from term 2 to term 1");
     }
 
     #[test]
     fn a_changed_or_removed_durable_vote_is_a_violation() {
         let violation = write(voted(), 2, Some(2)).breaks_only(MonotonicDurableTerm);
-        assert_eq!(violation.what, "the vote on 1's disk for term 2 changed from 0 to 2");
+        assert_eq!(
+            violation.what,
+            "the disk of node 1 went from a vote for node 0 to a vote for node 2 in term 2"
+        );
         let violation = write(voted(), 2, None).breaks_only(MonotonicDurableTerm);
-        assert_eq!(violation.what, "the vote on 1's disk for term 2 changed from 0 to none");
+        assert_eq!(violation.what, "the disk of node 1 went from a vote for node 0 to no vote in term 2");
     }
 
     #[test]
@@ -113,6 +116,6 @@ mod tests {
         let run = voted().persist(1, Some((1, None)), None).crash(1);
         run.clone().boot_keeping(1, 0).keeps(MonotonicDurableTerm);
         let violation = run.boot_keeping(1, 1).breaks(MonotonicDurableTerm);
-        assert_eq!(violation.what, "the term on 1's disk went back from 2 to 1");
+        assert_eq!(violation.what, "the disk of node 1 went back from term 2 to term 1");
     }
 }

@@ -55,7 +55,7 @@ mod tests {
     #[test]
     fn panics_are_violations() {
         let violation = run(3).boot_all().panic(1).breaks_only(NoPanic);
-        assert_eq!(violation.what, "1 panicked: no progress for 3 (leader.rs:7:1)");
+        assert_eq!(violation.what, "node 1 panicked: no progress for 3 (leader.rs:7:1)");
     }
 
     #[test]

@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn removing_a_committed_entry_is_a_violation() {
         let violation = one_of_three().truncate(1, 1).breaks_only(NoTruncationBelowCommit);
-        assert_eq!(violation.what, "1 removed its log from 1 on, though it knew 1 to be committed");
+        assert_eq!(violation.what, "node 1 truncated its log from index 1, but had committed index 1");
         one_of_three().append_at(1, 1, 1, "a").breaks_only(NoTruncationBelowCommit);
         one_of_three().truncate(1, 0).breaks_only(NoTruncationBelowCommit);
     }
@@ -99,7 +99,7 @@ mod tests {
         let run = one_of_three().replicate(0, 1, 3).commit(0, 3).commit(1, 2).apply(0).snapshot(0);
         let old = run.facts(0);
         let violation = run.clone().installs(1, old).breaks(NoTruncationBelowCommit);
-        assert_eq!(violation.what, "1 installed a snapshot up to 1, though it knew 2 to be committed");
+        assert_eq!(violation.what, "node 1 installed a snapshot up to index 1, but had committed index 2");
         let run = run.apply(0).snapshot(0);
         let new = run.facts(0);
         run.install(1, new).holds();

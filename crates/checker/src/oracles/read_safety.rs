@@ -123,7 +123,10 @@ mod tests {
     fn a_read_without_entries_committed_before_its_request_is_a_violation() {
         // 1 answers like a deposed leader.
         let violation = serves(asks(one_committed(), 1, 7), 1, 7, 0).breaks_only(ReadSafety);
-        assert_eq!(violation.what, "1 serves read 7 from 0, though 1 was committed when it was asked");
+        assert_eq!(
+            violation.what,
+            "node 1 served read 7 at index 0, but index 1 was committed before the read began"
+        );
     }
 
     #[test]

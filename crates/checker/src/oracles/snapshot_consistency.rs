@@ -16,7 +16,7 @@
 use super::{Applied, Check, Moment, Needs, Oracle, Seen, Violations};
 use crate::external::EventKind;
 use crate::record::{Note, Record, SnapshotFacts};
-use crate::violation::{Facts, Property, SnapshotSource};
+use crate::violation::{Facts, Mismatch, Property, SnapshotSource};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::SnapshotConsistency`].
@@ -45,8 +45,9 @@ fn check(source: SnapshotSource, facts: &SnapshotFacts, Seen { canon: committed,
     {
         return Err(Facts::SnapshotState { source, index, state, other: *by, other_state: *other }.into());
     }
-    if committed.members_at(index).is_some_and(|other| other != members) {
-        return Err(Facts::SnapshotConfig { source, index }.into());
+    if let Some(other) = committed.members_at(index).filter(|other| *other != members) {
+        let mismatch = Some(Mismatch::of_configurations(members, other));
+        return Err(Facts::SnapshotConfig { source, index, mismatch }.into());
     }
     Ok(())
 }
@@ -102,7 +103,7 @@ mod tests {
         let run = covered().lead(0, "c").apply_with(0, 3, 1, "c", 7).snapshot(0);
         assert_eq!(
             run.breaks(SnapshotConsistency).what,
-            "0 took a snapshot up to 3 though only 2 is committed"
+            "node 0 took a snapshot up to index 3, but the committed log ends at index 2"
         );
     }
 
@@ -111,12 +112,12 @@ mod tests {
         let violation = with(|facts| facts.term = 2).breaks(SnapshotConsistency);
         assert_eq!(
             violation.what,
-            "2 installed a snapshot up to 2 of term 2, where an entry of term 1 is committed"
+            "node 2 installed a snapshot up to index 2 of term 2, but the committed entry there is of term 1"
         );
         let violation = with(|facts| facts.log = Hash64(7)).breaks(SnapshotConsistency);
         assert_eq!(
             violation.what,
-            "2 installed a snapshot up to 2 of another log than was committed up to there"
+            "node 2 installed a snapshot up to index 2 that covers other entries than the committed ones"
         );
     }
 
@@ -124,7 +125,7 @@ mod tests {
     fn another_state_is_a_violation() {
         let violation = with(|facts| facts.state = Hash64(7)).breaks(SnapshotConsistency);
         assert!(
-            violation.what.contains("with the state 0000000000000007, but that of 0 was"),
+            violation.what.contains("has hash 0000000000000007, but node 0 had hash"),
             "{}",
             violation.what
         );
@@ -132,11 +133,14 @@ mod tests {
 
     #[test]
     fn an_older_or_newer_configuration_is_a_violation() {
-        for others in [voters(&[0, 1, 2]), voters(&[0, 1])] {
+        for (others, names) in [(voters(&[0, 1, 2]), "0, 1 and 2"), (voters(&[0, 1]), "0 and 1")] {
             let violation = with(|facts| facts.members = others).breaks(SnapshotConsistency);
             assert_eq!(
                 violation.what,
-                "2 installed a snapshot up to 2 with another configuration than is in force there"
+                format!(
+                    "node 2 installed a snapshot up to index 2 with the wrong configuration: the configuration has \
+                     nodes {names} as voters in the snapshot, but nodes 0, 1, 2 and 3 as voters in the committed log"
+                )
             );
         }
     }

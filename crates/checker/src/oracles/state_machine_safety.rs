@@ -80,22 +80,22 @@ mod tests {
     #[test]
     fn skipping_or_repeating_an_entry_is_a_violation() {
         let violation = two_committed().apply_with(0, 2, 1, "b", 2).breaks_only(StateMachineSafety);
-        assert_eq!(violation.what, "0 applied 2, where 1 was next");
+        assert_eq!(violation.what, "node 0 applied index 2, but index 1 was next");
         let violation = two_committed().apply(0).apply_with(0, 1, 1, "a", 1).breaks_only(StateMachineSafety);
-        assert_eq!(violation.what, "0 applied 1, where 2 was next");
+        assert_eq!(violation.what, "node 0 applied index 1, but index 2 was next");
     }
 
     #[test]
     fn applying_beyond_the_commit_index_is_a_violation() {
         let violation =
             two_committed().lead(0, "c").apply(0).apply(0).apply(0).breaks_only(StateMachineSafety);
-        assert_eq!(violation.what, "0 applied 3, but knows only 2 to be committed");
+        assert_eq!(violation.what, "node 0 applied index 3, but has committed only up to index 2");
     }
 
     #[test]
     fn applying_another_command_than_the_committed_one_is_a_violation() {
         let violation = two_committed().apply_with(0, 1, 1, "x", 1).breaks_only(StateMachineSafety);
-        assert!(violation.what.contains("of term 1 at 1, where"), "{}", violation.what);
+        assert!(violation.what.contains("of term 1 at index 1, where"), "{}", violation.what);
         two_committed().apply_with(0, 1, 2, "a", 1).breaks_only(StateMachineSafety);
     }
 
@@ -104,7 +104,7 @@ mod tests {
         let violation = two_committed().apply_with(0, 1, 1, "a", 1).apply_with(1, 1, 1, "a", 2);
         assert_eq!(
             violation.breaks_only(StateMachineSafety).what,
-            "after 1 the state of 1 is 0000000000000002, but that of 0 was 0000000000000001"
+            "after index 1, the state has hash 0000000000000002 on node 1, but had hash 0000000000000001 on node 0"
         );
     }
 
@@ -123,7 +123,9 @@ mod tests {
         let violation = run.apply_with(2, 2, 2, "b", 7).breaks(StateMachineSafety);
         assert_eq!(
             violation.what,
-            format!("after 2 the state of 2 is 0000000000000007, but that of 0 was {state}")
+            format!(
+                "after index 2, the state has hash 0000000000000007 on node 2, but had hash {state} on node 0"
+            )
         );
     }
 }

@@ -120,9 +120,9 @@ mod tests {
     fn only_entries_covered_by_a_snapshot_may_be_compacted() {
         covered().durable(0).compact(0, 2).restart(0).holds();
         let violation = covered().durable(0).compacts(0, 3).breaks(StateOrder);
-        assert_eq!(violation.what, "0 has compacted at 3, above snapshot at 2");
+        assert_eq!(violation.what, "node 0 has compacted up to index 3, but a snapshot up to index 2");
         let violation = covered().durable(0).compacts(0, 4).breaks(StateOrder);
-        assert_eq!(violation.what, "0 compacted up to 4, but its log ends at 3");
+        assert_eq!(violation.what, "node 0 compacted its log up to index 4, but the log ends at index 3");
     }
 
     #[test]
@@ -130,14 +130,17 @@ mod tests {
         let run = covered().compacts(0, 2).save_compaction(0, 2);
         run.clone().durable(0).durable(0).holds();
         let violation = run.durable_youngest(0).breaks_only(StateOrder);
-        assert_eq!(violation.what, "the disk of 0 has compacted at 2, above snapshot at 0");
+        assert_eq!(violation.what, "the disk of node 0 holds a log compacted up to index 2, but no snapshot");
     }
 
     #[test]
     fn a_snapshot_beyond_the_applied_index_is_a_violation() {
         let run = covered().commit(0, 3);
         let facts = SnapshotFacts { index: 3, ..run.facts(0) };
-        assert_eq!(run.takes(0, facts).breaks(StateOrder).what, "0 has snapshot at 3, above applied at 2");
+        assert_eq!(
+            run.takes(0, facts).breaks(StateOrder).what,
+            "node 0 has a snapshot up to index 3, but applied up to index 2"
+        );
     }
 
     #[test]

@@ -1,8 +1,11 @@
 //! The table of rules. Files store the ids and the names of the fields, so neither may change.
+//!
+//! A field that only explains is an `Option`, because older files lack it, and `without_prose` removes it.
 
+use super::signature::without_numbers;
 use super::{
-    Data, DiskVote, Goal, Kept, Limit, LogChange, Mark, NodeAction, Property, Quorum, Response, SecondLeader,
-    SnapshotSource,
+    Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Property, Quorum,
+    Response, SecondLeader, SnapshotSource,
 };
 use crate::record::{Effect, Hash64, ReadKind};
 use core::fmt;
@@ -65,8 +68,8 @@ rules! {
     ElectionSafety {
         /// The node leads `term`, which `first` has led `since` that time.
         TwoLeaders "two_leaders" { term: u64, first: ProcessId, since: VirtualTime, why: Option<SecondLeader> }
-        /// The node leads `term` with only these `votes`.
-        TooFewVotes "too_few_votes" { term: u64, votes: Quorum }
+        /// The node leads `term` with only these `votes`. Those of `others` do not count: each has its voter and its term.
+        TooFewVotes "too_few_votes" { term: u64, votes: Quorum, others: Option<Vec<(ProcessId, u64)>> }
     }
     DurableVote {
         /// The node decided for `second` in `term` after it had sent a vote for `first`.
@@ -96,9 +99,9 @@ rules! {
         /// The node has an entry of `term` at `index` that the leader of that term did not create.
         EntryWithoutLeader "entry_without_leader" { index: u64, term: u64 }
         /// The node had the entry of `term` at `index` before, but after different entries.
-        LogChanged "log_changed" { index: u64, term: u64 }
+        LogChanged "log_changed" { index: u64, term: u64, mismatch: Option<Mismatch> }
         /// The node and `other` have the entry of `term` at `index`, but after different entries.
-        LogsDiffer "logs_differ" { index: u64, term: u64, other: ProcessId }
+        LogsDiffer "logs_differ" { index: u64, term: u64, other: ProcessId, mismatch: Option<Mismatch> }
     }
     LeaderCompleteness {
         /// The node leads `term` without the entry at `index`, which was committed in the term `committed_in`.
@@ -120,11 +123,11 @@ rules! {
         /// The node committed `index`, but its log ends at `last`.
         CommitBeyondLog "commit_beyond_log" { index: u64, last: u64 }
         /// The node committed `index`, but its log differs from the committed log at `differs_at`.
-        CommitOfOtherLog "commit_of_other_log" { index: u64, differs_at: u64 }
-        /// The node leads `term` and committed `index`, an entry of `entry_term`.
-        CommitOfOlderTerm "commit_of_older_term" { index: u64, term: u64, entry_term: u64 }
-        /// The node committed `index`, which only these `disks` hold.
-        CommitWithoutQuorum "commit_without_quorum" { index: u64, disks: Quorum }
+        CommitOfOtherLog "commit_of_other_log" { index: u64, differs_at: u64, mismatch: Option<Mismatch> }
+        /// The node leads `term` and committed `index`, an entry of `entry_term` that these `disks` hold.
+        CommitOfOlderTerm "commit_of_older_term" { index: u64, term: u64, entry_term: u64, disks: Option<Quorum> }
+        /// The node committed `index`, which only these `disks` of voters hold, and those of `others`.
+        CommitWithoutQuorum "commit_without_quorum" { index: u64, disks: Quorum, others: Option<Vec<ProcessId>> }
         /// The node does not lead and committed `index`, but leaders have `committed` less.
         CommitWithoutLeader "commit_without_leader" { index: u64, committed: u64 }
     }
@@ -164,21 +167,21 @@ rules! {
         /// The node created a configuration at `index` before it committed an entry of its `term`.
         ChangeBeforeCommit "change_before_commit" { index: u64, term: u64 }
         /// The node created a configuration at `index` whose quorums need not overlap those of the one before.
-        ChangeWithoutOverlap "change_without_overlap" { index: u64 }
+        ChangeWithoutOverlap "change_without_overlap" { index: u64, mismatch: Option<Mismatch> }
         /// The node uses a configuration at `index`, but its log ends at `last`.
         ConfigBeyondLog "config_beyond_log" { index: u64, last: u64 }
         /// The node uses another configuration than its log has at `index`.
-        ConfigDiffersFromLog "config_differs_from_log" { index: u64 }
+        ConfigDiffersFromLog "config_differs_from_log" { index: u64, mismatch: Option<Mismatch> }
         /// The node uses the configuration at `index`, but its log has one at `latest`.
         ConfigNotLatest "config_not_latest" { index: u64, latest: u64 }
         /// The node acts with the configuration at `index`, but its log implies another one.
-        ActedWithOtherConfig "acted_with_other_config" { action: NodeAction, index: u64 }
+        ActedWithOtherConfig "acted_with_other_config" { action: NodeAction, index: u64, mismatch: Option<Mismatch> }
         /// The node uses only applied configurations, but the one at `index` is above its `commit` index.
         ConfigUncommitted "config_uncommitted" { index: u64, commit: u64 }
         /// The node applied another configuration at `index` than the first node did.
-        ConfigsDiffer "configs_differ" { index: u64 }
+        ConfigsDiffer "configs_differ" { index: u64, mismatch: Option<Mismatch> }
         /// The node applied a configuration at `index` whose quorums need not overlap those of the one before.
-        AppliedWithoutOverlap "applied_without_overlap" { index: u64 }
+        AppliedWithoutOverlap "applied_without_overlap" { index: u64, mismatch: Option<Mismatch> }
         /// The node acts with the configuration at `index`, but has not applied this many `later` ones.
         ActedWithOldConfig "acted_with_old_config" { action: NodeAction, index: u64, later: usize }
     }
@@ -194,7 +197,7 @@ rules! {
             source: SnapshotSource, index: u64, state: Hash64, other: ProcessId, other_state: Hash64
         }
         /// The node has a snapshot at `index` with another configuration than is in force there.
-        SnapshotConfig "snapshot_config" { source: SnapshotSource, index: u64 }
+        SnapshotConfig "snapshot_config" { source: SnapshotSource, index: u64, mismatch: Option<Mismatch> }
         /// The node received a snapshot that no state machine wrote.
         InvalidSnapshot "invalid_snapshot" {}
     }
@@ -228,7 +231,7 @@ rules! {
         /// The vote that the node `found` on its disk is not the `durable` one.
         RecoveredOtherVote "recovered_other_vote" { found: Option<ProcessId>, durable: Option<ProcessId> }
         /// The snapshot that the node `found` on its disk is not the `durable` one. Both are given by their index.
-        RecoveredOtherSnapshot "recovered_other_snapshot" { found: u64, durable: u64 }
+        RecoveredOtherSnapshot "recovered_other_snapshot" { found: u64, durable: u64, mismatch: Option<Mismatch> }
         /// Only these `disks` hold the committed log up to `index`.
         CommittedNotOnQuorum "committed_not_on_quorum" { index: u64, disks: Quorum }
     }
@@ -253,11 +256,11 @@ rules! {
     }
     Expectation {
         /// The `predicate` of an `assert` did not hold.
-        AssertFailed "assert_failed" { predicate: String, reason: String }
+        AssertFailed "assert_failed" { predicate: String, reason: String, detail: Option<Detail> }
         /// The `predicate` of an `until` did not hold `within` this time.
-        UntilTimedOut "until_timed_out" { predicate: String, within: Span, reason: String }
+        UntilTimedOut "until_timed_out" { predicate: String, within: Span, reason: String, detail: Option<Detail> }
         /// The `predicate` of an `always` stopped holding.
-        AlwaysFailed "always_failed" { predicate: String, reason: String }
+        AlwaysFailed "always_failed" { predicate: String, reason: String, detail: Option<Detail> }
         /// The clients were not done `within` the time of `await_clients`.
         ClientsNotDone "clients_not_done" { within: Span, reason: String }
         /// A call has not returned.
@@ -316,16 +319,45 @@ rules! {
 impl Facts {
     /// Returns the facts without the explanations that neither a signature nor a replay depends on.
     pub(super) fn without_prose(&self) -> Self {
-        match self.clone() {
-            Self::NotLinearizable { calls, .. } => {
-                Self::NotLinearizable { operations: String::new(), calls, applied: None }
+        let mut facts = self.clone();
+        match &mut facts {
+            Self::TooFewVotes { others, .. } => *others = None,
+            Self::CommitOfOlderTerm { disks, .. } => *disks = None,
+            Self::CommitWithoutQuorum { others, .. } => *others = None,
+            Self::LogChanged { mismatch, .. }
+            | Self::LogsDiffer { mismatch, .. }
+            | Self::CommitOfOtherLog { mismatch, .. }
+            | Self::ChangeWithoutOverlap { mismatch, .. }
+            | Self::ConfigDiffersFromLog { mismatch, .. }
+            | Self::ActedWithOtherConfig { mismatch, .. }
+            | Self::ConfigsDiffer { mismatch, .. }
+            | Self::AppliedWithoutOverlap { mismatch, .. }
+            | Self::SnapshotConfig { mismatch, .. }
+            | Self::RecoveredOtherSnapshot { mismatch, .. } => *mismatch = None,
+            Self::NotLinearizable { operations, applied, .. } => {
+                (*operations, *applied) = (String::new(), None)
             }
-            Self::Undecided { steps, .. } => Self::Undecided { steps, applied: None },
-            Self::InvalidHistory { .. } => Self::InvalidHistory { error: String::new() },
-            Self::NoProgress { goal, within, .. } => {
-                Self::NoProgress { goal, within, obstacle: String::new() }
+            Self::Undecided { applied, .. } => *applied = None,
+            Self::InvalidHistory { error: text } | Self::NoProgress { obstacle: text, .. } => text.clear(),
+            // The format of a number or a time may change.
+            Self::AssertFailed { reason, detail, .. }
+            | Self::UntilTimedOut { reason, detail, .. }
+            | Self::AlwaysFailed { reason, detail, .. } => {
+                (*reason, *detail) = (without_numbers(reason), None)
             }
-            facts => facts,
+            _ => {}
+        }
+        facts
+    }
+
+    /// Returns what is known about a failed predicate besides its reason.
+    #[must_use]
+    pub const fn detail(&self) -> Option<&Detail> {
+        match self {
+            Self::AssertFailed { detail, .. }
+            | Self::UntilTimedOut { detail, .. }
+            | Self::AlwaysFailed { detail, .. } => detail.as_ref(),
+            _ => None,
         }
     }
 }

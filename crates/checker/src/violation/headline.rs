@@ -115,7 +115,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         CommittedNotOnQuorum => ("Committed entries are no longer on a quorum of disks",
             "Committed entries stay on the disks of a quorum (Raft §5.3)."),
 
-        NotLinearizable | InvalidHistory => ("Clients got answers that no order of their calls explains", ""),
+        NotLinearizable | InvalidHistory => ("The results of client calls are not linearizable", ""),
         Undecided => ("The check for linearizability gave up", ""),
 
         Panicked => ("panicked", ""),
@@ -124,7 +124,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoProgress if is(word(&Goal::Accept)) => ("The leader accepts no command", ""),
         NoProgress if is(word(&Goal::KeepLeader)) => ("The cluster does not keep one leader", ""),
         NoProgress if is(word(&Goal::Idle)) => ("The cluster never becomes idle", ""),
-        NoProgress => ("The cluster does not finish its work", ""),
+        NoProgress => ("The cluster does not converge after healing", ""),
         EventLimit => ("The run exceeds its limit of events", ""),
 
         UntilTimedOut => ("The scenario waited for something that did not happen", ""),

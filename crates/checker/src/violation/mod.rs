@@ -24,7 +24,7 @@
 //! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
 //! | `signature.rs` | which facts separate failures | no: files store signatures |
 //! | `headline.rs` | the headline and the rule in words | yes |
-//! | `sentence.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
+//! | `sentence.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
 //! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.
@@ -33,6 +33,7 @@ mod facts;
 mod headline;
 mod old_texts;
 mod parts;
+mod phrases;
 mod property;
 mod sentence;
 mod signature;
@@ -41,9 +42,10 @@ mod tests;
 
 pub use facts::{Facts, RuleId};
 pub use parts::{
-    Data, DiskVote, Goal, Kept, Limit, LogChange, Mark, NodeAction, Quorum, Response, SecondLeader,
-    SnapshotSource,
+    Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Quorum, Response,
+    SecondLeader, SnapshotSource,
 };
+pub use phrases::{configuration, duration, node_list};
 pub use property::Property;
 pub use signature::Signature;
 
@@ -63,9 +65,9 @@ pub struct Violation {
     pub at: VirtualTime,
     /// The node that broke it, if it was a single node.
     pub node: Option<ProcessId>,
-    /// What is wrong, in a sentence: "two leaders in term 7: 1 (since 3.990s) and 3".
+    /// What is wrong, in a sentence: "term 7 has two leaders: node 1 (since 3990.000ms) and node 3".
     pub what: String,
-    /// The cause, in a sentence, if the checker knows it: "3 voted twice in term 7".
+    /// The cause, in a sentence, if the checker knows it: "node 3 voted twice in term 7".
     pub cause: Option<String>,
     /// The path of the scenario's step that found it: `steps[3].then[0]`, `end` or `drill idle`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

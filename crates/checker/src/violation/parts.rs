@@ -1,6 +1,7 @@
 //! The types of the fields of [`Facts`](super::Facts). Files and signatures store the names of their variants.
 
-use crate::record::Members;
+use crate::cluster_state::LogState;
+use crate::record::{Hash64, Members, SnapshotFacts};
 use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
 use std::collections::BTreeSet;
@@ -38,6 +39,32 @@ stored! {
         },
         /// These leaders had only these votes.
         TooFewVotes(Vec<(ProcessId, Quorum)>),
+    }
+
+    /// How a log, a snapshot or a configuration differs from another one. `own` is that of the node.
+    #[expect(missing_docs, reason = "the sentence of each variant explains its fields")]
+    pub enum Mismatch {
+        /// One log continues the other. They end at these indexes.
+        Lengths { own: u64, other: u64 },
+        /// The entries at `index` have these terms.
+        Terms { index: u64, own: u64, other: u64 },
+        /// The entries at `index` have the same term, but different commands.
+        Commands { index: u64 },
+        /// Entries differ of which only a hash is left.
+        Entries,
+        /// The state machines have these hashes.
+        States { own: Hash64, other: Hash64 },
+        /// These are the configurations.
+        Configurations { own: Box<Members>, other: Box<Members> },
+    }
+
+    /// What is known about a failed predicate besides its reason, which signatures quote and which thus cannot change.
+    #[derive(Default)]
+    pub struct Detail {
+        /// A better wording of the reason.
+        pub text: Option<String>,
+        /// Whether a number was above its bounds.
+        pub is_too_high: bool,
     }
 
     /// What a disk held in place of a vote.
@@ -157,5 +184,48 @@ impl Quorum {
         let voters: BTreeSet<ProcessId> = members.voters.iter().chain(&members.outgoing).copied().collect();
         let nodes = voters.iter().copied().filter(|voter| holds(*voter)).collect();
         Self { nodes, voters: voters.len(), joint: members.is_joint() }
+    }
+}
+
+impl Mismatch {
+    /// Returns the first difference between two logs, or `None` if they are equal.
+    #[cold]
+    #[must_use]
+    pub fn of_logs(own: &LogState, other: &LogState) -> Option<Self> {
+        let mut shared = own.base().max(other.base())..=own.last_index().min(other.last_index());
+        let Some(index) = shared.find(|index| own.prefix_at(*index) != other.prefix_at(*index)) else {
+            let (own, other) = (own.last_index(), other.last_index());
+            return (own != other).then_some(Self::Lengths { own, other });
+        };
+        Some(Self::of_entries(index, own, other.get(index).map(|cell| (cell.term, cell.command))))
+    }
+
+    /// Compares the entry at `index` with the term and the command of another one.
+    pub(crate) fn of_entries(index: u64, own: &LogState, other: Option<(u64, Hash64)>) -> Self {
+        match own.get(index).zip(other) {
+            Some((own, (other, _))) if own.term != other => Self::Terms { index, own: own.term, other },
+            Some((own, (_, command))) if own.command != command => Self::Commands { index },
+            _ => Self::Entries,
+        }
+    }
+
+    /// Returns the first difference between two snapshots at the same index, or `None` if there is none.
+    pub(crate) fn of_snapshots(own: &SnapshotFacts, other: &SnapshotFacts) -> Option<Self> {
+        if own.index != other.index || own == other {
+            None
+        } else if own.term != other.term {
+            Some(Self::Terms { index: own.index, own: own.term, other: other.term })
+        } else if own.members != other.members {
+            Some(Self::of_configurations(&own.members, &other.members))
+        } else if own.state != other.state {
+            Some(Self::States { own: own.state, other: other.state })
+        } else {
+            Some(Self::Entries)
+        }
+    }
+
+    #[cold]
+    pub(crate) fn of_configurations(own: &Members, other: &Members) -> Self {
+        Self::Configurations { own: Box::new(own.clone()), other: Box::new(other.clone()) }
     }
 }

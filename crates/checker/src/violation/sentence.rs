@@ -1,180 +1,212 @@
 //! Words the facts of a violation. Nothing depends on these sentences, so they may change.
+//!
+//! Every number has its noun: "node 1", "index 2", "term 3".
 
-use super::signature::word;
 use super::{
-    Data, DiskVote, Facts, Goal, Kept, Limit, LogChange, NodeAction, Property, Quorum, Response,
-    SecondLeader, SnapshotSource, Violation,
+    Data, DiskVote, Facts, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Property, Quorum,
+    Response, SecondLeader, SnapshotSource, Violation, duration, node_list,
 };
-use crate::record::Effect;
+use crate::record::{Effect, ReadKind};
+use seaworthy_text::time;
 use sim_core::ProcessId;
 
 impl Facts {
-    /// Returns what is wrong. `node` is the node that the facts are about.
+    /// Returns what is wrong. `subject` is the node that the facts are about.
     #[rustfmt::skip]
-    pub(super) fn sentence(&self, node: Option<ProcessId>) -> String {
+    pub(super) fn sentence(&self, subject: Option<ProcessId>) -> String {
         use Facts::*;
-        let node = node.map_or_else(|| "?".to_string(), |node| node.to_string());
+        let node = subject.map_or_else(|| "a node".to_string(), |node| format!("node {node}"));
+        let on_node = format!("on {node}");
         let snapshot = |source: &SnapshotSource, index: &u64| {
             let verb = match source { SnapshotSource::Taken => "took", SnapshotSource::Installed => "installed" };
-            format!("{node} {verb} a snapshot up to {index}")
+            format!("{node} {verb} a snapshot up to index {index}")
         };
-        let acts = |action: &NodeAction, index: &u64| {
-            let verb = match action { NodeAction::Election => "starts an election", NodeAction::Commit => "commits" };
-            format!("{node} {verb} with the configuration at {index}")
+        let acted = |action: &NodeAction, index: &u64| {
+            let verb = match action { NodeAction::Election => "ran an election", NodeAction::Commit => "committed" };
+            format!("{node} {verb} with {}", configuration_at(*index))
         };
+        let why = |reason: &'_ String| self.detail().and_then(|detail| detail.text.clone()).unwrap_or_else(|| reason.clone());
         match self {
-            TwoLeaders { term, first, since, .. } => format!("two leaders in term {term}: {first} (since {since}) and {node}"),
-            TooFewVotes { term, votes } =>
-                format!("{node} leads term {term} with the votes of {} only ({})", votes.count(), votes.names()),
+            TwoLeaders { term, first, since, .. } =>
+                format!("term {term} has two leaders: node {first} (since {}) and {node}", time(since.nanos())),
+            TooFewVotes { term, votes, others } => {
+                let other = |(voter, then): &(ProcessId, u64)| match then == term {
+                    true => format!("; node {voter} voted for it, but is not a voter"),
+                    false => format!("; the vote of node {voter} was for term {then}"),
+                };
+                let others: String = others.iter().flatten().map(other).collect();
+                format!("{node} became leader of term {term} with {}{others}", votes.as_votes())
+            }
 
             VoteAfterSentVote { term, first, second } =>
-                format!("{node} voted for {second} in term {term}, though it had given its vote to {first}"),
+                format!("{node} voted for node {second} in term {term}, but had already granted its vote to node {first}"),
             VoteAfterDurableVote { term, first, second } =>
-                format!("{node} voted for {second} in term {term}, though its disk held a vote for {first}"),
-            VotedTwice { term, first, second } => format!("{node} voted twice in term {term}: for {first}, then for {second}"),
-            SentTwoVotes { term, first, second } => format!("{node} gave two votes in term {term}: to {first} and to {second}"),
+                format!("{node} voted for node {second} in term {term}, but its disk held a vote for node {first}"),
+            VotedTwice { term, first, second } =>
+                format!("{node} voted twice in term {term}: for node {first}, then for node {second}"),
+            SentTwoVotes { term, first, second } =>
+                format!("{node} granted two votes in term {term}: to node {first} and to node {second}"),
             VoteNotDurable { term, candidate, disk } => {
                 let held = match disk {
-                    DiskVote::OtherVote(other) => format!("a vote for {other}"),
+                    DiskVote::OtherVote(other) => format!("a vote for node {other}"),
                     DiskVote::NoVote => "no vote in that term".to_string(),
                     DiskVote::OlderTerm(term) => format!("term {term}"),
                 };
-                format!("{node} gave its vote in term {term} to {candidate} before it was durable (its disk held {held})")
+                let did = match subject == Some(*candidate) {
+                    true => format!("sent RequestVote in term {term} before its own vote"),
+                    false => format!("granted its vote in term {term} to node {candidate} before the vote"),
+                };
+                format!("{node} {did} was durable (its disk held {held})")
             }
 
             LeaderDroppedEntries { term, change, index, last } => {
                 let verb = match change {
-                    LogChange::Truncate => "removed",
+                    LogChange::Truncate => "truncated",
                     LogChange::Overwrite => "overwrote",
-                    LogChange::Install => "replaced",
+                    LogChange::Install => "installed a snapshot over",
                 };
-                format!("{node}, leader of term {term}, {verb} its own log at {index} of {last}")
+                format!("{node}, leader of term {term}, {verb} its own log at index {index} (the log ended at index {last})")
             }
 
-            AppendBelowSnapshot { index, base } => format!("{node} appended at {index}, which a snapshot up to {base} covers"),
-            GapInLog { index, last } => format!("{node} appended at {index}, leaving a gap behind {last}, the end of its log"),
+            AppendBelowSnapshot { index, base } =>
+                format!("{node} appended index {index}, but has compacted its log up to index {base}"),
+            GapInLog { index, last } => format!("{node} appended index {index}, but its log ended at index {last}"),
             EntryTermDecreased { index, term, previous_term } =>
-                format!("{node} appended an entry of term {term} behind one of term {previous_term}, at {index}"),
+                format!("{node} appended an entry of term {term} at index {index}, after one of term {previous_term}"),
             EntryFromFutureTerm { index, term, node_term } =>
-                format!("{node} appended an entry of term {term} at {index}, but is in term {node_term}"),
+                format!("{node} appended an entry of term {term} at index {index}, but is in term {node_term}"),
             EntryWithoutLeader { index, term } =>
-                format!("{node} made an entry of term {term} at {index} that no leader of that term had made"),
-            LogChanged { index, term } =>
-                format!("{node} has an entry of term {term} at {index}, but another log up to it than it had before"),
-            LogsDiffer { index, term, other } =>
-                format!("{node} and {other} have an entry of term {term} at {index}, but different logs up to it"),
+                format!("{node} appended an entry of term {term} at index {index} that the leader of that term did not create"),
+            LogChanged { index, term, mismatch } => format!(
+                "{node} had index {index} of term {term} before, but with other entries up to it{}",
+                how(mismatch, "now", "before")),
+            LogsDiffer { index, term, other, mismatch } => format!(
+                "{node} and node {other} both have index {index} of term {term}, but different entries up to it{}",
+                how(mismatch, &on_node, &format!("on node {other}"))),
 
-            LeaderLacksEntry { term, index, committed_in } =>
-                format!("{node} leads term {term} without the entry at {index}, which was committed in term {committed_in}"),
+            LeaderLacksEntry { term, index, committed_in } => format!(
+                "{node} leads term {term} without the entry at index {index}, which was committed in term {committed_in}"),
 
-            AppliedOutOfOrder { index, next } => format!("{node} applied {index}, where {next} was next"),
-            AppliedUncommitted { index, commit } => format!("{node} applied {index}, but knows only {commit} to be committed"),
+            AppliedOutOfOrder { index, next } => format!("{node} applied index {index}, but index {next} was next"),
+            AppliedUncommitted { index, commit } =>
+                format!("{node} applied index {index}, but has committed only up to index {commit}"),
             AppliedOtherCommand { index, term, command, committed_term, committed } => format!(
-                "{node} applied {command} of term {term} at {index}, where {committed} of term {committed_term} is committed"),
-            StatesDiffer { index, state, other, other_state } =>
-                format!("after {index} the state of {node} is {state}, but that of {other} was {other_state}"),
+                "{node} applied command {command} of term {term} at index {index}, \
+                 where command {committed} of term {committed_term} is committed"),
+            StatesDiffer { index, state, other, other_state } => format!(
+                "after index {index}, the state has hash {state} on {node}, but had hash {other_state} on node {other}"),
 
-            CommitBeyondLog { index, last } => format!("{node} committed up to {index}, but its log ends at {last}"),
-            CommitOfOtherLog { index, differs_at } =>
-                format!("{node} committed up to {index}, but its entry at {differs_at} is not the one committed there"),
-            CommitOfOlderTerm { index, term, entry_term } => format!(
-                "{node}, leader of term {term}, committed up to {index}, an entry of term {entry_term}, by counting replicas"),
-            CommitWithoutQuorum { index, disks } =>
-                format!("{node} committed up to {index} with the entry durable on {} only ({})", disks.count(), disks.names()),
-            CommitWithoutLeader { index, committed } =>
-                format!("{node}, not leading, committed up to {index}, where no leader has committed beyond {committed}"),
+            CommitBeyondLog { index, last } => format!("{node} committed index {index}, but its log ends at index {last}"),
+            CommitOfOtherLog { index, differs_at, mismatch } => format!(
+                "{node} committed index {index}, but its log differs from the committed log at index {differs_at}{}",
+                how(mismatch, &on_node, "in the committed log")),
+            CommitOfOlderTerm { index, term, entry_term, disks } => format!(
+                "{node}, leader of term {term}, committed index {index}, an entry of term {entry_term}, by counting replicas{}",
+                disks.as_ref().map(|disks| format!(": it is durable on {}", disks.describe())).unwrap_or_default()),
+            CommitWithoutQuorum { index, disks, others } => {
+                let others = others.as_deref().filter(|others| !others.is_empty());
+                let others = others.map(|others| format!("; outside the voters, it is on {}", node_list(others)));
+                format!("{node} committed index {index}, which is durable {}{}", disks.as_disks(), others.unwrap_or_default())
+            }
+            CommitWithoutLeader { index, committed } => format!(
+                "{node} is not a leader and committed index {index}, but no leader has committed beyond index {committed}"),
 
-            DurableTermDecreased { before, after } => format!("the term on {node}'s disk went back from {before} to {after}"),
+            DurableTermDecreased { before, after } =>
+                format!("the disk of {node} went back from term {before} to term {after}"),
             DurableVoteChanged { term, before, after } =>
-                format!("the vote on {node}'s disk for term {term} changed from {before} to {}", or_none(*after)),
+                format!("the disk of {node} went from a vote for node {before} to {} in term {term}", vote(*after)),
 
-            CommitDecreased { before, after } => format!("{node} took its commit index back from {before} to {after}"),
+            CommitDecreased { before, after } => format!("{node} lowered its commit index from index {before} to index {after}"),
 
             RemovedCommitted { index, commit } =>
-                format!("{node} removed its log from {index} on, though it knew {commit} to be committed"),
+                format!("{node} truncated its log from index {index}, but had committed index {commit}"),
             SnapshotBelowCommit { index, commit } =>
-                format!("{node} installed a snapshot up to {index}, though it knew {commit} to be committed"),
+                format!("{node} installed a snapshot up to index {index}, but had committed index {commit}"),
 
             TermNotDurable { to, term, durable_term } =>
-                format!("{node} sent term {term} to {to} before it was durable (its disk held term {durable_term})"),
+                format!("{node} sent term {term} to node {to} before it was durable (its disk held term {durable_term})"),
             AnnouncedUncommitted { to, index, commit } =>
-                format!("{node} told {to} that {index} is committed, but knows it only up to {commit}"),
+                format!("{node} told node {to} that index {index} is committed, but has committed only up to index {commit}"),
             SenderNotLeader { to, message, term } =>
-                format!("{node} sent {message} of term {term} to {to}, but does not lead that term"),
+                format!("{node} sent {message} of term {term} to node {to}, but does not lead that term"),
             AckNotDurable { to, index, durable } =>
-                format!("{node} acknowledged entries up to {index} to leader {to}, but its disk ends at {durable}"),
-            AnswerBeforeApply { to, index, applied } =>
-                format!("{node} answered {to} as of {index}, but has applied only up to {applied}"),
-            ClaimedLongerLog { to, index, last } =>
-                format!("{node} claimed to {to} a log up to {index}, but had one up to {last} when it started the election"),
+                format!("{node} acknowledged index {index} to node {to}, but the log on its disk ends at index {durable}"),
+            AnswerBeforeApply { index, applied, .. } =>
+                format!("{node} answered a client as of index {index}, but has applied only up to index {applied}"),
+            ClaimedLongerLog { to, index, last } => format!(
+                "{node} sent RequestVote with last index {index} to node {to}, \
+                 but its log ended at index {last} when it started the election"),
 
             ChangeDuringChange { index, pending } =>
-                format!("{node} made a configuration at {index}, while the one at {pending} is not committed"),
+                format!("{node} appended a configuration at index {index}, but the one at index {pending} is not committed"),
             ChangeBeforeCommit { index, term } =>
-                format!("{node} made a configuration at {index} before it committed an entry of its term {term}"),
-            ChangeWithoutOverlap { index } =>
-                format!("{node} made a configuration at {index} that need not overlap with the one before"),
-            ConfigBeyondLog { index, last } => format!("{node} holds the configuration at {index}, but its log ends at {last}"),
-            ConfigDiffersFromLog { index } => format!("{node} holds another configuration at {index} than its log says"),
+                format!("{node} appended a configuration at index {index} before it committed an entry of its term {term}"),
+            ChangeWithoutOverlap { index, mismatch } => format!(
+                "{node} appended a configuration at index {index} whose quorums need not overlap those of the one before{}",
+                how(mismatch, "now", "before")),
+            ConfigBeyondLog { index, last } =>
+                format!("{node} uses {}, but its log ends at index {last}", configuration_at(*index)),
+            ConfigDiffersFromLog { index, mismatch } => format!(
+                "{node} uses {}, but its log implies another{}", configuration_at(*index), how(mismatch, "in use", "by its log")),
             ConfigNotLatest { index, latest } =>
-                format!("{node} holds the configuration at {index}, though its log has one at {latest}"),
-            ActedWithOtherConfig { action, index } => format!("{}, but its log says another", acts(action, index)),
+                format!("{node} uses {}, but its log has a later one at index {latest}", configuration_at(*index)),
+            ActedWithOtherConfig { action, index, mismatch } =>
+                format!("{}, but its log implies another{}", acted(action, index), how(mismatch, "in use", "by its log")),
             ConfigUncommitted { index, commit } =>
-                format!("{node} uses the configuration at {index}, but has committed only up to {commit}"),
-            ConfigsDiffer { index } => format!("{node} has another configuration at {index} than the node that applied it first"),
-            AppliedWithoutOverlap { index } =>
-                format!("{node} applied a configuration at {index} that need not overlap with the one before"),
-            ActedWithOldConfig { action, index, later } => format!("{}, but its log has {later} later ones", acts(action, index)),
+                format!("{node} uses {}, but has committed only up to index {commit}", configuration_at(*index)),
+            ConfigsDiffer { index, mismatch } => format!(
+                "{node} applied another configuration at index {index} than the first node that applied it{}",
+                how(mismatch, &on_node, "on the first node")),
+            AppliedWithoutOverlap { index, mismatch } => format!(
+                "{node} applied a configuration at index {index} whose quorums need not overlap those of the one before{}",
+                how(mismatch, "now", "before")),
+            ActedWithOldConfig { action, index, later } =>
+                format!("{}, but its log has {later} later configurations", acted(action, index)),
 
             SnapshotUncommitted { source, index, committed } =>
-                format!("{} though only {committed} is committed", snapshot(source, index)),
+                format!("{}, but the committed log ends at index {committed}", snapshot(source, index)),
             SnapshotTerm { source, index, term, committed_term } =>
-                format!("{} of term {term}, where an entry of term {committed_term} is committed", snapshot(source, index)),
-            SnapshotLog { source, index } => format!("{} of another log than was committed up to there", snapshot(source, index)),
-            SnapshotState { source, index, state, other, other_state } =>
-                format!("{} with the state {state}, but that of {other} was {other_state} there", snapshot(source, index)),
-            SnapshotConfig { source, index } =>
-                format!("{} with another configuration than is in force there", snapshot(source, index)),
+                format!("{} of term {term}, but the committed entry there is of term {committed_term}", snapshot(source, index)),
+            SnapshotLog { source, index } =>
+                format!("{} that covers other entries than the committed ones", snapshot(source, index)),
+            SnapshotState { source, index, state, other, other_state } => format!(
+                "{} whose state has hash {state}, but node {other} had hash {other_state} there", snapshot(source, index)),
+            SnapshotConfig { source, index, mismatch } => format!(
+                "{} with the wrong configuration{}",
+                snapshot(source, index), how(mismatch, "in the snapshot", "in the committed log")),
             InvalidSnapshot {} => format!("{node} received a snapshot that no state machine wrote"),
 
             IndexesOutOfOrder { lower, low, upper, up } =>
-                format!("{node} has {} at {low}, above {} at {up}", word(lower), word(upper)),
-            CompactedBeyondLog { base, last } => format!("{node} compacted up to {base}, but its log ends at {last}"),
+                format!("{node} has {} index {low}, but {} index {up}", lower.describe(), upper.describe()),
+            CompactedBeyondLog { base, last } =>
+                format!("{node} compacted its log up to index {base}, but the log ends at index {last}"),
             DiskCompactedBeyondSnapshot { base, snapshot } =>
-                format!("the disk of {node} has compacted at {base}, above snapshot at {snapshot}"),
+                format!("the disk of {node} holds a log compacted up to index {base}, but {}", snapshot_at(*snapshot)),
 
             ExecutedTwice { command, index, first } =>
-                format!("{node} did command {command} at {index}, which had its effect at {first} already"),
-            EffectsDiffer { command, index, effect, first } => {
-                let did = match effect {
-                    Effect::Carried => format!("carried {command} along"),
-                    Effect::Done => format!("did command {command}"),
-                    Effect::Repeated => format!("answered command {command} again"),
-                    Effect::Ignored => format!("ignored command {command}"),
-                };
-                let was = match first {
-                    Effect::Carried => "carried along",
-                    Effect::Done => "done",
-                    Effect::Repeated => "answered again",
-                    Effect::Ignored => "ignored",
-                };
-                format!("{node} {did} at {index}, where it was {was} before")
-            }
+                format!("{node} executed command {command} at index {index}, which had already taken effect at index {first}"),
+            EffectsDiffer { command, index, effect, first } => format!(
+                "{node} treated command {command} at index {index} as {}, but it was {} when it was first applied",
+                treated(*effect), treated(*first)),
 
-            StaleRead { read, index, committed } =>
-                format!("{node} serves read {read} from {index}, though {committed} was committed when it was asked"),
+            StaleRead { read, index, committed } => format!(
+                "{node} served read {read} at index {index}, but index {committed} was committed before the read began"),
 
             CannotStart { error } => format!("{node} does not start from its disk, which is undamaged: {error}"),
             RecoveredOtherLength { found, durable } =>
-                format!("{node} found a log up to {found} on its disk, which held one up to {durable}"),
-            RecoveredOtherLog { index } => format!("{node} found a log up to {index} on its disk, which held another"),
-            RecoveredOtherTerm { found, durable } => format!("{node} found term {found} on its disk, which held {durable}"),
+                format!("{node} recovered a log up to index {found}, but its disk held one up to index {durable}"),
+            RecoveredOtherLog { index } =>
+                format!("{node} recovered a log up to index {index} with other terms or commands than its disk held"),
+            RecoveredOtherTerm { found, durable } => format!("{node} recovered term {found}, but its disk held term {durable}"),
             RecoveredOtherVote { found, durable } =>
-                format!("{node} found a vote for {} on its disk, which held one for {}", or_none(*found), or_none(*durable)),
-            RecoveredOtherSnapshot { found, durable } =>
-                format!("{node} found a snapshot up to {found} on its disk, which held one up to {durable}"),
+                format!("{node} recovered {}, but its disk held {}", vote(*found), vote(*durable)),
+            RecoveredOtherSnapshot { found, durable, mismatch } if found == durable => format!(
+                "{node} recovered another snapshot up to index {found} than its disk held{}",
+                how(mismatch, "after recovery", "on the disk")),
+            RecoveredOtherSnapshot { found, durable, .. } =>
+                format!("{node} recovered {}, but its disk held {}", snapshot_at(*found), snapshot_at(*durable)),
             CommittedNotOnQuorum { index, disks } =>
-                format!("what was committed up to {index} is on the disks of {} only", disks.names()),
+                format!("the committed log up to index {index} is durable {}", disks.as_disks()),
 
             NotLinearizable { operations: text, .. } | InvalidHistory { error: text } | StepImpossible { reason: text } =>
                 text.clone(),
@@ -183,70 +215,74 @@ impl Facts {
             Panicked { message, location } => format!("{node} panicked: {message} ({location})"),
 
             NoProgress { goal, within, obstacle } => {
-                let goal = match goal {
-                    Goal::Elect => "elect a leader that all follow",
-                    Goal::Accept => "take a command",
-                    Goal::Commit => "commit a command, agree and serve its clients",
-                    Goal::KeepLeader => "keep one leader",
-                    Goal::Idle => "become idle",
+                let failed = match goal {
+                    Goal::Elect => "the cluster had no leader that all nodes follow",
+                    Goal::Accept => "the leader accepted no command",
+                    Goal::Commit => "the cluster did not converge",
+                    Goal::KeepLeader => "the cluster did not keep one leader",
+                    Goal::Idle => "the cluster did not become idle",
                 };
-                format!("healed, the cluster did not {goal} within {within}: {obstacle}")
+                format!("after healing, {failed} (time limit {}): {obstacle}", duration(*within))
             }
             EventLimit { events } => format!(
                 "still running after {events} events: a livelock, or a longer run than the limit allows \
                  (set `events_max` in the scenario to raise it)"),
 
-            AssertFailed { predicate, reason } => format!("assert {predicate}: {reason}"),
-            UntilTimedOut { predicate, within, reason } => format!("until {predicate}: did not hold within {within}: {reason}"),
-            AlwaysFailed { predicate, reason } => format!("always {predicate}: {reason}"),
+            AssertFailed { predicate, reason, .. } => format!("assert {predicate}: {}", why(reason)),
+            UntilTimedOut { predicate, within, reason, .. } =>
+                format!("until {predicate}: did not hold within {within}: {}", why(reason)),
+            AlwaysFailed { predicate, reason, .. } => format!("always {predicate}: {}", why(reason)),
             ClientsNotDone { within, reason } => format!("await_clients: not done within {within}: {reason}"),
             CallNotReturned {} => "the call has not returned".to_string(),
             UnexpectedCallResult { returned, expected } => format!("the call returned {returned}, expected {expected}"),
-            UnexpectedReadResult { result, at_least: None } => format!("the read at node {node} was {result}"),
+            UnexpectedReadResult { result, at_least: None } => format!("the read at {node} was {result}"),
             UnexpectedReadResult { result, at_least: Some(index) } =>
-                format!("the read at node {node} was {result}, expected at least {index}"),
+                format!("the read at {node} was {result}, expected at least index {index}"),
             UnexpectedResponse { request, response } => match response {
-                Response::Down => format!("node {node} is down and does not answer"),
-                Response::Paused => format!("node {node} is paused and does not answer"),
-                Response::Silent => format!("node {node} does not reply to {request}"),
-                Response::Accepted => format!("node {node} accepts {request}"),
-                Response::Forwarded => format!("node {node} forwards {request}"),
-                Response::Refused(reason) => format!("node {node} refuses {request}: {reason}"),
+                Response::Down => format!("{node} is down and does not answer"),
+                Response::Paused => format!("{node} is paused and does not answer"),
+                Response::Silent => format!("{node} does not reply to {request}"),
+                Response::Accepted => format!("{node} accepts {request}"),
+                Response::Forwarded => format!("{node} forwards {request}"),
+                Response::Refused(reason) => format!("{node} refuses {request}: {reason}"),
             },
 
             CandidateNotVoter { term, index } => format!(
-                "{node} campaigns in term {term} without a vote: it is no voter in the configuration at {index}, \
-                 which it knows to be committed"),
+                "{node} started an election in term {term}, but is not a voter in {}, which it knows to be committed",
+                configuration_at(*index)),
             CandidateNotVoterSinceCommit { term, commit } => format!(
-                "{node} campaigns in term {term} without a vote: it is no voter in any configuration from its commit \
+                "{node} started an election in term {term}, but is not a voter in any configuration from its commit \
                  index {commit} on"),
 
-            ReadNotServed { kind, within } => format!("node {node} did not serve a {} read within {within}", kind.name()),
-            WriteNotServed { within } => format!("node {node} did not serve a write within {within}"),
-            LeaderDeposed { term } =>
-                format!("node {node} lost the leadership of term {term}, although a quorum could reach it"),
-            LagsUnderLoad { within, pace } => format!("node {node} did not catch up within {within}, at one write every {pace}"),
-            LagsWithoutLoad { within } => format!("node {node} did not store and apply the leader's log within {within}"),
+            ReadNotServed { kind, within } => {
+                let kind = if *kind == ReadKind::ReadIndex { "ReadIndex" } else { kind.name() };
+                format!("{node} did not serve a {kind} read within {}", duration(*within))
+            }
+            WriteNotServed { within } => format!("{node} did not serve a write within {}", duration(*within)),
+            LeaderDeposed { term } => format!("{node} lost the leadership of term {term}, although a quorum could reach it"),
+            LagsUnderLoad { within, pace } =>
+                format!("{node} did not catch up within {}, at one write every {}", duration(*within), duration(*pace)),
+            LagsWithoutLoad { within } => format!("{node} did not store and apply the leader's log within {}", duration(*within)),
             NoSuccessor { within } =>
-                format!("no node took over from node {node} within {within}, the shortest election timeout"),
+                format!("no node took over from {node} within {}, the shortest election timeout", duration(*within)),
             TooManyUnapplied { count, max } =>
-                format!("node {node} holds {count} entries that are not applied, but `unapplied_entries` is {max}"),
+                format!("{node} holds {count} entries that are not applied, but `unapplied_entries` allows at most {max}"),
             KeepsTooMuch { kept, count, max } => {
                 let kept = match kept {
                     Kept::EntriesInMemory => "entries in memory after a snapshot",
                     Kept::EntriesOnDisk => "entries on disk after a snapshot",
-                    Kept::Reads => "unanswered reads",
+                    Kept::Reads => "reads without an answer",
                     Kept::Sessions => "sessions",
                 };
-                format!("node {node} is idle and keeps {kept}: {count}, expected at most {max}")
+                format!("{node} is idle and keeps {count} {kept}, expected at most {max}")
             }
             ResentWithoutReason { to, data, count } => {
                 let data = match data { Data::Entries => "entries", Data::Chunk => "a snapshot chunk" };
-                format!("{node} sent {data} to {to} again, {count} times without a rejection or a timeout")
+                format!("{node} sent {data} to node {to} again, {count} times without a rejection or a timeout")
             }
             TooMuchInFlight { to, limit, max } => {
                 let option = match limit { Limit::Messages => "in_flight_messages", Limit::Bytes => "in_flight_bytes" };
-                format!("{node} sent more entries to {to} although `{option}` ({max}) was reached")
+                format!("{node} sent more entries to node {to}, although `{option}` allows at most {max}")
             }
         }
     }
@@ -257,44 +293,71 @@ impl Facts {
             Self::TwoLeaders { term, why: Some(why), .. } => Some(match why {
                 SecondLeader::VotedTwice { voter, candidates: [first, second], restarted } => {
                     let when = if *restarted { " after a restart" } else { "" };
-                    format!("{voter} voted twice in term {term} (for {first}, then {second}{when})")
+                    format!(
+                        "node {voter} voted twice in term {term}: for node {first}, then for node {second}{when}"
+                    )
                 }
                 SecondLeader::TooFewVotes(leaders) => {
                     let had = |(leader, votes): &(ProcessId, Quorum)| {
-                        format!("{leader} had the votes of {} in term {term}", votes.count())
+                        format!("in term {term}, node {leader} had {}", votes.as_votes())
                     };
                     leaders.iter().map(had).collect::<Vec<_>>().join("; ")
                 }
             }),
             Self::NotLinearizable { applied, .. } | Self::Undecided { applied, .. } => {
-                applied.as_ref().map(|why| format!("in the order of application, {why}"))
+                applied.as_ref().map(|why| format!("in the order of the log, {why}"))
             }
             _ => None,
         }
     }
 }
 
-fn or_none(node: Option<ProcessId>) -> String {
-    node.map_or_else(|| "none".to_string(), |node| node.to_string())
+/// Returns a colon and the difference, if it is known.
+fn how(mismatch: &Option<Mismatch>, here: &str, there: &str) -> String {
+    mismatch.as_ref().map(|mismatch| format!(": {}", mismatch.describe(here, there))).unwrap_or_default()
 }
 
-impl Quorum {
-    /// Returns "2 of 5 voters".
-    fn count(&self) -> String {
-        let joint = if self.joint { "a joint configuration's " } else { "" };
-        format!("{} of {joint}{} voters", self.nodes.len(), self.voters)
-    }
+fn vote(candidate: Option<ProcessId>) -> String {
+    candidate.map_or_else(|| "no vote".to_string(), |node| format!("a vote for node {node}"))
+}
 
-    /// Returns "0, 1", or "none".
-    fn names(&self) -> String {
-        let names: Vec<String> = self.nodes.iter().map(ToString::to_string).collect();
-        if names.is_empty() { or_none(None) } else { names.join(", ") }
+fn snapshot_at(index: u64) -> String {
+    if index == 0 { "no snapshot".to_string() } else { format!("a snapshot up to index {index}") }
+}
+
+fn configuration_at(index: u64) -> String {
+    if index == 0 {
+        "its initial configuration".to_string()
+    } else {
+        format!("the configuration at index {index}")
+    }
+}
+
+const fn treated(effect: Effect) -> &'static str {
+    match effect {
+        Effect::Carried => "no client command",
+        Effect::Done => "a new command",
+        Effect::Repeated => "a retry",
+        Effect::Ignored => "an expired command",
+    }
+}
+
+impl Mark {
+    /// Returns the words between "has" and the index.
+    const fn describe(&self) -> &'static str {
+        match self {
+            Self::Compacted => "compacted up to",
+            Self::Snapshot => "a snapshot up to",
+            Self::Applied => "applied up to",
+            Self::Committed => "committed up to",
+            Self::Last => "a log up to",
+        }
     }
 }
 
 impl Violation {
-    /// Returns [`Self::what`] for people: with the word "node" if it starts with the number of the node, and without the
-    /// processes of a history, whose numbers are not those of clients.
+    /// Returns [`Self::what`] for people: without the steps that the scenario did not write, and without the processes of a
+    /// history, whose numbers are not those of clients.
     #[must_use]
     pub fn details(&self) -> String {
         self.details_with_clients(|_| None)
@@ -304,7 +367,12 @@ impl Violation {
     #[must_use]
     pub fn details_with_clients(&self, client_of: impl Fn(u64) -> Option<u16>) -> String {
         if self.property != Property::Linearizability {
-            return self.with_subject(&self.what);
+            let path = self.step_path().unwrap_or_default();
+            return match path.strip_prefix("drill ") {
+                Some(drill) => format!("in the service check `{drill}`, {}", self.what_without_step()),
+                None if path == "end" => self.what_without_step().to_string(),
+                None => self.with_subject(&self.what),
+            };
         }
         let named = |line: &str| {
             // The columns of an operation are two spaces apart, and the first one has a label and the process.
@@ -317,6 +385,7 @@ impl Violation {
         lines.collect::<Vec<_>>().join("\n")
     }
 
+    /// Adds the word "node" to a text of an earlier version that starts with the number of the node.
     pub(super) fn with_subject(&self, text: &str) -> String {
         let first = text.split([' ', ',']).next();
         let starts_with_node = self.node.is_some_and(|node| first == Some(&node.to_string()));

@@ -172,9 +172,9 @@ fn words(facts: &Facts) -> Vec<String> {
 fn quoted(facts: &Facts) -> String {
     match facts {
         Facts::Panicked { message, location } => format!("{message} ({location})"),
-        Facts::AssertFailed { predicate: first, reason: second }
+        Facts::AssertFailed { predicate: first, reason: second, .. }
         | Facts::UntilTimedOut { predicate: first, reason: second, .. }
-        | Facts::AlwaysFailed { predicate: first, reason: second }
+        | Facts::AlwaysFailed { predicate: first, reason: second, .. }
         | Facts::UnexpectedCallResult { returned: first, expected: second }
         | Facts::UnexpectedResponse { request: first, response: Response::Refused(second) } => {
             format!("{first}: {second}")

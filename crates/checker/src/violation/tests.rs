@@ -148,6 +148,84 @@ fn an_old_text_may_name_its_nodes() {
     }
 }
 
+/// Returns the numbers of a sentence that neither follow a noun nor precede one.
+fn bare_numbers(sentence: &str) -> Vec<String> {
+    const BEFORE: [&str; 10] =
+        ["node", "nodes", "term", "index", "read", "client", "command", "hash", "process", "most"];
+    const AFTER: [&str; 9] =
+        ["voter", "voters", "entries", "reads", "sessions", "times", "events", "steps", "later"];
+    let words: Vec<&str> =
+        sentence.split([' ', ',', ':', ';', '(', ')', '\n']).filter(|word| !word.is_empty()).collect();
+    let is_number = |word: &str| word.trim_end_matches("'s").bytes().all(|byte| byte.is_ascii_digit());
+    let is_bare = |at: &usize| {
+        // "nodes 0, 1 and 2", and "2 of 5 voters".
+        let mut before = words[..*at].iter().rev();
+        let is_listed = before.clone().find(|word| !is_number(word) && **word != "and") == Some(&"nodes");
+        let after = words[at + 1..].iter().find(|word| !is_number(word) && **word != "of");
+        let follows = before.next().is_some_and(|word| BEFORE.contains(&word.to_lowercase().as_str()));
+        is_number(words[*at]) && !is_listed && !follows && !after.is_some_and(|word| AFTER.contains(word))
+    };
+    (0..words.len()).filter(is_bare).map(|at| words[at].to_string()).collect()
+}
+
+#[test]
+fn no_number_stands_without_its_noun() {
+    // The message of a panic is the node's own.
+    for violation in examples().iter().map(Example::violation).filter(|it| it.property != Property::NoPanic) {
+        for text in [violation.details(), violation.headline(), violation.cause.unwrap_or_default()] {
+            assert_eq!(bare_numbers(&text), [""; 0], "{text}");
+        }
+    }
+    assert_eq!(bare_numbers("node 0 serves read 1 from 7, though 2 was committed"), ["7", "2"]);
+    assert_eq!(bare_numbers("the votes of 1 of 2 voters only (0), and node 3 and 4"), ["0", "4"]);
+}
+
+#[test]
+fn a_file_without_the_facts_that_only_explain_has_the_same_violation() {
+    let mut explained = BTreeSet::new();
+    for example in examples() {
+        let mut json = serde_json::to_value(&example.facts).unwrap();
+        let optional =
+            ["others", "mismatch", "detail", if json["entry_term"].is_null() { "" } else { "disks" }];
+        json.as_object_mut().unwrap().retain(|field, _| !optional.contains(&field.as_str()));
+        let facts: Facts = serde_json::from_value(json).unwrap();
+        if facts != example.facts {
+            let (old, new) =
+                (Violation::of(facts, STAMP, example.node).in_step(&example.step), example.violation());
+            assert!(old.has_same_facts(&new) && old.what != new.what, "{}", new.what);
+            explained.insert(example.facts.rule_id());
+        }
+    }
+    assert_eq!(explained.len(), 16, "{explained:?}");
+}
+
+#[test]
+fn snapshots_at_one_index_differ_in_what_the_sentence_says() {
+    use crate::record::{Hash64, Members, SnapshotFacts};
+    let held = SnapshotFacts { index: 9, term: 2, members: Members::voters(3), ..SnapshotFacts::default() };
+    let says = |found: SnapshotFacts| {
+        let facts = Facts::RecoveredOtherSnapshot {
+            found: 9,
+            durable: 9,
+            mismatch: Mismatch::of_snapshots(&found, &held),
+        };
+        Violation::of(facts, STAMP, Some(ProcessId(1))).what.split_once(": ").unwrap().1.to_string()
+    };
+    assert_eq!(
+        says(SnapshotFacts { members: Members::voters(1), ..held.clone() }),
+        "the configuration has node 0 as voter after recovery, but nodes 0, 1 and 2 as voters on the disk"
+    );
+    assert_eq!(
+        says(SnapshotFacts { term: 1, ..held.clone() }),
+        "index 9 has term 1 after recovery, but term 2 on the disk"
+    );
+    assert!(
+        says(SnapshotFacts { state: Hash64(5), ..held.clone() })
+            .starts_with("the state has hash 0000000000000005")
+    );
+    assert!(says(SnapshotFacts { log: Hash64(5), ..held.clone() }).starts_with("a compacted entry"));
+}
+
 #[test]
 fn different_facts_are_different_violations_with_one_signature() {
     let of = |index| Violation::of(Facts::CommitBeyondLog { index, last: 1 }, STAMP, Some(ProcessId(0)));
@@ -158,7 +236,7 @@ fn different_facts_are_different_violations_with_one_signature() {
 #[test]
 fn a_step_is_recognized_by_its_path_or_by_what_it_asks_for() {
     let of = |path, predicate: &str, reason: &str| {
-        let facts = Facts::AssertFailed { predicate: predicate.into(), reason: reason.into() };
+        let facts = Facts::AssertFailed { predicate: predicate.into(), reason: reason.into(), detail: None };
         Violation::of(facts, STAMP, None).in_step(path)
     };
     let old = text(Property::Expectation, None, "steps[3]: assert no_leader: 1 leads term 1");
@@ -173,7 +251,7 @@ fn a_step_is_recognized_by_its_path_or_by_what_it_asks_for() {
 #[test]
 fn a_follower_and_a_leader_break_different_rules() {
     let of = |facts| Violation::of(facts, STAMP, Some(ProcessId(1)));
-    let leader = of(Facts::CommitOfOlderTerm { index: 2, term: 4, entry_term: 2 });
+    let leader = of(Facts::CommitOfOlderTerm { index: 2, term: 4, entry_term: 2, disks: None });
     assert_eq!(leader.headline(), "Node 1 committed an entry from an older term");
     assert!(leader.rule().starts_with("A leader"));
     assert!(leader.details().starts_with("node 1, leader"));

@@ -50,7 +50,7 @@ impl Runner<'_> {
         };
         for drill in drills.iter().flat_map(Drill::expanded) {
             calm.run.path = StepPath::named(format!("drill {drill}"));
-            calm.run.annotate(format_args!("drill: {drill}"));
+            calm.run.annotate(format_args!("service check `{drill}`"));
             match calm.drill(*drill) {
                 Ok(()) => calm.run.drills_over += 1,
                 Err(Abort::Halt(halt)) => return Err(halt),

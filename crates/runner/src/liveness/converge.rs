@@ -1,10 +1,10 @@
 //! Checks that a healed core makes progress.
 
 use super::core::Core;
+use super::pending::Pending;
 use crate::adapter::Request;
 use crate::kind::{RunningNode, running};
 use crate::{Cluster, Halt, Runner, state_of};
-use core::fmt;
 use seaworthy_checker::record::{Hash64, Role};
 use seaworthy_checker::violation::{Facts, Goal};
 use seaworthy_scenario::{Propose, Step, Target};
@@ -25,48 +25,6 @@ struct Leadership<'a> {
 struct Due {
     at: VirtualTime,
     within: Span,
-}
-
-/// What is still missing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Pending {
-    NoLeader,
-    Rival(ProcessId),
-    Down(ProcessId),
-    Term(ProcessId, u64),
-    Campaigning(ProcessId),
-    Command,
-    Joint,
-    Log(ProcessId),
-    Commit(ProcessId, u64),
-    Applied(ProcessId, u64),
-    State(ProcessId),
-    Disk(ProcessId),
-    Client(ProcessId),
-    NotQuiet(u64),
-    Deposed,
-}
-
-impl fmt::Display for Pending {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoLeader => f.write_str("no node leads"),
-            Self::Down(node) => write!(f, "node {node} has stopped"),
-            Self::Rival(node) => write!(f, "node {node} leads too"),
-            Self::Term(node, term) => write!(f, "node {node} is in term {term}, not in the leader's"),
-            Self::Campaigning(node) => write!(f, "node {node} is a candidate"),
-            Self::Command => f.write_str("the leader has not applied the command"),
-            Self::Joint => f.write_str("the joint configuration is still in force"),
-            Self::Log(node) => write!(f, "the log of node {node} is not the leader's"),
-            Self::Commit(node, index) => write!(f, "node {node} has the commit index {index}"),
-            Self::Applied(node, index) => write!(f, "node {node} has applied only {index} entries"),
-            Self::State(node) => write!(f, "the state machine of node {node} differs from the leader's"),
-            Self::Disk(node) => write!(f, "node {node} has state in memory that is not durable"),
-            Self::Client(client) => write!(f, "process {client} still waits for an answer"),
-            Self::NotQuiet(count) => write!(f, "{count} messages other than heartbeats were sent"),
-            Self::Deposed => f.write_str("the leader lost its leadership"),
-        }
-    }
 }
 
 /// Returns the leader of the highest term in the core.
@@ -208,7 +166,7 @@ impl Runner<'_> {
             let leadership = match Leadership::of(&self.sim, core, refused) {
                 Ok(leadership) => leadership,
                 Err(pending) => {
-                    return Err(self.no_progress(Goal::Elect, budget, pending));
+                    return Err(self.no_progress(Goal::Elect, budget, core, pending));
                 }
             };
             let since = self.sim.now();
@@ -234,7 +192,8 @@ impl Runner<'_> {
                 return Ok(());
             }
             if self.sim.now() >= due.at {
-                return Err(self.no_progress(Goal::KeepLeader, budget.plus(long), Pending::Deposed));
+                let pending = leadership.is_followed(&self.sim).err().unwrap_or(Pending::Deposed);
+                return Err(self.no_progress(Goal::KeepLeader, budget.plus(long), core, pending));
             }
         }
     }
@@ -264,7 +223,12 @@ impl Runner<'_> {
                     return Ok(false);
                 }
                 if self.sim.now() >= due.at {
-                    return Err(self.no_progress(Goal::Accept, due.within, Pending::Command));
+                    return Err(self.no_progress(
+                        Goal::Accept,
+                        due.within,
+                        leadership.core,
+                        Pending::Refused,
+                    ));
                 }
                 continue;
             };
@@ -288,7 +252,7 @@ impl Runner<'_> {
             return match goal(&self.sim) {
                 Ok(()) => Ok(true),
                 Err(_) if is_over(&self.sim) => Ok(false),
-                Err(pending) => Err(self.no_progress(Goal::Commit, due.within, pending)),
+                Err(pending) => Err(self.no_progress(Goal::Commit, due.within, leadership.core, pending)),
             };
         }
     }
@@ -376,7 +340,7 @@ impl Runner<'_> {
                 Err(pending) => pending,
             };
             if self.sim.now() >= deadline {
-                return Err(self.no_progress(Goal::Idle, rest.times(8), pending));
+                return Err(self.no_progress(Goal::Idle, rest.times(8), leadership.core, pending));
             }
         }
     }
@@ -396,8 +360,9 @@ impl Runner<'_> {
         command
     }
 
-    fn no_progress(&self, goal: Goal, within: Span, pending: Pending) -> Halt {
-        self.failed(None, Facts::NoProgress { goal, within, obstacle: pending.to_string() })
+    fn no_progress(&self, goal: Goal, within: Span, core: &Core, pending: Pending) -> Halt {
+        let obstacle = self.obstacle(pending, core, current_leader(&self.sim, core));
+        self.failed(None, Facts::NoProgress { goal, within, obstacle })
     }
 }
 

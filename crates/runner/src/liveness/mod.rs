@@ -1,12 +1,14 @@
 //! Checks liveness at the end of a scenario: heals all nodes, or only a core of them while the rest stays broken. The core
 //! must then elect a leader, commit, agree, answer its clients and become quiet.
 //!
-//! `core.rs` draws the core, `heal.rs` heals it, `converge.rs` checks its progress, `budget.rs` computes the time limit.
+//! `core.rs` draws the core, `heal.rs` heals it, `converge.rs` checks its progress, `pending.rs` says what is missing, and
+//! `budget.rs` computes the time limit.
 
 mod budget;
 mod converge;
 mod core;
 mod heal;
+mod pending;
 
 pub(crate) use heal::fast_enough;
 
@@ -17,7 +19,7 @@ use crate::step_path::StepPath;
 use crate::{Halt, Observers, Runner, all_nodes};
 use core::{Core, EVERY_NODE, NodeFacts, Survey};
 use seaworthy_checker::record::{Members, Role};
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::Difference;
 use seaworthy_scenario::{Connectivity, Core as Asked, End, Live};
 use sim_core::{Fault, ProcessId, Span};
@@ -115,13 +117,12 @@ impl Runner<'_> {
                 self.crash_nodes_with_failed_syncs()?;
                 let mut draws = self.draws(live);
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
-                let names: Vec<String> = core.nodes.iter().map(ToString::to_string).collect();
                 let shape = shape(core.connectivity);
                 self.healed_instead = healed_instead(&core, quorum.connectivity);
                 let instead = core.instead.map(|why| format!(" ({why})")).unwrap_or_default();
                 self.annotate(format_args!(
                     "end: heal {} over {shape}{instead}, then check liveness",
-                    names.join(",")
+                    node_list(&core.nodes)
                 ));
                 Ok(core)
             }
@@ -215,15 +216,11 @@ impl Runner<'_> {
     fn excuse(&self, core: &Core, refused: &[ProcessId]) -> Option<String> {
         let runs: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| !refused.contains(node)).collect();
-        let refused: Vec<String> = refused.iter().map(ToString::to_string).collect();
         if !refused.is_empty()
             && let Some(members) = self.survey().without_quorum(&runs)
         {
-            let voters: Vec<String> = members.voters.iter().map(ToString::to_string).collect();
-            let (refused, voters) = (refused.join(","), voters.join(","));
-            return Some(format!(
-                "no quorum of {voters} is left without the nodes that cannot start from their disks: {refused}"
-            ));
+            let (refused, voters) = (node_list(refused), node_list(&members.voters));
+            return Some(format!("{refused} cannot start from the disk, which leaves no quorum of {voters}"));
         }
         let committed = self.sim.observer().judge.committed_log();
         let end = committed.last_index();
@@ -239,7 +236,9 @@ impl Runner<'_> {
             }
         };
         if end > 0 && self.is_loss_explained() && !committed.committed_under().is_quorum(anywhere) {
-            return Some(format!("no quorum has the entries committed up to {end} on its disks any more"));
+            return Some(format!(
+                "no quorum has the entries committed up to index {end} on its disks any more"
+            ));
         }
         None
     }

@@ -5,11 +5,12 @@ use crate::Marked;
 use crate::run_stats::MessageGroup;
 use crate::steps::read_kind;
 use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_checker::violation::duration;
 use seaworthy_scenario::{
     CallOutcome, Calls, Count, Elapsed, LeadersElected, MessageBytes, MessageKind, Messages, Name, Reads,
     Target, WithoutService,
 };
-use sim_core::{Span, Traffic, VirtualTime};
+use sim_core::{Span, Traffic};
 
 /// The messages that a predicate counts.
 struct Selection<'a> {
@@ -28,9 +29,8 @@ fn lasts(span: Span, at_least: Option<Span>, at_most: Option<Span>, what: &str, 
     let least = at_least.map(|span| format!("at least {span}"));
     let most = at_most.map(|span| format!("at most {span}"));
     let expected: Vec<String> = least.into_iter().chain(most).collect();
-    // In the format that reports use for times.
-    let passed = VirtualTime::ZERO.after(span);
-    no!(explain, "{passed} {what}, expected {}", expected.join(" and "))
+    let is_too_long = at_most.is_some_and(|most| span > most);
+    no!(explain, "{} {what}, expected {}", duration(span), expected.join(" and "); too_high(is_too_long))
 }
 
 /// Whether a call with the result `found` counts as `asked`.
@@ -45,7 +45,7 @@ impl Evaluator<'_> {
         if bounds.holds(count) {
             return Ok(None);
         }
-        no!(explain, "{count} nodes match `{target}`, expected {bounds}")
+        no!(explain, "{count} nodes match `{target}`, expected {bounds}"; outside(bounds, count))
     }
 
     pub(super) fn mark(&self, since: Option<&Name>) -> Result<Option<&Marked>, String> {
@@ -94,7 +94,7 @@ impl Evaluator<'_> {
         if bounds.holds(sent) {
             return Ok(None);
         }
-        no!(explain, "{sent} messages were sent, expected {bounds}")
+        no!(explain, "{sent} messages were sent, expected {bounds}"; outside(&bounds, sent))
     }
 
     pub(super) fn bytes(&self, asked: &MessageBytes, explain: bool) -> Evaluation {
@@ -104,7 +104,7 @@ impl Evaluator<'_> {
         if bounds.holds(sent) {
             return Ok(None);
         }
-        no!(explain, "{sent} bytes were sent, expected {bounds}")
+        no!(explain, "{sent} bytes were sent, expected {bounds}"; outside(&bounds, sent))
     }
 
     pub(super) fn elapsed(&self, asked: &Elapsed, explain: bool) -> Evaluation {
@@ -126,7 +126,7 @@ impl Evaluator<'_> {
         if bounds.holds(count) {
             return Ok(None);
         }
-        no!(explain, "the number of elected leaders is {count}, expected {bounds}")
+        no!(explain, "the number of elected leaders is {count}, expected {bounds}"; outside(&bounds, count))
     }
 
     /// Returns the number of marks when this one was set, or 0 without a mark.
@@ -147,7 +147,7 @@ impl Evaluator<'_> {
         if bounds.holds(count) {
             return Ok(None);
         }
-        no!(explain, "{count} calls match, expected {bounds}")
+        no!(explain, "{count} calls match, expected {bounds}"; outside(&bounds, count))
     }
 
     pub(super) fn reads(&self, asked: &Reads, explain: bool) -> Evaluation {
@@ -163,6 +163,6 @@ impl Evaluator<'_> {
         if bounds.holds(count) {
             return Ok(None);
         }
-        no!(explain, "{count} reads match, expected {bounds}")
+        no!(explain, "{count} reads match, expected {bounds}"; outside(&bounds, count))
     }
 }

@@ -21,7 +21,11 @@ impl Evaluator<'_> {
 
     pub(super) fn terms_agree(&self, among: Option<&Target>, explain: bool) -> Evaluation {
         let nodes = self.nonempty(among.unwrap_or(&Target::Connected))?;
-        self.all_equal(&nodes, explain, "term", |node| self.node(node).term)
+        let term = |node| self.node(node).term;
+        let how = |one, other| {
+            format!("node {one} is in term {}, but node {other} in term {}", term(one), term(other))
+        };
+        self.all_equal(&nodes, explain, "term", term, how)
     }
 
     fn leads(&self, node: ProcessId) -> bool {
@@ -68,7 +72,8 @@ impl Evaluator<'_> {
         if let Some(name) = &asked.same_term_as {
             let same = self.remembered_term(name)?;
             if term != same {
-                no!(explain, "node {leader} leads term {term}, expected {same} (`{name}`)");
+                no!(explain, "node {leader} leads term {term}, expected {same} (`{name}`)"; too_high(term > same);
+                    worded(format!("node {leader} leads term {term}, expected term {same} (`{name}`)")));
             }
         }
         Ok(Some(leader))
@@ -96,7 +101,8 @@ impl Evaluator<'_> {
             if let Some(equals) = asked.equals.as_ref().map(number).transpose()?
                 && term != equals
             {
-                no!(explain, "node {node} is in term {term}, expected {equals}");
+                no!(explain, "node {node} is in term {term}, expected {equals}"; too_high(term > equals);
+                    worded(format!("node {node} is in term {term}, expected term {equals}")));
             }
             if let Some(least) = asked.at_least.filter(|least| term < *least) {
                 no!(explain, "node {node} is in term {term}, expected at least {least}");

@@ -4,6 +4,7 @@ use super::{Evaluation, Evaluator, no};
 use crate::all_nodes;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Hash64;
+use seaworthy_checker::violation::Mismatch;
 use seaworthy_scenario::{
     Amount, Committed, CommittedAt, Count, Index, IndexIs, IndexRef, LastEntry, NotCommitted, Target, Which,
 };
@@ -32,7 +33,14 @@ impl Evaluator<'_> {
 
     pub(super) fn logs_equal(&self, among: Option<&Target>, explain: bool) -> Evaluation {
         let nodes = self.nonempty(among.unwrap_or(&Target::Connected))?;
-        self.all_equal(&nodes, explain, "log", |node| self.node(node).log.last_prefix())
+        let log = |node| self.node(node).log.last_prefix();
+        self.all_equal(&nodes, explain, "log", log, |one, other| self.how_logs_differ(one, other))
+    }
+
+    /// Describes the first difference between the logs of two nodes.
+    pub(crate) fn how_logs_differ(&self, one: ProcessId, other: ProcessId) -> String {
+        let mismatch = Mismatch::of_logs(&self.node(one).log, &self.node(other).log);
+        mismatch.unwrap_or(Mismatch::Entries).describe(&format!("on node {one}"), &format!("on node {other}"))
     }
 
     pub(super) fn durable(&self, of: &Target, explain: bool) -> Evaluation {
@@ -48,7 +56,7 @@ impl Evaluator<'_> {
             let log = &self.node(node).log;
             let length = log.last_index() - log.base();
             if !bounds.holds(length) {
-                no!(explain, "the log of node {node} holds {length} entries, expected {bounds}");
+                no!(explain, "the log of node {node} holds {length} entries, expected {bounds}"; outside(&bounds, length));
             }
         }
         Ok(None)
@@ -89,7 +97,7 @@ impl Evaluator<'_> {
             let index = index_of(asked.which, self.node(node));
             if !bounds.holds(index) {
                 let which = serde_json::to_string(&asked.which).unwrap_or_default().replace('"', "");
-                no!(explain, "the {which} index of node {node} is {index}, expected {bounds}");
+                no!(explain, "the {which} index of node {node} is {index}, expected {bounds}"; outside(&bounds, index));
             }
         }
         Ok(None)
@@ -132,7 +140,7 @@ impl Evaluator<'_> {
         if bounds.holds(count as u64) {
             return Ok(None);
         }
-        no!(explain, "{count} nodes have applied {:?}, expected {bounds}", asked.command)
+        no!(explain, "{count} nodes have applied {:?}, expected {bounds}", asked.command; outside(&bounds, count as u64))
     }
 
     pub(super) fn index(
@@ -146,7 +154,7 @@ impl Evaluator<'_> {
         for node in self.nonempty(&asked.of)? {
             let index = of(self.node(node));
             if !bounds.holds(index) {
-                no!(explain, "the {what} of node {node} is {index}, expected {bounds}");
+                no!(explain, "the {what} of node {node} is {index}, expected {bounds}"; outside(&bounds, index));
             }
         }
         Ok(None)
@@ -163,9 +171,15 @@ impl Evaluator<'_> {
     pub(super) fn synced(&self, among: Option<&Target>, explain: bool) -> Evaluation {
         let nodes = self.running(among.unwrap_or(&Target::Connected), explain)?;
         let log = |node: ProcessId| (self.node(node).log.last_index(), self.node(node).log.last_prefix());
-        self.all_equal(&nodes, explain, "logs", log)?;
+        self.all_equal(&nodes, explain, "logs", log, |one, other| self.how_logs_differ(one, other))?;
         let done = |node: ProcessId| (self.node(node).commit, self.node(node).applied);
-        self.all_equal(&nodes, explain, "commit or applied index", done)?;
+        let how = |one, other| {
+            let (own, others) = (done(one), done(other));
+            let (verb, own, others) =
+                if own.0 == others.0 { ("applied", own.1, others.1) } else { ("committed", own.0, others.0) };
+            format!("node {one} has {verb} up to index {own}, but node {other} up to index {others}")
+        };
+        self.all_equal(&nodes, explain, "commit or applied index", done, how)?;
         let first = self.node(nodes[0]);
         if first.commit < first.log.last_index() {
             no!(explain, "the entries after index {} are not committed", first.commit);

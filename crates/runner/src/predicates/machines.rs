@@ -1,6 +1,6 @@
 //! Predicates about disks, state machines and clients.
 
-use super::{Evaluation, Evaluator, no};
+use super::{Evaluation, Evaluator, Reason, no};
 use crate::adapter::AnyProcess;
 use crate::kind::running;
 use seaworthy_checker::record::Bytes;
@@ -14,7 +14,7 @@ impl Evaluator<'_> {
         for node in self.nonempty(&asked.of)? {
             let count = self.sim.storage_operations(node);
             if !bounds.holds(count) {
-                no!(explain, "node {node} did {count} storage operations, expected {bounds}");
+                no!(explain, "node {node} did {count} storage operations, expected {bounds}"; outside(&bounds, count));
             }
         }
         Ok(None)
@@ -29,7 +29,19 @@ impl Evaluator<'_> {
 
     pub(super) fn machine_equal(&self, among: Option<&Target>, explain: bool) -> Evaluation {
         let nodes = self.running(among.unwrap_or(&Target::Connected), explain)?;
-        self.all_equal(&nodes, explain, "state machines", |node| self.machine(node).map(kv::Machine::hash))
+        let how = |one, other| {
+            let [own, others] = [one, other].map(|node| self.node(node).applied);
+            format!(
+                "the state machines differ: node {one} has applied up to index {own}, and node {other} up to index {others}"
+            )
+        };
+        self.all_equal(
+            &nodes,
+            explain,
+            "state machines",
+            |node| self.machine(node).map(kv::Machine::hash),
+            how,
+        )
     }
 
     pub(super) fn disk_bytes(&self, asked: &DiskBytes, explain: bool) -> Evaluation {
@@ -42,7 +54,7 @@ impl Evaluator<'_> {
                 None => self.sim.disk_bytes(node),
             };
             if !bounds.holds(bytes) {
-                no!(explain, "the files of node {node} have {bytes} bytes, expected {bounds}");
+                no!(explain, "the files of node {node} have {bytes} bytes, expected {bounds}"; outside(&bounds, bytes));
             }
         }
         Ok(None)
@@ -88,7 +100,7 @@ impl Evaluator<'_> {
         let target = asked.clients.as_ref().unwrap_or(&Target::Clients);
         // Evaluated at every event, so it does not build the list of clients unless a reason is wanted.
         if !explain && let Some(busy) = self.any_is_busy(target) {
-            return if busy { Err(String::new()) } else { Ok(None) };
+            return if busy { Err(Reason::default()) } else { Ok(None) };
         }
         for client in self.resolve(target, None)? {
             let Some(process) = self.sim.process(client).and_then(AnyProcess::client) else { continue };

@@ -4,6 +4,7 @@ use super::{Evaluation, Evaluator, no};
 use crate::kind::running;
 use crate::steps::listed;
 use seaworthy_checker::record::Members;
+use seaworthy_checker::violation::node_list;
 use seaworthy_scenario::{InConfig, MembersAre, Membership, Target};
 use sim_core::ProcessId;
 use std::sync::Arc;
@@ -48,7 +49,8 @@ impl Evaluator<'_> {
             for (what, wanted, found) in lists {
                 let Some(wanted) = wanted else { continue };
                 if self.resolve(wanted, None)? != *found {
-                    no!(explain, "the {what} of node {node} are {}", listed(found));
+                    no!(explain, "the {what} of node {node} are {}", listed(found);
+                        worded(format!("node {node} has {} as {what}", node_list(found))));
                 }
             }
         }

@@ -8,9 +8,11 @@ mod logs;
 mod machines;
 mod members;
 mod memo;
+mod reason;
 
 pub(crate) use logs::index_of;
 pub(crate) use memo::Memo;
+pub(crate) use reason::Reason;
 
 use crate::kind::Kinds;
 use crate::{Cluster, Memory};
@@ -28,12 +30,17 @@ pub struct Evaluator<'a> {
 
 /// The node that a predicate is about if it holds, if it is about one. Otherwise the reason, which is empty unless it was
 /// asked for.
-type Evaluation = Result<Option<ProcessId>, String>;
+type Evaluation = Result<Option<ProcessId>, Reason>;
 
-/// Returns the reason why a predicate does not hold. It is only formatted if it was asked for.
+/// Returns the reason why a predicate does not hold. It is only formatted if it was asked for. Calls on [`Reason`] may follow
+/// the text, after a semicolon.
 macro_rules! no {
-    ($explain:expr, $($words:tt)+) => {
-        return Err(if $explain { format!($($words)+) } else { String::new() })
+    ($explain:expr, $words:literal $(, $value:expr)* $(; $call:ident($($argument:expr),*))*) => {
+        return Err(if $explain {
+            $crate::predicates::Reason::from(format!($words $(, $value)*))$(.$call($($argument),*))*
+        } else {
+            $crate::predicates::Reason::default()
+        })
     };
 }
 use no;
@@ -157,7 +164,7 @@ impl Evaluator<'_> {
                         Err(reason) => reasons.push(reason),
                     }
                 }
-                no!(explain, "none of these holds: {}", reasons.join("; "))
+                Err(if explain { Reason::all_of(&reasons) } else { Reason::default() })
             }
             Predicate::Not(inner) => match self.ask(inner, false) {
                 Ok(_) => no!(explain, "this holds: {}", serde_json::to_string(inner).unwrap_or_default()),
@@ -167,7 +174,7 @@ impl Evaluator<'_> {
     }
 
     /// Returns the nodes of a target. Fails if one of them is down.
-    fn running(&self, target: &Target, explain: bool) -> Result<Vec<ProcessId>, String> {
+    fn running(&self, target: &Target, explain: bool) -> Result<Vec<ProcessId>, Reason> {
         let nodes = self.nonempty(target)?;
         match nodes.iter().find(|node| !self.node(**node).up) {
             Some(node) => no!(explain, "node {node} is down"),
@@ -194,16 +201,19 @@ impl Evaluator<'_> {
         self.resolve(target.unwrap_or(&Target::All), None)
     }
 
-    /// Holds if `has` returns the same for all of these nodes.
+    /// Holds if `has` returns the same for all of these nodes. `how` describes the difference between two of them.
     fn all_equal<V: PartialEq>(
         &self,
         nodes: &[ProcessId],
         explain: bool,
         what: &str,
         has: impl Fn(ProcessId) -> V,
+        how: impl Fn(ProcessId, ProcessId) -> String,
     ) -> Evaluation {
         match nodes.windows(2).find(|pair| has(pair[0]) != has(pair[1])) {
-            Some(pair) => no!(explain, "nodes {} and {} differ in their {what}", pair[0], pair[1]),
+            Some(pair) => {
+                no!(explain, "nodes {} and {} differ in their {what}", pair[0], pair[1]; worded(how(pair[0], pair[1])))
+            }
             None => Ok(None),
         }
     }

@@ -86,7 +86,7 @@ impl Runner<'_> {
             self.annotate("await clients: done");
             return Ok(());
         }
-        let reason = self.evaluator().explain(&done).err().unwrap_or_default();
+        let reason = self.evaluator().explain(&done).err().unwrap_or_default().text;
         Err(self.failed(None, Facts::ClientsNotDone { within: awaited.within, reason }))
     }
 

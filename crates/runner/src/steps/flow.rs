@@ -1,6 +1,6 @@
 //! Steps that wait, check, remember or contain other steps.
 
-use crate::predicates::index_of;
+use crate::predicates::{Reason, index_of};
 use crate::steps::listed;
 use crate::{Bound, Halt, Marked, Runner, all_nodes};
 use seaworthy_checker::record::MESSAGE_KINDS;
@@ -47,9 +47,9 @@ impl Runner<'_> {
         let subject = match self.evaluator().explain(&until.that) {
             Ok(subject) if held => subject,
             Ok(_) => unreachable!("the predicate did not hold a moment ago"),
-            Err(reason) => {
-                let facts =
-                    Facts::UntilTimedOut { predicate: text(&until.that), within: until.within, reason };
+            Err(Reason { text: reason, detail }) => {
+                let (predicate, within) = (text(&until.that), until.within);
+                let facts = Facts::UntilTimedOut { predicate, within, reason, detail: Some(detail) };
                 return Err(self.failed(None, facts));
             }
         };
@@ -63,8 +63,9 @@ impl Runner<'_> {
                 self.annotate(met("assert", &assert.that, subject));
                 self.bind_result(assert.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
             }
-            Err(reason) => {
-                Err(self.failed(None, Facts::AssertFailed { predicate: text(&assert.that), reason }))
+            Err(Reason { text: reason, detail }) => {
+                let predicate = text(&assert.that);
+                Err(self.failed(None, Facts::AssertFailed { predicate, reason, detail: Some(detail) }))
             }
         }
     }
@@ -75,8 +76,11 @@ impl Runner<'_> {
         let broken = always.that.clone().negated();
         let deadline = self.sim.now().after(always.during);
         if self.advance_until(&broken, deadline)? {
-            let reason = self.evaluator().explain(&always.that).err().unwrap_or_default();
-            return Err(self.failed(None, Facts::AlwaysFailed { predicate: asked, reason }));
+            let Reason { text: reason, detail } =
+                self.evaluator().explain(&always.that).err().unwrap_or_default();
+            return Err(
+                self.failed(None, Facts::AlwaysFailed { predicate: asked, reason, detail: Some(detail) })
+            );
         }
         Ok(())
     }

@@ -1,7 +1,6 @@
 //! Decides whether clusters and chains can be ordered in agreement with real time.
 
-use crate::linear::explain::held;
-use crate::linear::history::{Action, Outcome};
+use crate::linear::explain::{began_after, named};
 use crate::linear::part::Item;
 use crate::linear::zones::Stop;
 use crate::linear::zones::origin::{Origins, State};
@@ -42,8 +41,9 @@ fn clusters(items: &[Item<'_>], origins: &Origins) -> Result<Vec<Zone>, Stop> {
             && item.end < writer.call
         {
             let why = format!(
-                "#{} saw the value of #{} and returned before #{1} was called",
-                item.call, writer.call
+                "{} saw the value of {}, but returned before that call began",
+                named(item),
+                named(writer)
             );
             return Err(Stop::conflict(&origins.with_context(&[index, state]), why));
         }
@@ -118,7 +118,7 @@ struct Judge<'a, 'h> {
 
 impl Judge<'_, '_> {
     fn name(&self, state: State) -> String {
-        self.items.get(state).map_or_else(|| "the beginning".to_string(), |item| format!("#{}", item.call))
+        self.items.get(state).map_or_else(|| "the beginning".to_string(), named)
     }
 
     fn stop(&self, indexes: &[usize], why: String) -> Stop {
@@ -137,7 +137,7 @@ impl Judge<'_, '_> {
     fn chain(&self, early: usize, late: usize) -> Stop {
         let (early_name, late_name) = (self.name(early), self.name(late));
         let why = format!(
-            "{late_name} returned before {early_name} was called, but the values show that {early_name} came first"
+            "{late_name} returned before {early_name} began, but the values show that {early_name} came first"
         );
         self.stop(&[early, late], why)
     }
@@ -168,35 +168,17 @@ impl Judge<'_, '_> {
         unreachable!("states that no chain reaches stand in a circle")
     }
 
-    /// Describes the values that the operations of a block wrote or saw.
-    fn about(&self, block: &Zone) -> String {
-        let one = |index: usize| match self.items.get(index).map(|item| (item.action, item.outcome)) {
-            None => "the initial value".to_string(),
-            Some((_, Outcome::Read(None))) => "the read of nothing".to_string(),
-            Some((_, Outcome::Read(seen) | Outcome::Mismatch(seen))) => held(seen.as_ref()),
-            Some((Action::Put(value) | Action::Cas { new: value, .. }, _)) => value.to_string(),
-            Some((Action::Append(more), _)) => format!("what append {more} made"),
-            Some((Action::Get | Action::Delete, _)) => held(None),
-        };
-        let (first, last) = (one(block.first_return.1), one(block.last_call.1));
-        if first == last { first } else { format!("{first} and {last}") }
-    }
-
     fn blocks(&self, one: &Zone, two: &Zone) -> Stop {
-        let forced = |first: &Zone, second: &Zone| match first.first_return.1 {
-            beginning if beginning == self.items.len() => "it was there first".to_string(),
-            index => {
-                format!("{} returned before {} was called", self.name(index), self.name(second.last_call.1))
-            }
+        // The initial value needs no reason to come first.
+        let forced = |(first, second): (&Zone, &Zone)| {
+            Some((self.items.get(second.last_call.1)?, self.items.get(first.first_return.1)?))
         };
-        let why = format!(
-            "{} must come before {} ({}), and after it ({})",
-            self.about(one),
-            self.about(two),
-            forced(one, two),
-            forced(two, one)
-        );
+        let mut reasons: Vec<_> = [(two, one), (one, two)].into_iter().filter_map(forced).collect();
+        // The last call is the one that a reader takes for wrong.
+        reasons.sort_by_key(|(late, _)| core::cmp::Reverse(late.call));
+        let reasons: Vec<String> =
+            (0..).zip(reasons).map(|(at, (late, early))| began_after(late, early, at == 0)).collect();
         let marks = [one.first_return.1, one.last_call.1, two.first_return.1, two.last_call.1];
-        self.stop(&marks, why)
+        self.stop(&marks, reasons.join(", and "))
     }
 }

@@ -8,8 +8,11 @@ fn overlapping_gets_may_see_the_old_value_before_the_new_one() {
     script.clone().reads(2, "a").reads(2, "b").ok(1).holds();
     let (calls, why) = script.reads(2, "b").reads(2, "a").ok(1).breaks();
     assert_eq!(calls, [1, 3, 4, 6]);
-    let forced = "(#1 returned before #4 was called), and after it (#4 returned before #6 was called)";
-    assert_eq!(why, format!("\"a\" must come before \"b\" {forced}"));
+    let forced = r#"and get #4 began after put #1 of "a" had completed"#;
+    assert_eq!(
+        why,
+        format!(r#"get #6 returned "a", although it began after get #4 had returned "b", {forced}"#)
+    );
 }
 
 #[test]
@@ -24,7 +27,7 @@ fn the_initial_value_comes_first() {
     script().reads(1, "-").puts(1, "a").holds();
     let (calls, why) = script().puts(1, "a").reads(1, "-").breaks();
     assert_eq!(calls, [1, 3]);
-    assert!(why.contains("it was there first"), "{why}");
+    assert_eq!(why, r#"get #3 returned nothing, although it began after put #1 of "a" had completed"#);
     script().starting_with("0").reads(1, "0").puts(1, "a").holds();
     script().starting_with("0").puts(1, "a").reads(1, "0").breaks();
     script().starting_with("0").reads(1, "-").breaks();
@@ -42,7 +45,7 @@ fn a_value_that_was_never_written_is_a_violation() {
 fn a_get_that_returns_before_the_put_is_called_is_a_violation() {
     let (calls, why) = script().reads(1, "a").puts(2, "a").breaks();
     assert_eq!(calls, [1, 3]);
-    assert_eq!(why, "#1 saw the value of #3 and returned before #3 was called");
+    assert_eq!(why, "get #1 saw the value of put #3 of \"a\", but returned before that call began");
     script().get(1).put(2, "a").read(1, "a").ok(2).holds();
 }
 
@@ -62,7 +65,10 @@ fn cas_operations_form_chains() {
     assert_eq!(calls, [1, 3, 5, 7], "with all that the values come from");
     let (calls, why) = script().puts(1, "a").cas(1, "a", "b").cas(2, "a", "c").ok(1).ok(2).breaks();
     assert_eq!(calls, [1, 3, 4]);
-    assert_eq!(why, "#3 and #4 both replaced the value of #1, which can be replaced once");
+    assert_eq!(
+        why,
+        "cas #3 to \"b\" and cas #4 to \"c\" both replaced the value of put #1 of \"a\", which can be replaced once"
+    );
     let (_, why) = script().cas(1, "a", "b").cas(2, "b", "a").ok(1).ok(2).breaks();
     assert_eq!(why, "each of these needs a value that only another of them can have made");
 }

@@ -11,7 +11,7 @@ use super::overlap;
 use crate::cluster_state::NodeState;
 use crate::oracles::{Check, CommittedLog};
 use crate::record::Members;
-use crate::violation::{Facts, NodeAction};
+use crate::violation::{Facts, Mismatch, NodeAction};
 
 pub(super) fn check_report(
     node: &NodeState,
@@ -24,10 +24,13 @@ pub(super) fn check_report(
     }
     // Snapshot consistency checks the configuration of a snapshot.
     let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return Ok(()) };
+    let from = |other| Some(Mismatch::of_configurations(members, other));
     match (committed.configuration(index, prefix), committed.members_at(index - 1)) {
-        (Some(known), _) if known != members => Err(Facts::ConfigsDiffer { index }.into()),
+        (Some(known), _) if known != members => {
+            Err(Facts::ConfigsDiffer { index, mismatch: from(known) }.into())
+        }
         (None, Some(before)) if before != members && !overlap(before, members) => {
-            Err(Facts::AppliedWithoutOverlap { index }.into())
+            Err(Facts::AppliedWithoutOverlap { index, mismatch: from(before) }.into())
         }
         _ => Ok(()),
     }
@@ -80,14 +83,17 @@ mod tests {
     fn a_configuration_may_be_used_at_the_commit_index_but_not_above() {
         let at = |index| violation(&uses(ready(), 0, index, voters(&[0, 1])));
         assert_eq!(at(3), None);
-        assert_eq!(at(4).unwrap(), "0 uses the configuration at 4, but has committed only up to 3");
+        assert_eq!(
+            at(4).unwrap(),
+            "node 0 uses the configuration at index 4, but has committed only up to index 3"
+        );
     }
 
     #[test]
     fn all_nodes_get_the_same_configuration_from_an_entry() {
         let with = |ids| violation(&uses(grown_by(0).commit(1, 3), 1, 2, voters(ids)));
         assert_eq!(with(&[0, 1, 2, 3]), None);
-        assert!(with(&[0, 1, 2, 4]).unwrap().starts_with("1 has another configuration at 2"));
+        assert!(with(&[0, 1, 2, 4]).unwrap().starts_with("node 1 applied another configuration at index 2"));
     }
 
     #[test]
@@ -95,7 +101,7 @@ mod tests {
         let entered = uses(ready(), 0, 2, joint(&[0, 1, 3], &[0, 1, 2]));
         assert_eq!(violation(&uses(entered.clone(), 0, 3, voters(&[0, 1, 3]))), None);
         for run in [uses(entered, 0, 3, voters(&[0, 1, 4])), uses(ready(), 0, 3, voters(&[0, 1, 3]))] {
-            assert!(violation(&run).unwrap().contains("at 3 that need not overlap"));
+            assert!(violation(&run).unwrap().contains("at index 3 whose quorums need not overlap"));
         }
     }
 
@@ -105,7 +111,7 @@ mod tests {
         assert_eq!(violation(&one_behind.candidate(1, 2)), None);
         assert_eq!(
             violation(&grown_by(0).candidate(1, 2)).unwrap(),
-            "1 starts an election with the configuration at 0, but its log has 2 later ones"
+            "node 1 ran an election with its initial configuration, but its log has 2 later configurations"
         );
     }
 
@@ -115,7 +121,7 @@ mod tests {
         assert!(
             violation(&grown_by(1).commit(0, 4))
                 .unwrap()
-                .starts_with("0 commits with the configuration at 0")
+                .starts_with("node 0 committed with its initial configuration")
         );
     }
 

@@ -17,7 +17,7 @@ fn the_first_violation_of_each_property_is_kept_in_the_order_of_the_records() {
     let judge = violations_of_two_properties().judge();
     let found: Vec<Property> = judge.violations().iter().map(|violation| violation.property).collect();
     assert_eq!(found, [Property::CommitMonotonic, Property::NoPanic]);
-    assert_eq!(judge.violations()[0].what, "0 took its commit index back from 2 to 1");
+    assert_eq!(judge.violations()[0].what, "node 0 lowered its commit index from index 2 to index 1");
     assert_eq!(judge.violations()[1].node, Some(ProcessId(1)));
 }
 

@@ -178,8 +178,8 @@ fn a_quiet_cluster_sends_only_heartbeats() {
     let core = runner.survey().all_nodes();
     let leader = Leadership::of(&runner.sim, &core, &[]).unwrap().leader;
     runner.sim.request(leader, Request::propose("y"));
-    let noise = "end: healed, the cluster did not become idle within 1600ms: \
-                 2 messages other than heartbeats were sent";
+    let noise = "end: after healing, the cluster did not become idle (time limit 1600ms): \
+                 the nodes still sent 2 messages besides heartbeats";
     assert_eq!(rest(&mut runner), Err(noise.to_string()));
     assert_eq!(rest(&mut runner), Ok(true));
 }
@@ -196,7 +196,8 @@ fn a_cluster_with_different_state_machines_is_not_quiet() {
     Judge::SAFETY.into_iter().for_each(|property| runner.sim.observer_mut().judge.disable(property));
     runner.sim = with_note(&runner.sim, node, applied(1, Hash64::of_command(b"other")));
     let differs = format!(
-        "end: healed, the cluster did not become idle within 1600ms: the state machine of node {node} differs from the leader's"
+        "end: after healing, the cluster did not become idle (time limit 1600ms): \
+         after index 1, the state machine of node {node} differs from that of the leader (node {leader})"
     );
     assert_eq!(rest(&mut runner), Err(differs));
 }
