@@ -27,7 +27,7 @@ use crate::SIM_VERSION;
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::fingerprint::Fingerprint;
 use crate::scenario::{Scenario, Seed};
-use crate::shrink::{Shrunk, Size, shrink};
+use crate::shrink::{Progress, Shrunk, Size, shrink_with_progress};
 use crate::violation::{Signature, Violation};
 use serde::{Deserialize, Serialize};
 
@@ -150,7 +150,19 @@ impl Capsule {
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn shrink(&mut self) -> Result<bool, Unavailable> {
-        let shrunk = shrink(&self.scenario, self.seed.0, self.limits())?;
+        self.shrink_with_progress(|_| {})
+    }
+
+    /// Shrinks as [`Capsule::shrink`] does, and calls `observer` after each candidate.
+    ///
+    /// # Errors
+    ///
+    /// When the scenario names a node or an injected bug that this build does not have.
+    pub fn shrink_with_progress(
+        &mut self,
+        observer: impl FnMut(Progress) + 'static,
+    ) -> Result<bool, Unavailable> {
+        let shrunk = shrink_with_progress(&self.scenario, self.seed.0, self.limits(), observer)?;
         let reproduction = shrunk.and_then(MinimalReproduction::of);
         // This build may have a different failure.
         let found = reproduction.filter(|found| self.is_same_failure(&found.violation));

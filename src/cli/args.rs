@@ -254,6 +254,9 @@ pub(crate) struct Shrink {
     pub(crate) file: PathBuf,
     /// Write the minimal reproduction to this scenario file instead of printing it
     #[arg(long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
+    /// Like --output, but the scenario expects the violation, so that `run` passes
+    #[arg(long, value_name = "FILE", hide = true, conflicts_with = "output")]
     pub(crate) save: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) run: SubjectArgs,

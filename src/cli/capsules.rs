@@ -6,7 +6,7 @@ use crate::cli::file_kind::{FileKind, mismatch};
 use crate::cli::files::CAPSULE_MAX;
 use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted, shown};
-use crate::cli::{Exit, Failure, files, pages};
+use crate::cli::{Exit, Failure, files, pages, shrink};
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::scenario::Scenario;
 use crate::text::escaped;
@@ -68,8 +68,10 @@ pub(crate) fn save(
     shrinks: bool,
     output: &mut Output,
 ) -> Result<Option<Saved>, Unavailable> {
-    let made = if shrinks { Capsule::with_reproduction } else { Capsule::of };
-    let Some(capsule) = made(scenario, outcome, limits)? else { return Ok(None) };
+    let Some(mut capsule) = Capsule::of(scenario, outcome, limits)? else { return Ok(None) };
+    if shrinks {
+        shrink::with_progress(&mut capsule, output)?;
+    }
     let path = match capsule::keep(folder, &capsule) {
         Ok(path) => Some(path),
         Err(KeepError { path, error }) => {
@@ -81,19 +83,12 @@ pub(crate) fn save(
     Ok(Some(Saved { capsule, path, page }))
 }
 
-/// Returns the size of a minimal reproduction, compared with the original run.
+/// Returns the size of a minimal reproduction as its scenario file has it, and that of the original run.
 pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> String {
-    let minimal =
-        if reproduction.one_minimal { "1-minimal" } else { "may not be minimal, because the budget ran out" };
-    let [messages, others] =
-        [(reproduction.size.deliveries, "message"), (reproduction.size.externals, "other event")]
-            .map(|(n, what)| counted(n, what));
-    let before = capsule.size;
-    let end = if capsule.violation.property.needs_live_end() { " before the liveness check" } else { "" };
-    format!(
-        "{messages} and {others}{end}, shrunk from {} and {}; {minimal}",
-        before.deliveries, before.externals
-    )
+    let Scenario { nodes, steps, .. } = &reproduction.scenario;
+    let doubt = if reproduction.one_minimal { "" } else { "; a shorter one may exist" };
+    let (nodes, steps) = (counted(*nodes, "node"), counted(steps.len(), "step"));
+    format!("{steps} on {nodes}, shrunk from a run of {}{doubt}", counted(capsule.size.events(), "event"))
 }
 
 /// Returns a capsule as JSON, with its whole reproduction if it has no file.

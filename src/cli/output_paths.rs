@@ -75,6 +75,7 @@ impl<'a> Paths<'a> {
             Command::Shrink(args) => paths
                 .input(Some(&args.file))
                 .input(args.run.scenario.as_ref())
+                .output("--output", args.output.as_ref())
                 .output("--save", args.save.as_ref()),
             Command::Explore(args) => paths
                 .input(Some(&args.file))

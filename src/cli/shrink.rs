@@ -1,13 +1,16 @@
 //! `seaworthy shrink`: finds the minimal reproduction of a failure.
 
-use crate::capsule::{self, Answer, Capsule};
+use crate::capsule::{self, Answer, Capsule, MinimalReproduction};
 use crate::cli::args::Shrink;
 use crate::cli::capsules::{length, was_edited, write_page};
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::subject::{Subject, no_violation};
 use crate::cli::{Exit, Failure};
 use crate::execute::{self, Unavailable};
+use crate::scenario::{Expect, Scenario};
+use crate::shrink::Progress;
 use crate::view::printable;
+use indicatif::ProgressBar;
 use std::path::Path;
 
 pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure> {
@@ -39,7 +42,7 @@ pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure
         if path.is_file() && written.is_ok() {
             write_page(path, &capsule, output);
         }
-        print_reproduction(&capsule, args, output)?;
+        print_reproduction(&capsule, Expect::Pass, args, output)?;
         return written.map(|()| Exit::Clean);
     }
     let unknown = |error: Unavailable| Failure::file(path, error);
@@ -48,8 +51,27 @@ pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure
         return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
     };
     find_reproduction(&mut capsule, "", args, output)?;
-    print_reproduction(&capsule, args, output)?;
+    let expected = Some(scenario.expect).filter(|it| *it == Expect::Violation(capsule.violation.property));
+    print_reproduction(&capsule, expected.unwrap_or(Expect::Pass), args, output)?;
     Ok(Exit::Clean)
+}
+
+/// Shrinks a capsule with a spinner on a terminal, and elsewhere with one line at the start. Returns whether it has shrunk.
+pub(crate) fn with_progress(capsule: &mut Capsule, output: &mut Output) -> Result<bool, Unavailable> {
+    if !output.draws_progress() {
+        output.info("shrinking the failure; this may take some seconds");
+        return capsule.shrink();
+    }
+    let spinner = ProgressBar::new_spinner().with_message("shrinking the failure");
+    spinner.tick();
+    let shown = spinner.clone();
+    let found = capsule.shrink_with_progress(move |Progress { candidates, steps, .. }| {
+        let size = steps.map(|steps| format!("{} left, ", counted(steps, "step"))).unwrap_or_default();
+        shown.set_message(format!("shrinking the failure: {size}{} tried", counted(candidates, "run")));
+        shown.tick();
+    });
+    spinner.finish_and_clear();
+    found
 }
 
 /// Shrinks a capsule. `why` is a further reason for a failure to shrink.
@@ -59,8 +81,7 @@ fn find_reproduction(
     args: &Shrink,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    output.info("shrinking; this may take some seconds");
-    let found = capsule.shrink().map_err(|error| Failure::file(&args.file, error))?;
+    let found = with_progress(capsule, output).map_err(|error| Failure::file(&args.file, error))?;
     let Some(reproduction) = capsule.story.as_ref().filter(|_| found) else {
         let message = format!(
             "could not shrink: {why}no shorter scenario reproduces the failure, or the budget ran out"
@@ -72,10 +93,20 @@ fn find_reproduction(
     Ok(())
 }
 
-/// Writes the minimal reproduction to the file of `--save`, or prints it if there is none or it cannot be written.
-fn print_reproduction(capsule: &Capsule, args: &Shrink, output: &mut Output) -> Result<(), Failure> {
-    let text = capsule.story.as_ref().map(|reproduction| reproduction.scenario.to_text()).unwrap_or_default();
-    let Some(path) = &args.save else { return Ok(output.raw(printable(&text).as_bytes())?) };
+/// Writes the minimal reproduction to its file, or prints it if there is none or it cannot be written. With `expect`, it has
+/// the verdict of the run that was shrunk. Only `--save` makes it expect the violation in any case, as earlier versions did.
+fn print_reproduction(
+    capsule: &Capsule,
+    expect: Expect,
+    args: &Shrink,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let Some(MinimalReproduction { scenario, .. }) = &capsule.story else { return Ok(()) };
+    let expect = if args.save.is_some() { scenario.expect } else { expect };
+    let text = Scenario { expect, ..scenario.clone() }.to_text();
+    let Some(path) = args.output.as_ref().or(args.save.as_ref()) else {
+        return Ok(output.raw(printable(&text).as_bytes())?);
+    };
     if let Err(failure) = replace(path, &text) {
         output.raw(printable(&text).as_bytes())?;
         return Err(failure);

@@ -6,10 +6,11 @@
 //! the same kind on the same link (the wildcards of DEMi, Scott et al., NSDI 2016). What really happened becomes the next
 //! candidate. Random draws are keyed by what they decide, so the rest of the run stays the same.
 //!
-//! Owns the definition of "the same failure". `passes` has the order of the work, and `budget` its limits. Must not know its
-//! callers, or capsules.
+//! Owns the definition of "the same failure": the same signature, and for a failed step the same `cause`. `passes` has the order
+//! of the work, and `budget` its limits. Must not know its callers, or capsules.
 
 mod budget;
+mod cause;
 mod clients;
 mod disks;
 mod groups;
@@ -33,6 +34,7 @@ use crate::execute::{Limits, Outcome, Run, Unavailable};
 use crate::scenario::{End, Expect, Scenario, Seed};
 use crate::violation::Property;
 use budget::Budget;
+use cause::Cause;
 use passes::Reproduction;
 use plan::Plan;
 use recorded::Recorded;
@@ -62,11 +64,21 @@ pub struct Shrunk {
     pub is_minimal: bool,
 }
 
+/// How far shrinking has come.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Progress {
+    /// The number of candidates that have run.
+    pub candidates: u32,
+    /// The steps of the shortest candidate that fails, without those that only pass time; `None` before the first one.
+    pub steps: Option<usize>,
+}
+
 /// Shrinks a failing run. Returns `None` if it does not fail, or if no reproduction was found.
 ///
-/// The result violates the same property, with the same message except for numbers and names. It may have another seed, with
-/// which the failure comes sooner. Equal runs give equal results, byte for byte, unless a node in a child process is so
-/// slow that time runs out.
+/// The result breaks the same rule. If a step has failed, that step fails for the same reason, and the same repairs make it
+/// pass: waiting, healing, or leaving out the faults. The result may have another seed, with which the failure comes sooner.
+/// Equal runs give equal results, byte for byte, unless a node in a child process is so slow that time runs out.
 ///
 /// The reproduction of a livelock contains its own limit of events ([`Scenario::events_max`]), which may be lower than that of
 /// the run. It then also exceeds the run's limit, in at most twice the time.
@@ -75,6 +87,20 @@ pub struct Shrunk {
 ///
 /// When the scenario names a node or an injected bug that this build does not have.
 pub fn shrink(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Option<Shrunk>, Unavailable> {
+    shrink_with_progress(scenario, seed, limits, |_| {})
+}
+
+/// Shrinks a failing run as [`shrink`] does, and calls `observer` after each candidate.
+///
+/// # Errors
+///
+/// When the scenario names a node or an injected bug that this build does not have.
+pub fn shrink_with_progress(
+    scenario: &Scenario,
+    seed: u64,
+    limits: Limits,
+    observer: impl FnMut(Progress) + 'static,
+) -> Result<Option<Shrunk>, Unavailable> {
     let mut scenario = Scenario { seed: Seed(seed), expect: Expect::Pass, ..scenario.clone() };
     let run = Recorded::run(&scenario, seed, limits)?;
     let Some(violation) = run.outcome.violation() else { return Ok(None) };
@@ -86,12 +112,14 @@ pub fn shrink(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Option<S
         scenario.end = End::default();
     }
     let mut reducer = Reducer::new(&scenario, violation, limits);
+    reducer.observer = Box::new(observer);
     let is_it = |outcome: &Outcome| reducer.found(outcome).is_some();
     reducer.needs_bug =
         scenario.mutation.is_some() && reducer::fails_without_bug(&scenario, limits, is_it) == Some(false);
     if !is_convergence {
         // A violation that comes much later is no improvement.
         reducer.limits.events_max = limits.events_max.min(4 * run.outcome.stats.events + 10_000);
+        reducer.cause = Cause::of(&mut reducer, &scenario, violation);
     } else if run.outcome.stats.events >= limits.events_max {
         reducer.is_endless = Some(run.is_endless());
         return original.shrink_livelock(&mut reducer, &scenario);

@@ -1,8 +1,9 @@
 //! Runs candidates, removes events, and verifies the result as its reader will run it.
 
 use super::budget::Budget;
+use super::cause::Cause;
 use super::plan::{Form, Plan};
-use super::{Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
+use super::{Progress, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
 use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run};
 use crate::record::{MessageFacts, Note};
 use crate::scenario::{self, Expect, Scenario, Seed};
@@ -45,6 +46,8 @@ pub(super) struct Reducer {
     pub(super) limits: Limits,
     pub(super) property: Property,
     pub(super) signature: Signature,
+    /// For a failed step: why it fails.
+    pub(super) cause: Option<Cause>,
     /// For a livelock: whether its steps never end.
     pub(super) is_endless: Option<bool>,
     /// Whether the run passes without its injected bug. The reproduction must then pass too.
@@ -54,6 +57,9 @@ pub(super) struct Reducer {
     pub(super) nearest: Nearest,
     pub(super) from: End,
     pub(super) budget: Budget,
+    /// Learns the progress after each candidate.
+    pub(super) observer: Box<dyn FnMut(Progress)>,
+    progress: Progress,
 }
 
 impl Reducer {
@@ -63,12 +69,15 @@ impl Reducer {
             limits,
             property: violation.property,
             signature: violation.signature(),
+            cause: None,
             is_endless: None,
             needs_bug: false,
             patience: None,
             nearest: Nearest::Oldest,
             from: End::Last,
             budget: Budget::of(scenario),
+            observer: Box::new(|_| {}),
+            progress: Progress::default(),
         }
     }
 
@@ -107,8 +116,15 @@ impl Reducer {
         if outcome.stats.events >= limits.events_max && limits.events_max < self.limits.events_max {
             return None;
         }
+        if let Some(cause) = self.cause
+            && Cause::of(self, &plan.scenario(), violation) != Some(cause)
+        {
+            return None;
+        }
         let broke = Stamp { number: violation.record, at: violation.at };
-        Some(plan.as_done(done, broke, outcome.ending))
+        let done = plan.as_done(done, broke, outcome.ending);
+        self.progress.steps = self.progress.steps.into_iter().chain([done.events.len()]).min();
+        Some(done)
     }
 
     /// Returns the limits of the next run: its own, or the rest of the budget.
@@ -144,7 +160,14 @@ impl Reducer {
         let outcome =
             Run::new(&scenario).limits(limits).manner(manner).log(&mut done).observer(observer).run().ok()?;
         self.budget.pay(&outcome);
+        self.progress.candidates += 1;
+        (self.observer)(self.progress);
         Some((outcome, done))
+    }
+
+    /// Runs a scenario as it is.
+    pub(super) fn outcome(&mut self, scenario: &Scenario) -> Option<Outcome> {
+        self.run_scenario(scenario.clone(), Form::Written, self.limits, &mut ()).map(|(outcome, _)| outcome)
     }
 
     /// Runs a scenario as it is, with an observer.

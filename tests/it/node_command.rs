@@ -232,7 +232,7 @@ fn a_hang_is_shrunk_with_one_traceback_and_its_capsule_holds_no_command() {
     let steps = format!(r#"{{ "isolate": 0 }}, {{ "sleep": "1s" }}, "heal", {CAMPAIGN}"#);
     let mock = Mock::new("shrunk", r"printf 'Traceback\033[2J\n' >&2; sleep 600", &steps);
     let (out, errors) = mock.run("fuzz scenario.json --seeds 0..1 --node-timeout 300ms --results results", 1);
-    assert!(out.contains("minimal reproduction: 0 messages and 1 other event"), "{out}");
+    assert!(out.contains("minimal reproduction: 3 steps on 1 node"), "{out}");
     assert_eq!(errors.matches("stderr | Traceback").count(), 1, "{errors}");
     let capsule = out.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
     assert!(mock.read(&capsule.replace(".json", ".html")).contains("--node-command"));

@@ -1,5 +1,6 @@
 //! Shrinking finds a minimal reproduction that fails in the same way.
 
+mod causes;
 mod livelocks;
 
 use crate::support::example_scenarios;

@@ -81,7 +81,7 @@ fn tools_work_without_clones(node: &Program) -> Result<()> {
     let found = node.fails(
         "fuzz --seed 1 --runs 100 --jobs 1 --mutation tamper_vote_before_write --capsules $TMP/capsules",
     )?;
-    found.prints("1-minimal")?;
+    found.prints(", shrunk from a run of ")?;
     node.run(&format!("explain {}", node.capsule_in("capsules")?))?.after("Point of no return")?;
     let arguments = format!("debug {FINDINGS}/lease_read_after_follower_restart.json");
     let debugged = node.attempt(&arguments, "continue\nback 20\ncontinue\n")?;
