@@ -86,7 +86,14 @@ impl Clients {
         });
         self.open.push_back((Hash64::of_command(command), server, client));
         let action = Action::Put(Bytes(command.into()));
-        Note::Call(Box::new(Call { client, number, key: number % 16, action, read: ReadKind::Log }))
+        Note::Call(Box::new(Call {
+            client,
+            number,
+            key: number % 16,
+            key_name: None,
+            action,
+            read: ReadKind::Log,
+        }))
     }
 
     /// Returns the result that `record` brings, if any.

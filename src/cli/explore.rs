@@ -13,7 +13,7 @@ use crate::fingerprint::Fingerprint;
 use crate::parallel::{Flow, in_order};
 use crate::report::{self, Replay};
 use crate::scenario::{Scenario, Seed};
-use crate::text::escaped;
+use crate::text::{escaped, time};
 use indexmap::IndexMap;
 use serde_json::{Value, json};
 use sim_core::VirtualTime;
@@ -30,8 +30,8 @@ pub(crate) fn explore(args: &Explore, output: &mut Output) -> Result<Exit, Failu
     let bounds = bounds(args, &subject.scenario)?;
     let course = Course::of(&subject.scenario, subject.seed, subject.limits)?;
     if let Some(violation) = &course.violation {
-        let (property, at) = (violation.property, violation.at);
-        output.warn(&format!("note: the run itself violates {property} at t={at}; `explain` shows how"));
+        let (property, at) = (violation.property, time(violation.at.nanos()));
+        output.warn(&format!("note: the run itself violates {property} at {at}; `explain` shows how"));
     }
     let starts = starts(args, &course)?;
     let spread: Spread<'_> = &|count, work, take| {
@@ -94,7 +94,8 @@ fn starts(args: &Explore, course: &Course<'_>) -> Result<Vec<Start>, Failure> {
         args.at_time.iter().map(|span| (course.at_time(VirtualTime::ZERO.after(*span)), span.to_string()));
     let mut starts = Vec::new();
     for (start, what) in marks.chain(steps).chain(times) {
-        let message = format!("the steps of the run do not reach {what}: they end at t={}", course.ended());
+        let message =
+            format!("the steps of the run do not reach {what}: they end at {}", time(course.ended().nanos()));
         starts.push(start.ok_or_else(|| Failure::new(Exit::Usage, message))?);
     }
     starts.sort();
@@ -170,7 +171,7 @@ impl Answer<'_> {
     fn text(&self) -> String {
         let Self { subject, starts, bounds, found, .. } = self;
         let run = format!("{}, seed {}", escaped(&report::title(&subject.scenario)), Seed(subject.seed));
-        let moment = |start: &Start| format!("  t={}  {}", start.at, start.what);
+        let moment = |start: &Start| format!("  {}  {}", time(start.at.nanos()), start.what);
         let counts =
             format!("distinct states: {}, events tried: {}", grouped(found.states), grouped(found.events));
         if let Some(Saved { finding, path, replay }) = &self.saved {

@@ -9,7 +9,7 @@ use crate::fingerprint::Fingerprint;
 use crate::record::{MessageFacts, Note, Record};
 use crate::report::{self, Likelihood, Replay};
 use crate::scenario::{Scenario, Seed};
-use crate::view::{Detail, Heading, Keeper, Kept, Records, TableOptions};
+use crate::view::{Heading, Keeper, Kept, Records, TableOptions};
 use core::ops::RangeInclusive;
 use serde_json::json;
 use sim_core::trace::{End, Header, TraceWriter};
@@ -40,6 +40,9 @@ const DRAWN_MAX: u64 = 20_000;
 
 /// The number of records to draw before and after the violation of a long run.
 const AROUND: u64 = 100;
+
+/// The most lines of the overview. With the verdict below it, the output fits a screen of 60 lines.
+const OVERVIEW_LINES: usize = 40;
 
 /// Keeps the records for drawing, and writes them to a trace.
 struct Recorder {
@@ -98,24 +101,18 @@ pub(crate) fn focus(
     Some(window)
 }
 
-/// Prints the table of a run, and its summary.
+/// Prints the overview of a run, or its table and summary.
 pub(crate) fn print_table(
     records: Records<'_>,
     heading: &Heading,
     view: View,
-    mut options: TableOptions,
+    options: TableOptions,
     output: &mut Output,
 ) -> std::io::Result<()> {
-    let is_cut = view == View::Auto && options.window.is_none() && records.is_long();
-    if is_cut {
-        options.detail = Detail::Essentials;
+    if view == View::Auto && options.window.is_none() {
+        return output.raw(records.overview(&options, OVERVIEW_LINES).as_bytes());
     }
     output.raw(records.table(heading, &options).as_bytes())?;
-    if is_cut {
-        output.line(
-            "only the essentials of this long run are drawn; --view table draws more, --view full everything",
-        )?;
-    }
     // With a window, the records after it may not have been kept.
     if options.window.is_none_or(|window| options.violation.is_some_and(|at| window.contains(&at))) {
         output.lines(&format!("\n{}", records.summary()))?;

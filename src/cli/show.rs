@@ -12,7 +12,7 @@ use crate::cli::play::{KEPT_MAX, Play, focus, print_table};
 use crate::cli::subject::{Subject, SubjectArgs, seed_in};
 use crate::cli::{Exit, Failure, pages};
 use crate::cluster_state::ClusterState;
-use crate::view::{About, ChromeWriter, Heading, Keeper, state_of};
+use crate::view::{About, ChromeWriter, Detail, Heading, Keeper, TableOptions, state_of};
 use clap::{Args, ValueEnum};
 use core::ops::RangeInclusive;
 use held::Held;
@@ -39,7 +39,7 @@ pub(crate) enum ShowFormat {
 
 const SHOW_FORMATS: &str = "\
 Formats:
-  table     a column for each node
+  table     a lane for each node, and what happens; --view selects how much
   timeline  the calls of clients on a time axis
   html      report for a browser: messages, and the state of every node at every moment
   svg       image of the last 120 events up to the violation
@@ -196,6 +196,11 @@ fn draw(
             let heading = Heading { name, verdict, failed, seed, digest, ended: trace.last().at };
             let window = window.or_else(|| focus(args.view, trace.last().number, violation, output));
             let options = output.table_options(args.view, window, violation);
+            if args.view == View::Auto && options.window.is_none() {
+                // No verdict follows, so the overview needs the heading.
+                let options = TableOptions { detail: Detail::Essentials, ..options };
+                return Ok(output.raw(records.table(&heading, &options).as_bytes())?);
+            }
             return Ok(print_table(records, &heading, args.view, options, output)?);
         }
     };

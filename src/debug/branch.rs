@@ -10,7 +10,7 @@ use crate::execute::build::clients::Clients;
 use crate::record::Record;
 use crate::scenario::{Expect, Family, Fate, MessageKind, MessagePin, Pin, Scenario, Seed, Step};
 use crate::violation::{Property, Violation};
-use sim_core::{MessageId, Span, VirtualTime};
+use sim_core::{Fault, MessageId, Span, VirtualTime};
 
 /// The most steps that a branch leaves out because they are no longer possible.
 const LEFT_OUT_MAX: usize = 500;
@@ -40,6 +40,8 @@ pub struct FirstDifference {
     pub one: usize,
     /// The event in the second run.
     pub other: usize,
+    /// The first record that differs in each run, as an index among those that are kept; `None` if the run has ended.
+    pub records: [Option<usize>; 2],
 }
 
 impl Recording {
@@ -230,7 +232,18 @@ impl Recording {
                 |index| recording.event_of(recording.lines()[*index].0.number),
             )
         };
-        Some(FirstDifference { one: event(self, &ones), other: event(other, &others) })
+        // The delivery of a held message says more than the order for it.
+        let record = |recording: &Self, indexes: &[usize]| {
+            let is_order = |index: &usize| match &recording.lines()[*index].1 {
+                Record::Injected { fault } => {
+                    matches!(fault, Fault::DeliverOne { .. } | Fault::DeliverThis { .. })
+                }
+                record => matches!(record, Record::Released { .. }),
+            };
+            indexes[common..].iter().copied().find(|index| !is_order(index))
+        };
+        let records = [record(self, &ones), record(other, &others)];
+        Some(FirstDifference { one: event(self, &ones), other: event(other, &others), records })
     }
 
     /// Returns the run as a scenario that expects what happened in it.

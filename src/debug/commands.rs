@@ -1,20 +1,16 @@
 //! The commands of the debugger.
 
-use super::branch::Branch;
 use super::find::{Direction, Goal};
 use super::help::{COMMANDS, HELP, STEPS};
 use super::inspect::Inspector;
 use super::parse::{self, Place, expected, said};
-use super::render::PLAIN;
 use super::{Breakpoint, Debugger, Reply, Run};
-use crate::scenario::{Scenario, Step};
 use crate::text::escaped;
 use crate::view::state_of;
 use core::str::FromStr;
 use seaworthy_text::diagnostics::nearest;
-use sim_core::{EventKind, MessageId, ProcessId, Span};
+use sim_core::{EventKind, ProcessId, Span};
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 /// The longest command line, in bytes.
 const LINE_MAX: usize = 1 << 16;
@@ -22,16 +18,10 @@ const LINE_MAX: usize = 1 << 16;
 /// The default number of events, log entries or pending events in a list.
 const SHOWN: usize = 15;
 
-/// The most runs in a session.
-const RUNS_MAX: usize = 50;
-
-/// No further branch is made once all runs together have this many records.
-const KEPT_MAX: usize = 4_000_000;
-
 /// The most breakpoints in a session.
 const BREAKPOINTS_MAX: usize = 50;
 
-type Answer = Result<String, String>;
+pub(super) type Answer = Result<String, String>;
 
 impl Debugger {
     /// Executes a command line.
@@ -98,7 +88,7 @@ impl Debugger {
             "lose" => {
                 self.check_room()?;
                 let message = self.message(rest)?;
-                let what = format!("{} were lost", self.named(&message));
+                let what = format!("{} is lost", self.named(&message));
                 let branch = self.run().recording.lose(&message)?;
                 self.add_run(what, branch)
             }
@@ -108,7 +98,7 @@ impl Debugger {
                 let latency = Span::from_str(span).map_err(wrong)?;
                 self.check_room()?;
                 let message = self.message(record.trim())?;
-                let what = format!("{} took {latency}", self.named(&message));
+                let what = format!("{} takes {latency}", self.named(&message));
                 let branch = self.run().recording.delay(&message, latency)?;
                 self.add_run(what, branch)
             }
@@ -346,134 +336,4 @@ impl Debugger {
         let breakpoint = self.breakpoints.remove(index);
         Ok(format!("deleted: {}\n", breakpoint.text))
     }
-
-    /// Returns the message that a record is about. Without a record, returns the message that the current event delivers or
-    /// sends.
-    fn message(&self, rest: &str) -> Result<MessageId, String> {
-        let (recording, at) = self.place();
-        if !rest.is_empty() {
-            let record = parse::record(recording, rest)?;
-            return recording
-                .message(record)
-                .ok_or_else(|| format!("record {record} is not about a message"));
-        }
-        let mut messages =
-            recording.records(at).iter().filter_map(|(stamp, _)| recording.message(stamp.number));
-        messages.next().ok_or_else(|| {
-            "this event has no message: expected the number of a record, such as `lose 31`".to_string()
-        })
-    }
-
-    /// Describes a message by kind, sender, receiver, term and number.
-    fn named(&self, id: &MessageId) -> String {
-        let recording = &self.run().recording;
-        let kind = crate::record::MESSAGE_KINDS.get(usize::from(id.kind)).copied().unwrap_or("a message");
-        let (from, to) = (recording.name(id.from), recording.name(id.to));
-        format!("{kind} {from}→{to} (term {}, number {})", id.epoch, id.ordinal)
-    }
-
-    fn what_if(&mut self, step: &Step) -> Answer {
-        self.check_room()?;
-        let (recording, event) = self.place();
-        let at = recording.head(event).at;
-        let text = serde_json::to_string(step).unwrap_or_default();
-        let branch = recording.with(event, core::slice::from_ref(step)).map_err(|why| escaped(&why))?;
-        if let Some(first) = branch.left_out.first().filter(|first| first.step == text && first.at == at) {
-            return Err(escaped(&first.why));
-        }
-        // A step that cannot be interrupted finishes first.
-        let at = recording.parting(&branch.tape).map_or(at, |parting| branch.tape.head(parting.other).at);
-        self.add_run(format!("{text} at {at}"), branch)
-    }
-
-    /// Checks that the session may have another run.
-    fn check_room(&self) -> Result<(), String> {
-        let kept: usize = self.runs.iter().map(|run| run.recording.lines().len()).sum();
-        if self.runs.len() < RUNS_MAX && kept < KEPT_MAX {
-            return Ok(());
-        }
-        Err(format!(
-            "{} runs with {kept} records are too many to add another: `save` what you need and start a new session",
-            self.runs.len()
-        ))
-    }
-
-    /// Adds a branch and moves to the first event that differs.
-    fn add_run(&mut self, what: String, branch: Branch) -> Answer {
-        let Branch { tape: mut recording, left_out } = branch;
-        let number = self.runs.len();
-        recording.scenario.shows = what_if(&what, &recording.scenario);
-        let mut out = format!("run {number}: what if {what}?\n");
-        let count = left_out.len();
-        for step in left_out.iter().take(3) {
-            let text = format!("left out, no longer possible: {}: {}", step.step, step.why);
-            out.push_str(&self.renderer.lines(2, PLAIN, &[text]));
-        }
-        if count > 3 {
-            let _ = writeln!(out, "  and {} more steps", count - 3);
-        }
-        let old = self.run();
-        let parting = old.recording.parting(&recording);
-        let at = parting.map_or_else(|| old.at.min(recording.last()), |parting| parting.other);
-        for breakpoint in &mut self.breakpoints {
-            breakpoint.moments.insert(number, recording.moments_of(&breakpoint.predicate));
-        }
-        let before = self.now;
-        self.runs.push(Run { what, recording, snapshots: super::Snapshots::default(), at });
-        self.now = number;
-        let _ = writeln!(out, "  run {before}: {}", self.summary(before));
-        let _ = writeln!(out, "  run {number}: {}", self.summary(number));
-        match parting {
-            Some(_) => out.push_str("first difference:\n\n"),
-            None => out.push_str("no difference\n\n"),
-        }
-        Ok(out + &self.shown())
-    }
-
-    /// Summarizes how a run ended, in one line.
-    pub(super) fn summary(&self, number: usize) -> String {
-        let outcome = &self.runs[number].recording.outcome;
-        let end = format!("{} records, t={}", outcome.records, outcome.at);
-        match outcome.violation() {
-            Some(found) => format!("{} violated at #{} ({end})", found.property, found.record),
-            None => format!("no violation ({end})"),
-        }
-    }
-
-    fn list_runs(&self) -> String {
-        let mut out = String::new();
-        for (number, run) in self.runs.iter().enumerate() {
-            let here = if number == self.now { '►' } else { ' ' };
-            let what = if run.what.is_empty() {
-                "original run".to_string()
-            } else {
-                format!("what if {}?", run.what)
-            };
-            let _ = writeln!(out, "{here} {number}  {what}\n     {}", self.summary(number));
-        }
-        out
-    }
-
-    /// Compares this run with the first one, or the first one with the newest.
-    fn differences(&self) -> Answer {
-        let other = if self.now == 0 { self.runs.len() - 1 } else { 0 };
-        if other == self.now {
-            return Err(
-                "there is only one run: create another one first, for example with `lose`".to_string()
-            );
-        }
-        let at = |number: usize| {
-            let Run { recording, at, .. } = &self.runs[number];
-            Inspector { recording, event: *at, renderer: self.renderer }
-        };
-        let names = [other.min(self.now), other.max(self.now)];
-        let [one, two] = names.map(|number| format!("run {number}"));
-        Ok(at(names[0]).beside(&at(names[1]), [&one, &two]))
-    }
-}
-
-/// Returns the `shows` text of a branch's scenario.
-fn what_if(what: &str, scenario: &Scenario) -> String {
-    let text = format!("What if {what}? ({})", scenario.name);
-    escaped(&text).chars().take(200).collect()
 }

@@ -5,8 +5,10 @@ use super::render::{BOLD, Cell, DIM, PLAIN, Renderer, WRONG};
 use super::snapshots::World;
 use crate::adapter::{LOG, SNAPSHOT, TAIL};
 use crate::record::{MessageFacts, Record};
+use crate::text::time;
 use crate::view::{configuration, timer_name};
-use sim_core::{Due, EventKind, LinkQuality, MessageId, PendingEvent, ProcessId, VirtualTime};
+use crate::violation::node_list;
+use sim_core::{Due, EventKind, LinkQuality, MessageId, PendingEvent, ProcessId};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
@@ -25,7 +27,7 @@ impl Inspector<'_> {
             .iter()
             .map(|(name, value)| vec![(DIM, (*name).to_string()), (PLAIN, value.clone())])
             .collect();
-        self.renderer.columns(&rows)
+        self.renderer.wrapped(&rows)
     }
 
     pub(super) fn nodes(self) -> String {
@@ -36,36 +38,36 @@ impl Inspector<'_> {
         let picture = self.recording.picture(self.event);
         let node_state = &picture.mirror.nodes[node.index()];
         let last = |log: &crate::cluster_state::LogState| {
-            format!("last index {} (term {}), starts after {}", log.last_index(), log.last_term(), log.base())
+            format!(
+                "last index {} (term {}), starts after index {}",
+                log.last_index(),
+                log.last_term(),
+                log.base()
+            )
         };
-        let vote = |vote: Option<ProcessId>| vote.map_or_else(|| "none".to_string(), |vote| vote.to_string());
+        let vote =
+            |vote: Option<ProcessId>| vote.map_or_else(|| "none".to_string(), |vote| format!("node {vote}"));
         let others = ProcessId::all(self.recording.scenario.nodes).filter(|other| *other != node);
         let cut = |from, to| !world.is_open(from, to);
-        let cuts: Vec<String> = others
-            .filter(|other| cut(node, *other) || cut(*other, node))
-            .map(|other| other.to_string())
-            .collect();
-        let cuts = if cuts.is_empty() { "none".to_string() } else { cuts.join(", ") };
+        let cuts: Vec<ProcessId> = others.filter(|other| cut(node, *other) || cut(*other, node)).collect();
         let snapshot = node_state.snapshot.as_ref();
         let snapshot = snapshot
             .map_or_else(|| "none".to_string(), |it| format!("up to index {} (term {})", it.index, it.term));
         self.facts(&[
-            (
-                "role",
-                format!("{}, incarnation {}", picture.cluster.mark(node).standing.name(), node_state.life),
-            ),
+            ("role", picture.cluster.mark(node).standing.name().to_string()),
+            ("restarts", node_state.life.saturating_sub(1).to_string()),
             ("term", format!("{}, on disk {}", node_state.term, node_state.durable.term)),
             ("vote", format!("{}, on disk {}", vote(node_state.vote), vote(node_state.durable.vote))),
             ("log", last(&node_state.log)),
             ("on disk", last(&node_state.durable.log)),
-            ("commit", format!("{}, applied {}", node_state.commit, node_state.applied)),
+            ("commit", format!("index {}, applied up to index {}", node_state.commit, node_state.applied)),
             ("snapshot", snapshot),
             (
                 "configuration",
                 format!("{} (since index {})", configuration(&node_state.members), node_state.members_index),
             ),
-            ("clock", VirtualTime::from_nanos(world.clock(node).0).to_string()),
-            ("links cut", cuts),
+            ("clock", time(world.clock(node).0)),
+            ("cut off from", node_list(&cuts)),
         ])
     }
 
@@ -75,7 +77,7 @@ impl Inspector<'_> {
         let node_state = &picture.mirror.nodes[node.index()];
         let (first, last) = (node_state.log.base() + 1, node_state.log.last_index());
         if first > last {
-            return format!("  the log of {node} is empty after index {}\n", node_state.log.base());
+            return format!("  the log of node {node} is empty after index {}\n", node_state.log.base());
         }
         let from = first.max(last.saturating_sub(count.saturating_sub(1)));
         let title = |text: &str| (DIM, text.to_string());
@@ -97,7 +99,7 @@ impl Inspector<'_> {
                 (if index <= node_state.commit { BOLD } else { PLAIN }, is.to_string()),
             ]);
         }
-        let mut out = self.renderer.columns(&rows);
+        let mut out = self.renderer.wrapped(&rows);
         if from > first {
             let _ = writeln!(out, "  {} earlier entries: `log {node} {}`", from - first, last - first + 1);
         }
@@ -111,9 +113,9 @@ impl Inspector<'_> {
             let (all, durable) = (world.file(node, file).len(), world.durable_file(node, file).len());
             if all == durable { format!("{all} bytes") } else { format!("{all} bytes, {durable} durable") }
         };
-        let vote = node_state.vote.map_or_else(|| "none".to_string(), |vote| vote.to_string());
+        let vote = node_state.vote.map_or_else(|| "none".to_string(), |vote| format!("node {vote}"));
         let mut facts = vec![
-            ("term", format!("{}, vote {vote}", node_state.term)),
+            ("term", format!("{}, vote for {vote}", node_state.term)),
             (
                 "log",
                 format!("last index {} (term {})", node_state.log.last_index(), node_state.log.last_term()),
@@ -153,7 +155,7 @@ impl Inspector<'_> {
         let fates = self.fates();
         for PendingEvent { when, what } in coming.iter().take(count) {
             let when = match when {
-                Due::At(at) => format!("+{}", at.since(world.now())),
+                Due::At(at) => time(at.nanos()),
                 Due::Released => "held".to_string(),
                 Due::Resumed => "paused".to_string(),
             };
@@ -163,7 +165,7 @@ impl Inspector<'_> {
             let (sent, what, becomes) = self.describe(what, &fates);
             rows.push(vec![(PLAIN, when), (DIM, sent), (PLAIN, what), (style, becomes)]);
         }
-        let mut out = self.renderer.columns(&rows);
+        let mut out = self.renderer.wrapped(&rows);
         if coming.len() > count {
             let _ = writeln!(out, "  {} more: `queue {}`", coming.len() - count, coming.len());
         }
@@ -203,15 +205,17 @@ impl Inspector<'_> {
                 );
                 let becomes = match fates.get(id) {
                     Some((record, true)) => format!("delivered #{record}"),
-                    Some((record, false)) => format!("dropped #{record}"),
+                    Some((record, false)) => format!("lost #{record}"),
                     None => String::new(),
                 };
                 let sent = sent.map_or_else(String::new, |(stamp, _)| format!("#{}", stamp.number));
-                (sent, format!("{}→{} {message}", name(&id.from), name(&id.to)), becomes)
+                (sent, format!("{} → {}: {message}", name(&id.from), name(&id.to)), becomes)
             }
-            EventKind::Timer { process, timer } => plain(format!("{} {}", name(process), timer_name(*timer))),
+            EventKind::Timer { process, timer } => {
+                plain(format!("{}: {}", name(process), timer_name(*timer)))
+            }
             EventKind::Sync { process, write } => {
-                plain(format!("{} write {} becomes durable", name(process), write.0))
+                plain(format!("write {} of {} becomes durable", write.0, name(process)))
             }
             EventKind::News { process, write } => {
                 plain(format!("{} learns that write {} is durable", name(process), write.0))
@@ -229,7 +233,7 @@ impl Inspector<'_> {
                 () => "open",
             };
             let (one, other) = (self.recording.name(from), self.recording.name(to));
-            let _ = writeln!(out, "  {one}→{other} {state}; {}", quality(&world.quality(from, to)));
+            let _ = writeln!(out, "  {one} → {other}: {state}; {}", quality(&world.quality(from, to)));
         }
         let links = [(from, to), (to, from)];
         let is_on_it = |what: &EventKind<MessageFacts>| match what {

@@ -3,7 +3,7 @@
 use super::inspect::Inspector;
 use super::render::{BOLD, Cell, DIM, PLAIN, WRONG};
 use crate::scenario::Seed;
-use crate::text::{escaped, width};
+use crate::text::{escaped, time};
 use crate::view::diff::{Difference, diff, text, words};
 use crate::view::{Detail, Heading, TableOptions};
 
@@ -14,19 +14,12 @@ const CAUSES_MAX: usize = 12;
 const LANES: u64 = 30;
 
 impl Inspector<'_> {
-    /// Lists events, one a line.
+    /// Lists events.
     fn lines(self, events: &[usize]) -> String {
-        let head = |event: &usize| {
-            let head = self.recording.head(*event);
-            (width(&format!("#{}", head.number)), width(&head.at.to_string()))
-        };
-        let wide = events.iter().map(head).fold((0, 0), |most, one| (most.0.max(one.0), most.1.max(one.1)));
-        // Leave space for the marker and the gaps between columns.
-        let room = self.renderer.width.saturating_sub(wide.0 + wide.1 + 9).max(20);
-        self.renderer.columns(&events.iter().map(|event| self.line(*event, room)).collect::<Vec<_>>())
+        self.renderer.wrapped(&events.iter().map(|event| self.line(*event)).collect::<Vec<_>>())
     }
 
-    fn line(self, event: usize, room: usize) -> Vec<Cell> {
+    fn line(self, event: usize) -> Vec<Cell> {
         let head = self.recording.head(event);
         let is_here = event == self.event;
         let is_wrong = self.recording.violations(event).next().is_some();
@@ -35,15 +28,12 @@ impl Inspector<'_> {
             () if is_here => BOLD,
             () => PLAIN,
         };
-        let (number, at) = (format!("#{}", head.number), head.at.to_string());
-        let described = self.renderer.spelled(escaped(&self.recording.describe(event).join("; ")));
-        // An ellipsis takes three columns in ASCII.
-        let room = if self.renderer.ascii { room - 2 } else { room };
+        let (number, at) = (format!("#{}", head.number), time(head.at.nanos()));
         vec![
             (style, (if is_here { "►" } else { "" }).to_string()),
             (DIM, number),
             (DIM, at),
-            (style, shortened(&described, room)),
+            (style, escaped(&self.recording.describe(event).join("; "))),
         ]
     }
 
@@ -74,7 +64,7 @@ impl Inspector<'_> {
         let rows = rows.iter().map(|described| {
             vec![(DIM, format!("#{}", described.stamp.number)), (PLAIN, escaped(&described.text))]
         });
-        self.renderer.columns(&rows.collect::<Vec<_>>())
+        self.renderer.wrapped(&rows.collect::<Vec<_>>())
     }
 
     /// Draws the lane table around the event.
@@ -100,27 +90,11 @@ impl Inspector<'_> {
         self.recording.kept().table(&heading, &options)
     }
 
-    /// Shows where this run and another one differ, side by side.
+    /// Shows where this run and another one differ.
     pub(super) fn beside(self, other: &Self, names: [&str; 2]) -> String {
         let difference = diff(&self.recording.side(names[0]), &other.recording.side(names[1]), 20);
         // The hint about further records names an option that the debugger does not have.
         let end = if difference.rest == [0, 0] { "" } else { "\n" };
         text(&Difference { rest: [0, 0], ..difference }, self.renderer.width, self.renderer.ascii) + end
     }
-}
-
-/// Shortens a text to `room` columns.
-fn shortened(text: &str, room: usize) -> String {
-    if width(text) <= room {
-        return text.to_string();
-    }
-    let mut short = String::new();
-    for c in text.chars() {
-        short.push(c);
-        if width(&short) >= room {
-            short.pop();
-            break;
-        }
-    }
-    short + "…"
 }

@@ -20,6 +20,7 @@ mod render;
 mod snapshots;
 #[cfg(test)]
 mod tests;
+mod what_if;
 
 #[doc(hidden)]
 pub use crate::compat::in_debug::*;

@@ -4,6 +4,7 @@ use crate::cluster_state::ClusterState;
 use crate::execute::build::disks::beginnings;
 use crate::execute::{Inspection, Inspector, Limits, Outcome, Run, Unavailable};
 use crate::record::Record;
+use crate::record::wording::named_processes;
 use crate::scenario::Scenario;
 use crate::view::diff::Side;
 use crate::view::{Cluster, Keeper, Kept, Narrator, Records, needs_no_caption};
@@ -362,10 +363,7 @@ impl Recording {
     /// Returns the name of a process.
     #[must_use]
     pub fn name(&self, process: ProcessId) -> String {
-        match process.0.checked_sub(self.scenario.nodes) {
-            None => process.to_string(),
-            Some(client) => format!("client {client}"),
-        }
+        named_processes(&[process], self.scenario.nodes)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Formats the screen after each move: the event in words, and a line for each node.
 
 use super::recording::{NodeStates, Recording};
-use crate::text::{escaped, pad, width, wrap};
+use crate::text::{escaped, pad, time, width, wrap};
 use crate::view::{Mark, Reach, Standing, style_of};
 use anstyle::{AnsiColor, Color, Style};
 use sim_core::ProcessId;
@@ -43,20 +43,37 @@ impl Renderer {
     pub(super) fn lines(self, indent: usize, style: Style, texts: &[String]) -> String {
         let mut out = String::new();
         for text in texts {
-            for line in wrap(&[escaped(text)], self.width.saturating_sub(indent).max(20)) {
+            for line in wrap(&[self.spelled(escaped(text))], self.width.saturating_sub(indent).max(20)) {
                 let _ = writeln!(out, "{:indent$}{}", "", self.ink(style, &line));
             }
         }
         out
     }
 
+    /// Aligns rows of cells in columns. If they are too wide, the texts of the widest column continue in further lines.
+    pub(super) fn wrapped(self, rows: &[Vec<Cell>]) -> String {
+        let rows: Vec<Vec<Cell>> = rows.iter().map(|row| self.spelled_cells(row)).collect();
+        let widths = widths(&rows);
+        let Some(widest) = (0..widths.len()).max_by_key(|column| widths[*column]) else {
+            return String::new();
+        };
+        let others = widths.iter().map(|wide| wide + 2).sum::<usize>() - widths[widest];
+        let mut lines: Vec<Vec<Cell>> = Vec::new();
+        for row in rows {
+            let (style, text) = row[widest].clone();
+            let blank = vec![(PLAIN, String::new()); row.len()];
+            let texts = wrap(&[text], self.width.saturating_sub(others).max(20));
+            for (mut line, text) in [row].into_iter().chain(core::iter::repeat(blank)).zip(texts) {
+                line[widest] = (style, text);
+                lines.push(line);
+            }
+        }
+        self.columns(&lines)
+    }
+
     /// Aligns rows of cells in columns.
     pub(super) fn columns(self, rows: &[Vec<Cell>]) -> String {
-        let count = rows.iter().map(Vec::len).max().unwrap_or(0);
-        let wide = |column: usize| {
-            rows.iter().filter_map(|row| row.get(column)).map(|(_, text)| width(text)).max().unwrap_or(0)
-        };
-        let widths: Vec<usize> = (0..count).map(wide).collect();
+        let widths = widths(rows);
         let mut out = String::new();
         for row in rows {
             let mut line = String::new();
@@ -74,6 +91,10 @@ impl Renderer {
         out
     }
 
+    fn spelled_cells(self, cells: &[Cell]) -> Vec<Cell> {
+        cells.iter().map(|(style, text)| (*style, self.spelled(text.clone()))).collect()
+    }
+
     /// Replaces characters that are not ASCII, if the terminal needs that.
     pub(super) fn spelled(self, text: String) -> String {
         if !self.ascii || text.is_ascii() {
@@ -82,6 +103,7 @@ impl Renderer {
         let spelled = |c: char| match c {
             '→' => "->".to_string(),
             '…' => "...".to_string(),
+            '←' => "<-".to_string(),
             '×' | '✗' => "x".to_string(),
             '►' => ">".to_string(),
             '±' => "+-".to_string(),
@@ -92,10 +114,18 @@ impl Renderer {
     }
 }
 
+/// Returns the width of each column.
+fn widths(rows: &[Vec<Cell>]) -> Vec<usize> {
+    let count = rows.iter().map(Vec::len).max().unwrap_or(0);
+    let wide =
+        |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|(_, text)| width(text)).max();
+    (0..count).map(|column| wide(column).unwrap_or(0)).collect()
+}
+
 /// Returns the state of a node as cells.
 fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
     let (mirror, mark) = (&picture.mirror.nodes[node.index()], picture.cluster.mark(node));
-    let last = |log: &crate::cluster_state::LogState| format!("{}/{}", log.last_index(), log.last_term());
+    let last = |log: &crate::cluster_state::LogState| log.last_index().to_string();
     let is_up = !matches!(mark.standing, Standing::Absent | Standing::Down);
     let alive = |text: String| if is_up { text } else { "-".to_string() };
     let vote = mirror.vote.map_or_else(|| "-".to_string(), |vote| vote.to_string());
@@ -113,6 +143,7 @@ fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
         alive(mirror.commit.to_string()),
         alive(mirror.applied.to_string()),
         alive(last(&mirror.log)),
+        alive(mirror.log.last_term().to_string()),
         last(&mirror.durable.log),
         reach,
     ];
@@ -130,13 +161,18 @@ fn plain(mark: Mark) -> Style {
     }
 }
 
-const HEADINGS: [&str; 9] = ["node", "role", "term", "vote", "commit", "applied", "log", "disk", ""];
+/// The headings of the table of nodes, in two lines.
+const HEADINGS: [[&str; 10]; 2] = [
+    ["", "", "", "voted", "commit", "applied", "last", "last", "index", ""],
+    ["node", "role", "term", "for", "index", "index", "index", "term", "on disk", ""],
+];
 
 impl Renderer {
     /// Lists the nodes. Marks what has changed since `before`.
     pub(super) fn nodes(self, now: &NodeStates, before: Option<&NodeStates>, all: bool) -> String {
         let nodes = 0..u16::try_from(now.mirror.nodes.len()).unwrap_or(u16::MAX);
-        let mut rows = vec![HEADINGS.iter().map(|heading| (DIM, (*heading).to_string())).collect()];
+        let mut rows: Vec<Vec<Cell>> =
+            HEADINGS.map(|line| line.map(|word| (DIM, word.to_string())).into()).into();
         let mut others = 0;
         let is_many = !all && nodes.len() > NODES_MAX;
         for node in nodes.map(ProcessId) {
@@ -155,10 +191,17 @@ impl Renderer {
             if is_many && !has_changed && now.cluster.mark(node).standing != Standing::Leader {
                 others += 1;
             } else {
-                rows.push(cells);
+                rows.push(self.spelled_cells(&cells));
             }
         }
-        let mut out = self.columns(&rows);
+        // The last column, about cut links, becomes a line of its own if the table is too wide with it.
+        let is_wide = widths(&rows).iter().map(|wide| wide + 2).sum::<usize>() > self.width;
+        let links = rows.iter_mut().filter(|_| is_wide).filter_map(|row| {
+            let (_, links) = row.pop().filter(|(_, links)| !links.is_empty())?;
+            Some(format!("node {}: {links}", row[0].1))
+        });
+        let links: Vec<String> = links.collect();
+        let mut out = self.columns(&rows) + &self.lines(2, PLAIN, &links);
         if others > 0 {
             let _ =
                 writeln!(out, "  {}", self.ink(DIM, &format!("{others} other nodes are unchanged: `nodes`")));
@@ -169,13 +212,17 @@ impl Renderer {
     /// Shows an event and the state of all nodes after it.
     pub(super) fn event(self, recording: &Recording, event: usize, name: &str) -> String {
         let head = recording.head(event);
-        let place = format!("#{}  t={}", head.number, head.at);
+        let place = format!("#{} at {}", head.number, time(head.at.nanos()));
         let which = format!("event {} of {}{name}", event + 1, recording.count());
         let gap = self.width.saturating_sub(width(&place) + width(&which)).max(2);
         let mut out = format!("{}{:gap$}{}\n", self.ink(BOLD, &place), "", self.ink(DIM, &which));
         out.push_str(&self.lines(0, PLAIN, &recording.describe(event)));
         for violation in recording.violations(event) {
-            let sentences = format!("✗ {}: {}", violation.property, violation.first_line());
+            let sentences = format!(
+                "✗ {}: {}",
+                violation.property,
+                violation.details().lines().next().unwrap_or_default().trim()
+            );
             out.push_str(&self.lines(0, WRONG, &[sentences]));
         }
         let before = event.checked_sub(1).map(|before| recording.picture(before));

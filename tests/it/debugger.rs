@@ -50,13 +50,42 @@ fn saved_branches_end_as_in_the_debugger() {
     let output = debug(&[SCENARIO], script.as_bytes());
     let printed = text(&output.stdout);
     assert_eq!(output.status.code(), Some(0), "{printed}");
-    let end = printed.lines().rev().find(|line| line.contains("records, t=")).expect("`runs` lists the ends");
-    let (_, records) = end.split_once('(').expect("in brackets");
-    let (records, at) = records.split_once(" records, t=").expect("records and time");
-    let output = program().args(["run", "--view", "none"]).arg(&file).output().expect("the program starts");
-    let ran = text(&output.stdout);
-    assert_eq!(output.status.code(), Some(0), "{ran}{}", text(&output.stderr));
-    assert!(ran.contains(&format!("t={} records {records} ", at.trim_end_matches(')'))), "{end}: {ran}");
+    let end = printed
+        .lines()
+        .rev()
+        .find_map(|line| line.split_once("no violation in "))
+        .expect("`runs` lists the ends");
+    let output = program().args(["show", "--view", "table"]).arg(&file).output().expect("the program starts");
+    let shown = text(&output.stdout);
+    assert_eq!(output.status.code(), Some(0), "{shown}{}", text(&output.stderr));
+    let ending = end.1.replace(", ", ", ended at ");
+    assert!(shown.starts_with("PASS") && shown.contains(&ending), "{ending}: {shown}");
+}
+
+#[test]
+fn the_violation_is_announced_where_continue_stops_and_a_change_shows_what_differs() {
+    let file = empty_directory("debugger_announces").join("early.json");
+    let steps = r#""steps": [{ "campaign": 0 }, { "until": { "that": "single_leader" } }, { "assert": "no_leader" }]"#;
+    std::fs::write(&file, crate::support::scenario(steps).to_text()).unwrap();
+    let script = b"continue\nwhy\nprev cause\nprev cause\nlose\ndiff\n";
+    let printed = text(&debug(&[file.to_str().unwrap(), "--width", "80"], script).stdout);
+    let after =
+        |words: &str| printed.split_once(words).unwrap_or_else(|| panic!("no `{words}` in {printed}")).1;
+    let announced = after("violated at ").split(',').next().unwrap();
+    assert!(after("(debug) continue\n").starts_with(&format!("{announced} at ")), "{printed}");
+    assert!(printed.lines().all(|line| line.chars().count() <= 80 && !line.ends_with('…')), "{printed}");
+    let difference: Vec<&str> =
+        after("first difference:\n").lines().take_while(|line| !line.is_empty()).collect();
+    let (old, new) = difference
+        .concat()
+        .split_once("run 1:")
+        .map(|(old, new)| (old.contains("lost"), new.contains("lost")))
+        .unwrap();
+    assert!(!old && new, "{printed}");
+    assert!(
+        after("(debug) diff").lines().any(|line| line.starts_with("> ") && line.contains("is lost")),
+        "{printed}"
+    );
 }
 
 #[cfg(feature = "mutations")]
@@ -69,10 +98,14 @@ fn capsules_open_at_the_minimal_reproduction_or_the_whole_run() {
     for (args, violation) in
         [(&[name][..], &capsule["story"]["violation"]), (&[name, "--whole"], &capsule["violation"])]
     {
-        let output = debug(args, b"goto end\n");
+        let output = debug(args, format!("goto {}\n", violation["record"]).as_bytes());
         let printed = text(&output.stdout);
         assert_eq!(output.status.code(), Some(0), "{printed}{}", text(&output.stderr));
-        let breaks = format!("  durable_vote violated at #{} (", violation["record"]);
+        let (_, event) = printed.split_once("(debug) goto").expect("the command is echoed");
+        assert!(event.contains("✗ durable_vote"), "{printed}");
+        let head =
+            event.lines().nth(1).and_then(|line| line.split(' ').next()).expect("the event has a number");
+        let breaks = format!("  durable_vote violated at {head}, ");
         assert!(printed.lines().next().is_some_and(|line| line.contains(&breaks)), "{breaks}: {printed}");
     }
 }

@@ -57,3 +57,4 @@ mod trace_verdicts;
 #[cfg(feature = "mutations")]
 mod tutorial;
 mod views;
+mod views_wording;

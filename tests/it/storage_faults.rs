@@ -83,7 +83,7 @@ fn cluster(seed: u64) -> Cluster {
 }
 
 fn call(sim: &mut Cluster, asked: Asked) {
-    let script = Script { asked, to: None, within: Span::from_secs(2) };
+    let script = Script { asked, to: None, within: Span::from_secs(2), key_name: None };
     sim.request(CLIENT, Request::Call(Box::new(script)));
 }
 

@@ -14,6 +14,8 @@ pub struct Script {
     pub to: Option<u16>,
     /// The time limit for an answer, from the call on.
     pub within: Span,
+    /// The name of the key, for the host's records. The client does not use it.
+    pub key_name: Option<Box<str>>,
 }
 
 /// Settings of a client that performs scripts.

@@ -1,12 +1,15 @@
 //! Describes records.
 
+use crate::commands::{Command, CommandReader};
 use crate::notes::{NOTHING, persisted};
+use crate::past::Past;
 use crate::phrase::Phrase;
 use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT};
-use seaworthy_checker::record::{Hash64, MESSAGE_KINDS, Note, Record};
-use seaworthy_text::{columns, inert, quoted, width};
+use seaworthy_checker::record::wording::{Fields, named_kind, named_processes};
+use seaworthy_checker::record::{Hash64, MessageFacts, Note, Record};
+use seaworthy_text::{columns, inert, quoted, time, width};
 use sim_core::{DropReason, InFlight, MessageId, ProcessId, Span, Stamp, TimerId, VirtualTime, WriteId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 /// The width of a command's text in a folded table.
@@ -26,8 +29,11 @@ pub(super) struct Words {
     count: u16,
     pub(super) full: bool,
     pub(super) ascii: bool,
-    /// The texts of commands, quoted, by their hashes.
+    /// The commands in words, by their hashes.
     commands: BTreeMap<Hash64, String>,
+    reader: CommandReader,
+    /// The heartbeats that were not delivered. The record of a loss has only the id of its message.
+    heartbeats: BTreeSet<MessageId>,
     /// The content of writes, for the record that reports them as durable.
     writes: BTreeMap<(ProcessId, WriteId), String>,
 }
@@ -39,31 +45,51 @@ impl Words {
         } else {
             Glyphs { to: "→", from: "←", lost: "×" }
         };
-        Self { glyphs, count, full, ascii, commands: BTreeMap::new(), writes: BTreeMap::new() }
+        let (commands, reader, heartbeats, writes) = Default::default();
+        Self { glyphs, count, full, ascii, commands, reader, heartbeats, writes }
     }
 
-    /// Remembers the text of a command.
-    pub(super) fn know(&mut self, command: Hash64, text: &str) {
-        if !self.commands.contains_key(&command) {
-            let text = self.cut_short(quoted(text, self.ascii));
-            self.commands.insert(command, text);
+    /// Remembers what the records before the first one have revealed.
+    pub(super) fn remember(&mut self, past: &Past) {
+        self.reader = past.reader.clone();
+        past.commands().for_each(|(hash, command)| self.know(*hash, command));
+    }
+
+    fn know(&mut self, hash: Hash64, command: &Command) {
+        if self.commands.contains_key(&hash) {
+            return;
         }
+        let text = match command {
+            Command::Text(text) => quoted(text, self.ascii),
+            Command::Call(client, call) if self.full => {
+                format!("{} (call {} of {})", call.describe(self.ascii), call.number, self.name(*client))
+            }
+            Command::Call(_, call) => call.describe(self.ascii),
+            Command::Internal(words) => (*words).to_string(),
+        };
+        self.commands.insert(hash, self.cut_short(text));
     }
 
     /// Remembers what later records refer to.
     pub(super) fn learn(&mut self, record: &Record) {
+        if let Some((hash, command)) = self.reader.read(record) {
+            self.know(hash, &command);
+        }
         match record {
+            Record::Sent { id, facts: MessageFacts::AppendEntries { entries: 0, .. }, .. } => {
+                self.heartbeats.insert(*id);
+            }
+            Record::Sent { id, .. } | Record::Delivered { id, .. } => _ = self.heartbeats.remove(id),
             Record::Noted { process, note } => match note {
-                Note::Proposed { command, text } => self.know(*command, text),
                 Note::Persist { write, hard, log } if self.full => {
                     let text = persisted(hard.as_ref(), log.as_ref());
                     self.writes.insert((*process, *write), text);
                 }
                 Note::PersistSnapshot { write, index } if self.full => {
-                    self.holds_too(*process, *write, &format!("snapshot {index}"));
+                    self.holds_too(*process, *write, &format!("snapshot up to index {index}"));
                 }
                 Note::PersistCompacted { write, base } if self.full => {
-                    self.holds_too(*process, *write, &format!("log without {base} and below"));
+                    self.holds_too(*process, *write, &format!("log compacted up to index {base}"));
                 }
                 _ => {}
             },
@@ -99,17 +125,20 @@ impl Words {
             used + 4 <= COMMAND_COLUMNS
         };
         let mut short: String = text.chars().take_while(fits).collect();
-        short.push_str(if self.ascii { "...\"" } else { "…\"" });
+        short.push_str(if self.ascii { "..." } else { "…" });
+        short.extend(text.ends_with('"').then_some('"'));
         short
     }
 
-    /// Returns a command by its text, if a record has it.
+    /// Returns a command in words, if a record has revealed it.
+    pub(super) fn known_command(&self, hash: Hash64) -> Option<&str> {
+        if hash == Hash64::NOOP { Some("no-op") } else { self.commands.get(&hash).map(String::as_str) }
+    }
+
+    /// Returns a command in words, or else by its hash.
     pub(super) fn command(&self, hash: Hash64) -> String {
-        match self.commands.get(&hash) {
-            _ if hash == Hash64::NOOP => "no-op".to_string(),
-            Some(text) => text.clone(),
-            None => format!("#{}", &hash.to_string()[..6]),
-        }
+        let unknown = || format!("command with hash {}", &hash.to_string()[..6]);
+        self.known_command(hash).map_or_else(unknown, ToString::to_string)
     }
 
     pub(super) const fn is_client(&self, process: ProcessId) -> bool {
@@ -118,40 +147,33 @@ impl Words {
 
     /// Returns "node 1" or "client 0".
     pub(super) fn name(&self, process: ProcessId) -> String {
-        process
-            .0
-            .checked_sub(self.count)
-            .map_or_else(|| format!("node {process}"), |client| format!("client {client}"))
+        self.names(&[process])
     }
 
-    /// Returns the other end of a message: "1" for a node, or "client 0".
-    pub(super) fn peer(&self, process: ProcessId) -> String {
-        if self.is_client(process) { self.name(process) } else { process.to_string() }
+    /// Returns "nodes 0 and 2", or "node 1 and client 0".
+    pub(super) fn names(&self, processes: &[ProcessId]) -> String {
+        named_processes(processes, self.count)
     }
 
-    /// Lists nodes, as seen from another one.
-    pub(super) fn nodes(&self, nodes: &[ProcessId]) -> String {
-        if nodes.iter().any(|process| self.is_client(*process)) {
-            return nodes.iter().map(|process| self.peer(*process)).collect::<Vec<_>>().join(", ");
-        }
-        if nodes.len() > 1 && nodes.len() + 1 == usize::from(self.count) {
-            return "all".to_string();
-        }
-        let mut text = String::new();
-        let mut rest = nodes;
-        while let [first, ..] = rest {
-            let run = (first.0..=u16::MAX).zip(rest).take_while(|(number, node)| *number == node.0).count();
-            let (run, after) = rest.split_at(run);
-            rest = after;
-            let comma = if text.is_empty() { "" } else { "," };
-            // Writing to a string cannot fail.
-            let _ = match run {
-                [first, _, .., last] => write!(text, "{comma}{first}-{last}"),
-                [first, second] => write!(text, "{comma}{first},{second}"),
-                _ => write!(text, "{comma}{first}"),
-            };
-        }
-        text
+    /// Lists different processes, as seen from another one.
+    pub(super) fn nodes(&self, others: &[ProcessId]) -> String {
+        let is_all =
+            others.len() + 1 == usize::from(self.count) && !others.iter().any(|it| self.is_client(*it));
+        if is_all && others.len() > 2 { "all others".to_string() } else { self.names(others) }
+    }
+
+    const fn fields(&self) -> Fields {
+        if self.full { Fields::All } else { Fields::Most }
+    }
+
+    /// Describes a message.
+    pub(super) fn facts(&self, facts: &MessageFacts) -> String {
+        facts.describe(self.fields())
+    }
+
+    /// Describes a message as the object of "sends" or "receives".
+    pub(super) fn object(&self, facts: &MessageFacts) -> String {
+        facts.noun(self.fields())
     }
 
     /// A quiet period of one leader.
@@ -164,13 +186,14 @@ impl Words {
                 format!("{}, {}", many(heartbeats, "heartbeat"), many(resends, "resend"))
             }
         };
+        text.insert_str(0, "sends ");
         if from < until {
             let _ = write!(text, " in {}", milliseconds(until.since(from)));
         }
-        let _ = write!(text, " (t{term})");
+        let _ = write!(text, " (term {term})");
         let all = heartbeats + resends;
         let whole = if all == 1 { "" } else { "all " };
-        let mut rest = [(lost, "lost"), (unanswered, "unanswered"), (under_way, "under way")]
+        let mut rest = [(lost, "lost"), (unanswered, "unanswered"), (under_way, "in flight")]
             .into_iter()
             .filter(|(count, _)| *count > 0)
             .peekable();
@@ -186,71 +209,77 @@ impl Words {
 
     /// Returns the name of a message of which only the id is known.
     fn named(&self, id: &MessageId) -> String {
-        let kind = MESSAGE_KINDS.get(usize::from(id.kind)).copied().unwrap_or("message");
-        // As one word, the names of responses do not fit a lane.
-        let kind = kind.replace("Response", " response");
-        if self.full { format!("{kind} {id}") } else { kind }
+        let is_heartbeat = self.heartbeats.contains(&id.original());
+        let kind = if is_heartbeat { "heartbeat".to_string() } else { named_kind(id.kind) };
+        let has_term = self.full && !self.is_client(id.from) && !self.is_client(id.to);
+        if has_term { format!("{kind} (term {})", id.epoch) } else { kind }
     }
 
     fn mishap(&self, before: &str, id: &MessageId, after: &str) -> Phrase {
-        let before = format!("{before}{} to ", self.named(id));
-        Phrase::Toward { before, others: vec![id.to], after: after.to_string() }
+        let before = format!("{before} ");
+        Phrase::Toward { before, others: vec![id.to], after: format!(": {} {after}", self.named(id)) }
     }
 
-    /// Describes a record: in the cell of its process, or for marks and faults in a band across all lanes.
+    /// Describes a record: what follows the name of its process, or for marks and faults a text of its own.
     pub(super) fn phrase(&self, stamp: Stamp, record: &Record) -> Phrase {
         let Glyphs { to, from, lost } = self.glyphs;
         let text = match record {
-            Record::Booted { life: 1, .. } => "boots".to_string(),
-            Record::Booted { life, .. } => format!("restart, life {life}"),
+            Record::Booted { life: 1, .. } => "starts".to_string(),
+            Record::Booted { .. } => "restarts".to_string(),
             Record::Crashed { writes_lost, synced_lost, operation, .. } => {
                 crashed(*writes_lost, *synced_lost, *operation)
             }
-            Record::Paused { .. } => "paused".to_string(),
-            Record::Resumed { .. } => "resumed".to_string(),
+            Record::Paused { .. } => "is paused".to_string(),
+            Record::Resumed { .. } => "resumes".to_string(),
             Record::Panicked { report, .. } => {
                 let (message, place) = (inert(&report.message, self.ascii), inert(&report.place, self.ascii));
-                format!("panicked: {message} (at {place})")
+                format!("panics: {message} (at {place})")
             }
             Record::Sent { id, facts, .. } => {
-                let after = format!(" {}", self.facts(facts));
+                let after = format!(": {}", self.facts(facts));
                 return Phrase::Toward { before: format!("{to} "), others: vec![id.to], after };
             }
             Record::Delivered { id, facts } => {
-                format!("{from} {} {}", self.peer(id.from), self.received(facts))
+                // The sender's entry has the other fields.
+                let fields = if self.full { Fields::All } else { Fields::Few };
+                format!("{from} {}: {}", self.name(id.from), facts.describe(fields))
             }
             Record::Dropped { id, reason } => {
-                return self.mishap(&format!("{lost} "), id, &format!(" lost ({})", why(*reason)));
+                return self.mishap(lost, id, &format!("is lost ({})", why(*reason)));
             }
-            Record::Duplicated { id } => return self.mishap("", id, " duplicated"),
-            Record::Held { id } => return self.mishap("", id, " held"),
-            Record::Released { id } => return self.mishap("", id, " released"),
-            Record::TimerSet { timer, due, .. } => {
-                let delay = due.since(stamp.at);
-                if self.full {
-                    format!("{} drawn: {}", timer_name(*timer), exactly(delay))
-                } else {
-                    // Every vote sets this timer: the text must fit the lanes of five nodes.
-                    format!("timeout in {}", milliseconds(delay))
-                }
+            Record::Duplicated { id } => return self.mishap(to, id, "is duplicated"),
+            Record::Held { id } => return self.mishap(to, id, "is held"),
+            Record::Released { id } => return self.mishap(to, id, "is released"),
+            Record::TimerSet { process, timer, due } if self.full => {
+                format!("sets its {} for {}", self.timer(*process, *timer), time(due.nanos()))
             }
-            Record::TimerFired { process, .. } if self.is_client(*process) => "timer".to_string(),
-            Record::TimerFired { timer, .. } => timer_name(*timer),
-            Record::WriteIssued { write, .. } => format!("write {} issued", write.0),
+            Record::TimerSet { due, .. } => format!("will time out in {}", milliseconds(due.since(stamp.at))),
+            Record::TimerFired { process, timer } => format!("reaches its {}", self.timer(*process, *timer)),
+            Record::WriteIssued { write, .. } => format!("issues write {}", write.0),
             Record::WriteDurable { process, write } => match self.writes.get(&(*process, *write)) {
-                Some(what) => format!("durable {what}"),
-                None => format!("write {} durable", write.0),
+                Some(what) => format!("completes write {}: {what}", write.0),
+                None => format!("completes write {}", write.0),
             },
             Record::Noted { process, note } => return self.note(*process, note),
             Record::Declared { note } => return self.note(ProcessId(0), note),
             Record::Injected { fault } => self.fault(fault),
             Record::Marked { text } => inert(text, self.ascii),
-            Record::WriteFailed { write, error, .. } => format!("write {} fails: {error}", write.0),
+            Record::WriteFailed { write, error, .. } => format!("fails write {}: {error}", write.0),
             Record::OperationFailed { operation, error, .. } => {
-                format!("storage operation {operation} fails: {error}")
+                format!("fails storage operation {operation}: {error}")
             }
         };
         Phrase::Text(text)
+    }
+
+    /// Describes a record with the name of its process.
+    pub(super) fn sentence(&self, stamp: Stamp, record: &Record) -> String {
+        let what = self.phrase(stamp, record).spell(self);
+        record.process().map_or_else(|| what.clone(), |process| format!("{} {what}", self.name(process)))
+    }
+
+    fn timer(&self, process: ProcessId, timer: TimerId) -> String {
+        if self.is_client(process) { "timer".to_string() } else { timer_name(timer) }
     }
 }
 
@@ -268,7 +297,7 @@ pub(super) struct Beats {
 }
 
 fn crashed(writes_lost: u32, synced_lost: u32, operation: Option<u64>) -> String {
-    let mut text = "crash".to_string();
+    let mut text = "crashes".to_string();
     if let Some(operation) = operation {
         let _ = write!(text, " at storage operation {operation}");
     }
@@ -277,7 +306,7 @@ fn crashed(writes_lost: u32, synced_lost: u32, operation: Option<u64>) -> String
         let _ = write!(text, " ({} pending)", many(u64::from(writes_lost), "write"));
     }
     if synced_lost > 0 {
-        let _ = write!(text, " ({synced_lost} lost that were reported as durable)");
+        let _ = write!(text, " and loses {} that its disk had confirmed", many(synced_lost.into(), "write"));
     }
     text
 }
@@ -285,7 +314,7 @@ fn crashed(writes_lost: u32, synced_lost: u32, operation: Option<u64>) -> String
 const fn why(reason: DropReason) -> &'static str {
     match reason {
         DropReason::Loss => "at random",
-        DropReason::Cut => "cut",
+        DropReason::Cut => "link cut",
         DropReason::CutInFlight => "cut in flight",
         DropReason::Down => "receiver down",
         DropReason::Ordered => "by a step",
@@ -299,10 +328,6 @@ pub(super) const fn spared(in_flight: InFlight) -> &'static str {
         InFlight::Drop => "",
         InFlight::Keep => ", keeping messages in flight",
     }
-}
-
-pub(super) fn listed(nodes: &[ProcessId]) -> String {
-    nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
 
 pub(super) fn many(count: u64, what: &str) -> String {
@@ -323,14 +348,4 @@ pub fn timer_name(timer: TimerId) -> String {
 /// Returns a duration to the millisecond.
 pub(super) fn milliseconds(span: Span) -> String {
     format!("{}ms", (span.nanos() + 500_000) / 1_000_000)
-}
-
-/// Returns a duration in milliseconds with all digits.
-fn exactly(span: Span) -> String {
-    let (whole, rest) = (span.nanos() / 1_000_000, span.nanos() % 1_000_000);
-    match rest {
-        0 => format!("{whole}ms"),
-        rest if rest % 1_000 == 0 => format!("{whole}.{:03}ms", rest / 1_000),
-        rest => format!("{whole}.{rest:06}ms"),
-    }
 }

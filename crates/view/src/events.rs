@@ -1,6 +1,6 @@
 //! The events that a diagram shows, each with its effects.
 
-use crate::narration::needs_no_caption;
+use crate::marks::needs_no_caption;
 use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
 use sim_core::{ProcessId, Stamp};
 use std::collections::VecDeque;

@@ -1,21 +1,19 @@
 //! The layout of the table in columns.
 
+use crate::TableOptions;
 use crate::cluster::cuts;
 use crate::records::Records;
-use crate::{Detail, TableOptions};
 use seaworthy_checker::record::{Note, Record};
 use sim_core::VirtualTime;
 
-/// The narrowest text in a node's own lane: `InstallSnapshot` after an indent. With less room, all nodes share one lane.
-const WORD_MAX: usize = 16;
+/// The narrowest text in a node's own lane. With less room most phrases would wrap, so all nodes share one lane.
+const LANE_MIN: usize = 40;
 /// The narrowest text in a shared lane.
 const TEXT_MIN: usize = 5;
 /// A shared lane has the marks of all nodes next to it if its text stays at least this wide.
 const TEXT_EASY: usize = 24;
-/// Record numbers are shown in a folded table only if lanes stay at least this wide.
-const LANE_EASY: usize = 20;
 /// The narrowest table.
-const WIDTH_MIN: usize = 32;
+pub(super) const WIDTH_MIN: usize = 32;
 
 /// Widths in columns.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,15 +26,13 @@ pub(super) struct Layout {
     pub(super) pointer: usize,
     /// A record number, with a space; 0 if not shown.
     pub(super) number: usize,
-    /// Digits of milliseconds after the point.
-    pub(super) digits: usize,
     /// Each lane. If they do not all fit, one lane with node names in front of the entries.
     pub(super) lanes: Vec<usize>,
     /// Whether every node has its own lane.
     pub(super) own_lanes: bool,
     /// The column with the marks of all nodes, with its border; 0 if the lanes have the marks.
     pub(super) strip: usize,
-    /// A node's name in a shared lane, with a colon and a space.
+    /// A node's name in a shared lane, with a space.
     pub(super) name: usize,
     /// Role, term and reachability, without a space.
     pub(super) mark: usize,
@@ -49,9 +45,7 @@ impl Layout {
         let Records { nodes, lines, .. } = run;
         let mut term_max = run.cluster().marks().map(|mark| mark.term).max().unwrap_or(0);
         let mut reach = run.past().is_some_and(|past| !past.cuts.is_empty());
-        let mut whole_micros = true;
-        for (stamp, record) in lines {
-            whole_micros &= stamp.at.nanos() % 1_000 == 0;
+        for (_, record) in lines {
             match record {
                 Record::Noted {
                     note: Note::Term { term } | Note::Role { term, .. } | Note::Recovered { term, .. },
@@ -61,29 +55,23 @@ impl Layout {
                 _ => {}
             }
         }
-        let full = options.detail == Detail::Full;
         let mark = 1 + decimal_digits(term_max) + usize::from(reach);
-        let digits = if full && !whole_micros { 6 } else { 3 };
         let (end, last) = lines.last().map_or((VirtualTime::ZERO, 0), |(stamp, _)| (stamp.at, stamp.number));
         let pointer = if options.violation.is_some() { 4 } else { 0 };
-        let bare = pointer + time(end, digits).len();
+        let bare = pointer + seaworthy_text::time(end.nanos()).len();
         let number = decimal_digits(last) + 1;
         let width = options.width.max(WIDTH_MIN);
 
         let count = usize::from(nodes.max(1));
-        let lane_min = mark + 1 + WORD_MAX;
-        let lane = |time: usize| (width.saturating_sub(time + 2) / count).saturating_sub(1);
-        let own_lanes = nodes > 0 && lane(bare) >= lane_min;
-        let name = if own_lanes { 0 } else { decimal_digits(u64::from(nodes.saturating_sub(1))) + 2 };
+        let lane = (width.saturating_sub(bare + number + 2) / count).saturating_sub(1);
+        let own_lanes = nodes > 0 && lane >= mark + 1 + LANE_MIN;
+        let digits = decimal_digits(u64::from(nodes.saturating_sub(1)));
+        let name = if own_lanes { 0 } else { "node ".len() + digits + 1 };
         let strip = count * (mark + 1);
         let has_strip =
-            !own_lanes && nodes > 0 && name - 2 <= mark && width >= bare + 3 + strip + name + TEXT_EASY;
+            !own_lanes && nodes > 0 && digits <= mark && width >= bare + 3 + strip + name + TEXT_EASY;
         let strip = if has_strip { strip } else { 0 };
-        let numbered = if own_lanes {
-            lane(bare + number) >= if full { lane_min } else { LANE_EASY.max(lane_min) }
-        } else {
-            width >= bare + number + strip + 2 * LANE_EASY
-        };
+        let numbered = own_lanes || width >= bare + number + 3 + strip.max(mark + 1) + name + TEXT_EASY;
         let number = if numbered { number } else { 0 };
         let time = bare + number;
         let count = if own_lanes { count } else { 1 };
@@ -91,7 +79,7 @@ impl Layout {
         let width = width.max(time + 3 + name + mark + 1 + TEXT_MIN);
         let room = width - time - 2 - count - strip;
         let lanes = (0..count).map(|lane| room / count + usize::from(lane < room % count)).collect();
-        Self { width, time, pointer, number, digits, lanes, own_lanes, strip, name, mark, reach }
+        Self { width, time, pointer, number, lanes, own_lanes, strip, name, mark, reach }
     }
 
     /// Returns the width of the mark within a lane, with a space.

@@ -13,12 +13,13 @@
 //! let scenario = Scenario::parse("election.json", text).expect("the scenario is valid");
 //! let mut lines = Vec::new();
 //! Run::new(&scenario).observer(&mut lines).run().expect("the scenario names no injected bug");
-//! assert!(narrative(3, &lines, None).contains("becomes leader t1"));
+//! assert!(narrative(3, &lines, None).contains("becomes leader in term 1"));
 //! assert!(mermaid(3, &lines, None, None).starts_with("sequenceDiagram"));
 //! ```
 
 mod chrome;
 mod cluster;
+mod commands;
 mod compat;
 mod cuts;
 mod describe;
@@ -32,9 +33,9 @@ mod likelihood;
 mod logs;
 mod marks;
 mod mermaid;
-mod messages;
 mod narration;
 mod notes;
+mod overview;
 mod page;
 mod past;
 mod phrase;
@@ -59,8 +60,9 @@ pub use describe::timer_name;
 pub use json::printable;
 pub use keeper::{Keeper, Kept};
 pub use likelihood::{Moment, PointOfNoReturn, course, since};
+pub use marks::needs_no_caption;
 pub use mermaid::mermaid;
-pub use narration::{Narrator, narrative, needs_no_caption, sentence};
+pub use narration::{Narrator, narrative, sentence};
 pub use notes::configuration;
 pub use page::state_of;
 pub use page::{About, page, state};
@@ -74,6 +76,9 @@ pub use timeline::timeline;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
 use sim_core::{Stamp, VirtualTime};
+
+/// The most lines of [`Detail::Essentials`], without the heading.
+const ESSENTIAL_LINES: usize = 50;
 
 /// The heading of a table.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,8 +105,7 @@ pub enum Detail {
     Folded,
     /// Every record is an entry.
     Full,
-    /// Only steps, new leaders, crashes, restarts and the like, and what happened just before the violation. At most a screen or
-    /// two, however long the run is.
+    /// The [overview](Records::overview): elections, faults and commits in at most 50 lines, however long the run is.
     Essentials,
 }
 
@@ -132,9 +136,14 @@ impl Records<'_> {
     /// See [`table`].
     #[must_use]
     pub fn table(self, heading: &Heading, options: &TableOptions) -> String {
+        let options =
+            &TableOptions { violation: options.violation.map(|at| self.showing(at)), ..options.clone() };
         let layout = layout::Layout::new(self, options);
         let mut pen = table_writer::Pen::new(layout, options, self.nodes);
         pen.heading(heading, self);
+        if options.detail == Detail::Essentials {
+            return pen.finish() + &self.overview(options, ESSENTIAL_LINES);
+        }
         pen.top();
         let mut pen = rows::draw(self, options, pen);
         pen.bottom();

@@ -3,6 +3,21 @@
 /// How the marks of the liveness check start.
 pub(crate) const END: &str = "end: ";
 
+/// How the mark of a passed liveness check starts.
+pub(crate) const LIVE: &str = "live: ";
+
+/// Returns whether a step has only waited for something or checked it.
+pub(crate) fn is_check(step: &str) -> bool {
+    ["waited until ", "checked that ", "check for "].iter().any(|words| step.starts_with(words))
+}
+
+/// Returns whether the effects of a step already describe it, or whether it only holds messages or timers.
+pub fn needs_no_caption(step: &str) -> bool {
+    let starts = ["deliver ", "tick ", "hold timers ", "hold the link", "hold pending "];
+    // Traces of earlier versions have arrows for links.
+    starts.iter().any(|words| step.starts_with(words)) || step.starts_with("hold ") && step.contains('→')
+}
+
 /// Returns whether a text is a caption in some round.
 pub(crate) fn is_caption(caption: &str, text: &str) -> bool {
     let Some((before, _)) = caption.split_once("{round}") else { return caption == text };

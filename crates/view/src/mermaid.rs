@@ -9,6 +9,7 @@ use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
 use seaworthy_text::escaped;
 use sim_core::{ProcessId, Stamp};
+use std::collections::BTreeSet;
 
 /// The most arrows and notes in a diagram.
 const SHOWN_MAX: usize = 120;
@@ -36,16 +37,24 @@ impl Records<'_> {
     #[must_use]
     pub fn mermaid(self, window: Option<&RangeInclusive<u64>>, violation: Option<u64>) -> String {
         let Self { nodes, lines, .. } = self;
+        let last = violation.map(|record| self.showing(record));
         let is_in = |number: u64| {
-            window.is_none_or(|window| window.contains(&number))
-                && violation.is_none_or(|last| number <= last)
+            window.is_none_or(|window| window.contains(&number)) && last.is_none_or(|last| number <= last)
         };
         let (events, mut left_out) = last_of(lines, SHOWN_MAX, is_in);
         let band = band(nodes);
         let mut text = String::from("sequenceDiagram\n");
         for node in 0..nodes {
-            text.push_str(&format!("    participant {}\n", name(nodes, ProcessId(node))));
+            text.push_str(&format!("    participant {} as node {node}\n", name(nodes, ProcessId(node))));
         }
+        let actors = events.iter().filter_map(|event| event.actor);
+        let ends = events.iter().filter_map(|event| match &lines[event.head?].1 {
+            Record::Delivered { id, .. } | Record::Dropped { id, .. } => Some([id.from, id.to]),
+            _ => None,
+        });
+        let clients: BTreeSet<u16> =
+            actors.chain(ends.flatten()).filter_map(|it| it.0.checked_sub(nodes)).collect();
+        text.extend(clients.iter().map(|client| format!("    participant c{client} as client {client}\n")));
         let mut words = self.words(false, true);
         let mut read = 0;
         let mut spelled = Vec::new();
@@ -98,7 +107,7 @@ fn spell(words: &Words, nodes: u16, (stamp, record): &(Stamp, Record)) -> String
         Record::Delivered { id, facts } => arrow(id.from, "->>", id.to, &words.facts(facts)),
         Record::Dropped { id, .. } => {
             let what = words.phrase(*stamp, record).spell(words);
-            arrow(id.from, "-x", id.to, what.trim_start_matches("x "))
+            arrow(id.from, "-x", id.to, what.split_once(": ").map_or(&what, |(_, what)| what))
         }
         Record::Marked { text } => format!("Note over {}: {}", band(nodes), inert(text)),
         Record::Noted { process, note } => inert(&words.note(*process, note).spell(words)),
@@ -156,18 +165,18 @@ mod tests {
         let drawn = mermaid(3, &trace.lines, None, Some(trace.lines.len() as u64));
         let expected = "\
 sequenceDiagram
-    participant n0
-    participant n1
-    participant n2
-    Note over n1: advances to t1<br/>becomes candidate t1<br/>votes for itself (t1)
-    n1->>n0: RequestVote t1 last 0/0
-    Note over n0: advances to t1<br/>votes for 1 (t1)
-    n1->>n2: RequestVote t1 last 0/0
-    Note over n2: advances to t1<br/>votes for 1 (t1)
-    n0->>n1: grants vote t1
-    Note over n1: becomes leader t1
-    n2->>n1: grants vote t1
-    n1-xn0: AppendEntries to 0 lost (at random)
+    participant n0 as node 0
+    participant n1 as node 1
+    participant n2 as node 2
+    Note over n1: advances to term 1<br/>becomes candidate in term 1<br/>votes for itself in term 1
+    n1->>n0: RequestVote (term 1)
+    Note over n0: advances to term 1<br/>votes for node 1 in term 1
+    n1->>n2: RequestVote (term 1)
+    Note over n2: advances to term 1<br/>votes for node 1 in term 1
+    n0->>n1: grants its vote (term 1)
+    Note over n1: becomes leader in term 1
+    n2->>n1: grants its vote (term 1)
+    n1-xn0: heartbeat is lost (at random)
     Note over n0,n2: violation at record 46
 ";
         assert_eq!(drawn, expected);

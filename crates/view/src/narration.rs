@@ -18,12 +18,6 @@ use sentences::{Sentence, describe, sentences};
 use sim_core::{Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
-/// Returns whether the effects of a step already describe it, or whether it only holds messages or timers.
-pub fn needs_no_caption(step: &str) -> bool {
-    let begins = |words: &str| step.starts_with(words);
-    begins("deliver ") || begins("tick ") || begins("hold timers ") || (begins("hold ") && step.contains('→'))
-}
-
 /// How many lines of a long run are shown from its beginning, and from its end.
 const FIRST_LINES: usize = 25;
 const LAST_LINES: usize = 55;

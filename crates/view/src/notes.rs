@@ -1,11 +1,10 @@
 //! Describes what nodes report.
 
-use crate::describe::{Words, listed};
+use crate::describe::{Words, many};
 use crate::phrase::Phrase;
-use seaworthy_checker::record::{
-    Action, Bytes, Call, Damage, Directive, Effect, Members, Note, Outcome, ReadKind, Refusal, Role,
-};
-use seaworthy_text::{inert, quoted};
+use seaworthy_checker::record::{Damage, Directive, Effect, Note, ReadKind, Refusal, Role};
+pub use seaworthy_checker::violation::configuration;
+use seaworthy_text::inert;
 use sim_core::ProcessId;
 use std::fmt::Write as _;
 
@@ -13,120 +12,100 @@ use std::fmt::Write as _;
 pub(super) const NOTHING: &str = "nothing";
 
 impl Words {
-    /// Describes a note.
+    /// Describes a note, as what its process does.
     pub(super) fn note(&self, process: ProcessId, note: &Note) -> Phrase {
         let text = match note {
             Note::Recovered { term, vote, last_index, snapshot, .. } => {
                 let mut text = format!("recovers {}", state(*term, *vote, Some(*last_index)));
                 if let Some(snapshot) = snapshot {
-                    let _ = write!(text, " snapshot {}", snapshot.index);
+                    let _ = write!(text, ", snapshot up to index {}", snapshot.index);
                 }
                 text
             }
-            Note::Role { role: Role::PreCandidate, term } => format!("becomes pre-candidate t{term}"),
-            Note::Role { role, term } => format!("becomes {} t{term}", role.name()),
-            Note::Term { term } => format!("advances to t{term}"),
-            Note::Vote { term, candidate } if *candidate == process => format!("votes for itself (t{term})"),
-            Note::Vote { term, candidate } => format!("votes for {candidate} (t{term})"),
+            Note::Role { role: Role::PreCandidate, term } => format!("becomes pre-candidate in term {term}"),
+            Note::Role { role, term } => format!("becomes {} in term {term}", role.name()),
+            Note::Term { term } => format!("advances to term {term}"),
+            Note::Vote { term, candidate } if *candidate == process => {
+                format!("votes for itself in term {term}")
+            }
+            Note::Vote { term, candidate } => format!("votes for node {candidate} in term {term}"),
             Note::Append { index, term, command } => {
-                let (verb, first, last, term) = ("append", *index, *index, *term);
+                let (verb, first, last, term) = ("appends", *index, *index, *term);
                 return Phrase::Entries { verb, first, last, term, commands: vec![*command] };
             }
-            Note::Truncate { from } => format!("truncate from {from}"),
+            Note::Truncate { from } => format!("truncates its log from index {from}"),
             Note::Persist { write, hard, log } => {
-                format!("write {} holds {}", write.0, persisted(hard.as_ref(), log.as_ref()))
+                format!("stores in write {}: {}", write.0, persisted(hard.as_ref(), log.as_ref()))
             }
-            Note::Commit { index } => format!("commit {index}"),
+            Note::Commit { index } => format!("commits index {index}"),
             Note::Apply { index, term, command, effect, .. } => {
                 let verb = match effect {
-                    Effect::Carried | Effect::Done => "apply",
-                    Effect::Repeated => "repeat",
-                    Effect::Ignored => "ignore",
+                    Effect::Carried | Effect::Done => "applies",
+                    Effect::Repeated => "skips a retry at",
+                    Effect::Ignored => "ignores",
                 };
                 let (first, last, term) = (*index, *index, *term);
                 return Phrase::Entries { verb, first, last, term, commands: vec![*command] };
             }
-            Note::Proposed { command, .. } => format!("proposed {}", self.command(*command)),
-            Note::Accepted { index, term } => format!("accepts it at {index} (t{term})"),
+            Note::Proposed { command, .. } => format!("gets a proposal: {}", self.command(*command)),
+            Note::Accepted { index, term } => format!("accepts it at index {index} (term {term})"),
             Note::Refused { leader: Some(leader), why: Refusal::NotLeader } => {
-                format!("refuses it, {leader} is the leader")
+                format!("refuses it: node {leader} is the leader")
             }
             Note::Refused { leader: None, why: Refusal::NotLeader } => {
-                "refuses it, knows no leader".to_string()
+                "refuses it: no leader is known".to_string()
             }
-            Note::Refused { why, .. } => format!("refuses it, {}", refusal(*why)),
-            Note::Forwarded { to } => format!("forwards it to {to}"),
-            Note::Members { index: 0, members } => format!("starts with {}", configuration(members)),
+            Note::Refused { why, .. } => format!("refuses it: {}", refusal(*why)),
+            Note::Forwarded { to } => format!("forwards it to node {to}"),
+            Note::Members { index: 0, members } => {
+                format!("uses the initial configuration: {}", configuration(members))
+            }
             Note::Members { index, members } => {
-                format!("configuration from {index}: {}", configuration(members))
+                format!("uses the configuration of index {index}: {}", configuration(members))
             }
-            Note::Snapshot(facts) => format!("snapshot {}/{}", facts.index, facts.term),
-            Note::Installed(facts) => format!("installs snapshot {}/{}", facts.index, facts.term),
-            Note::PersistSnapshot { write, index } => format!("write {} holds snapshot {index}", write.0),
-            Note::Compacted { base } => format!("compacts to {base}"),
-            Note::PersistCompacted { write, base } => format!("write {} compacts to {base}", write.0),
-            Note::RecoveredBase { base } => format!("finds its log compacted to {base}"),
-            Note::ReadAsked { read, kind } => format!("takes {} read {read}", kind.name()),
-            Note::ReadReady { read, index } => format!("serves read {read} at {index}"),
+            Note::Snapshot(facts) => {
+                format!("takes a snapshot up to index {} (term {})", facts.index, facts.term)
+            }
+            Note::Installed(facts) => {
+                format!("installs a snapshot up to index {} (term {})", facts.index, facts.term)
+            }
+            Note::PersistSnapshot { write, index } => {
+                format!("stores in write {}: snapshot up to index {index}", write.0)
+            }
+            Note::Compacted { base } => format!("compacts its log up to index {base}"),
+            Note::PersistCompacted { write, base } => {
+                format!("stores in write {}: log compacted up to index {base}", write.0)
+            }
+            Note::RecoveredBase { base } => format!("finds its log compacted up to index {base}"),
+            Note::ReadAsked { read, kind } => {
+                let kind = if *kind == ReadKind::ReadIndex { "ReadIndex" } else { kind.name() };
+                format!("starts read {read} ({kind})")
+            }
+            Note::ReadReady { read, index } => format!("serves read {read} at index {index}"),
             Note::ReadRefused { read } => format!("refuses read {read}"),
             Note::StorageFailed { what } | Note::InvalidSnapshot { what } => match note.invalid_snapshot() {
                 Some(what) => format!("stops: it received an invalid snapshot: {}", inert(what, self.ascii)),
-                None => format!("stops, disk: {}", inert(what, self.ascii)),
+                None => format!("stops on a disk error: {}", inert(what, self.ascii)),
             },
             Note::Directive(directive) => describe(directive),
-            Note::StorageCorrupt { what } => format!("does not start, disk: {}", inert(what, self.ascii)),
-            Note::Mending { write, cut_bytes, repaired_frames } => {
-                format!(
-                    "repairs its disk with write {}: {cut_bytes} bytes cut, {repaired_frames} writes from their second copy",
-                    write.0
-                )
+            Note::StorageCorrupt { what } => {
+                format!("cannot start from its disk: {}", inert(what, self.ascii))
             }
+            Note::Mending { write, cut_bytes, repaired_frames } => format!(
+                "repairs its disk with write {}: cuts off {}, restores {} from a copy",
+                write.0,
+                many(*cut_bytes, "byte"),
+                many(*repaired_frames, "write")
+            ),
             Note::AwaitsSession { waits: true } => "waits for a session".to_string(),
             Note::AwaitsSession { waits: false } => "stops waiting for a session".to_string(),
-            Note::Submitted { number, command, .. } => format!("call {number} is {}", self.command(*command)),
-            Note::Call(call) => format!("starts call {} ({})", call.number, self.called(call)),
-            Note::Return(back) => format!("call {} ends ({})", back.number, self.returned(&back.outcome)),
+            Note::Submitted { number, .. } => format!("submits call {number}"),
+            Note::Call(call) => format!("starts call {}: {}", call.number, call.describe(self.ascii)),
+            Note::Return(back) => {
+                format!("ends call {}: it {}", back.number, back.outcome.describe(self.ascii))
+            }
         };
         Phrase::Text(text)
-    }
-
-    pub(super) fn called(&self, call: &Call) -> String {
-        let key = call.key;
-        match &call.action {
-            Action::Get => {
-                let how = match call.read {
-                    ReadKind::Log => "",
-                    ReadKind::ReadIndex => " by read index",
-                    ReadKind::Lease => " by lease",
-                    ReadKind::Follower => " from a follower",
-                    ReadKind::Local => " locally",
-                };
-                format!("get {key}{how}")
-            }
-            Action::Put(new) => format!("put {key} {}", self.value(Some(new))),
-            Action::Cas(old, new) => {
-                format!("cas {key} {} {}", self.value(old.as_ref()), self.value(Some(new)))
-            }
-            Action::Append(more) => format!("append {key} {}", self.value(Some(more))),
-            Action::Delete => format!("delete {key}"),
-        }
-    }
-
-    pub(super) fn returned(&self, outcome: &Outcome) -> String {
-        match outcome {
-            Outcome::Read(read) => format!("reads {}", self.value(read.as_ref())),
-            Outcome::Done => "done".to_string(),
-            Outcome::Length(length) => format!("done, {length} bytes"),
-            Outcome::Deleted(true) => "deleted".to_string(),
-            Outcome::Deleted(false) => "was absent".to_string(),
-            Outcome::Mismatch(saw) => format!("finds {}", self.value(saw.as_ref())),
-            Outcome::Refused => "refused".to_string(),
-            Outcome::Unknown => "gives up".to_string(),
-        }
-    }
-
-    fn value(&self, bytes: Option<&Bytes>) -> String {
-        bytes.map_or_else(|| "nothing".to_string(), |bytes| quoted(&bytes.to_string(), self.ascii))
     }
 }
 
@@ -143,28 +122,17 @@ const fn refusal(why: Refusal) -> &'static str {
     }
 }
 
-/// Describes a configuration.
-pub fn configuration(members: &Members) -> String {
-    let mut text = listed(&members.voters);
-    for (list, what) in [
-        (&members.outgoing, "from"),
-        (&members.learners, "learners"),
-        (&members.learners_next, "learners next"),
-    ] {
-        if !list.is_empty() {
-            let _ = write!(text, " {what} {}", listed(list));
-        }
-    }
-    text
+fn log_up_to(last: u64) -> String {
+    if last == 0 { "empty log".to_string() } else { format!("log up to index {last}") }
 }
 
 fn state(term: u64, vote: Option<ProcessId>, last: Option<u64>) -> String {
-    let mut text = format!("t{term}");
+    let mut text = format!("term {term}");
     if let Some(vote) = vote {
-        let _ = write!(text, " vote {vote}");
+        let _ = write!(text, ", vote for node {vote}");
     }
     if let Some(last) = last {
-        let _ = write!(text, " log {last}");
+        let _ = write!(text, ", {}", log_up_to(last));
     }
     text
 }
@@ -174,7 +142,7 @@ pub(super) fn persisted(hard: Option<&(u64, Option<ProcessId>)>, log: Option<&(u
     let last = log.map(|(first, count)| first.saturating_add(*count).saturating_sub(1));
     match (hard, last) {
         (Some((term, vote)), last) => state(*term, *vote, last),
-        (None, Some(last)) => format!("log {last}"),
+        (None, Some(last)) => log_up_to(last),
         (None, None) => NOTHING.to_string(),
     }
 }

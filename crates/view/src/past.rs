@@ -1,9 +1,10 @@
 //! The state of a run before the first record that is kept.
 
 use crate::cluster::Cluster;
+use crate::commands::{Command, CommandReader};
 use crate::cuts::Cut;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
-use seaworthy_checker::record::{Hash64, Note, Record};
+use seaworthy_checker::record::{Hash64, Record};
 use sim_core::{Fault, ProcessId, Stamp, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,9 +22,10 @@ pub struct Past {
     pub(crate) cluster: Cluster,
     /// The faults that cut nodes off and are still in force.
     pub(crate) cuts: Vec<(Cut, Fault)>,
-    /// The texts of commands by their hashes: those of old entries that a log still holds, and all recent ones.
-    old_commands: BTreeMap<Hash64, String>,
-    commands: BTreeMap<Hash64, String>,
+    /// The commands by their hashes: those of old entries that a log still holds, and all recent ones.
+    old_commands: BTreeMap<Hash64, Command>,
+    commands: BTreeMap<Hash64, Command>,
+    pub(crate) reader: CommandReader,
 }
 
 impl Past {
@@ -41,6 +43,7 @@ impl Past {
             cuts: Vec::new(),
             old_commands: BTreeMap::new(),
             commands: BTreeMap::new(),
+            reader: CommandReader::default(),
         }
     }
 
@@ -51,18 +54,15 @@ impl Past {
             self.state.apply(stamp, record);
         }
         self.cluster.apply(record);
-        match record {
-            Record::Noted { note: Note::Proposed { command, text }, .. } => {
-                self.commands.entry(*command).or_insert_with(|| text.to_string());
-                if self.commands.len() >= COMMANDS_MAX {
-                    self.forget();
-                }
+        if let Some((hash, command)) = self.reader.read(record) {
+            self.commands.entry(hash).or_insert(command);
+            if self.commands.len() >= COMMANDS_MAX {
+                self.forget();
             }
-            Record::Injected { fault } => {
-                self.cuts.retain(|(cut, _)| !cut.is_ended_by(fault));
-                self.cuts.extend(Cut::by(fault).map(|cut| (cut, fault.clone())));
-            }
-            _ => {}
+        }
+        if let Record::Injected { fault } = record {
+            self.cuts.retain(|(cut, _)| !cut.is_ended_by(fault));
+            self.cuts.extend(Cut::by(fault).map(|cut| (cut, fault.clone())));
         }
     }
 
@@ -86,8 +86,8 @@ impl Past {
         (self.state.clone(), self.cluster.clone())
     }
 
-    /// Iterates over the texts of the known commands.
-    pub(crate) fn commands(&self) -> impl Iterator<Item = (Hash64, &str)> {
-        self.old_commands.iter().chain(&self.commands).map(|(command, text)| (*command, text.as_str()))
+    /// Iterates over the known commands.
+    pub(crate) fn commands(&self) -> impl Iterator<Item = (&Hash64, &Command)> {
+        self.old_commands.iter().chain(&self.commands)
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::describe::Words;
 use seaworthy_checker::record::Hash64;
+use seaworthy_checker::record::wording::named_indexes;
 use sim_core::ProcessId;
 
 /// The number of commands that an entry spells out before it only counts them.
@@ -40,6 +41,8 @@ pub(super) fn add(phrases: &mut Vec<Phrase>, phrase: Phrase) {
                 Phrase::Toward { before: b, others: o, after: a } if b == before && a == after => Some(o),
                 Phrase::Toward { .. } | Phrase::Text(_) | Phrase::Entries { .. } => None,
             });
+            // Two messages to one node are no message to two nodes.
+            let like = like.filter(|like| !others.iter().any(|other| like.contains(other)));
             like.map(|like| like.extend(others)).is_some()
         }
         Phrase::Entries { verb, first, last, term, commands } => match phrases.last_mut() {
@@ -65,21 +68,22 @@ impl Phrase {
             Self::Text(text) => text.clone(),
             Self::Toward { before, others, after } => format!("{before}{}{after}", words.nodes(others)),
             Self::Entries { verb, first, last, term, commands } => {
-                let at = if first == last { first.to_string() } else { format!("{first}-{last}") };
-                let mut text = format!("{verb} {at} (t{term})");
-                let (shown, hidden) = match commands.len() {
-                    count if count <= COMMANDS_MAX => (commands.as_slice(), 0),
-                    count => (&commands[..1], count - 1),
-                };
-                for command in shown {
-                    text.push(' ');
-                    text.push_str(&words.command(*command));
-                }
-                if hidden > 0 {
-                    text.push_str(&format!(" and {hidden} more"));
-                }
-                text
+                let (indexes, commands) = (named_indexes(*first, *last), spell_commands(commands, words));
+                format!("{verb} {indexes} (term {term}){commands}")
             }
         }
+    }
+}
+
+/// Returns a colon and the first of some commands. Only a full view names a command of which nothing but the hash is known.
+pub(super) fn spell_commands(commands: &[Hash64], words: &Words) -> String {
+    let shown = &commands[..if commands.len() <= COMMANDS_MAX { commands.len() } else { 1 }];
+    if !words.full && shown.iter().all(|command| words.known_command(*command).is_none()) {
+        return String::new();
+    }
+    let texts: Vec<String> = shown.iter().map(|command| words.command(*command)).collect();
+    match commands.len() - shown.len() {
+        0 => format!(": {}", texts.join(", ")),
+        more => format!(": {} and {more} more", texts.concat()),
     }
 }

@@ -4,7 +4,7 @@ use crate::cluster::Cluster;
 use crate::describe::Words;
 use crate::past::Past;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
-use seaworthy_checker::record::{Note, Record};
+use seaworthy_checker::record::{Directive, Note, Record};
 use seaworthy_checker::violation::Violation;
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
@@ -50,6 +50,19 @@ impl<'a> Records<'a> {
         self.past.map_or_else(|| Past::new(self.nodes, disks).state, |past| past.state.clone())
     }
 
+    /// Returns the record that shows a violation which was found at `record`. That is the same one, unless a step has failed:
+    /// such a step has no record before it fails, and its failure is the next one.
+    pub(crate) fn showing(&self, record: u64) -> u64 {
+        if let [.., (mark, Record::Marked { .. }), (_, end)] = self.lines
+            && let Some(Directive::End { failure: Some(failure) }) = Directive::of(end)
+            && failure.record == record
+            && mark.number == record.saturating_add(1)
+        {
+            return mark.number;
+        }
+        record
+    }
+
     /// Returns the details of a violation, with the names that clients have in all views.
     pub(crate) fn details(&self, violation: &Violation) -> String {
         violation.details_with_clients(|wanted| {
@@ -65,9 +78,7 @@ impl<'a> Records<'a> {
     /// Returns what describes the records.
     pub(crate) fn words(&self, full: bool, ascii: bool) -> Words {
         let mut words = Words::new(self.nodes, full, ascii);
-        for (command, text) in self.past.into_iter().flat_map(Past::commands) {
-            words.know(command, text);
-        }
+        self.past.iter().for_each(|past| words.remember(past));
         words
     }
 

@@ -1,12 +1,14 @@
 //! Turns records into rows: groups what belongs together, counts routine events, and leaves out what changes nothing.
 
 use crate::cluster::{Cluster, Mark};
+use crate::cuts::Cut;
 use crate::describe::{Beats, Words};
 use crate::faults::verb;
+use crate::marks::END;
 use crate::phrase::{Phrase, add};
 use crate::records::Records;
 use crate::routine_messages::{self, Fate, Letter};
-use crate::selection::{Essentials, is_cause, is_shown, is_upkeep};
+use crate::selection::{is_cause, is_shown, is_upkeep};
 use crate::table_writer::{Cell, Pen, Place, Row};
 use crate::{Detail, TableOptions};
 use seaworthy_checker::record::{Note, Record, Role};
@@ -23,7 +25,6 @@ pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) ->
         letters: if full { Vec::new() } else { routine_messages::read(lines) },
         cluster: run.cluster(),
         words: run.words(full, options.ascii),
-        essentials: (options.detail == Detail::Essentials).then(|| Essentials::of(lines, options.violation)),
         open: None,
         stretch: None,
         row: None,
@@ -75,7 +76,6 @@ struct RowWriter<'a> {
     letters: Vec<Letter>,
     cluster: Cluster,
     words: Words,
-    essentials: Option<Essentials>,
     // At most one of row and band is pending. The period comes after both, and the event after all.
     open: Option<Open>,
     stretch: Option<Stretch>,
@@ -95,10 +95,6 @@ impl<'a> RowWriter<'a> {
     fn in_window(&self, index: usize) -> bool {
         let number = self.lines[index].0.number;
         self.options.window.as_ref().is_none_or(|window| window.contains(&number))
-    }
-
-    fn is_selected(&self, index: usize) -> bool {
-        self.essentials.as_ref().is_none_or(|essentials| essentials.has(&self.lines[index]))
     }
 
     /// Every record is an entry.
@@ -135,14 +131,6 @@ impl<'a> RowWriter<'a> {
         }
         self.cluster.apply(record);
         self.words.learn(record);
-        if let Some(Essentials { left_out, .. }) = &self.essentials
-            && let (Some(first), Some(last)) = (left_out.first(), left_out.last())
-            && *first == stamp.number
-        {
-            let text = format!("records {first} to {last} are left out");
-            self.flush();
-            self.pen.band(self.place(index), &text);
-        }
         if let Record::Marked { text } = record {
             self.marked = Some((stamp.at, text));
             self.set_band(index, false);
@@ -153,16 +141,24 @@ impl<'a> RowWriter<'a> {
 
     fn fault(&mut self, index: usize, fault: &Fault) {
         let at = self.lines[index].0.at;
-        let is_implied = self.marked.is_some_and(|(then, text)| then == at && text.starts_with(verb(fault)));
+        // The liveness check heals every link, disk and clock, broken or not.
+        let is_healing = |text: &str| text.starts_with(END) && Cut::by(fault).is_none();
+        let implies = |text: &str| text.starts_with(verb(fault)) || is_healing(text);
+        let is_implied = self.marked.is_some_and(|(then, text)| then == at && implies(text));
         if !is_implied {
             self.set_band(index, true);
         } else if self.place(index).violation {
-            self.set_band(index, false);
+            // The band of the step stands for its fault.
+            let place = self.place(index);
+            match &mut self.band {
+                Some(band) => band.place = place,
+                None => self.set_band(index, true),
+            }
         }
     }
 
     fn set_band(&mut self, index: usize, fault: bool) {
-        if !self.in_window(index) || !self.is_selected(index) {
+        if !self.in_window(index) {
             return;
         }
         let (stamp, record) = &self.lines[index];
@@ -195,9 +191,6 @@ impl<'a> RowWriter<'a> {
         let mut last = end;
         while last > begin && !self.in_window(last - 1) {
             last -= 1;
-        }
-        if !(begin..last).any(|index| self.is_selected(index)) {
-            return;
         }
         let violation = (begin..last).find(|index| self.place(*index).violation);
         if violation.is_some()
@@ -239,6 +232,7 @@ impl<'a> RowWriter<'a> {
                         | Note::PersistSnapshot { .. }
                         | Note::PersistCompacted { .. }
                         | Note::Accepted { .. }
+                        | Note::Submitted { .. }
                 ),
                 // The new role explains the timer.
                 None if matches!(record, Record::TimerFired { .. }) => campaigns,
@@ -295,7 +289,7 @@ impl<'a> RowWriter<'a> {
             self.flush();
             return self
                 .pen
-                .client_row(place, &format!("{}: {}", self.words.name(process), phrases.join("; ")));
+                .client_row(place, &format!("{} {}", self.words.name(process), phrases.join("; ")));
         }
         let cell = Cell { mark: self.cluster.mark(process), phrases };
         let joins = self.row.as_ref().is_some_and(|row| {

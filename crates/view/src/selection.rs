@@ -1,24 +1,16 @@
 //! Decides which records a table shows.
 
 use crate::cluster::{Mark, Standing};
-use crate::narration::needs_no_caption;
 use crate::records::Records;
 use crate::routine_messages::{self, Letter};
 use seaworthy_checker::record::timers::ELECTION;
-use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
-use sim_core::Stamp;
+use seaworthy_checker::record::{MessageFacts, Note, Record};
 
 /// A run with more events than this, apart from heartbeats, is long.
 const EVENTS_MAX: usize = 100;
 
-/// How many essential records are shown, from the start of a run and from its end.
-const ESSENTIALS_MAX: usize = 25;
-
-/// How many records before a violation are all essential.
-const BEFORE_VIOLATION: u64 = 40;
-
 impl Records<'_> {
-    /// Returns whether a folded table would fill several screens, so that [`Detail::Essentials`](crate::Detail) is better.
+    /// Returns whether a folded table would fill several screens.
     #[must_use]
     pub fn is_long(self) -> bool {
         let mut is_counted = false;
@@ -28,48 +20,6 @@ impl Records<'_> {
                 is_shown(record, *letter, Mark::default()) && !core::mem::replace(&mut is_counted, true)
             });
         events.nth(EVENTS_MAX).is_some()
-    }
-}
-
-/// The records of a long run that a table shows.
-pub(crate) struct Essentials {
-    violation: Option<u64>,
-    /// The numbers of the essential records in the middle of the run, for which there is no room.
-    pub(crate) left_out: Vec<u64>,
-}
-
-impl Essentials {
-    pub(crate) fn of(lines: &[(Stamp, Record)], violation: Option<u64>) -> Self {
-        let end = violation.map_or(u64::MAX, |violation| violation.saturating_sub(BEFORE_VIOLATION));
-        let essential = lines.iter().filter(|(stamp, record)| stamp.number < end && is_essential(record));
-        let mut left_out: Vec<u64> = essential.map(|(stamp, _)| stamp.number).skip(ESSENTIALS_MAX).collect();
-        left_out.truncate(left_out.len().saturating_sub(ESSENTIALS_MAX));
-        Self { violation, left_out }
-    }
-
-    pub(crate) fn has(&self, (stamp, record): &(Stamp, Record)) -> bool {
-        let until_violation = self.violation.and_then(|violation| violation.checked_sub(stamp.number));
-        until_violation.is_some_and(|records| records <= BEFORE_VIOLATION)
-            || (is_essential(record) && self.left_out.binary_search(&stamp.number).is_err())
-    }
-}
-
-/// Returns whether a record is a step, a new leader, a change of the configuration, or the failure or return of a node.
-fn is_essential(record: &Record) -> bool {
-    match record {
-        Record::Marked { text } => !needs_no_caption(text),
-        Record::Booted { life, .. } => *life > 1,
-        Record::Crashed { .. } | Record::Panicked { .. } | Record::WriteFailed { .. } => true,
-        Record::Noted { note, .. } => matches!(
-            note,
-            Note::Role { role: Role::Leader, .. }
-                | Note::Members { index: 1.., .. }
-                | Note::Installed(_)
-                | Note::StorageFailed { .. }
-                | Note::InvalidSnapshot { .. }
-                | Note::StorageCorrupt { .. }
-        ),
-        _ => false,
     }
 }
 

@@ -2,10 +2,10 @@
 
 use crate::cluster::{Cluster, Reach, Standing};
 use crate::describe::many;
-use crate::layout::rounded;
 use crate::records::Records;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{Note, Outcome, Record, Role};
+use seaworthy_text::time;
 use sim_core::{ProcessId, VirtualTime};
 
 /// The most leaders that are named: the first, and the last ones.
@@ -27,7 +27,7 @@ impl Records<'_> {
     #[must_use]
     pub fn summary(self) -> String {
         let counted = match self.dropped() {
-            last if last.number > 0 => format!("after {}: ", rounded(last.at)),
+            last if last.number > 0 => format!("after {}: ", time(last.at.nanos())),
             _ => String::new(),
         };
         format!("{counted}{}\n{counted}{}\n", leaders(self), counts(self))
@@ -109,10 +109,13 @@ fn fault(node: ProcessId, cluster: &Cluster, state: &ClusterState) -> Option<&'s
 impl Leadership {
     fn describe(&self, newest: u64) -> String {
         let node = self.node;
-        let from = |word: &str| self.from.map(|at| format!(" {word} {}", rounded(at))).unwrap_or_default();
+        let from =
+            |word: &str| self.from.map(|at| format!(" {word} {}", time(at.nanos()))).unwrap_or_default();
         match (self.fault, self.until) {
-            (Some((what, at)), _) => format!("node {node} led{} and {what} at {}", from("from"), rounded(at)),
-            (None, Some(at)) => format!("node {node} led{} until {}", from("from"), rounded(at)),
+            (Some((what, at)), _) => {
+                format!("node {node} led{} and {what} at {}", from("from"), time(at.nanos()))
+            }
+            (None, Some(at)) => format!("node {node} led{} until {}", from("from"), time(at.nanos())),
             (None, None) if self.term < newest => {
                 format!("node {node} led{} and has not stepped down", from("from"))
             }

@@ -12,13 +12,13 @@ use crate::phrase;
 use crate::records::Records;
 use rows::{Row, rows};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
-use seaworthy_text::{inert, wrap};
-use sim_core::{MessageId, ProcessId, Stamp, VirtualTime};
+use seaworthy_text::{inert, time, wrap};
+use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 /// The column with the times.
-const LEFT: u32 = 72;
+const LEFT: u32 = 92;
 /// The height of a line of text, and the space between rows.
 const LINE: u32 = 17;
 const GAP: u32 = 9;
@@ -46,7 +46,7 @@ impl Records<'_> {
     /// See [`svg`].
     #[must_use]
     pub fn svg(self, about: &About) -> String {
-        let wrong = about.violations.first().map(|violation| violation.record);
+        let wrong = about.violations.first().map(|violation| self.showing(violation.record));
         let is_in = |number: u64| {
             about.window.as_ref().is_none_or(|window| window.contains(&number))
                 && wrong.is_none_or(|last| number <= last)
@@ -64,12 +64,6 @@ impl Records<'_> {
         }
         picture.finish(about)
     }
-}
-
-/// Returns a time in seconds, to the millisecond.
-pub(crate) fn seconds(at: VirtualTime) -> String {
-    let milliseconds = at.nanos() / 1_000_000;
-    format!("{}.{:03}s", milliseconds / 1_000, milliseconds % 1_000)
 }
 
 /// Escapes text for XML, which forbids two characters that HTML tolerates.
@@ -213,14 +207,6 @@ impl<'a> Picture<'a> {
         }
     }
 
-    /// Returns the name of a process.
-    fn name(&self, process: ProcessId) -> String {
-        match process.0.checked_sub(self.run.nodes) {
-            None => format!("node {process}"),
-            Some(client) => format!("client {client}"),
-        }
-    }
-
     /// Draws a row that begins with the record at `first`. Returns the index after its last record.
     fn row(&mut self, row: &Row, first: usize, about: &About) -> usize {
         let last = row.notes.last().or_else(|| row.heads.last()).copied().unwrap_or(first).max(first);
@@ -243,8 +229,8 @@ impl<'a> Picture<'a> {
         let middle = top + LINE / 2 + 1;
         // The words need what the event itself reports.
         (first..=last).for_each(|index| self.record(index, middle + 3));
-        let is_wrong = about.violations.first().is_some_and(|violation| violation.record <= end.number);
-        let time = seconds(begin.at);
+        let is_wrong = about.violations.first().is_some_and(|it| self.run.showing(it.record) <= end.number);
+        let time = time(begin.at.nanos());
         let _ = writeln!(self.texts, "<text class=\"soft\" x=\"8\" y=\"{}\">{time}</text>", top + LINE - 4);
         let mut drawn = BTreeSet::new();
         for index in &row.heads {
@@ -289,16 +275,13 @@ impl<'a> Picture<'a> {
                 phrase::add(&mut phrases, self.words.phrase(*stamp, record));
             }
         }
-        let phrases: Vec<String> = phrases
-            .iter()
-            .map(|phrase| phrase.spell(&self.words).trim_start_matches("× ").to_string())
-            .collect();
+        let phrases: Vec<String> = phrases.iter().map(|phrase| phrase.spell(&self.words)).collect();
         let count = if texts.len() < indexes.len() {
             format!(" ({} messages)", indexes.len())
         } else {
             String::new()
         };
-        format!("{}: {}{count}", self.name(from), phrases.join(", "))
+        format!("{} {}{count}", self.words.name(from), phrases.join(", "))
     }
 
     /// Returns the texts of a row: what happens, and what its node does then.
@@ -308,18 +291,12 @@ impl<'a> Picture<'a> {
             let (stamp, record) = &self.run.lines[*index];
             texts.push(match record {
                 Record::Delivered { id, facts } => {
-                    let (from, to) = (self.name(id.from), self.name(id.to));
+                    let (from, to) = (self.words.name(id.from), self.words.name(id.to));
                     ("soft", format!("{from} → {to}: {}", self.words.facts(facts)))
                 }
                 Record::Dropped { id, .. } => ("soft", self.losses(id.from, &row.heads)),
                 Record::Marked { text } => ("step", text.clone()),
-                record => {
-                    let what = self.words.phrase(*stamp, record).spell(&self.words);
-                    let who = record
-                        .process()
-                        .map_or_else(String::new, |process| format!("{}: ", self.name(process)));
-                    ("", format!("{who}{what}"))
-                }
+                record => ("", self.words.sentence(*stamp, record)),
             });
         }
         let notes: Vec<&Note> = row.notes.iter().filter_map(|index| self.note(*index)).collect();
@@ -337,7 +314,7 @@ impl<'a> Picture<'a> {
                 .map(|note| self.words.note(actor, note).spell(&self.words))
                 .collect();
             if !phrases.is_empty() {
-                texts.push(("", format!("{}: {}", self.name(actor), phrases.join(", "))));
+                texts.push(("", format!("{} {}", self.words.name(actor), phrases.join(", "))));
             }
         }
         texts
@@ -407,7 +384,7 @@ impl<'a> Picture<'a> {
         if height < LINE - 4 {
             return;
         }
-        let text = format!("{} t{}", was.standing.letter(), was.term);
+        let text = format!("{}{}", was.standing.letter(), was.term);
         let _ = writeln!(
             self.texts,
             "<text class=\"on\" x=\"{}\" y=\"{}\">{text}</text>",
@@ -428,7 +405,7 @@ impl<'a> Picture<'a> {
         }
         let cuts = if self.has_cuts { " An orange line: cut off." } else { "" };
         let legend = format!(
-            "L leader, C candidate, F follower; t2 is term 2.{cuts} Messages that change nothing are left out."
+            "L leader, C candidate, F follower, with the term.{cuts} Messages that change nothing are left out."
         );
         self.y += GAP;
         self.y += self.text("soft", 8, self.y, 120, &legend);
@@ -467,9 +444,13 @@ mod tests {
         );
         assert_eq!(drawn.matches("marker-end").count(), 4, "two asked for, two given");
         assert_eq!(drawn.matches("class=\"arrow lost\"").count(), 1);
-        for part in
-            ["C t1", "L t1", "RequestVote t1 last 0/0", "becomes leader t1", "&lt;a&gt; &amp; &quot;b&quot;"]
-        {
+        for part in [
+            ">C1<",
+            ">L1<",
+            "RequestVote (term 1)",
+            "becomes leader in term 1",
+            "&lt;a&gt; &amp; &quot;b&quot;",
+        ] {
             assert!(drawn.contains(part), "{part} is not in {drawn}");
         }
         assert_eq!(drawn.matches("class=\"cut\"").count(), 1);
@@ -488,6 +469,6 @@ mod tests {
         }
         let drawn = svg(3, &trace.lines, &About::default());
         assert!(drawn.contains("earlier events are left out") && !drawn.contains("RequestVote"), "{drawn}");
-        assert!(drawn.contains("L t1") && !drawn.contains("C t1"), "{drawn}");
+        assert!(drawn.contains(">L1<") && !drawn.contains(">C1<"), "{drawn}");
     }
 }

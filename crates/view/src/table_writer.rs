@@ -1,11 +1,11 @@
 //! Draws the lines of the table: columns, borders and colours, without knowledge of records.
 
 use crate::cluster::{Mark, Reach, Standing};
-use crate::layout::{Layout, time};
+use crate::layout::Layout;
 use crate::records::Records;
 use crate::{Heading, TableOptions};
 use anstyle::{Ansi256Color, AnsiColor, Color, Style};
-use seaworthy_text::{inert, pad, width, wrap};
+use seaworthy_text::{inert, pad, time, width, wrap};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -105,7 +105,7 @@ impl Pen {
         let name = format!("{} {}", heading.verdict, heading.name);
         let seed = format!("seed {}", heading.seed);
         let digest = format!("digest {}", heading.digest);
-        let ended = format!("{} records, ended {}", run.count(), time(heading.ended, 3));
+        let ended = format!("{} records, ended at {}", run.count(), time(heading.ended.nanos()));
         let dropped = run.dropped().number;
         let left_out = (dropped > 0).then(|| format!("records 1 to {dropped} are left out"));
         let parts = [name, seed, digest, ended].into_iter().chain(left_out);
@@ -129,7 +129,7 @@ impl Pen {
             let _ = write!(head, "{:>1$} ", "#", number - 1);
         }
         let room = time - pointer - number;
-        let _ = write!(head, "{:>room$}", "TIME");
+        let _ = write!(head, "{:>room$}", "time");
         self.border();
         self.ink(BOLD, &head);
         if self.layout.strip > 0 {
@@ -140,7 +140,7 @@ impl Pen {
         }
         for lane in 0..self.layout.lanes.len() {
             self.border();
-            let name = if self.layout.own_lanes { lane.to_string() } else { "node: event".to_string() };
+            let name = if self.layout.own_lanes { format!("node {lane}") } else { "event".to_string() };
             self.ink(BOLD, &name);
             pad(&mut self.out, name.len(), self.layout.lanes[lane]);
         }
@@ -156,6 +156,9 @@ impl Pen {
             if standing != Standing::Absent {
                 legend.push(format!("{} {}", standing.letter(), standing.name()));
             }
+        }
+        if !legend.is_empty() {
+            legend.push("the number is the term".to_string());
         }
         let mut sides = Vec::new();
         for reach in core::mem::take(&mut self.reached) {
@@ -241,7 +244,7 @@ impl Pen {
     }
 
     fn shared_row(&mut self, row: &Row, node: ProcessId, cell: &Cell) {
-        let name = format!("{node}: ");
+        let name = format!("node {node} ");
         for (index, text) in wrap(&cell.phrases, self.layout.text(0)).iter().enumerate() {
             self.begin(row.place, index == 0);
             let name = if index == 0 { name.as_str() } else { "" };
@@ -296,12 +299,12 @@ impl Pen {
         } else {
             self.border();
         }
-        self.out.push_str(name);
-        pad(&mut self.out, name.len(), self.layout.name);
         let badge = mark.map(|mark| self.badge(mark)).unwrap_or_default();
         let used = width(&badge);
         self.ink(styled(mark.map_or(PLAIN, |mark| style_of(mark, acts))), &badge);
         pad(&mut self.out, used, self.layout.badge());
+        self.out.push_str(name);
+        pad(&mut self.out, name.len(), self.layout.name);
         self.ink(styled(if acts { PLAIN } else { DIM }), text);
         let used = self.layout.name + self.layout.badge() + width(text);
         pad(&mut self.out, used, self.layout.lanes[lane]);
@@ -320,7 +323,7 @@ impl Pen {
     }
 
     fn time(&self, place: Place, first: bool) -> String {
-        let Layout { pointer, number, time: columns, digits, .. } = self.layout;
+        let Layout { pointer, number, time: columns, .. } = self.layout;
         let mut cell = String::with_capacity(columns);
         if !first {
             pad(&mut cell, 0, columns);
@@ -333,7 +336,7 @@ impl Pen {
             let _ = write!(cell, "{:>1$} ", place.number, number - 1);
         }
         let room = columns - pointer - number;
-        let text = if self.above == Some(place.at) { String::new() } else { time(place.at, digits) };
+        let text = if self.above == Some(place.at) { String::new() } else { time(place.at.nanos()) };
         let _ = write!(cell, "{text:>room$}");
         cell
     }

@@ -7,7 +7,7 @@
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::{Effect, Hash64, Note, Record};
-use seaworthy_text::{pad, width};
+use seaworthy_text::{columns as columns_of, pad, time, width};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -63,14 +63,20 @@ impl Records<'_> {
         order.sort_by_key(|call| {
             (call.effect.map_or(call.called.at, |(_, at)| at.unwrap_or(call.called.at)), call.called)
         });
-        let mut text = format!("{} calls, {answered} answered; from {begin} to {end}\n", calls.len());
+        let (from, to) = (time(begin.nanos()), time(end.nanos()));
+        let mut text = format!("{} calls, {answered} answered; from {from} to {to}\n", calls.len());
         for call in order {
             let mut line = format!("client {:<4} ", call.client.0.saturating_sub(nodes));
             let mut label = call.asked.clone();
             if !call.answered.is_empty() {
-                label.push_str(&format!(": {}", call.answered));
+                label.push_str(&format!(" {}", call.answered));
             }
-            let label: String = label.chars().take(words - 1).collect();
+            let mut used = 0;
+            let fits = |c: &char| {
+                used += columns_of(*c);
+                used < words
+            };
+            let label: String = label.chars().take_while(fits).collect();
             line.push_str(&label);
             pad(&mut line, 12 + width(&label), 12 + words);
             line.push_str(&bar(call, room, column, ascii));
@@ -100,12 +106,10 @@ fn bar(call: &Call, room: usize, column: impl Fn(VirtualTime) -> usize, ascii: b
 }
 
 fn calls(run: Records<'_>, ascii: bool) -> Vec<Call> {
-    let mut words = run.words(false, ascii);
     let mut calls: Vec<Call> = Vec::new();
     let mut open: BTreeMap<ProcessId, usize> = BTreeMap::new();
     let mut commands: BTreeMap<Hash64, usize> = BTreeMap::new();
     for (stamp, record) in run.lines {
-        words.learn(record);
         let Record::Noted { process, note } = record else { continue };
         match note {
             Note::Call(call) => {
@@ -114,7 +118,7 @@ fn calls(run: Records<'_>, ascii: bool) -> Vec<Call> {
                     client: *process,
                     called: *stamp,
                     returned: None,
-                    asked: format!("{}: {}", call.number, words.called(call)),
+                    asked: call.describe(ascii),
                     answered: String::new(),
                     effect: None,
                 });
@@ -127,7 +131,7 @@ fn calls(run: Records<'_>, ascii: bool) -> Vec<Call> {
             Note::Return(back) => {
                 if let Some(call) = open.remove(process).and_then(|call| calls.get_mut(call)) {
                     call.returned = Some(*stamp);
-                    call.answered = words.returned(&back.outcome);
+                    call.answered = back.outcome.describe(ascii);
                     let index = back.index.map(|index| (index, None));
                     call.effect = call.effect.or(index);
                 }

@@ -102,7 +102,7 @@ impl Linearizability {
             }
             Note::Return(back) if self.local_readers.remove(&back.client) => {}
             Note::Call(call) => {
-                let key = linear::Value::from(call.key);
+                let key = linear::Value::from(call.key_text().as_bytes());
                 self.history.number_next(stamp.number);
                 match self.history.call(call.client, key, action(&call.action), stamp.at) {
                     Ok(_) => self.positions.push(None),
@@ -171,7 +171,7 @@ mod tests {
 
     /// A client, a process other than the two nodes, calls for key 5.
     fn calls(run: Run, client: u64, action: Action, read: ReadKind) -> Run {
-        run.note(7, Note::Call(Box::new(Call { client, number: 1, key: 5, action, read })))
+        run.note(7, Note::Call(Box::new(Call { client, number: 1, key: 5, key_name: None, action, read })))
     }
 
     fn submits(run: Run, client: u64, name: &str) -> Run {

@@ -115,6 +115,9 @@ pub struct Call {
     pub number: u64,
     /// The key.
     pub key: u64,
+    /// The name of the key, if a step of the scenario made the call. It is only for readers, and no part of the digest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_name: Option<Box<str>>,
     /// The action.
     pub action: Action,
     /// How a read is served; `log` for everything else.

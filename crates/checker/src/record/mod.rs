@@ -9,6 +9,7 @@ mod facts;
 mod members;
 mod note;
 pub mod timers;
+pub mod wording;
 
 pub use client::{Action, Bytes, Call, Outcome, ReadKind, Return};
 pub use directive::{Damage, Directive, InitialDisk, NodeRules};

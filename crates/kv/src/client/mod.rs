@@ -293,7 +293,7 @@ impl Client {
             unreachable!("clients of scripts do not pause");
         };
         let asked = choose(workload, last_seen, self.decision(Purpose::Operation, 0), draws);
-        let script = Script { asked, to: None, within: workload.give_up };
+        let script = Script { asked, to: None, within: workload.give_up, key_name: None };
         if self.session.is_none() && script.asked.is_logged() {
             self.open_session(script, Stage::Planned, draws, out);
         } else {

@@ -217,7 +217,7 @@ impl Channel {
             };
             let to = u16::try_from(stream.below(u64::from(SERVERS) + 1)).expect("the number is small");
             let within = Span::from_millis(stream.between(1, 2_000));
-            let script = Script { asked, to: Some(to).filter(|to| *to < SERVERS), within };
+            let script = Script { asked, to: Some(to).filter(|to| *to < SERVERS), within, key_name: None };
             self.later(
                 stream.below(self.conditions.scripts * 500 * MS),
                 Event::Do { client: id.into(), script },

@@ -31,7 +31,7 @@ fn put() -> Operation {
 }
 
 fn script(asked: Asked, to: Option<u16>) -> Script {
-    Script { asked, to, within: WITHIN }
+    Script { asked, to, within: WITHIN, key_name: None }
 }
 
 fn read(by: ReadKind) -> Asked {

@@ -3,10 +3,11 @@
 use super::{Answered, AnyProcess, GIVE_UP, Message, Request, THINK, TIMEOUT, notes};
 use seaworthy_checker::record::{Action, Bytes, Call, Hash64, Note, Outcome, ReadKind, Return};
 use seaworthy_kv::{
-    Asked, Body, Client, ClientTimer, Decision, Draws, Input, Operation, Output, Response, Returned,
+    Asked, Body, Client, ClientTimer, Decision, Draws, Input, Operation, Output, Response, Returned, Script,
     ScriptOptions, Value, Workload,
 };
 use sim_core::{Effects, ProcessId, Span, TimerId};
+use std::collections::BTreeMap;
 
 /// The configuration of a client.
 #[derive(Clone, Debug)]
@@ -40,6 +41,8 @@ pub struct ClientProcess {
     outputs: Vec<Output>,
     /// The open call whose command is not recorded yet: process and number.
     unrecorded: Option<(u32, u64)>,
+    /// The names that scripts gave their keys.
+    key_names: BTreeMap<u64, Box<str>>,
 }
 
 /// Random draws of the simulator, keyed by what the client decides.
@@ -75,7 +78,7 @@ impl ClientProcess {
                 (Client::scripted(*id, *servers, *options), false)
             }
         };
-        let mut booted = Self { client, outputs: Vec::new(), unrecorded: None };
+        let mut booted = Self { client, outputs: Vec::new(), unrecorded: None, key_names: BTreeMap::new() };
         if starts {
             booted.step(Input::Start, fx);
         }
@@ -114,7 +117,9 @@ impl ClientProcess {
             Output::CancelTimer(timer) => fx.cancel_timer(timer_id(timer)),
             Output::Call { process, number, asked } => {
                 self.unrecorded = Some((process, number));
-                notes::rare(fx, Note::Call(Box::new(call(process, number, asked))));
+                let call = call(process, number, asked);
+                let key_name = self.key_names.get(&call.key).cloned();
+                notes::rare(fx, Note::Call(Box::new(Call { key_name, ..call })));
             }
             Output::Return { process, number, returned } => {
                 self.unrecorded = None;
@@ -153,7 +158,11 @@ impl ClientProcess {
         match request {
             Request::Start => self.step(Input::Start, fx),
             Request::Stop => self.step(Input::Stop, fx),
-            Request::Call(script) => self.step(Input::Do((**script).clone()), fx),
+            Request::Call(script) => {
+                let Call { key, key_name, .. } = scripted_call(script);
+                self.key_names.extend(key_name.map(|name| (key, name)));
+                self.step(Input::Do((**script).clone()), fx);
+            }
             Request::Propose { .. }
             | Request::Campaign
             | Request::Change(_)
@@ -196,7 +205,12 @@ fn call(process: u32, number: u64, asked: Asked) -> Call {
             }
         },
     };
-    Call { client, number, key: u64::from(key), action, read }
+    Call { client, number, key: u64::from(key), key_name: None, action, read }
+}
+
+/// Returns the call that a script asks for, without the numbers that only its client knows.
+pub(crate) fn scripted_call(script: &Script) -> Call {
+    Call { key_name: script.key_name.clone(), ..call(0, 0, script.asked.clone()) }
 }
 
 fn returned_of(process: u32, number: u64, returned: Returned) -> Return {

@@ -17,6 +17,7 @@ mod server;
 mod service;
 mod store;
 
+pub(crate) use client::scripted_call;
 pub use client::{ClientConfig, ClientProcess};
 pub(crate) use kind::InServer;
 pub use node::{NodeConfig, NodeProcess, RaftProcess};

@@ -124,7 +124,9 @@ impl<'s> Course<'s> {
     #[must_use]
     pub fn at_time(&self, at: VirtualTime) -> Option<Start> {
         let step_index = self.begun.partition_point(|begun| begun.after.at <= at).checked_sub(1)?;
-        (at <= self.ended).then(|| self.within(step_index, at, format!("the last moment up to t={at}")))
+        (at <= self.ended).then(|| {
+            self.within(step_index, at, format!("the last moment up to {}", seaworthy_text::time(at.nanos())))
+        })
     }
 
     /// Returns at most `count` dangerous moments in the order of the run, or the last moment if there is none. The kinds of

@@ -23,7 +23,7 @@ impl Danger {
     /// Describes the moment.
     pub(super) fn describe(self, node: ProcessId) -> String {
         match self {
-            Self::Election => format!("before node {node} campaigns"),
+            Self::Election => format!("before node {node} starts an election"),
             Self::NewLeader => format!("node {node} has become leader"),
             Self::Change => format!("node {node} has changed its configuration"),
             Self::Snapshot => format!("node {node} has sent a snapshot"),

@@ -7,13 +7,13 @@ use super::{Bounds, Variation};
 use crate::adapter::{ELECTION, HEARTBEAT};
 use crate::kind::running;
 use crate::{Runner, all_nodes, state_of};
-use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_checker::record::wording::{Fields, named_kind, named_processes};
 use seaworthy_scenario::{
     Crash, DeliverOne, Keep, MessageKind, Nodes, Propose, Read, ReadAnswer, ReadKind, Sleep, Step, Target,
     Tick, TimerKind,
 };
 use sim_core::disk::CrashKeeps;
-use sim_core::{MessageId, ProcessId, Span};
+use sim_core::{EventKind, MessageId, ProcessId, Span};
 
 /// Something that can happen next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,21 +115,16 @@ impl Event {
 
     /// Describes the event.
     pub(super) fn describe(self, runner: &Runner<'_>) -> String {
-        let is_node = |process: ProcessId| process.0 < runner.scenario.nodes;
-        let name = |process| match is_node(process) {
-            true => format!("node {process}"),
-            false => runner.memory.clients.name(process).to_string(),
-        };
+        let name = |process| named_processes(&[process], runner.scenario.nodes);
         match self {
             Self::Message { id, is_copy, .. } => {
                 let copy = if is_copy { "a copy of " } else { "" };
-                let term = if is_node(id.from) && is_node(id.to) {
-                    format!(" of term {}", id.epoch)
-                } else {
-                    String::new()
-                };
-                let kind = MESSAGE_KINDS[usize::from(id.kind)];
-                format!("{} receives {copy}{kind}{term} from {}", name(id.to), name(id.from))
+                let pending = runner.sim.pending_events().into_iter().find_map(|event| match event.what {
+                    EventKind::Message { id: held, facts } if held == id => Some(facts.noun(Fields::Most)),
+                    _ => None,
+                });
+                let what = pending.unwrap_or_else(|| named_kind(id.kind));
+                format!("{} receives {copy}{what} from {}", name(id.to), name(id.from))
             }
             Self::Node(node, action) => format!("node {node} {}", action.describe()),
             Self::Delay(span) => format!("{span} pass"),

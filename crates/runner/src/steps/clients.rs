@@ -1,6 +1,6 @@
 //! Steps about clients: single calls, and the clients of the workload.
 
-use crate::adapter::Request;
+use crate::adapter::{Request, scripted_call};
 use crate::request_tracker::CallResult;
 use crate::{Halt, Runner};
 use seaworthy_checker::record::{Bytes, Outcome};
@@ -8,8 +8,8 @@ use seaworthy_checker::violation::Facts;
 use seaworthy_kv as kv;
 use seaworthy_kv::{Asked, Script, Value};
 use seaworthy_scenario::{
-    AwaitClients, Call, CallAnswer, CallOutcome, ClientSet, ClientsDone, Operation, Predicate, ReadKind,
-    Step, Target,
+    AwaitClients, Call, CallAnswer, CallOutcome, ClientSet, ClientsDone, CompareAndSwap, KeyValue, Keyed,
+    Operation, Predicate, ReadKind, Step, Target,
 };
 use sim_core::{ProcessId, Span};
 use std::collections::BTreeMap;
@@ -72,7 +72,7 @@ impl Runner<'_> {
             processes.retain(|process| asked.contains(process));
         }
         let named = set.clients.as_ref().map_or_else(|| "all".to_string(), Target::to_string);
-        self.annotate(format_args!("{} {named}", super::verb(step)));
+        self.annotate(format_args!("{} ({named})", super::verb(step)));
         for process in processes {
             self.sim.request(process, request());
         }
@@ -83,7 +83,7 @@ impl Runner<'_> {
         let done = Predicate::ClientsDone(ClientsDone { clients: awaited.clients.clone() });
         let deadline = self.sim.now().after(awaited.within);
         if self.advance_until(&done, deadline)? {
-            self.annotate("await clients: done");
+            self.annotate("waited until the clients are done");
             return Ok(());
         }
         let reason = self.evaluator().explain(&done).err().unwrap_or_default().text;
@@ -104,15 +104,23 @@ impl Runner<'_> {
             path: self.path.text(),
         };
         self.sim.observer_mut().requests.expect_call(client, open.number, call.within);
-        let whom = to.map_or_else(String::new, |to| format!(" to {to}"));
-        let op = serde_json::to_string(&call.op).unwrap_or_default().replace('"', "");
+        let (Operation::Get(Keyed { key })
+        | Operation::Delete(Keyed { key })
+        | Operation::Put(KeyValue { key, .. })
+        | Operation::Append(KeyValue { key, .. })
+        | Operation::Cas(CompareAndSwap { key, .. })) = &call.op;
+        let key_name = Some(key.as_str().into());
+        let script = Script { asked: self.asked(call), to: to.map(|to| to.0), within: call.within, key_name };
         // Views know a client only by its number.
-        self.annotate(format_args!(
-            "call by client {} ({}){whom}: {op}",
-            client.0 - self.scenario.nodes,
-            call.client
-        ));
-        let script = Script { asked: self.asked(call), to: to.map(|to| to.0), within: call.within };
+        let number = client.0 - self.scenario.nodes;
+        self.annotate(super::Lazy(|| {
+            let whom = to.map(|to| format!(" on node {to}")).unwrap_or_default();
+            format!(
+                "client {number} ({}) calls {}{whom}",
+                call.client,
+                scripted_call(&script).describe(false)
+            )
+        }));
         self.sim.request(client, Request::Call(Box::new(script)));
         if !call.wait {
             self.open_calls.push(open);

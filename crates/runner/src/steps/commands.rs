@@ -45,7 +45,7 @@ impl Runner<'_> {
         } else {
             self.memory.padded.remove(command);
         }
-        self.annotate(format_args!("propose {command:?} to {node}"));
+        self.annotate(format_args!("propose {command:?} to node {node}"));
         let response = self.ask_leader(node, || Request::propose_as(&bytes, command), propose.expect)?;
         self.expect(node, format_args!("{command:?}"), response, propose.expect)?;
         Ok(response == Response::Replied(NodeReply::Accepted))

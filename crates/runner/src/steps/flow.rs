@@ -1,8 +1,10 @@
 //! Steps that wait, check, remember or contain other steps.
 
 use crate::predicates::{Reason, index_of};
-use crate::steps::listed;
+use crate::steps::Lazy;
+use crate::steps::predicate_words::PredicateWords;
 use crate::{Bound, Halt, Marked, Runner, all_nodes};
+use core::fmt::Display;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{
@@ -53,14 +55,14 @@ impl Runner<'_> {
                 return Err(self.failed(None, facts));
             }
         };
-        self.annotate(met("until", &until.that, subject));
+        self.annotate_predicate("waited until", &until.that, subject);
         self.bind_result(until.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
     }
 
     pub(super) fn assert(&mut self, assert: &Assert) -> Result<(), Halt> {
         match self.evaluator().explain(&assert.that) {
             Ok(subject) => {
-                self.annotate(met("assert", &assert.that, subject));
+                self.annotate_predicate("checked that", &assert.that, subject);
                 self.bind_result(assert.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
             }
             Err(Reason { text: reason, detail }) => {
@@ -71,18 +73,22 @@ impl Runner<'_> {
     }
 
     pub(super) fn always(&mut self, always: &Always) -> Result<(), Halt> {
-        let asked = text(&always.that);
-        self.annotate(format_args!("always {asked} for {}", always.during));
+        self.annotate_predicate(format_args!("check for {} that", always.during), &always.that, None);
         let broken = always.that.clone().negated();
         let deadline = self.sim.now().after(always.during);
         if self.advance_until(&broken, deadline)? {
             let Reason { text: reason, detail } =
                 self.evaluator().explain(&always.that).err().unwrap_or_default();
-            return Err(
-                self.failed(None, Facts::AlwaysFailed { predicate: asked, reason, detail: Some(detail) })
-            );
+            let predicate = text(&always.that);
+            return Err(self.failed(None, Facts::AlwaysFailed { predicate, reason, detail: Some(detail) }));
         }
         Ok(())
+    }
+
+    /// Marks a step about a predicate in the record. `leader` is the node that the predicate has found.
+    fn annotate_predicate(&mut self, start: impl Display, predicate: &Predicate, leader: Option<ProcessId>) {
+        let words = PredicateWords { names: &self.memory.names, count: self.scenario.nodes, leader };
+        self.sim.caption(Lazy(|| format!("{start} {}", words.clause(predicate))));
     }
 
     pub(super) fn bind(&mut self, name: &Name, nodes: Vec<ProcessId>) {
@@ -119,7 +125,7 @@ impl Runner<'_> {
         self.draws(pick).shuffle(&mut nodes);
         nodes.truncate(count);
         nodes.sort_unstable();
-        self.annotate(format_args!("pick {}: {}", pick.name, listed(&nodes)));
+        self.annotate(format_args!("pick {} as `{}`", self.listed(&nodes), pick.name));
         self.bind(&pick.name, nodes);
         Ok(())
     }
@@ -157,15 +163,9 @@ impl Runner<'_> {
     }
 }
 
+/// Returns a predicate as the facts of a violation quote it. It is a part of their signature.
 fn text(predicate: &Predicate) -> String {
     let json = serde_json::to_string(predicate).unwrap_or_default().replace('"', "").replace(":{}", "");
     // Without the outermost braces, which add nothing.
     json.strip_prefix('{').and_then(|text| text.strip_suffix('}')).unwrap_or(&json).to_string()
-}
-
-fn met(verb: &str, asked: &Predicate, subject: Option<ProcessId>) -> impl core::fmt::Display {
-    super::Lazy(move || match subject {
-        Some(node) => format!("{verb} {}: node {node}", text(asked)),
-        None => format!("{verb} {}: yes", text(asked)),
-    })
 }

@@ -1,76 +1,85 @@
 //! Steps that cut, hold and change links.
 
-use crate::steps::listed;
+use crate::steps::{Lazy, Listed};
 use crate::{Halt, Runner};
 use core::fmt;
 use seaworthy_scenario::{Clog, Cut, Ends, Held, HeldLinks, Hold, LinkRule, Links, Partition, Step, Target};
 use sim_core::{Fault, InFlight, ProcessId};
 
-/// Links as pairs of sender and receiver.
-type Pairs = Vec<(ProcessId, ProcessId)>;
+/// The links that a step names, in a run with `count` nodes.
+pub(super) struct LinkSet {
+    from: Vec<ProcessId>,
+    to: Vec<ProcessId>,
+    shape: Shape,
+    count: u16,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Shape {
+    OneWay,
+    Between,
+    /// Both ways, between some processes and all.
+    Of,
+}
 
 impl Runner<'_> {
     pub(super) fn cut_links(&mut self, step: &Step, cut: &Cut) -> Result<(), Halt> {
-        let (pairs, in_flight) = (self.ends(step, &cut.ends)?, cut.in_flight);
-        self.annotate(format_args!("cut {}{}", Arrows(&pairs), in_flight_note(in_flight)));
-        self.over(&pairs, |from, to| Fault::Cut { from, to, in_flight })
+        let (links, in_flight) = (self.ends(step, &cut.ends)?, cut.in_flight);
+        self.annotate(format_args!("cut {links}{}", in_flight_note(in_flight)));
+        self.over(&links, |from, to| Fault::Cut { from, to, in_flight })
     }
 
     pub(super) fn join(&mut self, step: &Step, links: &Links) -> Result<(), Halt> {
-        let pairs = self.ends(step, &links.ends)?;
-        self.annotate(format_args!("join {}", Arrows(&pairs)));
-        self.over(&pairs, |from, to| Fault::Restore { from, to })
+        let links = self.ends(step, &links.ends)?;
+        self.annotate(format_args!("join {links}"));
+        self.over(&links, |from, to| Fault::Restore { from, to })
     }
 
     pub(super) fn hold(&mut self, step: &Step, hold: &Hold) -> Result<(), Halt> {
-        let (pairs, capture) = (self.held(step, &hold.links)?, hold.capture);
-        self.annotate(format_args!("hold {}", Arrows(&pairs)));
-        self.over(&pairs, |from, to| Fault::Hold { from, to, capture })
+        let (links, capture) = (self.held(step, &hold.links)?, hold.capture);
+        self.annotate(format_args!("hold {links}"));
+        self.over(&links, |from, to| Fault::Hold { from, to, capture })
     }
 
     pub(super) fn release(&mut self, step: &Step, held: &HeldLinks) -> Result<(), Halt> {
-        let pairs = self.held(step, &held.links)?;
-        self.annotate(format_args!("release {}", Arrows(&pairs)));
-        self.over(&pairs, |from, to| Fault::Release { from, to })
+        let links = self.held(step, &held.links)?;
+        self.annotate(format_args!("release {links}"));
+        self.over(&links, |from, to| Fault::Release { from, to })
     }
 
     pub(super) fn clog(&mut self, step: &Step, clog: &Clog) -> Result<(), Halt> {
-        let pairs = self.pairs(step, &clog.from, &clog.to)?;
-        self.annotate(format_args!("clog {} for {}", Arrows(&pairs), clog.span));
-        self.over(&pairs, |from, to| Fault::Clog { from, to, span: clog.span })
+        let links = self.links(step, &clog.from, &clog.to)?;
+        self.annotate(format_args!("clog {links} for {}", clog.span));
+        self.over(&links, |from, to| Fault::Clog { from, to, span: clog.span })
     }
 
-    /// Returns the links from some processes to others. No process has a link to itself.
-    pub(super) fn pairs(&mut self, step: &Step, from: &Target, to: &Target) -> Result<Pairs, Halt> {
+    /// Returns the links from some processes to others.
+    pub(super) fn links(&mut self, step: &Step, from: &Target, to: &Target) -> Result<LinkSet, Halt> {
         let (from, to) = (self.nodes(step, from)?, self.nodes(step, to)?);
-        let pairs = from.iter().flat_map(|from| to.iter().map(move |to| (*from, *to)));
-        Ok(pairs.filter(|(from, to)| from != to).collect())
+        Ok(LinkSet { from, to, shape: Shape::OneWay, count: self.scenario.nodes })
     }
 
-    fn ends(&mut self, step: &Step, ends: &Ends) -> Result<Pairs, Halt> {
+    fn ends(&mut self, step: &Step, ends: &Ends) -> Result<LinkSet, Halt> {
         match ends {
-            Ends::OneWay { from, to } => self.pairs(step, from, to),
+            Ends::OneWay { from, to } => self.links(step, from, to),
             Ends::Between(one, other) => {
-                let pairs = self.pairs(step, one, other)?;
-                Ok(both_ways(pairs))
+                Ok(LinkSet { shape: Shape::Between, ..self.links(step, one, other)? })
             }
         }
     }
 
-    fn held(&mut self, step: &Step, held: &Held) -> Result<Pairs, Halt> {
+    fn held(&mut self, step: &Step, held: &Held) -> Result<LinkSet, Halt> {
         match held {
-            Held::OneWay { from, to } => self.pairs(step, from, to),
+            Held::OneWay { from, to } => self.links(step, from, to),
             Held::Of(nodes) => {
-                let nodes = self.nodes(step, nodes)?;
-                let count = self.sim.count();
-                let pairs = nodes.iter().flat_map(|node| ProcessId::all(count).map(move |to| (*node, to)));
-                Ok(both_ways(pairs.filter(|(from, to)| from != to).collect()))
+                let (from, to) = (self.nodes(step, nodes)?, ProcessId::all(self.sim.count()).collect());
+                Ok(LinkSet { from, to, shape: Shape::Of, count: self.scenario.nodes })
             }
         }
     }
 
-    fn over(&mut self, pairs: &Pairs, fault: impl Fn(ProcessId, ProcessId) -> Fault) -> Result<(), Halt> {
-        pairs.iter().try_for_each(|(from, to)| self.inject(&fault(*from, *to)))
+    fn over(&mut self, links: &LinkSet, fault: impl Fn(ProcessId, ProcessId) -> Fault) -> Result<(), Halt> {
+        links.pairs().into_iter().try_for_each(|(from, to)| self.inject(&fault(from, to)))
     }
 
     pub(super) fn partition(&mut self, step: &Step, partition: &Partition) -> Result<(), Halt> {
@@ -83,16 +92,17 @@ impl Runner<'_> {
             }
             groups.push(nodes);
         }
-        let named: Vec<String> = groups.iter().map(|group| listed(group)).collect();
-        let in_flight = partition.in_flight;
-        self.annotate(format_args!("partition {}{}", named.join(" | "), in_flight_note(in_flight)));
+        let (in_flight, count) = (partition.in_flight, self.scenario.nodes);
+        let side = |group: &Vec<ProcessId>| Listed { processes: group, count }.to_string();
+        let sides = Lazy(|| groups.iter().map(side).collect::<Vec<_>>().join(" | "));
+        self.annotate(format_args!("partition {sides}{}", in_flight_note(in_flight)));
         self.inject(&Fault::Partition { groups, in_flight })
     }
 
     pub(super) fn set_link(&mut self, step: &Step, rule: &LinkRule) -> Result<(), Halt> {
-        let pairs = self.pairs(step, &rule.from, &rule.to)?;
-        self.annotate(format_args!("set link {}", Arrows(&pairs)));
-        for (from, to) in pairs {
+        let links = self.links(step, &rule.from, &rule.to)?;
+        self.annotate(format_args!("set the quality of {links}"));
+        for (from, to) in links.pairs() {
             let quality = rule.over(self.sim.quality(from, to));
             self.inject(&Fault::SetQuality { from, to, quality })?;
         }
@@ -100,11 +110,18 @@ impl Runner<'_> {
     }
 }
 
-fn both_ways(mut pairs: Pairs) -> Pairs {
-    pairs.extend(pairs.clone().into_iter().map(|(from, to)| (to, from)));
-    pairs.sort_unstable();
-    pairs.dedup();
-    pairs
+impl LinkSet {
+    /// Returns sender and receiver of each link. No process has a link to itself.
+    pub(super) fn pairs(&self) -> Vec<(ProcessId, ProcessId)> {
+        let pairs = self.from.iter().flat_map(|from| self.to.iter().map(move |to| (*from, *to)));
+        let mut pairs: Vec<_> = pairs.filter(|(from, to)| from != to).collect();
+        if self.shape != Shape::OneWay {
+            pairs.extend(pairs.clone().into_iter().map(|(from, to)| (to, from)));
+            pairs.sort_unstable();
+            pairs.dedup();
+        }
+        pairs
+    }
 }
 
 fn in_flight_note(in_flight: InFlight) -> &'static str {
@@ -114,15 +131,16 @@ fn in_flight_note(in_flight: InFlight) -> &'static str {
     }
 }
 
-/// A list of links, to be formatted.
-struct Arrows<'a>(&'a Pairs);
-
-impl fmt::Display for Arrows<'_> {
+impl fmt::Display for LinkSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Some(((from, to), rest)) = self.0.split_first() else { return f.write_str("no link") };
-        let (shown, more) = rest.split_at(rest.len().min(5));
-        write!(f, "{from}→{to}")?;
-        shown.iter().try_for_each(|(from, to)| write!(f, " {from}→{to}"))?;
-        if more.is_empty() { Ok(()) } else { write!(f, " and {} more", more.len()) }
+        let [from, to] = [&self.from, &self.to].map(|processes| Listed { processes, count: self.count });
+        match self.shape {
+            Shape::OneWay if self.from.len() == 1 && self.to.len() == 1 => {
+                write!(f, "the link from {from} to {to}")
+            }
+            Shape::OneWay => write!(f, "the links from {from} to {to}"),
+            Shape::Between => write!(f, "the links between {from} and {to}"),
+            Shape::Of => write!(f, "the links of {from}"),
+        }
     }
 }

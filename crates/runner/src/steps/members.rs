@@ -37,13 +37,13 @@ impl Runner<'_> {
         request: &ChangeRequest,
         expected: Answer,
     ) -> Result<(), Halt> {
-        let rest = match step {
-            Step::Change(change) => {
-                let changes: Vec<String> = change.changes.0.iter().map(ToString::to_string).collect();
-                format!(": {}", changes.join(" "))
-            }
-            _ => String::new(),
-        };
+        let changes = request.changes.iter().map(|change| match change {
+            adapter::Change::AddVoter(node) => format!("add node {} as a voter", node.0),
+            adapter::Change::AddLearner(node) => format!("add node {} as a learner", node.0),
+            adapter::Change::Remove(node) => format!("remove node {}", node.0),
+        });
+        let changes: Vec<String> = changes.collect();
+        let rest = if changes.is_empty() { String::new() } else { format!(": {}", changes.join(", ")) };
         let nodes = self.annotate_step(step, to, &rest)?;
         self.require_node(to, &nodes, expected)?;
         for node in nodes {
@@ -56,7 +56,7 @@ impl Runner<'_> {
     /// Transfers the leadership. A leader that accepts the request does not reply.
     pub(super) fn transfer(&mut self, step: &Step, transfer: &Transfer) -> Result<(), Halt> {
         let to = self.one(step, &transfer.to)?;
-        let nodes = self.annotate_step(step, &transfer.from, &format!(" to {to}"))?;
+        let nodes = self.annotate_step(step, &transfer.from, &format!(" to node {to}"))?;
         self.require_node(&transfer.from, &nodes, transfer.expect)?;
         for node in nodes {
             let response = match self.ask(node, Request::Transfer { to }) {
@@ -70,7 +70,9 @@ impl Runner<'_> {
 
     pub(super) fn report(&mut self, step: &Step, report: &ReportUnreachable) -> Result<(), Halt> {
         for node in self.nodes(step, &report.of)? {
-            self.request_each(step, &report.at, &format!(": {node}"), |_| Request::Unreachable { node })?;
+            self.request_each(step, &report.at, &format!(": node {node}"), |_| Request::Unreachable {
+                node,
+            })?;
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Steps about messages in flight and future messages.
 
 use crate::build::set_pin;
-use crate::steps::listed;
+use crate::steps::{Listed, listed};
 use crate::{Halt, Runner};
 use core::fmt;
 use seaworthy_checker::record::MESSAGE_KINDS;
@@ -18,12 +18,26 @@ struct Matching {
     from: Vec<Option<ProcessId>>,
     to: Vec<Option<ProcessId>>,
     kind: Option<u8>,
+    /// The number of nodes.
+    count: u16,
 }
 
 impl Matching {
     fn has(&self, id: &MessageId) -> bool {
         let among = |ends: &[Option<ProcessId>], end| ends.iter().any(|one| one.is_none_or(|one| one == end));
         among(&self.from, id.from) && among(&self.to, id.to) && self.kind.is_none_or(|kind| kind == id.kind)
+    }
+
+    /// Returns the filter as the facts of a violation have it. It is a part of their signature.
+    fn links(&self) -> String {
+        let [from, to] = [&self.from, &self.to].map(|ends| {
+            ends.iter()
+                .copied()
+                .collect::<Option<Vec<_>>>()
+                .map_or_else(|| "*".to_string(), |ends| listed(&ends))
+        });
+        let kind = self.kind.map(|kind| format!("{} ", MESSAGE_KINDS[usize::from(kind)]));
+        format!("{}{from}→{to}", kind.unwrap_or_default())
     }
 
     fn ends(&self) -> impl Iterator<Item = (Option<ProcessId>, Option<ProcessId>)> + use<> {
@@ -54,28 +68,28 @@ impl fmt::Display for Which {
 
 impl fmt::Display for Matching {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let list = |nodes: &[Option<ProcessId>]| {
-            let nodes: Option<Vec<ProcessId>> = nodes.iter().copied().collect();
-            nodes.map_or_else(|| "*".to_string(), |nodes| listed(&nodes))
-        };
-        if let Some(kind) = self.kind {
-            write!(f, "{} ", MESSAGE_KINDS[usize::from(kind)])?;
+        self.kind.iter().try_for_each(|kind| write!(f, "{} ", MESSAGE_KINDS[usize::from(*kind)]))?;
+        f.write_str("messages")?;
+        for (word, ends) in [("from", &self.from), ("to", &self.to)] {
+            if let Some(processes) = &ends.iter().copied().collect::<Option<Vec<ProcessId>>>() {
+                write!(f, " {word} {}", Listed { processes, count: self.count })?;
+            }
         }
-        write!(f, "{}→{}", list(&self.from), list(&self.to))
+        Ok(())
     }
 }
 
 impl Runner<'_> {
     pub(super) fn drop_after(&mut self, step: &Step, drop: &DropAfter) -> Result<(), Halt> {
         let count = drop.count;
-        let rest = format!(", the next {count} messages");
+        let rest = format!(" after the next {count}");
         self.each(step, &drop.from, &rest, |process| Fault::DropAfter { process, count })
     }
 
     pub(super) fn pin(&mut self, step: &Step, pin: &Pin) -> Result<(), Halt> {
-        self.annotate(format_args!("pin {}", serde_json::to_string(pin).unwrap_or_default()));
+        self.annotate(super::Lazy(|| format!("pin {}", serde_json::to_string(pin).unwrap_or_default())));
         let links = match pin {
-            Pin::Message(message) => self.pairs(step, &message.from, &message.to)?,
+            Pin::Message(message) => self.links(step, &message.from, &message.to)?.pairs(),
             Pin::ElectionTimeout(_) => Vec::new(),
         };
         set_pin(&mut self.sim, pin, &links);
@@ -103,7 +117,12 @@ impl Runner<'_> {
             Some(target) => self.nodes(step, target).map(|nodes| nodes.into_iter().map(Some).collect()),
             None => Ok(vec![None]),
         };
-        Ok(Matching { from: ends(from)?, to: ends(to)?, kind: kind.map(|kind| kind.index()) })
+        Ok(Matching {
+            from: ends(from)?,
+            to: ends(to)?,
+            kind: kind.map(|kind| kind.index()),
+            count: self.scenario.nodes,
+        })
     }
 
     pub(super) fn pending(
@@ -123,7 +142,9 @@ impl Runner<'_> {
         let what = kind.map_or("message", |kind| MESSAGE_KINDS[usize::from(kind)]);
         let which = Which { term: one.term, nth: one.nth };
         let copy = if one.copy { "a copy of " } else { "" };
-        self.annotate(format_args!("deliver one {copy}{what}{which} {from}→{to}"));
+        let ends = [[from], [to]];
+        let [sender, receiver] = ends.each_ref().map(|end| self.listed(end));
+        self.annotate(format_args!("deliver {copy}one {what}{which} from {sender} to {receiver}"));
         let is_like_it = |id: &MessageId| kind.is_none_or(|kind| kind == id.kind);
         let Some(id) = self.message_to_deliver((from, to), |id| is_like_it(id) && which.has(id), is_like_it)
         else {
@@ -144,16 +165,18 @@ impl Runner<'_> {
         let held: usize =
             matching.ends().map(|(from, to)| self.sim.held_messages(from, to, matching.kind)).sum();
         let (count, how) = match deliver.count {
-            HowMany::All => (held, format!("{held} messages")),
-            HowMany::UntilQuiet => (DELIVERIES_MAX, "messages until quiet".to_string()),
+            HowMany::All => (held, "all".to_string()),
+            HowMany::UntilQuiet => (DELIVERIES_MAX, "until quiet all".to_string()),
             HowMany::Count(count) => {
                 let count = usize::try_from(count).unwrap_or(usize::MAX);
                 if count > held {
-                    let what =
-                        format!("{held} messages are held on {matching}, not enough to deliver {count}");
+                    let what = format!(
+                        "{held} messages are held on {}, not enough to deliver {count}",
+                        matching.links()
+                    );
                     return Err(self.impossible(format!("{what}: `hold` those links first")));
                 }
-                (count, format!("{count} messages"))
+                (count, count.to_string())
             }
         };
         self.annotate(format_args!("deliver {how} {matching}"));

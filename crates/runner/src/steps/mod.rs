@@ -10,6 +10,7 @@ mod flow;
 mod links;
 mod members;
 mod messages;
+mod predicate_words;
 mod processes;
 mod reads;
 mod snapshots;
@@ -20,6 +21,7 @@ use crate::adapter::Request;
 use crate::request_tracker::NodeReply;
 use crate::{Halt, Runner};
 use core::fmt;
+use seaworthy_checker::record::wording::named_processes;
 use seaworthy_checker::record::{Directive, Refusal};
 use seaworthy_checker::violation::{self, Facts};
 use seaworthy_node::Difference;
@@ -57,12 +59,17 @@ impl Runner<'_> {
     /// Returns the nodes of a step, and marks the step in the record.
     fn annotate_step(&mut self, step: &Step, target: &Target, rest: &str) -> Result<Vec<ProcessId>, Halt> {
         let nodes = self.nodes(step, target)?;
-        let (verb, list) = (verb(step), Listed(&nodes));
+        let (verb, list) = (Lazy(|| before_nodes(step)), self.listed(&nodes));
         match target {
             Target::Node(_) | Target::List(_) => self.annotate(format_args!("{verb} {list}{rest}")),
             target => self.annotate(format_args!("{verb} {list} ({target}){rest}")),
         }
         Ok(nodes)
+    }
+
+    /// Names nodes and clients, when the result is formatted.
+    const fn listed<'a>(&self, processes: &'a [ProcessId]) -> Listed<'a> {
+        Listed { processes, count: self.scenario.nodes }
     }
 
     /// Injects a fault into each node of a step.
@@ -208,6 +215,36 @@ fn verb(step: &Step) -> impl fmt::Display {
     Lazy(|| step.verb().replace('_', " "))
 }
 
+/// Returns the words of a step that its nodes follow.
+fn before_nodes(step: &Step) -> String {
+    let verb = verb(step);
+    match step {
+        Step::Isolate(_)
+        | Step::Reconnect(_)
+        | Step::Crash(_)
+        | Step::Restart(_)
+        | Step::Reboot(_)
+        | Step::Pause(_)
+        | Step::Resume(_)
+        | Step::Disarm(_)
+        | Step::Unpin(_)
+        | Step::Tick(_) => verb.to_string(),
+        Step::Shutdown(_) => "shut down".to_string(),
+        Step::Campaign(_) => "start an election on".to_string(),
+        Step::Transfer(_) => "transfer the leadership from".to_string(),
+        Step::Change(_) => "change the configuration on".to_string(),
+        Step::LeaveJoint(_) => "leave the joint configuration on".to_string(),
+        Step::Snapshot(_) => "take a snapshot on".to_string(),
+        Step::Compact(_) => "compact the log of".to_string(),
+        Step::SendSnapshot(_) => "send a snapshot from".to_string(),
+        Step::DropAfter(_) => "drop the messages of".to_string(),
+        Step::SlowDisk(_) => "slow down the disk of".to_string(),
+        Step::Wipe(_) => "wipe the disk of".to_string(),
+        Step::Rot(_) => "rot a byte on the disk of".to_string(),
+        _ => format!("{verb} on"),
+    }
+}
+
 /// A text that is built only when it is formatted.
 struct Lazy<F: Fn() -> String>(F);
 
@@ -217,18 +254,21 @@ impl<F: Fn() -> String> fmt::Display for Lazy<F> {
     }
 }
 
-/// Formats a list of nodes.
+/// Returns the numbers of nodes as the facts of a violation have them: "0,2". They are a part of its signature.
 pub(super) fn listed(nodes: &[ProcessId]) -> String {
-    Listed(nodes).to_string()
+    let numbers: Vec<String> = nodes.iter().map(ToString::to_string).collect();
+    if numbers.is_empty() { "none".to_string() } else { numbers.join(",") }
 }
 
-/// A list of nodes, to be formatted.
-struct Listed<'a>(&'a [ProcessId]);
+/// Nodes and clients of a run with `count` nodes, to be formatted.
+#[derive(Clone, Copy)]
+struct Listed<'a> {
+    processes: &'a [ProcessId],
+    count: u16,
+}
 
 impl fmt::Display for Listed<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Some((first, rest)) = self.0.split_first() else { return f.write_str("none") };
-        first.fmt(f)?;
-        rest.iter().try_for_each(|node| write!(f, ",{node}"))
+        f.write_str(&named_processes(self.processes, self.count))
     }
 }

@@ -61,11 +61,13 @@ impl Runner<'_> {
         };
         match crash.operation {
             OperationRef::Number(operation) => {
-                self.annotate(format_args!("crash at {process}, storage operation {operation}"));
+                self.annotate(format_args!("crash node {process} at its storage operation {operation}"));
                 self.inject(&Fault::CrashAt { process, operation, when })
             }
             OperationRef::Coming(coming) => {
-                self.annotate(format_args!("crash at {process}, storage operation {coming} from now"));
+                self.annotate(format_args!(
+                    "crash node {process} at its storage operation {coming} from now"
+                ));
                 self.inject(&Fault::CrashAtComing { process, coming, when })
             }
         }
@@ -166,8 +168,8 @@ impl Runner<'_> {
 
     pub(super) fn tick(&mut self, step: &Step, tick: &Tick) -> Result<(), Halt> {
         let (timer, name) = match tick.timer {
-            TimerKind::Election => (ELECTION, ", election"),
-            TimerKind::Heartbeat => (HEARTBEAT, ", heartbeat"),
+            TimerKind::Election => (ELECTION, ", election timer"),
+            TimerKind::Heartbeat => (HEARTBEAT, ", heartbeat timer"),
         };
         for node in self.annotate_step(step, &tick.nodes, name)? {
             self.sim.timer(node, timer).fire();

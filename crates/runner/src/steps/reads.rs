@@ -2,7 +2,6 @@
 
 use crate::adapter::{Reading, Request};
 use crate::request_tracker::ReadResult;
-use crate::steps::Listed;
 use crate::{Cluster, Halt, Runner};
 use seaworthy_checker::record::{self};
 use seaworthy_checker::violation::Facts;
@@ -26,7 +25,7 @@ impl Runner<'_> {
         if nodes.is_empty() && read.expect != ReadAnswer::Any {
             return Err(self.impossible(format!("no node matches `{}` now, so none answers", read.at)));
         }
-        self.annotate(format_args!("{} read at {}", kind.name(), Listed(&nodes)));
+        self.annotate(format_args!("{} read on {}", kind.name(), self.listed(&nodes)));
         let key = read.key.as_ref().and_then(|key| self.memory.keys.get(key).copied());
         self.sim.observer_mut().requests.track_reads(true);
         for node in &nodes {
@@ -64,7 +63,7 @@ impl Runner<'_> {
             None => format!("not answered within {}", read.within),
         });
         let what = self.evaluator().value_read(node, read.key.as_ref()).filter(|_| index.is_some());
-        self.annotate(format_args!("read at {node}: {words}{}", what.unwrap_or_default()));
+        self.annotate(format_args!("read on node {node}: {words}{}", what.unwrap_or_default()));
         let failed = |at_least| {
             Err(self.failed(Some(node), Facts::UnexpectedReadResult { result: words.to_string(), at_least }))
         };

@@ -2,6 +2,7 @@
 
 use super::{Described, Difference, Row};
 use crate::page::escaped;
+use seaworthy_text::time;
 
 /// The template around the table. Each `{{name}}` is replaced by the value of that name.
 const TEMPLATE: &str = include_str!("diff.html");
@@ -49,13 +50,13 @@ pub fn html(difference: &Difference) -> String {
 fn row(row: &Row) -> String {
     let cell = |record: &Described| {
         let Described { stamp, text, .. } = record;
-        format!("<td><small>{} {}</small> {}</td>", stamp.number, stamp.at, escaped(text))
+        format!("<td><small>{} {}</small> {}</td>", stamp.number, time(stamp.at.nanos()), escaped(text))
     };
     const NONE: &str = "<td></td>";
     let (class, word, one, other) = match row {
         Row::Same(both) => ("same", "the same", cell(both), cell(both)),
         Row::Moved(one, other) => ("moved", "at another time", cell(one), cell(other)),
-        Row::Changed(one, other) => ("changed", "another", cell(one), cell(other)),
+        Row::Changed(one, other) => ("changed", "different", cell(one), cell(other)),
         Row::Left(one) => ("only", "only the first", cell(one), NONE.to_string()),
         Row::Right(other) => ("only", "only the second", NONE.to_string(), cell(other)),
     };

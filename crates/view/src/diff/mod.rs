@@ -15,6 +15,7 @@ pub use crate::compat::in_diff::*;
 use crate::past::Past;
 use crate::records::Records;
 use seaworthy_checker::record::Record;
+use seaworthy_text::time;
 use sim_core::{ProcessId, RecordKind, Stamp};
 
 /// The default number of records of each run to show after the divergence.
@@ -118,7 +119,8 @@ impl Difference {
         if self.is_none() {
             return format!("Every record is the same: {one} of them.");
         }
-        let parted = |shown: &Described| format!("record {}, at {}", shown.stamp.number, shown.stamp.at);
+        let parted =
+            |shown: &Described| format!("record {}, at {}", shown.stamp.number, time(shown.stamp.at.nanos()));
         let first = self.rows.iter().find_map(|row| match row {
             Row::Same(_) => None,
             Row::Moved(shown, _) | Row::Changed(shown, _) | Row::Left(shown) | Row::Right(shown) => {
@@ -179,12 +181,7 @@ pub fn words(side: &Side<'_>, indexes: core::ops::Range<usize>) -> Vec<Described
     for (index, (stamp, record)) in side.lines[..indexes.end].iter().enumerate() {
         words.learn(record);
         if index >= indexes.start {
-            let what = words.phrase(*stamp, record).spell(&words);
-            let text = match record.process() {
-                Some(process) if process.0 < side.nodes => format!("{process}: {what}"),
-                Some(process) => format!("client {}: {what}", process.0 - side.nodes),
-                None => what,
-            };
+            let text = words.sentence(*stamp, record);
             shown.push(Described { stamp: *stamp, text, kind: (record.kind(), record.process()) });
         }
     }

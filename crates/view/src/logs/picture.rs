@@ -5,7 +5,7 @@
 use super::panels::{Cell, Panel};
 use crate::About;
 use crate::cluster::{Mark, Standing};
-use crate::svg::{escaped, seconds};
+use crate::svg::escaped;
 use seaworthy_text::{inert, wrap};
 use sim_core::ProcessId;
 use std::fmt::Write as _;
@@ -197,7 +197,7 @@ impl Canvas {
         if let Some(letter) = letter {
             self.text("letter", left, y, &format!("({letter})"));
         }
-        let when = format!("{} · #{}", seconds(panel.stamp.at), panel.stamp.number);
+        let when = format!("at {}", seaworthy_text::time(panel.stamp.at.nanos()));
         self.text("soft", left + letter.map_or(0, |_| 30), y, &when);
         y += 6;
         let caption = &panel.moment.caption;

@@ -1,8 +1,8 @@
 //! Turns records into sentences, one for each event.
 
-use super::needs_no_caption;
 use super::votes::Votes;
 use crate::describe::{Words, timer_name};
+use crate::marks::needs_no_caption;
 use crate::phrase::{self, Phrase};
 use crate::records::Records;
 use core::mem::{Discriminant, discriminant};
@@ -149,7 +149,7 @@ pub(super) fn describe(
         }
         Record::Delivered { id, facts } => {
             let head =
-                format!("{} receives {} from {}", name(&id.to), words.object(facts), words.peer(id.from));
+                format!("{} receives {} from {}", name(&id.to), words.object(facts), words.name(id.from));
             begin(head, Some(id.to), true);
         }
         Record::WriteDurable { process, write } => {

@@ -57,9 +57,9 @@ function ticks(first, last) {
   const length = count > 0 ? Math.floor((Math.min(last, whole()[1]) - start) / step) + 1 : 0;
   const precision = 10 ** Math.floor(Math.log10(Math.max((when[recordAt(last)] - when[recordAt(first)]) / 50, 1e3)));
   // Rounded up, a tick could show a later time than the selected event to its right.
-  const roundedDown = (record) => time(when[record] - (when[record] % precision), precision);
+  const roundedDown = (record) => rounded(when[record] - (when[record] % precision), precision);
   return Array.from({ length }, (_, index) => start + index * step)
-    .map((units) => [units, axis.mode === "time" ? time(units, step) : roundedDown(units)])
+    .map((units) => [units, axis.mode === "time" ? rounded(units, step) : roundedDown(units)])
     .filter(([, text], index, all) => text !== all[index - 1]?.[1]);
 }
 

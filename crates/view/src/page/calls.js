@@ -11,7 +11,7 @@ const calls = Array.from({ length: data.calls.length / 4 }, (_, row) => {
 /** Returns the text of the start or end of a call, without the number of the call. */
 const withoutNumber = (record) => shortForm(textIndex[record]);
 const operationOf = (call) => withoutNumber(call.begin);
-const resultOf = (call) => (call.end < 0 ? "no answer" : withoutNumber(call.end));
+const resultOf = (call) => (call.end < 0 ? "gets no answer" : withoutNumber(call.end));
 const durationOf = (call) => `${call.end < 0 ? "≥ " : ""}${roughly(call.nanos)}`;
 
 /** Returns the labels of a call, longest first. */
@@ -64,7 +64,7 @@ function listSlowestCalls() {
       visit(call.begin);
     };
     const operation = button({ class: "link" }, show, shortened(operationOf(call), 200));
-    const cells = [durationOf(call), operation, processName(call.client), time(when[call.begin], 1e6)];
+    const cells = [durationOf(call), operation, processName(call.client), time(when[call.begin])];
     return element("tr", {}, ...[...cells, shortened(resultOf(call), 180)].map((cell) => element("td", {}, cell)));
   });
   fillTable(byId("slowest"), ["duration", "operation", "client", "start", "result"], rows);

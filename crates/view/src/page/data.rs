@@ -32,17 +32,6 @@ pub(super) fn process(process: ProcessId) -> i64 {
     i64::from(process.0)
 }
 
-/// Removes the id of a message from the text of a record. The id has process numbers, and the report links the two ends anyway.
-fn without_id(record: &Record, text: String) -> String {
-    match record {
-        Record::Dropped { id, .. }
-        | Record::Duplicated { id }
-        | Record::Held { id }
-        | Record::Released { id } => text.replacen(&format!(" {id}"), "", 1),
-        _ => text,
-    }
-}
-
 /// Texts, each stored once.
 pub(super) struct Texts {
     all: IndexSet<String>,
@@ -63,8 +52,7 @@ impl Texts {
 
     /// Sets the short form of the text at `index`, if it has one.
     pub(super) fn shorten(&mut self, index: i64, short: Option<String>) {
-        if let Some(short) = short {
-            let short = self.index_of(short);
+        if let Some(short) = short.map(|short| self.index_of(short)).filter(|short| *short != index) {
             self.short_forms.insert(index, short);
         }
     }
@@ -146,14 +134,11 @@ impl<'a> Data<'a> {
                 clients.insert(client.0);
             }
             let is_message = messages.take(index, record, &words, &mut texts);
-            let text = if is_message {
-                -1
-            } else {
-                texts.index_of(without_id(record, words.phrase(*stamp, record).spell(&words)))
-            };
+            let text =
+                if is_message { -1 } else { texts.index_of(words.phrase(*stamp, record).spell(&words)) };
             let short = match record {
-                Record::Noted { note: Note::Call(call), .. } => Some(words.called(call)),
-                Record::Noted { note: Note::Return(back), .. } => Some(words.returned(&back.outcome)),
+                Record::Noted { note: Note::Call(call), .. } => Some(call.describe(false)),
+                Record::Noted { note: Note::Return(back), .. } => Some(back.outcome.describe(false)),
                 _ => None,
             };
             texts.shorten(text, short);
@@ -170,7 +155,7 @@ impl<'a> Data<'a> {
             captions.take(index, record, &mut texts);
         }
         let broken = about.violations.iter().map(|violation| Broken {
-            record: violation.record,
+            record: run.showing(violation.record),
             at: violation.at.nanos(),
             node: violation.node.map(|node| node.0),
             property: violation.property.name(),

@@ -13,7 +13,7 @@ function roleLabels(state) {
   const name = standing(state);
   const [word, letter] = [roleName(name), LETTERS[name]];
   if (name === "down" || name === "absent") return [word, letter];
-  return [`${word}, term ${state.term}`, `${word} t${state.term}`, `${letter} t${state.term}`, letter];
+  return [`${word}, term ${state.term}`, `${letter}, term ${state.term}`, `${letter}${state.term}`, letter];
 }
 
 /** Calls `visit` with the state, x and width of each visible period of a node in which `key` stays the same. */

@@ -95,7 +95,7 @@ function logCell(node, index, commandRoom) {
   return element(
     "td",
     { class: classes("entry", `t${entry.term % 8}`, isDurable && "durable"), title },
-    element("b", {}, `t${entry.term}`),
+    element("b", {}, `${entry.term}`),
     element("span", { class: "progress" }, isApplied ? "✓✓" : isCommitted ? "✓" : ""),
     commandRoom > 0 ? element("div", {}, shortened(texts[entry.command], commandRoom)) : "",
   );
@@ -106,16 +106,17 @@ function fieldsOf(node) {
   const of = (name) => field(node, name);
   const disk = [
     `term ${of("diskTerm")}`,
-    of("diskVote") >= 0 && `vote ${of("diskVote")}`,
-    lastIndex(node.logs[1]) > 0 ? `log to ${lastIndex(node.logs[1])}` : "no log",
-    of("diskSnapshot") > 0 && `snapshot ${of("diskSnapshot")}/${of("diskSnapshotTerm")}`,
+    of("diskVote") >= 0 && `vote for node ${of("diskVote")}`,
+    lastIndex(node.logs[1]) > 0 ? `log up to index ${lastIndex(node.logs[1])}` : "no log",
+    of("diskSnapshot") > 0 && `snapshot up to index ${of("diskSnapshot")}`,
   ];
   const inMemory = (name) => [name, isDown(node) ? "–" : of(name) < 0 ? "none" : `${of(name)}`, name];
-  const since = of("membersIndex") > 0 ? ` from ${of("membersIndex")}` : "";
+  const since = of("membersIndex") > 0 ? ` (index ${of("membersIndex")})` : "";
+  const snapshot = of("snapshot") > 0 ? `index ${of("snapshot")} (term ${of("snapshotTerm")})` : "";
   return [
     ["role", roleName(standingOf(node)), "standing", "role"],
     ...["term", "vote", "commit", "applied"].map(inMemory),
-    ["snapshot", of("snapshot") > 0 ? `${of("snapshot")}/${of("snapshotTerm")}` : "", "snapshot", "snapshotTerm"],
+    ["snapshot", snapshot, "snapshot", "snapshotTerm"],
     ["configuration", `${texts[of("members")] ?? ""}${since}`, "members", "membersIndex"],
     ["restarts", of("life") > 1 ? `${of("life") - 1}` : "", "life"],
     ["links", reachName(of("reach")), "reach"],

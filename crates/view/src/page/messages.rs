@@ -2,6 +2,7 @@
 
 use super::data::{Texts, index_or_none, number, process};
 use crate::describe::Words;
+use seaworthy_checker::record::wording::Fields;
 use seaworthy_checker::record::{MessageFacts, Record};
 use sim_core::{MessageId, ProcessId};
 use std::collections::BTreeMap;
@@ -22,18 +23,6 @@ const HELD: i64 = 2;
 /// It was duplicated, or is a duplicate.
 const COPIED: i64 = 4;
 
-/// Returns the label of an arrow, if the text of its message has details to leave out.
-fn label(facts: &MessageFacts) -> Option<String> {
-    Some(match *facts {
-        MessageFacts::AppendEntries { term, entries: 0, .. } => format!("heartbeat t{term}"),
-        MessageFacts::AppendEntries { term, entries, .. } => format!("AppendEntries t{term} +{entries}"),
-        MessageFacts::RequestVote { term, .. } => format!("RequestVote t{term}"),
-        MessageFacts::PreVote { term, .. } => format!("PreVote t{term}"),
-        MessageFacts::InstallSnapshot { term, index, .. } => format!("InstallSnapshot {index} (t{term})"),
-        _ => return None,
-    })
-}
-
 /// The messages so far.
 #[derive(Default)]
 pub(super) struct Messages {
@@ -53,7 +42,7 @@ impl Messages {
         match record {
             Record::Sent { id, facts, .. } => {
                 let text = texts.index_of(words.facts(facts));
-                texts.shorten(text, label(facts));
+                texts.shorten(text, Some(facts.describe(Fields::Few)));
                 let is_quiet = match facts {
                     MessageFacts::AppendEntries { entries, .. } => *entries == 0,
                     MessageFacts::AppendEntriesAccepted { .. } => self.beaten.get(&id.from) == Some(&true),

@@ -81,9 +81,8 @@ function wordsOf(record) {
   return `${other}: ${texts[wordsAt[message]]}`;
 }
 
-/** Returns the text of a record with its process: "node 0: commit 1", or "node 0 → node 1: grants vote t1". */
-const sentenceOf = (record) =>
-  actor[record] < 0 ? wordsOf(record) : `${processName(actor[record])}${textIndex[record] < 0 ? "" : ":"} ${wordsOf(record)}`;
+/** Returns the text of a record with its process: "node 0 commits index 1", or "node 0 → node 1: heartbeat (term 1)". */
+const sentenceOf = (record) => (actor[record] < 0 ? wordsOf(record) : `${processName(actor[record])} ${wordsOf(record)}`);
 
 /** Returns the message that a record sends or ends, or -1. */
 const messageOf = (record) => (sending[record] >= 0 ? sending[record] : (ending[record] ?? -1));
@@ -150,15 +149,18 @@ const sooner =
 
 const NANOS = { s: 1e9, ms: 1e6, µs: 1e3, ns: 1 };
 
-/** Formats nanoseconds, rounded to about `precision` nanoseconds. */
-function time(nanos, precision = 1e3) {
+/** Formats a moment as the terminal does: in milliseconds with three decimals, cut off and not rounded. */
+const time = (nanos) => `${(Math.floor(nanos / 1e3) / 1e3).toFixed(3)}ms`;
+
+/** Formats a duration or a tick of the axis, rounded to about `precision` nanoseconds. */
+function rounded(nanos, precision) {
   const name = nanos >= NANOS.s ? "s" : "ms";
   const digits = Math.min(Math.max(Math.ceil(Math.log10(NANOS[name] / precision)), 0), 9);
   return `${Number((nanos / NANOS[name]).toFixed(digits))}${name}`;
 }
 
 /** Formats nanoseconds with about three digits. */
-const roughly = (nanos) => time(nanos, Math.max(nanos / 100, 1));
+const roughly = (nanos) => rounded(nanos, Math.max(nanos / 100, 1));
 
 const many = (amount, what) => `${amount.toLocaleString("en")} ${what}${amount === 1 ? "" : "s"}`;
 const clamp = (value, min, max) => Math.min(Math.max(value, min), max);

@@ -44,7 +44,7 @@ fn quiet_heartbeats_are_counted_and_their_fate_is_shown() {
     for round in 0..6 {
         trace.beat(200_000 + round * 50_000, 1, 1);
     }
-    trace.at(500_000).mark("until quiet: yes");
+    trace.at(500_000).mark("waited until all is quiet");
     trace.at(510_000).fired(1, false);
     let lost = trace.send(1, 0, heartbeat(1));
     trace.lose(lost, DropReason::Loss);
@@ -58,7 +58,7 @@ fn quiet_heartbeats_are_counted_and_their_fate_is_shown() {
     trace.send(1, 2, heartbeat(1));
     let drawn = draw(&trace, &options(100));
     same(
-        &drawn[drawn.find("until quiet").expect("the mark is drawn")..],
+        &drawn[drawn.find("waited until").expect("the mark is drawn")..],
         r#"
 until quiet: yes ────────────────────────────────────────────────────────────────┤
 │ 92 +510.000ms│F1                         │L1 2 heartbeats (t1), 1    │F1                         │
@@ -78,7 +78,10 @@ L leader; C candidate; F follower
 fn a_partition_stands_beside_the_role_while_it_lasts() {
     let mut trace = Trace::elected();
     let groups = vec![vec![p(0), p(2)], vec![p(1)]];
-    trace.at(160_000).mark("partition 0,2 | 1").fault(Fault::Partition { groups, in_flight: InFlight::Drop });
+    trace
+        .at(160_000)
+        .mark("partition nodes 0 and 2 | node 1")
+        .fault(Fault::Partition { groups, in_flight: InFlight::Drop });
     trace.at(170_000).note(2, Note::Commit { index: 1 });
     trace.at(180_000).fault(Fault::Heal).note(2, Note::Commit { index: 2 });
     trace.at(190_000).fault(isolate(1)).note(2, Note::Commit { index: 3 });
@@ -88,7 +91,7 @@ fn a_partition_stands_beside_the_role_while_it_lasts() {
         .note(2, Note::Commit { index: 4 });
     let drawn = draw(&trace, &options(80));
     same(
-        &drawn[drawn.find("partition 0,2").expect("the mark is drawn")..],
+        &drawn[drawn.find("partition nodes").expect("the mark is drawn")..],
         r#"
 partition 0,2 | 1 ────────────────────────────────────────────┤
 │38 +170.000ms│F1a                  │L1b                  │F1a commit 1        │
@@ -108,14 +111,14 @@ a b sides of a partition
 #[test]
 fn a_crash_and_a_restart_are_seen_in_the_lane() {
     let mut trace = Trace::elected();
-    trace.at(160_000).mark("crash 1").fault(Fault::Crash { process: p(1) }).crash(1, 2);
+    trace.at(160_000).mark("crash node 1").fault(Fault::Crash { process: p(1) }).crash(1, 2);
     trace.at(170_000).fault(Fault::Pause { process: p(2) }).push(Record::Paused { process: p(2) });
     trace.at(180_000).fault(Fault::Restart { process: p(1) }).boot(1, 2, 1);
     trace.at(181_000).panic(1, "no quorum");
     trace.at(190_000).push(Record::Resumed { process: p(2) });
     let drawn = draw(&trace, &options(90));
     same(
-        &drawn[drawn.find("crash 1").expect("the mark is drawn")..],
+        &drawn[drawn.find("crash node 1").expect("the mark is drawn")..],
         r#"
 crash 1 ────────────────────────────────────────────────────────────────┤
 │38           │F1                      │X  crash (2 writes      │F1                      │
@@ -150,7 +153,7 @@ fn a_lost_message_says_why() {
     trace.at(3_000).lose(id, DropReason::Down);
     let drawn = draw(&trace, &options(100));
     same(
-        &drawn[drawn.find("becomes candidate").expect("it is drawn")..],
+        &drawn[drawn.find("node 0 becomes candidate").expect("it is drawn")..],
         r#"
 becomes candidate │F0                   │F0                   │F0                  │
 │           │    t1               │                     │                     │                    │
@@ -173,7 +176,7 @@ C candidate; F follower
 fn replicated() -> Trace {
     let mut trace = Trace::elected();
     let command = Hash64::of_command(b"42");
-    trace.at(160_000).mark("propose \"42\" to 1");
+    trace.at(160_000).mark("propose \"42\" to node 1");
     trace
         .note(1, Note::Proposed { command, text: "42".into() })
         .note(1, Note::Append { index: 1, term: 1, command });
@@ -255,6 +258,20 @@ L leader; C candidate; F follower
 }
 
 #[test]
+fn nodes_get_lanes_of_their_own_if_phrases_fit_them() {
+    let mut trace = Trace::new(2);
+    trace.boot_all().at(1_000).fired(0, true).role(0, Role::Candidate, 1);
+    let id = trace.send(0, 1, request(1));
+    trace.at(2_000).deliver(id, request(1)).note(1, Note::Vote { term: 1, candidate: p(0) });
+    same(
+        &draw(&trace, &options(110)),
+        r#"
+LANES
+"#,
+    );
+}
+
+#[test]
 fn forty_columns_break_no_word() {
     let window = Some(10..=24);
     same(
@@ -284,7 +301,7 @@ fn nodes_without_room_for_lanes_share_one() {
     let others: Vec<u16> = (0..9).filter(|node| *node != 3).collect();
     let ids: Vec<_> = others.iter().map(|to| trace.send(3, *to, request(1))).collect();
     trace.at(2_000).deliver(ids[0], request(1)).note(0, Note::Vote { term: 1, candidate: p(3) });
-    trace.at(3_000).mark("isolate 3").fault(isolate(3));
+    trace.at(3_000).mark("isolate node 3").fault(isolate(3));
     for id in &ids[1..] {
         trace.lose(*id, DropReason::CutInFlight);
     }
@@ -312,7 +329,7 @@ C candidate; F follower; ╳ cut off
 #[test]
 fn ascii_draws_with_plus_minus_and_bar() {
     let mut trace = Trace::elected();
-    trace.at(160_000).mark("isolate 1 → alone").fault(isolate(1));
+    trace.at(160_000).mark("isolate node 1 → alone").fault(isolate(1));
     trace.at(161_000).note(1, Note::Proposed { command: Hash64(5), text: "né".into() });
     let drawn = draw(&trace, &TableOptions { ascii: true, window: Some(10..=u64::MAX), ..options(90) });
     assert!(drawn.is_ascii());
@@ -368,7 +385,7 @@ L leader; C candidate; F follower
     );
     let colored = draw(&trace, &TableOptions { violation, color: true, ..options(90) });
     let inverted: Vec<&str> = colored.lines().filter(|line| line.starts_with("\u{1b}[7m")).collect();
-    assert_eq!(inverted.len(), 4, "every line of the row is inverted, and no other");
+    assert_eq!(inverted.len(), 2, "every line of the row is inverted, and no other");
     assert!(inverted[0].contains(">>> "));
     assert!(inverted.iter().all(|line| line.matches('\u{1b}').count() == 2), "nothing ends it early");
 }
@@ -380,7 +397,7 @@ fn a_quiet_record_is_shown_if_it_is_the_violation() {
     trace.write(2, Some((1, None)), None).at(161_000).durable(2);
     let pointed = |number| draw(&trace, &TableOptions { violation: Some(number), ..options(90) });
     assert!(pointed(write).contains(">>> "));
-    assert!(pointed(write).contains("write 4 issued"));
-    assert!(pointed(write + 2).contains("write 4 durable"));
+    assert!(pointed(write).contains("issues write 4"));
+    assert!(pointed(write + 2).contains("completes write 4"));
     assert!(!draw(&trace, &options(90)).contains("write 4"));
 }

@@ -117,7 +117,7 @@ impl Dice {
 }
 
 /// Anything after anything: it need not make sense.
-fn anything(nodes: u16, records: u64, seed: u64) -> Trace {
+pub(super) fn anything(nodes: u16, records: u64, seed: u64) -> Trace {
     let mut dice = Dice(seed);
     let mut trace = Trace::new(nodes);
     let mut under_way: Vec<(sim_core::MessageId, MessageFacts)> = Vec::new();

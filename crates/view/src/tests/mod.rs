@@ -4,6 +4,7 @@ mod explaining;
 mod golden;
 mod inert;
 mod kept;
+mod overview;
 mod selection;
 mod summary;
 pub(super) mod trace;

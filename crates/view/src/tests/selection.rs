@@ -21,19 +21,19 @@ fn a_window_keeps_the_roles_and_commands_from_before() {
     trace.at(160_000).note(1, Note::Proposed { command, text: "42".into() }).fault(isolate(2));
     trace.at(170_000).note(0, Note::Append { index: 1, term: 1, command });
     let window = Some(trace.lines.len() as u64..=u64::MAX);
-    for options in [options(90), full(90)] {
+    for options in [options(200), full(200)] {
         let drawn = draw(&trace, &TableOptions { window: window.clone(), ..options });
-        let row = line(&drawn, "append 1 (t1) \"42\"");
+        let row = line(&drawn, "appends index 1 (term 1): \"42\"");
         assert!(row.contains("│L1 "), "{row}");
         assert!(row.contains("│F1╳"), "{row}");
-        assert!(!drawn.contains("boots"), "{drawn}");
+        assert!(!drawn.contains("starts"), "{drawn}");
     }
 }
 
 #[test]
 fn a_fault_needs_no_words_beside_the_step_that_asks_for_it() {
     let mut trace = Trace::new(3);
-    trace.boot_all().at(5_000).mark("isolate 0,2 (minority)").fault(isolate(0)).fault(isolate(2));
+    trace.boot_all().at(5_000).mark("isolate nodes 0 and 2 (minority)").fault(isolate(0)).fault(isolate(2));
     let folded = draw(&trace, &options(90));
     assert_eq!(folded.matches("isolate").count(), 1, "{folded}");
     assert_eq!(draw(&trace, &full(90)).matches("isolate").count(), 3);
@@ -41,7 +41,7 @@ fn a_fault_needs_no_words_beside_the_step_that_asks_for_it() {
     trace.fault(Fault::Heal);
     assert!(draw(&trace, &options(90)).contains("─ heal ─"));
     trace.at(6_000).fault(isolate(0)).fault(isolate(1));
-    assert!(draw(&trace, &options(90)).contains("─ isolate 0; isolate 1 ─"));
+    assert!(draw(&trace, &options(90)).contains("─ isolate node 0; isolate node 1 ─"));
 }
 
 #[test]
@@ -50,8 +50,8 @@ fn many_faults_at_once_are_counted() {
     for _ in 0..20 {
         trace.fault(Fault::Clog { from: p(0), to: p(1), span: Span::from_millis(5) });
     }
-    let drawn = draw(&trace, &options(200));
-    assert_eq!(drawn.matches("clog 0→1 for 5ms").count(), 6, "{drawn}");
+    let drawn = draw(&trace, &options(400));
+    assert_eq!(drawn.matches("clog the link from node 0 to node 1 for 5ms").count(), 6, "{drawn}");
     assert!(drawn.contains("; 20 changes in all ─"), "{drawn}");
 }
 
@@ -61,9 +61,9 @@ fn a_broadcast_of_different_facts_is_not_one_line() {
     trace.at(160_000).note(1, Note::Commit { index: 1 });
     trace.send(1, 0, append(1, 3, 2));
     trace.send(1, 2, append(1, 4, 1));
-    let drawn = draw(&trace, &options(160));
-    assert!(drawn.contains("→ 0 AppendEntries t1 +2 after 3/1"), "{drawn}");
-    assert!(drawn.contains("→ 2 AppendEntries t1 +1 after 4/1"), "{drawn}");
+    let drawn = draw(&trace, &options(120));
+    assert!(drawn.contains("→ node 0: AppendEntries (term 1, indexes 4 and 5, prevLogTerm 1)"), "{drawn}");
+    assert!(drawn.contains("→ node 2: AppendEntries (term 1, index 5, prevLogTerm 1)"), "{drawn}");
 }
 
 #[test]
@@ -71,11 +71,14 @@ fn entries_of_one_term_are_one_phrase() {
     let mut trace = Trace::elected();
     trace.at(160_000);
     for index in 1..=9 {
-        trace.note(0, Note::Append { index, term: 1 + index / 8, command: Hash64(index << 40) });
+        trace.note(1, Note::Proposed { command: Hash64(index), text: format!("c{index}").into() });
+    }
+    for index in 1..=9 {
+        trace.note(0, Note::Append { index, term: 1 + index / 8, command: Hash64(index) });
     }
     let drawn = draw(&trace, &options(200));
-    assert!(drawn.contains("append 1-7 (t1) #000001 and 6 more"), "{drawn}");
-    assert!(drawn.contains("append 8-9 (t2) #000008 #000009"), "{drawn}");
+    assert!(drawn.contains(r#"appends indexes 1 to 7 (term 1): "c1" and 6 more"#), "{drawn}");
+    assert!(drawn.contains(r#"appends indexes 8 and 9 (term 2): "c8", "c9""#), "{drawn}");
 }
 
 #[test]
@@ -86,8 +89,8 @@ fn entries_sent_once_more_are_routine() {
         trace.lose(id, DropReason::Cut);
     }
     let drawn = draw(&trace, &options(200));
-    assert_eq!(drawn.matches("AppendEntries t1 +1 after 0/0").count(), 1, "{drawn}");
-    assert!(drawn.contains("4 resends in 150ms (t1), all lost"), "{drawn}");
+    assert_eq!(drawn.matches("AppendEntries (term 1, index 1)").count(), 1, "{drawn}");
+    assert!(drawn.contains("4 resends in 150ms (term 1), all lost"), "{drawn}");
 }
 
 #[test]
@@ -98,7 +101,7 @@ fn a_late_answer_from_the_disk_is_still_an_answer() {
     trace.at(202_000).durable(2);
     let answer = trace.send(2, 1, accepted(1, 0));
     trace.at(203_000).deliver(answer, accepted(1, 0));
-    assert!(draw(&trace, &options(160)).contains("1 heartbeat (t1), answered"));
+    assert!(draw(&trace, &options(160)).contains("1 heartbeat (term 1), answered"));
 }
 
 #[test]
@@ -113,8 +116,8 @@ fn an_answer_is_not_credited_to_a_heartbeat_that_a_crash_forgot() {
     trace.at(213_000).deliver(answer, accepted(1, 0));
     let drawn = draw(&trace, &options(160));
     let (before, after) = drawn.split_once("─ later ─").expect("the mark is drawn");
-    assert!(before.contains("1 heartbeat (t1), unanswered"), "{drawn}");
-    assert!(after.contains("1 heartbeat (t1), answered"), "{drawn}");
+    assert!(before.contains("1 heartbeat (term 1), unanswered"), "{drawn}");
+    assert!(after.contains("1 heartbeat (term 1), answered"), "{drawn}");
 }
 
 #[test]
@@ -127,14 +130,23 @@ fn an_answer_given_at_once_is_not_credited_to_what_waits_for_the_disk() {
     let answer = trace.send(2, 1, accepted(1, 0));
     trace.at(212_000).deliver(answer, accepted(1, 0));
     let drawn = draw(&trace, &options(160));
-    assert!(drawn.contains("1 heartbeat (t1), answered"), "{drawn}");
+    assert!(drawn.contains("1 heartbeat (term 1), answered"), "{drawn}");
 }
 
 #[test]
 fn the_only_other_node_is_not_all_of_them() {
     let mut trace = Trace::new(2);
     trace.boot_all().at(1_000).send(0, 1, request(1));
-    assert!(draw(&trace, &options(100)).contains("→ 1 RequestVote"));
+    assert!(draw(&trace, &options(100)).contains("→ node 1: RequestVote"));
+}
+
+#[test]
+fn two_messages_to_one_node_are_no_broadcast() {
+    let mut trace = Trace::new(3);
+    trace.boot_all().at(1_000).fired(1, true);
+    let ids = [0, 0].map(|to| trace.send(1, to, granted(1)));
+    assert_ne!(ids[0], ids[1]);
+    assert_eq!(draw(&trace, &options(120)).matches("→ node 0: grants its vote").count(), 2);
 }
 
 #[test]
@@ -143,38 +155,41 @@ fn a_heartbeat_that_changes_something_is_shown() {
     let id = trace.at(200_000).send(1, 2, heartbeat(1));
     trace.at(201_000).deliver(id, heartbeat(1)).note(2, Note::Commit { index: 3 });
     let drawn = draw(&trace, &options(100));
-    assert!(drawn.contains("← 1 heartbeat t1"), "{drawn}");
-    assert!(drawn.contains("commit 3"), "{drawn}");
+    assert!(drawn.contains("← node 1: heartbeat (term 1)"), "{drawn}");
+    assert!(drawn.contains("commits index 3"), "{drawn}");
 }
 
 #[test]
 fn a_vote_that_comes_too_late_is_left_out() {
     let drawn = draw(&Trace::elected(), &options(100));
-    assert!(drawn.contains("← 0 grants vote t1"));
-    assert!(!drawn.contains("← 2 grants vote t1"), "node 1 leads already:\n{drawn}");
+    assert!(drawn.contains("← node 0: grants its vote"));
+    assert!(!drawn.contains("← node 2: grants its vote"), "node 1 leads already:\n{drawn}");
 }
 
 #[test]
 fn simultaneous_entries_share_a_row_unless_one_causes_the_other() {
     let mut trace = Trace::new(3);
     trace.boot_all();
-    assert_eq!(line(&draw(&trace, &options(100)), "boots").matches("boots").count(), 3);
+    assert_eq!(line(&draw(&trace, &options(200)), "starts").matches("starts").count(), 3);
     trace.at(1_000).role(0, Role::Candidate, 1);
     let id = trace.send(0, 1, request(1));
     trace.deliver(id, request(1)).note(1, Note::Vote { term: 1, candidate: p(0) });
     let answer = trace.send(1, 0, granted(1));
     trace.deliver(answer, granted(1)).role(0, Role::Leader, 1);
-    let drawn = draw(&trace, &options(100));
+    let drawn = draw(&trace, &options(200));
     let cause = line(&drawn, "becomes candidate");
-    assert!(!cause.contains("← 0 RequestVote"), "{cause}");
-    assert!(line(&drawn, "← 0 RequestVote").contains("│C1 "), "the sender's role is carried down:\n{drawn}");
-    assert!(line(&drawn, "← 1 grants vote").contains("│L1 "), "{drawn}");
+    assert!(!cause.contains("← node 0: RequestVote"), "{cause}");
+    assert!(
+        line(&drawn, "← node 0: RequestVote").contains("│C1 "),
+        "the sender's role is carried down:\n{drawn}"
+    );
+    assert!(line(&drawn, "← node 1: grants its vote").contains("│L1 "), "{drawn}");
 }
 
 #[test]
 fn without_colour_there_is_no_escape_and_with_it_nothing_else_changes() {
     let mut trace = Trace::elected();
-    trace.beat(200_000, 1, 1).at(300_000).mark("isolate 1").fault(isolate(1)).at(310_000).crash(0, 0);
+    trace.beat(200_000, 1, 1).at(300_000).mark("isolate node 1").fault(isolate(1)).at(310_000).crash(0, 0);
     for detail in [Detail::Folded, Detail::Full] {
         for width in [40, 100] {
             let plain = TableOptions { detail, violation: Some(12), ..options(width) };

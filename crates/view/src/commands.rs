@@ -1,0 +1,65 @@
+//! Finds out what the commands in logs are. Logs hold only their hashes.
+
+use seaworthy_checker::record::{Call, Hash64, MessageFacts, Note, Record};
+use sim_core::ProcessId;
+use std::collections::BTreeMap;
+
+/// How the commands of the liveness check and of the checks of service start.
+const TEST_COMMANDS: [&str; 2] = ["seaworthy probe ", "seaworthy drill "];
+
+/// A command in a log.
+#[derive(Clone, Debug)]
+pub(crate) enum Command {
+    /// The text that a step has proposed.
+    Text(Box<str>),
+    /// The call of the client that is this process.
+    Call(ProcessId, Box<Call>),
+    /// A command that the user did not write, in words.
+    Internal(&'static str),
+}
+
+/// Reads records, and returns the commands that they reveal.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CommandReader {
+    /// The last call of each client, until it becomes a command.
+    calls: BTreeMap<ProcessId, Box<Call>>,
+    /// Whether the previous record delivered the request of a client.
+    is_request: bool,
+    /// The last entry that was appended: its index and command.
+    appended: Option<(u64, Hash64)>,
+}
+
+impl CommandReader {
+    /// Returns the command that a record reveals. The first result for a hash is the best one.
+    pub(crate) fn read(&mut self, record: &Record) -> Option<(Hash64, Command)> {
+        let is_request =
+            matches!(record, Record::Delivered { facts: MessageFacts::ClientRequest { .. }, .. });
+        let was_request = core::mem::replace(&mut self.is_request, is_request);
+        let Record::Noted { process, note } = record else { return None };
+        match note {
+            Note::Call(call) => _ = self.calls.insert(*process, call.clone()),
+            Note::Submitted { command, .. } => {
+                return Some((*command, Command::Call(*process, self.calls.remove(process)?)));
+            }
+            Note::Proposed { command, text } => return Some((*command, proposed(text, was_request))),
+            Note::Append { index, command, .. } => self.appended = Some((*index, *command)),
+            Note::Members { index, .. } => {
+                let (_, command) = self.appended.take().filter(|(appended, _)| appended == index)?;
+                return Some((command, Command::Internal("configuration change")));
+            }
+            _ => {}
+        }
+        None
+    }
+}
+
+fn proposed(text: &str, is_of_client: bool) -> Command {
+    match text {
+        "open session" if is_of_client => Command::Internal("open session"),
+        text if is_of_client && text.ends_with(" close session") => Command::Internal("close session"),
+        text if TEST_COMMANDS.iter().any(|start| text.starts_with(start)) => {
+            Command::Internal("test command")
+        }
+        text => Command::Text(text.into()),
+    }
+}

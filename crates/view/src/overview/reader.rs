@@ -1,0 +1,308 @@
+//! Finds the elections, faults, commits and steps among the records.
+
+use super::last_events;
+use super::row::{CRASHES, RESTARTS, Rank, Row, What, few};
+use crate::cluster::{Cluster, Standing};
+use crate::describe::Words;
+use crate::faults::verb;
+use crate::marks::{END, LIVE, is_check, needs_no_caption};
+use crate::notes::configuration;
+use crate::records::Records;
+use seaworthy_checker::cluster_state::ClusterState;
+use seaworthy_checker::record::{Directive, Members, MessageFacts, Note, Record, Role};
+use seaworthy_text::inert;
+use sim_core::{Fault, ProcessId, Stamp};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Returns the rows up to the violation, in order, and the words for them.
+pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Words, Vec<Row>) {
+    let violation =
+        violation.and_then(|number| run.lines.iter().position(|(stamp, _)| stamp.number == number));
+    let lines = &run.lines[..violation.map_or(run.lines.len(), |position| position + 1)];
+    let state = run.state_before(&[]);
+    let mut reader = Reader {
+        lines,
+        words: run.words(false, ascii),
+        cluster: run.cluster(),
+        committed: state.nodes.iter().map(|node| node.commit).max().unwrap_or(0),
+        state,
+        votes: BTreeMap::new(),
+        delivered: None,
+        members: None,
+        calls: BTreeMap::new(),
+        described: 0,
+        rows: Vec::new(),
+    };
+    (0..lines.len()).for_each(|position| reader.take(position));
+    let Reader { words, mut rows, .. } = reader;
+    let is_passed =
+        |row: &Row| matches!(&lines[row.position].1, Record::Marked { text } if text.starts_with(LIVE));
+    let is_start =
+        |row: &Row| matches!(&lines[row.position].1, Record::Marked { text } if text.starts_with(END));
+    if let Some((start, passed)) = rows.iter().position(is_start).zip(rows.iter().position(is_passed))
+        && start < passed
+    {
+        // What the checks at the end do matters only if they fail.
+        if violation.is_none_or(|position| matches!(lines[position].1, Record::Declared { .. })) {
+            rows.truncate(passed + 1);
+        }
+        rows.drain(start + 1..passed);
+    }
+    if let Some(position) = violation {
+        last_events::add(&mut rows, &lines[..=position], &words);
+    }
+    (words, rows)
+}
+
+struct Reader<'a> {
+    lines: &'a [(Stamp, Record)],
+    words: Words,
+    cluster: Cluster,
+    state: ClusterState,
+    /// The highest index that any node has committed.
+    committed: u64,
+    /// The nodes whose votes each candidate has received in its term.
+    votes: BTreeMap<ProcessId, BTreeSet<ProcessId>>,
+    /// The message that the current event delivers: sender, receiver and term.
+    delivered: Option<(ProcessId, ProcessId, u64)>,
+    /// The last configuration that a row shows, with its index.
+    members: Option<(u64, Members)>,
+    /// The open calls that steps have made, in words.
+    calls: BTreeMap<ProcessId, String>,
+    /// The faults before this index belong to a step that has a row.
+    described: usize,
+    rows: Vec<Row>,
+}
+
+/// Returns whether a fault, or its effect, has a sentence that says more than the caption of its step.
+const fn has_sentence(fault: &Fault) -> bool {
+    matches!(
+        fault,
+        Fault::Isolate { .. }
+            | Fault::Reconnect { .. }
+            | Fault::Partition { .. }
+            | Fault::Heal
+            | Fault::Crash { .. }
+            | Fault::Restart { .. }
+            | Fault::Pause { .. }
+            | Fault::Resume { .. }
+    )
+}
+
+/// Returns whether a fault only decides when messages arrive or writes complete.
+const fn is_scheduling(fault: &Fault) -> bool {
+    matches!(
+        fault,
+        Fault::Hold { .. }
+            | Fault::Release { .. }
+            | Fault::DeliverOne { .. }
+            | Fault::DeliverThis { .. }
+            | Fault::DeliverAll { .. }
+            | Fault::HoldPending { .. }
+            | Fault::CompleteSync { .. }
+    )
+}
+
+impl Reader<'_> {
+    fn take(&mut self, position: usize) {
+        let (stamp, record) = &self.lines[position];
+        self.words.learn(record);
+        let found = match record {
+            Record::Marked { text } => self.step(position, text),
+            Record::Injected { fault } => self.fault(position, fault),
+            Record::Noted { process, note } => self.note(position, *process, note),
+            Record::Delivered { id, facts } => {
+                self.delivered = Some((id.from, id.to, facts.term()));
+                if *facts
+                    == (MessageFacts::RequestVoteResponse {
+                        term: self.cluster.mark(id.to).term,
+                        granted: true,
+                    })
+                {
+                    self.votes.entry(id.to).or_default().insert(id.from);
+                }
+                None
+            }
+            Record::TimerFired { .. } | Record::WriteDurable { .. } => {
+                self.delivered = None;
+                None
+            }
+            record => self.process(*stamp, record).map(|what| (Rank::Major, what)),
+        };
+        self.cluster.apply(record);
+        self.state.apply(*stamp, record);
+        if let Some((rank, what)) = found {
+            self.rows.push(Row { position, at: stamp.at, what, rank, count: 1, is_violation: false });
+        }
+    }
+
+    /// Describes the start or the failure of a node.
+    fn process(&self, stamp: Stamp, record: &Record) -> Option<What> {
+        let node = record.process().filter(|process| !self.words.is_client(*process))?;
+        let verb = match record {
+            Record::Booted { life: 1, .. } => ["starts", "start"],
+            Record::Booted { .. } => RESTARTS,
+            Record::Crashed { synced_lost: 0, .. } => CRASHES,
+            Record::Paused { .. } => ["is paused", "are paused"],
+            Record::Resumed { .. } => ["resumes", "resume"],
+            Record::Crashed { .. } | Record::Panicked { .. } => {
+                return Some(What::Text(self.words.sentence(stamp, record)));
+            }
+            _ => return None,
+        };
+        Some(What::Nodes(vec![node], verb))
+    }
+
+    fn step(&mut self, position: usize, text: &str) -> Option<(Rank, What)> {
+        self.delivered = None;
+        let at = self.lines[position].0.at;
+        let is_of_step =
+            |(stamp, record): &&(Stamp, Record)| stamp.at == at && !matches!(record, Record::Marked { .. });
+        let records = self.lines[position + 1..].iter().take_while(is_of_step);
+        self.described = position + 1 + records.clone().count();
+        let starts_election = records.clone().any(|(_, record)| {
+            matches!(
+                record,
+                Record::Noted { note: Note::Role { role: Role::Candidate | Role::PreCandidate, .. }, .. }
+            )
+        });
+        let mut faults = records.filter_map(|(_, record)| match record {
+            Record::Injected { fault } => Some(fault),
+            _ => None,
+        });
+        let is_caption_of = |fault: &Fault| text.starts_with(verb(fault)) || text.starts_with("reboot ");
+        let (rank, text) = if let Some(rest) = text.strip_prefix(END) {
+            (Rank::Major, format!("liveness check: {}", rest.trim_end_matches(", then check liveness")))
+        } else if let Some(rest) = text.strip_prefix(LIVE) {
+            (Rank::Major, format!("passed: {}", rest.trim_end_matches(" and are quiet")))
+        } else if needs_no_caption(text)
+            || faults.clone().any(|fault| has_sentence(fault) && is_caption_of(fault))
+        {
+            return None;
+        } else if text.starts_with("start an election ") && starts_election {
+            return None;
+        } else if let Some(failure) = text.strip_prefix("expectation: ") {
+            (Rank::Major, failure.to_string())
+        } else if is_check(text) {
+            (Rank::Check, text.to_string())
+        } else {
+            // A fault outside of the fault model is marked between its step and its record.
+            let is_waiver = self.lines[position + 1..]
+                .iter()
+                .take(2)
+                .any(|(_, record)| matches!(Directive::of(record), Some(Directive::Waiver { .. })));
+            let is_fault = is_waiver || faults.any(|fault| !is_scheduling(fault));
+            (if is_fault { Rank::Major } else { Rank::Step }, text.to_string())
+        };
+        Some((rank, What::Text(inert(&text, self.words.ascii))))
+    }
+
+    fn fault(&self, position: usize, fault: &Fault) -> Option<(Rank, What)> {
+        let is_healing = self.rows.last().is_some_and(
+            |row| matches!(&self.lines[row.position].1, Record::Marked { text } if text.starts_with(END)),
+        );
+        let what = match fault {
+            Fault::Isolate { process, .. } => What::Nodes(vec![*process], ["is cut off", "are cut off"]),
+            Fault::Reconnect { process } => {
+                What::Nodes(vec![*process], ["is reconnected", "are reconnected"])
+            }
+            Fault::Heal if is_healing => return None,
+            // No step asks for this: it prepares the liveness check.
+            Fault::DropPending { from: None, to: None, kind: None } => return None,
+            Fault::Heal => What::Text("the network heals".to_string()),
+            Fault::Partition { groups, .. } => {
+                let nodes = ProcessId::all(u16::try_from(self.state.nodes.len()).unwrap_or(u16::MAX));
+                let rest: Vec<ProcessId> =
+                    nodes.filter(|node| !groups.iter().flatten().any(|it| it == node)).collect();
+                let sides = groups.iter().chain([&rest]).filter(|side| !side.is_empty());
+                let sides: Vec<String> = sides.map(|side| self.words.names(side)).collect();
+                What::Text(format!("partition: {}", sides.join(" | ")))
+            }
+            fault if has_sentence(fault) || is_scheduling(fault) || position < self.described => return None,
+            fault => What::Text(self.words.fault(fault)),
+        };
+        Some((Rank::Major, what))
+    }
+
+    fn note(&mut self, position: usize, node: ProcessId, note: &Note) -> Option<(Rank, What)> {
+        let plain = |rank, words: &Words| {
+            let (stamp, record) = &self.lines[position];
+            Some((rank, What::Text(words.sentence(*stamp, record))))
+        };
+        match note {
+            Note::Call(call) if call.key_name.is_some() => {
+                self.calls.insert(node, call.describe(self.words.ascii));
+                None
+            }
+            Note::Return(back) => {
+                let (call, result) = (self.calls.remove(&node)?, back.outcome.describe(self.words.ascii));
+                Some((Rank::Step, What::Text(format!("{}: {call} {result}", self.words.name(node)))))
+            }
+            _ if self.words.is_client(node) => None,
+            Note::Recovered { .. } => {
+                // The lane of a node that starts shows the term from its disk.
+                let row = self.rows.last_mut()?;
+                if matches!(&row.what, What::Nodes(nodes, _) if *nodes == [node]) {
+                    row.position = position;
+                }
+                None
+            }
+            Note::Role { role, term } => self.role(node, *role, *term),
+            Note::Commit { index } if *index > self.committed => {
+                let (first, log) =
+                    (core::mem::replace(&mut self.committed, *index) + 1, &self.state.node(node)?.log);
+                let commands = few((first..=*index).map(|index| Some(log.get(index)?.command)));
+                Some((Rank::Major, What::Commits { node, first, last: *index, commands }))
+            }
+            Note::Members { index: index @ 1.., members } if self.state.node(node)?.leads() => {
+                let new = Some((*index, (**members).clone()));
+                let text = format!("node {node} changes the configuration to {}", configuration(members));
+                (core::mem::replace(&mut self.members, new.clone()) != new)
+                    .then_some((Rank::Major, What::Text(text)))
+            }
+            Note::Truncate { .. } | Note::Installed(_) => plain(Rank::Minor, &self.words),
+            Note::StorageFailed { .. } | Note::StorageCorrupt { .. } | Note::InvalidSnapshot { .. } => {
+                plain(Rank::Major, &self.words)
+            }
+            _ => None,
+        }
+    }
+
+    fn role(&mut self, node: ProcessId, role: Role, term: u64) -> Option<(Rank, What)> {
+        let votes = self.votes.remove(&node).unwrap_or_default();
+        let text = match role {
+            Role::Candidate | Role::PreCandidate => {
+                let count = u64::from(role == Role::Candidate);
+                return Some((Rank::Minor, What::Elections { nodes: vec![node], count, term }));
+            }
+            Role::Leader => {
+                let members = &self.state.node(node)?.members;
+                let voters: Vec<ProcessId> =
+                    votes.into_iter().filter(|it| *it != node && members.is_voter(*it)).collect();
+                match voters.len() {
+                    0 => format!("node {node} becomes leader in term {term}"),
+                    1 => {
+                        format!("node {node} wins term {term} with the vote of {}", self.words.names(&voters))
+                    }
+                    _ => format!(
+                        "node {node} wins term {term} with the votes of {}",
+                        self.words.names(&voters)
+                    ),
+                }
+            }
+            Role::Follower if self.cluster.mark(node).standing != Standing::Leader => return None,
+            Role::Follower => match self.delivered {
+                Some((from, to, seen)) if (to, seen) == (node, term) && self.is_new_term(node, term) => {
+                    format!("node {node} sees term {term} from node {from} and steps down")
+                }
+                _ => format!("node {node} steps down"),
+            },
+        };
+        Some((Rank::Major, What::Text(text)))
+    }
+
+    /// Returns whether a leader leads an earlier term than this one.
+    fn is_new_term(&self, node: ProcessId, term: u64) -> bool {
+        self.state.node(node).and_then(|node| node.leader_of).is_none_or(|led| led < term)
+    }
+}

@@ -1,0 +1,217 @@
+//! The views of many real runs: the overview fits its screen, and all views use one vocabulary and the user's keys.
+
+use crate::support::{bulk, can_run, example_scenarios, program, scenario, text};
+use seaworthy::debug::{Debugger, Renderer, Reply};
+use seaworthy::execute::{Limits, Outcome, Run};
+use seaworthy::fuzz::{LIMITS, draw, run_seed};
+use seaworthy::record::Record;
+use seaworthy::scenario::Scenario;
+use seaworthy::text::width;
+use seaworthy::view::{About, Detail, Heading, Records, TableOptions};
+use sim_core::Stamp;
+use std::path::Path;
+
+/// A run and its records.
+struct Played {
+    scenario: Scenario,
+    outcome: Outcome,
+    lines: Vec<(Stamp, Record)>,
+}
+
+impl Played {
+    fn of(scenario: Scenario, seed: u64, limits: Limits) -> Self {
+        let mut lines = Vec::new();
+        let outcome = Run::new(&scenario).seed(seed).limits(limits).observer(&mut lines).run();
+        Self { outcome: outcome.expect("this build has the bug"), scenario, lines }
+    }
+
+    fn records(&self) -> Records<'_> {
+        Records::whole(self.scenario.nodes, &self.lines)
+    }
+
+    fn options(&self, width: usize, detail: Detail) -> TableOptions {
+        let violation = self.outcome.violation().map(|violation| violation.record);
+        TableOptions { width, color: false, ascii: false, detail, window: None, violation }
+    }
+
+    fn table(&self, width: usize, detail: Detail) -> String {
+        let [name, verdict, seed, digest] = <[String; 4]>::default();
+        let heading = Heading { name, verdict, failed: false, seed, digest, ended: self.outcome.at };
+        self.records().table(&heading, &self.options(width, detail))
+    }
+}
+
+/// Plays every `step`-th example scenario, and some drawn ones.
+fn runs(step: usize, drawn: u64) -> impl Iterator<Item = Played> {
+    let examples =
+        example_scenarios().into_iter().map(|(_, scenario)| scenario).filter(can_run).step_by(step);
+    let examples = examples.map(|scenario| {
+        let (seed, limits) = (scenario.seed.0, Limits::of(&scenario));
+        Played::of(scenario, seed, limits)
+    });
+    examples
+        .chain((0..drawn).map(|index| run_seed(41, index)).map(|seed| Played::of(draw(seed), seed, LIMITS)))
+}
+
+#[test]
+fn the_overview_of_any_run_fits_its_lines_and_columns_and_marks_the_violation() {
+    let (mut cut, mut marked) = (0, 0);
+    for run in runs(1, bulk(30, 2_000)) {
+        for (columns, lines_max) in [(40, 20), (80, 36), (120, 44)] {
+            let drawn = run.records().overview(&run.options(columns, Detail::Folded), lines_max);
+            let name = &run.scenario.name;
+            assert!((1..=lines_max).contains(&drawn.lines().count()), "{name}:\n{drawn}");
+            assert!(drawn.lines().all(|line| width(line) <= columns), "{name}:\n{drawn}");
+            assert_eq!(
+                drawn.matches(">>> ").count(),
+                run.outcome.violations.len().min(1),
+                "{name}:\n{drawn}"
+            );
+            assert!(drawn.matches("left out: ").count() <= 1, "{name}:\n{drawn}");
+            cut += drawn.matches("left out: ").count();
+            marked += drawn.matches(">>> ").count();
+        }
+    }
+    assert!(cut > 100 && (marked > 100 || !cfg!(feature = "mutations")), "{cut} are cut, {marked} marked");
+}
+
+/// Returns the first notation in a line that a reader would need a legend for.
+fn notation(line: &str) -> Option<String> {
+    // Quoted texts are the user's own.
+    let line = line.split('"').step_by(2).collect::<Vec<_>>().join("_");
+    let phrases =
+        ["by order", "life ", "seaworthy probe", "seaworthy drill", "t=", ":{", "k100000", "+0 ppm"];
+    let is_banned = |word: &&str| {
+        let shape: String = word.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
+        let is_number = |text: &str| !text.is_empty() && text.chars().all(|c| c == '0');
+        let is_time = shape.starts_with("0") && shape.contains('.') && shape.ends_with('s');
+        ["0/0", "0→0", "0>0", "0,0", "0#0", "#0"].iter().any(|part| shape.contains(part))
+            || shape.strip_prefix('t').is_some_and(is_number)
+            || shape.strip_prefix('+').is_some_and(|rest| is_number(rest) || rest.ends_with("ms"))
+                && !line.contains("ppm")
+            || is_time && !shape.ends_with(".000ms")
+    };
+    let words: Vec<&str> =
+        line.split([' ', '(', ')', ';', ':', '│', '<']).map(|word| word.trim_end_matches(',')).collect();
+    // A number follows its noun or precedes its unit.
+    let is_bare = |pair: &&[&str]| {
+        let before =
+            ["→", "←", "for", "commits", "appends", "applies", "acknowledges", "isolate", "crash", "restart"];
+        before.contains(&pair[0]) && pair[1].parse::<u64>().is_ok()
+    };
+    let bare = words.windows(2).find(is_bare).map(|pair| pair.join(" "));
+    let phrase = phrases.into_iter().find(|phrase| line.contains(phrase));
+    phrase.or_else(|| words.iter().copied().find(is_banned)).map(ToString::to_string).or(bare)
+}
+
+#[test]
+fn the_scan_knows_the_notations() {
+    for line in [
+        "RequestVote t2",
+        "last 0/0",
+        "AppendEntries +1",
+        "+1.000ms",
+        "at 0.341s",
+        "cut 0→1",
+        "votes for 2",
+        "is #12ab",
+    ] {
+        assert!(notation(line).is_some(), "{line}");
+    }
+    assert_eq!(notation(r#"571.368ms node 0 → node 1: heartbeat (term 2), "t1""#), None);
+}
+
+#[test]
+fn no_view_needs_a_legend_for_its_words() {
+    for mut run in runs(bulk(3, 1), bulk(10, 300)) {
+        // The rest of a long run says nothing new.
+        run.lines.truncate(1_500);
+        let own: Vec<String> = run.scenario.captions();
+        let records = run.records();
+        let views = [
+            records.overview(&run.options(400, Detail::Folded), 1_000),
+            run.table(1_500, Detail::Folded).replace("  ", ""),
+            run.table(1_500, Detail::Full).replace("  ", ""),
+            records.timeline(None, 200, false),
+            records.summary(),
+        ];
+        // Captions, pins and the texts of violations and waivers are not the words of views.
+        let is_quoted = |line: &&str| {
+            own.iter().any(|caption| line.contains(caption.split("{round}").next().unwrap_or_default()))
+                || ["pin {", ">>> ", "outside the fault model", "waived"]
+                    .iter()
+                    .any(|start| line.contains(start))
+        };
+        for line in views.iter().flat_map(|view| view.lines()).filter(|line| !is_quoted(line)) {
+            assert_eq!(notation(line), None, "{}: {line}", run.scenario.name);
+        }
+    }
+}
+
+#[test]
+fn a_wider_table_is_never_much_longer() {
+    for nodes in 1..=7 {
+        let steps = r#""steps": [{ "until": { "that": "single_leader" } }, { "propose": "x" }, { "crash": "leader" }]"#;
+        let run = Played::of(scenario(&format!(r#""nodes": {nodes}, {steps}"#)), 1, Limits::default());
+        for detail in [Detail::Folded, Detail::Full] {
+            let [narrow, wide] = [80, 120].map(|columns| run.table(columns, detail).lines().count());
+            assert!(wide <= narrow, "{nodes} nodes: {wide} lines at 120 columns, {narrow} at 80");
+        }
+    }
+}
+
+/// The last step fails, because the old leader needs time to catch up.
+const TOO_EARLY: &str = r#""steps": [LED, { "isolate": "l" },
+    { "call": { "op": { "put": { "key": "colour", "value": "blü" } } } }, { "call": { "op": { "get": "colour" } } },
+    { "reconnect": "l" }, { "assert": "logs_equal" }]"#;
+
+#[test]
+fn a_failed_assertion_is_marked_on_its_own_row() {
+    let run = Played::of(scenario(TOO_EARLY), 1, Limits::default());
+    let overview = run.records().overview(&run.options(200, Detail::Folded), 40);
+    for drawn in [run.table(200, Detail::Folded), overview] {
+        let marked: Vec<&str> = drawn.lines().filter(|line| line.contains(">>> ")).collect();
+        assert!(matches!(marked[..], [row] if row.contains("logs_equal")), "{drawn}");
+        assert_eq!(drawn.matches("reconnect").count(), 1, "{drawn}");
+    }
+    let about = About { violations: run.outcome.violations.clone(), ..About::default() };
+    let picture = run.records().svg(&about);
+    let (_, after) = picture.split_once("reconnect node").expect("the step is drawn");
+    assert!(after.split_once("✗").is_some_and(|(between, _)| between.contains("logs_equal")), "{picture}");
+}
+
+#[test]
+fn every_view_of_a_trace_shows_the_keys_of_the_user() {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("own_keys");
+    std::fs::create_dir_all(&directory).unwrap();
+    let (file, trace) = (directory.join("keys.json"), directory.join("keys.ndjson"));
+    std::fs::write(&file, scenario(TOO_EARLY).to_text()).unwrap();
+    let ran = program().arg("run").arg(&file).arg("--trace").arg(&trace).output().unwrap();
+    let mut views =
+        vec![text(&ran.stdout), text(&program().arg("explain").arg(&file).output().unwrap().stdout)];
+    for options in [
+        "--view table",
+        "--view full",
+        "--format timeline",
+        "--format svg",
+        "--format html",
+        "--format mermaid",
+    ] {
+        let shown = program().arg("show").arg(&trace).args(options.split(' ')).output().unwrap();
+        views.push(text(&shown.stdout));
+    }
+    let renderer = Renderer { width: 200, color: false, ascii: false };
+    let mut debugger = Debugger::new(scenario(TOO_EARLY), 1, Limits::default(), renderer).unwrap();
+    debugger.execute("continue");
+    for command in ["log 0", "log 1", "log 2"] {
+        let Reply::Told(log) = debugger.execute(command) else { panic!("{command} fails") };
+        views.extend(log.contains("session").then_some(log));
+    }
+    assert!(views.len() >= 10, "two nodes have the entries");
+    for view in views {
+        assert!(
+            view.contains("colour") && !view.contains("k1000000") && !view.contains("put 1000000"),
+            "{view}"
+        );
+    }
+}
