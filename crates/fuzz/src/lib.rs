@@ -32,6 +32,7 @@ mod splice;
 mod swarm;
 mod tally;
 mod timeline;
+mod warnings;
 
 pub use canary::{CANARY, CANARY_RUNS, canary, has_canary};
 pub use coverage::{Coverage, States};
@@ -42,6 +43,7 @@ pub use splice::splice;
 pub use tally::Tally;
 #[doc(hidden)]
 pub use timeline::Timeline;
+pub use warnings::{Runs, Warnings, some_names};
 
 use seaworthy_runner::Limits;
 use sim_core::{Digest, RandomStream};

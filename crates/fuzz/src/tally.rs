@@ -2,6 +2,7 @@
 //!
 //! Owns the sums and their text. The sums do not depend on the number of threads.
 
+use crate::Warnings;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::{DISK_FAULTS, Estimate, Outcome, Situations};
@@ -46,9 +47,12 @@ pub struct Tally {
     /// Runs that skipped a drill.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub skipped_drill: u64,
-    /// How often each property was checked, by name. For linearizability: the number of operations. For convergence: the number
-    /// of runs.
+    /// How often each property was checked before any waiver, by name. For linearizability: the number of operations. For
+    /// convergence: the number of runs.
     pub judged: BTreeMap<String, u64>,
+    /// The waivers, and what else went wrong although the runs passed.
+    #[serde(default, skip_serializing_if = "Warnings::is_empty")]
+    pub warnings: Warnings,
     /// In how many runs each situation occurred.
     #[serde(default, skip_serializing_if = "Situations::is_empty")]
     pub situations: Situations,
@@ -94,11 +98,11 @@ fn what_is_left(
 ) -> Vec<String> {
     let row = |name: &str, value: String| format!("    {name:<30}{value}");
     let mut lines = vec![
-        "  situations".to_string(),
+        "  kinds of state, such as a leader that installs a snapshot".to_string(),
         row("reached", format!("{reached} ({once} in only one run, {twice} in two)")),
-        row("left to reach, estimated", format!("{unseen} or more")),
+        row("not reached, estimated", format!("{unseen} or more")),
     ];
-    lines.extend(runs_per_new.map(|runs| row("runs until a new one", format!("about {runs}"))));
+    lines.extend(runs_per_new.map(|runs| row("runs to reach one more", format!("about {runs}"))));
     lines.extend((!never_reached.is_empty()).then(|| "  never reached (some may be impossible)".to_string()));
     lines.extend(never_reached.iter().take(NAMED_MAX).map(|one| format!("    {one}")));
     if never_reached.len() > NAMED_MAX {
@@ -131,8 +135,8 @@ impl Tally {
         self.skipped_drill += one(!outcome.skipped_drills.is_empty());
         self.situations.add(&happened.situations);
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
-        let is_voided = outcome.voided.iter().any(|(property, _)| *property == Property::Convergence);
-        let lives = is_live && outcome.excused.is_none() && !is_voided;
+        self.warnings.add(outcome);
+        let lives = is_live && outcome.excused.is_none() && !outcome.is_waived(Property::Convergence);
         let ends =
             [(Property::Linearizability, happened.operations_judged), (Property::Convergence, one(lives))];
         for (property, count) in
@@ -163,9 +167,11 @@ impl Tally {
             excused,
             skipped_drill,
             judged,
+            warnings,
             situations,
             digest,
         } = next;
+        self.warnings.merge(warnings);
         self.situations.add(situations);
         for (sum, next) in [
             (&mut self.runs, runs),
@@ -221,6 +227,16 @@ impl Tally {
         (!self.situations.is_empty()).then(|| self.situations.estimate(self.runs))
     }
 
+    /// Returns the properties that had nothing to check in any run, and were never waived.
+    pub fn never_checked(&self) -> impl Iterator<Item = Property> {
+        let is_unchecked = |property: &Property| self.judged.get(property.name()) == Some(&0);
+        Property::ALL
+            .iter()
+            .copied()
+            .filter(is_unchecked)
+            .filter(|property| !self.warnings.waived.contains_key(property))
+    }
+
     /// Returns the statistics as text.
     #[must_use]
     pub fn text(&self) -> String {
@@ -238,7 +254,7 @@ impl Tally {
             ("used clients", share(self.used_clients)),
             ("client operations", format!("{} called, {} answered", self.client_calls, self.client_answers)),
             ("skipped the liveness check", share(self.excused)),
-            ("skipped a drill", share(self.skipped_drill)),
+            ("skipped a check of service", share(self.skipped_drill)),
         ];
         let mut lines: Vec<String> =
             rows.into_iter().map(|(name, value)| format!("  {name:<32}{value}")).collect();
@@ -248,6 +264,13 @@ impl Tally {
         lines.push("  checks".to_string());
         let judged = Property::ALL.iter().filter_map(|property| self.judged.get_key_value(property.name()));
         lines.extend(judged.map(|(name, count)| format!("    {name:<30}{count}")));
+        lines.extend(
+            (!self.warnings.waived.is_empty()).then(|| "  waived in runs, and then broken".to_string()),
+        );
+        for (property, runs) in &self.warnings.waived {
+            let broken = self.warnings.broken.get(property).unwrap_or(&0);
+            lines.push(format!("    {:<30}{runs}, {broken}", property.name()));
+        }
         lines.extend(self.estimate().iter().flat_map(what_is_left));
         lines.push(format!("  {:<32}{:016x}", "digest of all runs", self.digest));
         lines.join("\n")

@@ -1,13 +1,12 @@
-//! Tracks which files of nodes are damaged.
+//! Tracks which files of nodes are damaged, and which disks have lost durable data.
 //!
 //! Damage lasts from when it reaches the disk until its file is replaced as a whole. A misdirected write may reach the disk
 //! long after the step that caused it, or never.
 
-use super::fault_model::NEEDS_DISKS;
 use super::{Cluster, Runner};
-use seaworthy_checker::record::{Damage, Directive};
+use seaworthy_checker::record::{Cause, Damage, Directive};
 use sim_core::{FileId, ProcessId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 type NodeFile = (ProcessId, FileId);
 
@@ -19,6 +18,10 @@ pub(super) struct Damages {
     /// The files whose next append will be misdirected, and the number of misdirected appends that had reached each at the
     /// last count.
     expected: BTreeMap<NodeFile, u64>,
+    /// The nodes that are down and whose disks have lost durable data, with the fault.
+    pub(super) losses: BTreeMap<ProcessId, Cause>,
+    /// The nodes that were down, with promises in flight, when a step added them to the configuration.
+    pub(super) late_promises: BTreeSet<ProcessId>,
 }
 
 impl Damages {
@@ -59,7 +62,7 @@ impl Runner<'_> {
         let damage = if damaged.is_empty() {
             Damage::None
         } else if self.kinds[node].may_overlook(&damaged) {
-            Damage::Undetectable { waives: NEEDS_DISKS.to_vec() }
+            Damage::Undetectable { waives: self.needs_disks() }
         } else {
             Damage::Detectable
         };
@@ -72,13 +75,32 @@ impl Runner<'_> {
         self.damages.expected.insert((node, file), landed);
     }
 
-    /// Forgets the damage to a disk that was wiped.
-    pub(super) fn forget_damage(&mut self, node: ProcessId) {
+    /// Notes that a disk was wiped. That ends its damage, and loses data if other nodes may rely on anything that it held.
+    pub(super) fn note_wipe(&mut self, node: ProcessId) {
+        self.follow_disks();
         self.damages.of(node).into_iter().for_each(|file| self.note_repair((node, file)));
+        let disk = &crate::state_of(&self.sim, node).durable;
+        if disk.term > 0 || disk.vote.is_some() || disk.log.last_index() > 0 || disk.snapshot.is_some() {
+            self.note_loss(node, Cause::WipedDisk);
+        }
     }
 
-    /// Notes the damage that appeared or was overwritten since the last call.
-    pub(super) fn follow_damage(&mut self) {
+    fn note_loss(&mut self, node: ProcessId, cause: Cause) {
+        self.damages.losses.insert(node, cause);
+        self.direct(Directive::DataLoss { node, is_wiped: cause == Cause::WipedDisk });
+    }
+
+    /// Notes the data that crashes lost, and the damage that appeared or was overwritten, since the last call.
+    #[inline]
+    pub(super) fn follow_disks(&mut self) {
+        for node in self.sim.observer_mut().judge.take_data_losses() {
+            self.annotate(format_args!(
+                "outside the fault model: node {node} restarted without damaged data"
+            ));
+        }
+        for node in core::mem::take(&mut self.sim.observer_mut().requests.lost) {
+            self.note_loss(node, Cause::LyingFsync);
+        }
         if self.damages.files.is_empty() && self.damages.expected.is_empty() {
             return;
         }

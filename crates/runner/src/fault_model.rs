@@ -4,12 +4,11 @@
 
 use crate::all_nodes;
 use crate::{Halt, Runner};
-use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::record::Directive;
+use seaworthy_checker::record::{Cause, Directive, MessageFacts};
 use seaworthy_checker::violation::Property;
 use seaworthy_node::{Difference, Feature};
 use seaworthy_scenario::Scenario;
-use sim_core::{ClockChange, ProcessId, Span, VirtualTime};
+use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 
 /// The properties that depend on disks that keep durable data (Raft §5: "persistent state"). A node that loses such data
 /// may break its promises although it follows the protocol:
@@ -32,7 +31,7 @@ use sim_core::{ClockChange, ProcessId, Span, VirtualTime};
 ///
 /// `leader_append_only`, `commit_monotonic`, `candidate_is_voter` and `no_panic` are still checked: they hold between two
 /// restarts.
-pub(super) const NEEDS_DISKS: [Property; 24] = [
+const NEEDS_DISKS: [Property; 24] = [
     Property::DurableVote,
     Property::ElectionSafety,
     Property::MonotonicDurableTerm,
@@ -86,55 +85,69 @@ fn uneven_leases(scenario: &Scenario) -> Option<[u16; 2]> {
     (least.0 < most.0).then_some([most.1, least.1])
 }
 
-/// Whether the disk of a node holds anything that other nodes may rely on.
-fn has_durable_state(node: &NodeState) -> bool {
-    let disk = &node.durable;
-    disk.term > 0 || disk.vote.is_some() || disk.log.last_index() > 0 || disk.snapshot.is_some()
-}
-
 impl Runner<'_> {
     pub(super) fn is_waived(&self, property: Property) -> bool {
         self.sim.observer().judge.is_waived(property)
     }
 
-    fn waive(&mut self, properties: &[Property], because: &str) {
-        self.direct(Directive::Waiver { properties: properties.to_vec(), because: because.to_string() });
+    /// Returns those of these properties that the scenario allows to waive.
+    pub(super) fn waivable(&self, properties: &[Property]) -> Vec<Property> {
+        properties.iter().copied().filter(|property| !self.scenario.check_anyway.contains(property)).collect()
+    }
+
+    /// Returns the properties that are waived when a node restarts without durable data.
+    pub(super) fn needs_disks(&self) -> Vec<Property> {
+        let may_panic = self.kinds.any_differs(Difference::PanicsAfterDataLoss);
+        self.waivable(&[&NEEDS_DISKS[..], may_panic.then_some(Property::NoPanic).as_slice()].concat())
+    }
+
+    fn waive(&mut self, properties: Vec<Property>, cause: Cause, because: String) {
+        self.direct(Directive::Waiver { properties, cause, because: because.clone() });
         self.annotate(format_args!("outside the fault model: {because}"));
     }
 
-    fn waive_for_disks(&mut self, because: &str) {
-        let may_panic = self.kinds.any_differs(Difference::PanicsAfterDataLoss);
-        let properties: Vec<Property> =
-            NEEDS_DISKS.into_iter().chain(may_panic.then_some(Property::NoPanic)).collect();
-        self.waive(&properties, because);
+    fn waive_for_leases(&mut self, because: String) {
+        self.waive(self.waivable(&NEEDS_LEASES), Cause::Leases, because);
     }
 
-    /// Waives what depends on disks if one has lost durable data.
-    #[inline]
-    pub(super) fn waive_for_lost_data(&mut self) {
-        self.follow_damage();
-        for node in self.sim.observer_mut().judge.take_data_losses() {
-            let what = format!("both copies of durable data on the disk of node {node} were damaged");
-            self.waive_for_disks(&what);
+    /// Waives what depends on disks if a node is about to restart from one that has lost durable data, and the cluster still
+    /// relies on that data. Until then the node is only down, which Raft must survive.
+    pub(super) fn waive_for_restart(&mut self, node: ProcessId) {
+        self.follow_disks();
+        let has_late_promises = self.damages.late_promises.remove(&node);
+        let Some(cause) = self.damages.losses.remove(&node) else { return };
+        if !has_late_promises
+            && self.sim.observer().judge.has_released(node)
+            && !self.has_promises_in_flight(node)
+        {
+            return self.direct(Directive::Replaced { node });
         }
-        if self.sim.observer().requests.lost.is_empty() {
-            return;
-        }
-        for (node, operations) in core::mem::take(&mut self.sim.observer_mut().requests.lost) {
-            let what = format!(
-                "the disk of node {node} lost {operations} operations that it had reported as durable"
-            );
-            self.waive_for_disks(&what);
+        let because = match cause {
+            Cause::WipedDisk => format!("the disk of node {node} was wiped"),
+            _ => format!("the disk of node {node} lost writes that it had reported as durable"),
+        };
+        self.waive(self.needs_disks(), cause, because);
+    }
+
+    /// Remembers if a node that is about to be added is down and still has promises in flight. The leader takes them for new ones.
+    pub(super) fn note_late_promises(&mut self, node: ProcessId) {
+        if !self.sim.is_up(node) && self.has_promises_in_flight(node) {
+            self.damages.late_promises.insert(node);
         }
     }
 
-    /// Waives what depends on disks before one is wiped, unless it holds nothing that matters.
-    pub(super) fn waive_for_wipe(&mut self, node: ProcessId) {
-        let has_begun = self.evaluator().node(node).life > 0;
-        let initial = self.scenario.initial.contains_key(&seaworthy_scenario::NodeKey(node.0));
-        if has_durable_state(self.evaluator().node(node)) || (!has_begun && initial) {
-            self.waive_for_disks(&format!("the disk of node {node} was wiped"));
-        }
+    /// Whether a vote or an acknowledgement of a node, or a vote for it, may still arrive.
+    fn has_promises_in_flight(&self, node: ProcessId) -> bool {
+        self.sim.pending_events().iter().any(|event| {
+            let EventKind::Message { id, facts } = &event.what else { return false };
+            match facts {
+                MessageFacts::RequestVoteResponse { granted: true, .. } => id.from == node || id.to == node,
+                MessageFacts::RequestVote { .. }
+                | MessageFacts::AppendEntriesAccepted { .. }
+                | MessageFacts::InstallSnapshotResponse { .. } => id.from == node,
+                _ => false,
+            }
+        })
     }
 
     /// Waives what depends on leases before a clock changes by more than they allow.
@@ -147,8 +160,7 @@ impl Runner<'_> {
         {
             self.jumps_show_until = Some(self.jumps_show_until.map_or(until, |earlier| earlier.min(until)));
         } else {
-            let what = format!("the clock of node {node} exceeds the drift that leases allow");
-            self.waive(&NEEDS_LEASES, &what);
+            self.waive_for_leases(format!("the clock of node {node} exceeds the drift that leases allow"));
         }
     }
 
@@ -163,15 +175,18 @@ impl Runner<'_> {
     /// Waives what depends on leases if a clock that was set back may catch up by `time`. A node can sleep through that.
     pub(super) fn waive_for_hidden_jumps(&mut self, time: VirtualTime) {
         if self.jumps_show_until.take_if(|until| time >= *until).is_some() {
-            self.waive(&NEEDS_LEASES, "a clock that was set back may catch up before its node notices");
+            self.waive_for_leases(
+                "a clock that was set back may catch up before its node notices".to_string(),
+            );
         }
     }
 
     /// Waives what depends on leases if the options of the nodes do not fit together.
     pub(super) fn waive_for_uneven_leases(&mut self) {
         let Some([longer, shorter]) = uneven_leases(self.scenario) else { return };
-        let what = format!("the lease of node {longer} outlasts the election timeout of node {shorter}");
-        self.waive(&NEEDS_LEASES, &what);
+        self.waive_for_leases(format!(
+            "the lease of node {longer} outlasts the election timeout of node {shorter}"
+        ));
     }
 
     /// Waives what depends on leases if a clock exceeds their bound from the beginning.
@@ -186,14 +201,15 @@ impl Runner<'_> {
         }
     }
 
-    /// Runs the end of the scenario. If liveness is waived, a failure is only noted in the record.
-    pub(super) fn end_unless_waived(&mut self) -> Result<(), Halt> {
-        match self.end() {
+    /// Turns a failure that the runner has found into a record if its property is waived.
+    pub(super) fn tolerate(&mut self, result: Result<(), Halt>) -> Result<(), Halt> {
+        match result {
             Err(Halt::Failed(violation)) if self.is_waived(violation.property) => {
                 self.annotate(format_args!("waived: {}", violation.what));
+                self.direct(Directive::Tolerated(violation));
                 Ok(())
             }
-            ended => ended,
+            result => result,
         }
     }
 }

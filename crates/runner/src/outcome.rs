@@ -1,9 +1,11 @@
 //! The result of a run, and its limits.
 
 use crate::RunStats;
+use seaworthy_checker::oracles::LostEntry;
+use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_scenario::Scenario;
-use sim_core::{Checkpoint, Stamp, Stats, VirtualTime};
+use sim_core::{Checkpoint, ProcessId, Stamp, Stats, VirtualTime};
 
 /// Limits on a run. They count events and not wall time, so that a run ends at the same point on every machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,6 +75,14 @@ pub struct Outcome {
     pub violations: Vec<Violation>,
     /// The waived properties, each with the fault outside Raft's model that is the reason. They were checked until that fault.
     pub voided: Vec<(Property, String)>,
+    /// The faults that waived them, in order, each with its sentence in `voided`.
+    pub causes: Vec<(Cause, String)>,
+    /// The first violation of each waived property after its waiver. None of them changes the verdict.
+    pub tolerated: Vec<Violation>,
+    /// The first committed entry that was lost after a disk had lost durable data.
+    pub lost_entry: Option<LostEntry>,
+    /// The nodes that refused to start from their disks and never started again, each with its error.
+    pub refusals: Vec<(ProcessId, String)>,
     /// Why the liveness check was skipped: the disks no longer hold what the cluster would need. `None` if the check ran, or
     /// if the scenario does not ask for it.
     pub excused: Option<String>,
@@ -105,6 +115,12 @@ impl Outcome {
         self.violations.first()
     }
 
+    /// Returns whether a property is among [`Self::voided`].
+    #[must_use]
+    pub fn is_waived(&self, property: Property) -> bool {
+        self.voided.iter().any(|(waived, _)| *waived == property)
+    }
+
     /// Returns what a pass of this run does not show, one sentence for each reason.
     #[must_use]
     pub fn caveats(&self, scenario: &Scenario) -> Vec<String> {
@@ -114,7 +130,7 @@ impl Outcome {
             Some("linearizability was not checked: no client made a call")
         } else if answers == 0 {
             Some("no client call was served")
-        } else if operations_judged == 0 {
+        } else if operations_judged == 0 && !self.is_waived(Property::Linearizability) {
             Some("linearizability was not checked: no call counts for it")
         } else {
             None

@@ -123,8 +123,8 @@ pub struct RequestTracker {
     /// Whether to track which node answers each client.
     tracks_servers: bool,
     servers: BTreeMap<ProcessId, ProcessId>,
-    /// The nodes that lost data which their disk had reported as durable, and the number of lost operations.
-    pub(crate) lost: Vec<(ProcessId, u32)>,
+    /// The nodes that lost data which their disk had reported as durable.
+    pub(crate) lost: Vec<ProcessId>,
 }
 
 impl RequestTracker {
@@ -388,7 +388,7 @@ impl Observer<MessageFacts, Note> for RequestTracker {
             Record::Noted { process, note } => self.note(stamp, *process, note),
             Record::Booted { process, .. } => self.restart(*process),
             Record::Crashed { process, synced_lost, .. } if *synced_lost > 0 => {
-                self.lost.push((*process, *synced_lost));
+                self.lost.push(*process);
             }
             Record::Delivered { id, facts: MessageFacts::ClientReply { .. } } => {
                 self.servers.insert(id.to, id.from);

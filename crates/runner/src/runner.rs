@@ -178,7 +178,8 @@ impl<'s> Runner<'s> {
 impl Runner<'_> {
     /// Runs the scenario. Returns the outcome and the log of steps, which is empty unless there is a log.
     pub(crate) fn run(mut self) -> (Outcome, Vec<Done>) {
-        let failure = match self.play() {
+        let played = self.play();
+        let failure = match self.tolerate(played) {
             Err(Halt::Failed(violation)) => {
                 self.annotate(format_args!("{}: {}", violation.property, violation.what));
                 Some(violation)
@@ -219,7 +220,8 @@ impl Runner<'_> {
                     self.ending = Some(self.now());
                     self.release_applies()?;
                 }
-                self.end_unless_waived()?;
+                let ended = self.end();
+                self.tolerate(ended)?;
             }
         }
         if let End::Live(live) = &scenario.end {
@@ -285,7 +287,7 @@ impl Runner<'_> {
     /// Stops the run if a check found a violation or a call returned something unexpected.
     pub(crate) fn check(&mut self) -> Result<(), Halt> {
         self.inspect_if_due()?;
-        self.waive_for_lost_data();
+        self.follow_disks();
         if !self.sim.observer().judge.violations().is_empty() {
             return Err(Halt::Found);
         }
@@ -352,6 +354,10 @@ impl Runner<'_> {
             verdict,
             violations,
             voided: judge.waivers().to_vec(),
+            causes: judge.causes().to_vec(),
+            tolerated: judge.tolerated().to_vec(),
+            lost_entry: judge.lost_entry(),
+            refusals: judge.refusals().map(|(node, error)| (node, error.to_string())).collect(),
             excused,
             healed_instead,
             skipped_drills,

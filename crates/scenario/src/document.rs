@@ -77,6 +77,11 @@ pub struct Scenario {
     /// The expected result. Default: pass.
     #[serde(default)]
     pub expect: Expect,
+    /// Properties that fail the run even after a fault that Raft need not survive, such as a wiped disk. Default: such a fault
+    /// waives them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["linearizability"]]))]
+    pub check_anyway: Vec<Property>,
     /// The number of events, 1 to 1,000,000,000,000, after which the run counts as a livelock. Default: 50 million. The caller
     /// of a run may set a lower limit, as capsules do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -119,6 +124,7 @@ impl Scenario {
             steps: Vec::new(),
             end: End::default(),
             expect: Expect::default(),
+            check_anyway: Vec::new(),
             events_max: None,
             mutation: None,
             implementation: None,

@@ -76,7 +76,7 @@ pub use predicate::{
 };
 pub use raft::{RaftChange, RaftOptions};
 pub use read::SIZE_MAX;
-pub use read::{ExtraCheck, document, without_mark};
+pub use read::{ExtraCheck, document, line_of_step, without_mark};
 pub use reference::{LibraryFile, reference};
 pub use schema::schema;
 pub use seaworthy_text::diagnostics::{FileError as ScenarioError, Problem};

@@ -7,13 +7,14 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 20] = [
+pub(super) const ORDER: [&str; 21] = [
     "name",
     "shows",
     "nodes",
     "seed",
     "implementation",
     "not_for",
+    "check_anyway",
     "mutation",
     "members",
     "down",

@@ -168,6 +168,11 @@ fn describe(directive: &Directive) -> String {
         Directive::Damage { node, damage: Damage::Undetectable { .. } } => {
             format!("the disk of node {node} is damaged in a way that it may not notice")
         }
+        Directive::DataLoss { node, .. } => format!("the disk of node {node} has lost durable data"),
+        Directive::Replaced { node } => {
+            format!("node {node} has left the cluster, and restarts as a new node")
+        }
+        Directive::Tolerated(violation) => format!("{} is broken, but waived", violation.property),
         Directive::RepeatAllowed { follower } => format!("data may be sent to node {follower} again"),
         Directive::Checked(property) => format!("{property} is checked"),
         Directive::End { .. } => "the checks end".to_string(),

@@ -270,6 +270,20 @@ impl NodeState {
         }
     }
 
+    /// Takes the state that the node has just found for that of its disk, which has lost data. Returns whether the entries of
+    /// its log are known: they are if the log is a prefix of the one that was durable.
+    pub(crate) fn accept_found(&mut self, (last_index, last_hash): (u64, Hash64)) -> bool {
+        let covered = self.snapshot.as_ref().map_or(0, |facts| facts.index);
+        let is_same = (self.log.last_index(), self.log.last_prefix()) == (last_index, last_hash);
+        if !is_same {
+            self.log.end_at(last_index, last_hash);
+        }
+        let (log, snapshot) = (self.log.clone(), self.snapshot.clone());
+        self.durable = DiskState { term: self.term, vote: self.vote, log, snapshot };
+        self.found = Finding::Expected;
+        self.log.base() <= covered
+    }
+
     /// Starts the state machine from a snapshot.
     fn start_from(&mut self, facts: &SnapshotFacts) {
         self.commit = self.commit.max(facts.index);

@@ -189,6 +189,11 @@ impl CommittedLog {
         Some(last.map_or(&*self.initial, |configuration| &configuration.members))
     }
 
+    /// Returns the initial configuration, and those that any log has or had, by index. Some are forgotten with their entries.
+    pub(super) fn configurations(&self) -> impl DoubleEndedIterator<Item = (u64, &Members)> {
+        [(0, &*self.initial)].into_iter().chain(self.configurations.iter().map(|c| (c.index, &*c.members)))
+    }
+
     /// Returns the last configuration in `log` above `covered`, with the index of its entry.
     pub(super) fn members_in<'a>(&'a self, log: &LogState, covered: u64) -> Option<(u64, &'a Members)> {
         self.configurations_in(log, covered).next()

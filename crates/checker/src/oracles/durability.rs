@@ -3,6 +3,8 @@
 //! - When a node starts, it finds the durable state (term, vote, log, snapshot), plus a prefix of the pending writes in the
 //!   order in which they were issued.
 //! - A node can start from every undamaged disk, whatever a crash left incomplete there.
+//! - A node that has restarted does not remove a committed entry from its log. It no longer knows its commit index, so no
+//!   other property covers this. Only a leader of a term before the commit could ask for it.
 //! - At every crash, recovery and durable truncation, the whole committed log is on the disks of a quorum of the configuration
 //!   under which its last entry was committed. A snapshot on disk counts for the entries that it covers.
 //!
@@ -15,9 +17,9 @@
 //! Source: Raft §5.4.2, Figure 2 "persistent state"; etcd's TLA+ `QuorumLogInv`.
 //!
 //! Not asserted: that a quorum of the *current* configuration holds the log at each crash, because a node that was just added
-//! may hold nothing yet. Disks that lie or are wiped are outside the model: disable this property for them.
+//! may hold nothing yet. Disks that lie or are wiped are outside the model, and waive this property.
 //!
-//! Cost: one comparison per voter at each crash, recovery and durable truncation.
+//! Cost: one branch per message; one comparison per voter at each crash, recovery and durable truncation.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::cluster_state::{DiskState, Finding};
@@ -25,13 +27,17 @@ use crate::external::EventKind;
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Mismatch, Property, Quorum};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The oracle for [`Property::Durability`].
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Durability {
     /// The nodes whose disks may hold something that they did not write.
     damaged: BTreeSet<ProcessId>,
+    /// The nodes whose disks have lost durable data since they last started.
+    incomplete: BTreeSet<ProcessId>,
+    /// The committed entry that each node has just removed. It may append the entry again before it acts.
+    removed: BTreeMap<ProcessId, u64>,
     /// Whether a truncation may be only the first part of a write that restores the entries.
     pub(super) has_split_writes: bool,
 }
@@ -47,6 +53,39 @@ impl Durability {
 
     pub(super) fn undamaged(&mut self, node: ProcessId) {
         self.damaged.remove(&node);
+    }
+
+    pub(super) fn set_incomplete(&mut self, node: ProcessId, is_incomplete: bool) {
+        if is_incomplete {
+            self.incomplete.insert(node);
+        } else {
+            self.incomplete.remove(&node);
+        }
+    }
+
+    /// Remembers if a restarted node is about to remove a committed entry that it does not know to be committed.
+    fn note_truncation(&mut self, process: ProcessId, index: u64, seen: Seen<'_>) {
+        let Some(node) = seen.mirror.node(process) else { return };
+        let is_settled = seen.canon.committed_in(index).is_some_and(|term| term <= node.term);
+        if node.life > 1 && index > node.commit && is_settled && seen.canon.agrees(&node.log, index) {
+            self.removed.insert(process, index);
+        }
+    }
+
+    /// Checks that a node which acts has appended again what it removed.
+    #[cold]
+    fn check_removed(
+        &mut self,
+        stamp: Stamp,
+        process: ProcessId,
+        seen: Seen<'_>,
+        violations: &mut Violations,
+    ) {
+        if let Some(index) = self.removed.remove(&process)
+            && seen.mirror.node(process).is_some_and(|node| !seen.canon.agrees(&node.log, index))
+        {
+            violations.add(Self::PROPERTY, stamp, process, || Facts::DroppedAfterRestart { index });
+        }
     }
 }
 
@@ -81,26 +120,46 @@ impl Oracle for Durability {
     const PROPERTY: Property = Property::Durability;
     const NEEDS: Needs = Needs::all(&[EventKind::Boot, EventKind::Term, EventKind::Vote, EventKind::Append]);
     const INTEREST: Interest =
-        Interest::of(&[RecordKind::Noted, RecordKind::Crashed, RecordKind::WriteDurable]);
-    const MOMENTS: &[Moment] =
-        &[Moment::AfterCrash, Moment::StorageCorrupt, Moment::AfterRecovery, Moment::AfterDurableTruncation];
+        Interest::of(&[RecordKind::Noted, RecordKind::Crashed, RecordKind::WriteDurable, RecordKind::Sent]);
+    const MOMENTS: &[Moment] = &[
+        Moment::AfterCrash,
+        Moment::StorageCorrupt,
+        Moment::AfterRecovery,
+        Moment::AfterDurableTruncation,
+        Moment::BeforeTruncate,
+        Moment::Sent,
+    ];
     const RUNS_LAST: bool = true;
 
-    fn observe(
-        &mut self,
-        stamp: Stamp,
-        record: &Record,
-        Seen { mirror: cluster, canon: committed }: Seen<'_>,
-        violations: &mut Violations,
-    ) {
+    #[inline]
+    fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
+        match record {
+            Record::Sent { .. } if self.removed.is_empty() => {}
+            Record::Sent { id, .. } => self.check_removed(stamp, id.from, seen, violations),
+            _ => self.check_disks(stamp, record, seen, violations),
+        }
+    }
+}
+
+impl Durability {
+    fn check_disks(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
+        let Seen { mirror: cluster, canon: committed } = seen;
         let process = match record {
+            Record::Noted { process, note: Note::Truncate { from } } => {
+                return self.note_truncation(*process, (*from).max(1), seen);
+            }
             Record::WriteDurable { .. } if self.has_split_writes => return,
-            Record::Crashed { process, .. }
-            | Record::WriteDurable { process, .. }
-            | Record::Noted { process, note: Note::Recovered { .. } } => *process,
+            Record::WriteDurable { process, .. } => {
+                self.check_removed(stamp, *process, seen, violations);
+                *process
+            }
+            Record::Crashed { process, .. } | Record::Noted { process, note: Note::Recovered { .. } } => {
+                self.removed.remove(process);
+                *process
+            }
             Record::Noted { process, note: Note::StorageCorrupt { what } } => {
                 violations.count_check(Self::PROPERTY);
-                if !self.damaged.contains(process) {
+                if !self.damaged.contains(process) && !self.incomplete.contains(process) {
                     violations.add(Self::PROPERTY, stamp, *process, || Facts::CannotStart {
                         error: what.to_string(),
                     });
@@ -133,7 +192,8 @@ impl Oracle for Durability {
 mod tests {
     use crate::oracles::Judge;
     use crate::oracles::testing::{Run, run, voters};
-    use crate::record::{Hash64, Note, Record};
+    use crate::record::{Hash64, MessageFacts, Note, Record};
+    use crate::violation::Facts;
     use crate::violation::Property::Durability;
     use sim_core::{Observer as _, ProcessId};
 
@@ -271,6 +331,18 @@ mod tests {
         let run = one_committed().truncate(1, 1).persist_log(1, 1).durable(1);
         assert!(holds(run.clone()));
         assert!(!holds(run.crash(2)));
+    }
+
+    #[test]
+    fn dropping_a_committed_entry_after_a_restart_is_a_violation_although_a_quorum_keeps_it() {
+        let restarted = || one_committed().replicate(0, 2, 2).restart(1);
+        let acts = |run: Run| run.send(1, 0, MessageFacts::PreVoteResponse { term: 1, granted: false });
+        let violation = acts(restarted().truncate(1, 1)).breaks_only(Durability);
+        assert_eq!(violation.facts.as_deref(), Some(&Facts::DroppedAfterRestart { index: 1 }));
+        restarted().truncate(1, 1).persist_log(1, 1).durable(1).breaks_only(Durability);
+        // The second entry is not committed, and an entry that is appended again is not lost.
+        acts(restarted().truncate(1, 2)).holds();
+        acts(restarted().truncate(1, 1).receive(0, 1, 2)).holds();
     }
 
     #[test]

@@ -57,6 +57,11 @@ impl DurableVote {
         Self { ballots: vec![Ballots::default(); usize::from(nodes)] }
     }
 
+    /// Forgets the votes of a node that is replaced by a new one.
+    pub(super) fn forget(&mut self, process: ProcessId) {
+        self.ballots[process.index()] = Ballots::default();
+    }
+
     /// The maximum number of ballots kept for a node.
     const BALLOTS_MAX: usize = 512;
 

@@ -2,13 +2,14 @@
 
 use super::flow_control::FlowControl;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
-use crate::cluster_state::{ClusterState, Differences, DiskState, Finding};
+use crate::cluster_state::{ClusterState, Differences, DiskState};
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Property, Violation};
+use data_loss::Losses;
+pub use data_loss::LostEntry;
 use directives::Findings;
 use oracles::Oracles;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
-use std::collections::BTreeMap;
 
 /// Checks every safety property while a run happens.
 ///
@@ -22,22 +23,10 @@ pub struct Judge {
     flow_control: FlowControl,
     oracles: Oracles,
     linearizability: Linearizability,
-    /// The nodes whose disks are damaged in a way that they may not detect.
-    damaged_disks: BTreeMap<ProcessId, UndetectableDamage>,
-    /// Those that lost data because of it, since [`Judge::take_data_losses`] was last called.
-    data_losses: Vec<ProcessId>,
+    losses: Losses,
     /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
     invalid_snapshot: Option<(Stamp, ProcessId)>,
     findings: Findings,
-}
-
-/// Damage that a node may not be able to detect.
-#[derive(Clone, Debug, Hash)]
-struct UndetectableDamage {
-    /// The properties that Raft cannot guarantee if the node loses data.
-    waived: Vec<Property>,
-    /// Whether it no longer counts once the node has reported what it found.
-    ends_with_next_report: bool,
 }
 
 /// Shows a record to the oracles that asked for this moment.
@@ -48,9 +37,11 @@ macro_rules! show {
     }};
 }
 
+mod data_loss;
 mod directives;
 mod observe;
 mod oracles;
+mod replacement;
 mod service;
 
 impl Judge {
@@ -71,8 +62,7 @@ impl Judge {
             flow_control: FlowControl::default(),
             oracles: Oracles::new(nodes),
             linearizability: Linearizability::default(),
-            damaged_disks: BTreeMap::new(),
-            data_losses: Vec::new(),
+            losses: Losses::default(),
             invalid_snapshot: None,
             findings: Findings::default(),
         }
@@ -121,7 +111,7 @@ impl Judge {
         Some(Violation::of(Facts::InvalidSnapshot {}, stamp, Some(node)))
     }
 
-    /// Returns how often each property of [`Judge::SAFETY`] was checked. A count of 0 means that the run says nothing about it.
+    /// Returns how often each property of [`Judge::SAFETY`] was checked before any waiver. With 0, the run says nothing about it.
     pub fn counts(&self) -> impl Iterator<Item = (Property, u64)> {
         Self::SAFETY.into_iter().map(|property| (property, self.violations.count(property)))
     }
@@ -135,6 +125,7 @@ impl Judge {
     /// Checks at the end of a run whether what clients saw is linearizable.
     pub fn conclude(&mut self, stamp: Stamp) {
         self.linearizability.conclude(stamp, &mut self.violations);
+        self.look_for_missing_entries(stamp);
     }
 
     /// Checks durability only at crashes and recoveries. For event files, which do not show what one atomic write holds.
@@ -152,51 +143,9 @@ impl Judge {
         self.cluster.nodes.iter_mut().for_each(|node| node.differences = differences);
     }
 
-    /// Stops checking `property`. For faults under which Raft does not guarantee it.
+    /// Stops checking `property`, for good.
     pub fn disable(&mut self, property: Property) {
         self.violations.disable(property);
-    }
-
-    /// The disk of `node` was damaged, so the node may refuse to start from it.
-    pub fn damaged(&mut self, node: ProcessId) {
-        self.oracles.durability.damaged(node);
-    }
-
-    /// The damage to the disk of `node` was repaired.
-    pub fn undamaged(&mut self, node: ProcessId) {
-        self.oracles.durability.undamaged(node);
-    }
-
-    /// Stops checking the properties in `waived` if `node` finds an older state on its disk than was durable there. For damage
-    /// that the node cannot always distinguish from the effect of a crash.
-    pub fn allow_data_loss(&mut self, node: ProcessId, waived: &[Property]) {
-        self.damaged_disks
-            .insert(node, UndetectableDamage { waived: waived.to_vec(), ends_with_next_report: false });
-    }
-
-    /// Ends [`Judge::allow_data_loss`], because the damage is gone. If the node runs but has not reported what it found, this
-    /// takes effect after its next report.
-    ///
-    /// # Panics
-    ///
-    /// If the node does not exist.
-    pub fn forbid_data_loss(&mut self, node: ProcessId) {
-        if self.cluster.nodes[node.index()].has_recovered {
-            self.damaged_disks.remove(&node);
-        } else if let Some(damage) = self.damaged_disks.get_mut(&node) {
-            damage.ends_with_next_report = true;
-        }
-    }
-
-    /// Returns the nodes that lost data in the way that [`Judge::allow_data_loss`] allows, since the last call.
-    pub fn take_data_losses(&mut self) -> Vec<ProcessId> {
-        core::mem::take(&mut self.data_losses)
-    }
-
-    /// Returns whether [`Judge::take_data_losses`] would return a node.
-    #[must_use]
-    pub fn has_data_losses(&self) -> bool {
-        !self.data_losses.is_empty()
     }
 
     // Frequent notes first, as `if`s: they predict better than a jump table.
@@ -231,7 +180,10 @@ impl Judge {
     #[inline(never)]
     fn note_rare(&mut self, stamp: Stamp, record: &Record, (process, note): (ProcessId, &Note)) {
         match note {
-            Note::StorageCorrupt { .. } => show!(self, stamp, record, StorageCorrupt),
+            Note::StorageCorrupt { what } => {
+                show!(self, stamp, record, StorageCorrupt);
+                self.refuse_to_start(process, what);
+            }
             Note::Term { .. }
             | Note::Mending { .. }
             | Note::RecoveredBase { .. }
@@ -251,7 +203,12 @@ impl Judge {
                 show!(self, stamp, record, BeforeTruncate);
                 self.cluster.apply(stamp, record);
             }
-            Note::Recovered { .. } => self.recover(stamp, record, process),
+            Note::Recovered { last_index, last_hash, .. } => {
+                self.cluster.apply(stamp, record);
+                self.accept_loss(process, (*last_index, *last_hash));
+                show!(self, stamp, record, AfterRecovery);
+                self.forget();
+            }
             Note::Members { .. } => {
                 show!(self, stamp, record, BeforeMembers);
                 self.cluster.apply(stamp, record);
@@ -264,9 +221,10 @@ impl Judge {
                 show!(self, stamp, record, Read);
             }
             Note::StorageFailed { .. } | Note::InvalidSnapshot { .. } => {
-                if note.invalid_snapshot().is_some()
-                    && !self.violations.is_closed(Property::SnapshotConsistency)
-                {
+                let property = Property::SnapshotConsistency;
+                if note.invalid_snapshot().is_some() && self.violations.is_waived(property) {
+                    self.violations.add(property, stamp, process, || Facts::InvalidSnapshot {});
+                } else if note.invalid_snapshot().is_some() && !self.violations.is_closed(property) {
                     self.invalid_snapshot.get_or_insert((stamp, process));
                 }
             }
@@ -280,24 +238,6 @@ impl Judge {
                 self.linearizability.observe(stamp, record);
             }
         }
-    }
-
-    #[cold]
-    fn recover(&mut self, stamp: Stamp, record: &Record, process: ProcessId) {
-        self.cluster.apply(stamp, record);
-        if let Some(damage) = self.damaged_disks.get(&process)
-            && let Some(node) = self.cluster.node(process)
-        {
-            if node.found == Finding::Older {
-                damage.waived.iter().for_each(|property| self.violations.disable(*property));
-                self.data_losses.push(process);
-            }
-            if damage.ends_with_next_report {
-                self.damaged_disks.remove(&process);
-            }
-        }
-        show!(self, stamp, record, AfterRecovery);
-        self.forget();
     }
 
     /// A snapshot or a compaction.
@@ -347,6 +287,9 @@ impl Judge {
     fn commit(&mut self, stamp: Stamp, record: &Record, (process, note): (ProcessId, &Note)) {
         show!(self, stamp, record, BeforeCommit);
         self.cluster.noted(process, note);
+        if self.losses.has_happened {
+            self.look_for_replaced_entries(stamp, process);
+        }
         if let Some(node) = self.cluster.node(process) {
             self.committed.extend(node);
         }

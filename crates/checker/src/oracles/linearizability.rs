@@ -19,6 +19,7 @@ use crate::linear::{self, BUDGET_DEFAULT, History, Model, Verdict, check_with_ce
 use crate::record::{Action, Bytes, Effect, Hash64, Note, Outcome, ReadKind, Record};
 use crate::violation::{Facts, Property};
 use core::hash::{Hash, Hasher};
+use core::ops::RangeInclusive;
 use sim_core::Stamp;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -129,6 +130,15 @@ impl Linearizability {
         }
     }
 
+    /// Returns whether a client was told before `record` that its write, at one of these indexes, is done.
+    pub(super) fn has_acknowledged(&self, indexes: RangeInclusive<u64>, record: u64) -> bool {
+        self.history.operations().iter().zip(&self.positions).any(|(operation, index)| {
+            operation.outcome == linear::Outcome::Done
+                && operation.end.is_some_and(|end| end.number < record)
+                && index.is_some_and(|index| indexes.contains(&index))
+        })
+    }
+
     /// Checks everything that clients saw, unless the property is disabled: a search may take long.
     pub fn conclude(&mut self, stamp: Stamp, violations: &mut Violations) {
         if let Some(error) = self.invalid_history.take() {
@@ -149,6 +159,7 @@ impl Linearizability {
                     .collect();
                 Facts::NotLinearizable { operations: explanation.render(&self.history), calls, applied }
             }
+            Verdict::Undecided { .. } if violations.is_waived(Property::Linearizability) => return,
             Verdict::Undecided { steps, .. } => Facts::Undecided { steps, applied },
         };
         violations.add(Property::Linearizability, stamp, None, || facts);

@@ -63,7 +63,7 @@ mod violations;
 
 pub use committed_log::{Applied, Committed, CommittedLog};
 pub use flow_control::SendLimits;
-pub use judge::Judge;
+pub use judge::{Judge, LostEntry};
 pub use linearizability::Linearizability;
 pub use needs::{Lack, Needs, Reports};
 pub use violations::Violations;

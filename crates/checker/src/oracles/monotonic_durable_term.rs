@@ -25,6 +25,11 @@ impl MonotonicDurableTerm {
     pub(super) fn new(nodes: u16) -> Self {
         Self { before: vec![(0, None); usize::from(nodes)] }
     }
+
+    /// Forgets what was on a disk that has lost data.
+    pub(super) fn forget(&mut self, process: ProcessId) {
+        self.before[process.index()] = (0, None);
+    }
 }
 
 impl Oracle for MonotonicDurableTerm {

@@ -11,23 +11,30 @@ pub(super) type Check = Result<(), Box<Facts>>;
 #[derive(Clone, Debug)]
 pub struct Violations {
     violations: Vec<Violation>,
+    /// The first violation of each property after its waiver.
+    tolerated: Vec<Violation>,
     /// The properties, as bits, that accept no more reports: violated before, or disabled.
     closed: u64,
+    /// The properties, as bits, whose violations are tolerated.
+    waived: u64,
     /// By property: how often it was checked.
     checks: [u64; Property::ALL.len()],
+    /// The number of checks of each waived or disabled property until then. Later checks cannot fail a run.
+    final_counts: Vec<(Property, u64)>,
 }
 
 impl Default for Violations {
     fn default() -> Self {
-        Self { violations: Vec::new(), closed: 0, checks: [0; Property::ALL.len()] }
+        let (violations, tolerated, final_counts) = Default::default();
+        Self { violations, tolerated, closed: 0, waived: 0, checks: [0; Property::ALL.len()], final_counts }
     }
 }
 
 /// Hashes which properties can still be violated. No verdict depends on the rest.
 impl Hash for Violations {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { violations: _, closed, checks: _ } = self;
-        closed.hash(state);
+        let Self { violations: _, tolerated: _, closed, waived, checks: _, final_counts: _ } = self;
+        (closed | waived).hash(state);
     }
 }
 
@@ -44,15 +51,41 @@ impl Violations {
         self.checks[property as usize] += 1;
     }
 
-    /// Returns how often `property` was checked. A count of 0 means that the run says nothing about it.
+    /// Returns how often `property` was checked before any waiver. A count of 0 means that the run says nothing about it.
     #[must_use]
     pub const fn count(&self, property: Property) -> u64 {
+        let mut rest = self.final_counts.as_slice();
+        while let [(waived, count), others @ ..] = rest {
+            if *waived as usize == property as usize {
+                return *count;
+            }
+            rest = others;
+        }
         self.checks[property as usize]
     }
 
     /// Ignores `property` from now on. A violation that was found before stays.
     pub fn disable(&mut self, property: Property) {
+        self.waive(property);
         self.closed |= Self::bit(property);
+    }
+
+    /// Tolerates a violation of `property` from now on: it goes to [`Self::tolerated`], and does not fail the run.
+    pub(super) fn waive(&mut self, property: Property) {
+        if !self.is_waived(property) {
+            self.waived |= Self::bit(property);
+            self.final_counts.push((property, self.checks[property as usize]));
+        }
+    }
+
+    /// Returns whether `property` is waived or disabled.
+    pub(super) const fn is_waived(&self, property: Property) -> bool {
+        self.waived & Self::bit(property) != 0
+    }
+
+    /// Returns the first violation of each property after its waiver, in the order of the records.
+    pub(super) fn tolerated(&self) -> &[Violation] {
+        &self.tolerated
     }
 
     /// Counts a check of `property`, and reports a violation if it failed.
@@ -117,10 +150,10 @@ impl Violations {
         }
     }
 
-    fn push(&mut self, property: Property, violation: Violation) {
+    pub(super) fn push(&mut self, property: Property, violation: Violation) {
         assert_eq!(violation.property, property, "an oracle reports the rules of its own property");
         self.closed |= Self::bit(property);
-        self.violations.push(violation);
+        if self.is_waived(property) { &mut self.tolerated } else { &mut self.violations }.push(violation);
     }
 
     const fn bit(property: Property) -> u64 {

@@ -22,10 +22,12 @@ pub enum Directive {
         /// The contents.
         disk: InitialDisk,
     },
-    /// These properties are no longer checked, after a fault that Raft need not survive.
+    /// These properties no longer fail the run, after a fault that Raft need not survive. They are still watched.
     Waiver {
         /// The properties.
         properties: Vec<Property>,
+        /// The kind of fault.
+        cause: Cause,
         /// The fault, in a sentence.
         because: String,
     },
@@ -36,6 +38,20 @@ pub enum Directive {
         /// The damage from now on.
         damage: Damage,
     },
+    /// The disk of a node has lost durable data, so the node may restart with less, or not at all.
+    DataLoss {
+        /// The node.
+        node: ProcessId,
+        /// Whether the disk has lost everything.
+        is_wiped: bool,
+    },
+    /// The cluster no longer relies on what a node has promised, so it restarts as a new node.
+    Replaced {
+        /// The node.
+        node: ProcessId,
+    },
+    /// The runner has found a violation of a waived property.
+    Tolerated(Violation),
     /// The host has asked a leader to send data to a follower once more.
     RepeatAllowed {
         /// The follower.
@@ -48,6 +64,36 @@ pub enum Directive {
         /// The violation that the runner has found itself: in a step, the liveness check or a drill.
         failure: Option<Violation>,
     },
+}
+
+/// Why properties are waived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Cause {
+    /// A node restarted from a wiped disk.
+    WipedDisk,
+    /// A node restarted without data that its disk had reported as durable.
+    LyingFsync,
+    /// A node restarted without data whose two copies were both damaged.
+    DoubleDamage,
+    /// The clocks or the timeouts of the nodes do not allow leases.
+    Leases,
+    /// A node does not report what the checks need.
+    MissingReports,
+}
+
+impl Cause {
+    /// Returns the cause as a noun phrase.
+    #[must_use]
+    pub const fn phrase(self) -> &'static str {
+        match self {
+            Self::WipedDisk => "a wiped disk",
+            Self::LyingFsync => "an fsync that lied",
+            Self::DoubleDamage => "damage to both copies of a write",
+            Self::Leases => "clocks that break leases",
+            Self::MissingReports => "reports that a node lacks",
+        }
+    }
 }
 
 /// How one node is checked.
@@ -85,7 +131,7 @@ pub enum Damage {
     Detectable,
     /// The node may take the damage for the effect of a crash, and lose data.
     Undetectable {
-        /// The properties that are no longer checked if it does.
+        /// The properties that are waived if it does.
         waives: Vec<Property>,
     },
 }
@@ -132,7 +178,14 @@ impl Encode for Directive {
                 snapshot.iter().for_each(|facts| facts.encode(digest));
                 log.iter().for_each(|(term, command)| digest.pair(*term, command.0));
             }
-            Self::Waiver { properties, because: _ } => digest.pair(2, bits(properties)),
+            Self::Waiver { properties, cause, because: _ } => {
+                digest.pair(2 | (*cause as u64) << 8, bits(properties))
+            }
+            Self::DataLoss { node, is_wiped } => {
+                digest.pair(8 | u64::from(node.0) << 8, u64::from(*is_wiped))
+            }
+            Self::Replaced { node } => digest.pair(9, node.0.into()),
+            Self::Tolerated(violation) => digest.pair(10, violation.property as u64),
             Self::Damage { node, damage } => {
                 let (level, waives) = match damage {
                     Damage::None => (0, 0),

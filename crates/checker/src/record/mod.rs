@@ -12,7 +12,7 @@ pub mod timers;
 pub mod wording;
 
 pub use client::{Action, Bytes, Call, Outcome, ReadKind, Return};
-pub use directive::{Damage, Directive, InitialDisk, NodeRules};
+pub use directive::{Cause, Damage, Directive, InitialDisk, NodeRules};
 pub use facts::{MESSAGE_KINDS, MessageFacts, Reply};
 pub use members::Members;
 pub use note::{Effect, Note, Refusal, SnapshotFacts};

@@ -222,6 +222,8 @@ rules! {
     Durability {
         /// The node does not start from its undamaged disk, and reports this `error`.
         CannotStart "cannot_start" { error: String }
+        /// After a restart, the node removed the committed entry at `index` from its log.
+        DroppedAfterRestart "dropped_after_restart" { index: u64 }
         /// The last index that the node `found` on its disk is not the `durable` one.
         RecoveredOtherLength "recovered_other_length" { found: u64, durable: u64 }
         /// The log up to `index` that the node found on its disk is not the durable one.
@@ -379,7 +381,7 @@ impl FromStr for RuleId {
 
 /// Reads and writes facts through a JSON value, so that the code for all rules is compiled once, not for every format.
 pub(super) mod as_value {
-    use super::Facts;
+    use super::{Facts, RuleId};
     use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
     use serde_json::Value;
 
@@ -388,6 +390,15 @@ pub(super) mod as_value {
     }
 
     fn from_value(value: Value) -> serde_json::Result<Option<Box<Facts>>> {
+        // The usual error would list every rule.
+        if let Some(rule) =
+            value["rule"].as_str().filter(|rule| RuleId::ALL.iter().all(|known| known.name() != *rule))
+        {
+            let rule = seaworthy_text::short(rule);
+            return Err(de::Error::custom(format!(
+                "unknown rule `{rule}`: a later version may have written this file"
+            )));
+        }
         serde_json::from_value(value)
     }
 

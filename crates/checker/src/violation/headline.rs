@@ -109,6 +109,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
 
         StaleRead => ("served a stale read", ""),
 
+        DroppedAfterRestart => ("dropped a committed entry after a restart",
+            "A node keeps committed entries, also when it no longer knows its commit index (Raft §5.3)."),
         CannotStart => ("cannot restart from an undamaged disk", RECOVERY),
         RecoveredOtherLength | RecoveredOtherLog | RecoveredOtherTerm | RecoveredOtherVote | RecoveredOtherSnapshot => (
             "did not recover what was on its disk", RECOVERY),

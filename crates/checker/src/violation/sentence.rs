@@ -193,6 +193,8 @@ impl Facts {
                 "{node} served read {read} at index {index}, but index {committed} was committed before the read began"),
 
             CannotStart { error } => format!("{node} does not start from its disk, which is undamaged: {error}"),
+            DroppedAfterRestart { index } =>
+                format!("{node} restarted, and then removed index {index} from its log, although that entry is committed"),
             RecoveredOtherLength { found, durable } =>
                 format!("{node} recovered a log up to index {found}, but its disk held one up to index {durable}"),
             RecoveredOtherLog { index } =>

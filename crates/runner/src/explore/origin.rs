@@ -12,7 +12,7 @@ use crate::{
     Unavailable, all_nodes, build,
 };
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::Directive;
+use seaworthy_checker::record::{Cause, Directive};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_node::BUILTIN;
 use seaworthy_scenario::{Held, Hold, Nodes, Partition, Scenario, SlowDisk, Step, Target};
@@ -192,7 +192,10 @@ impl Runner<'_> {
         judge.check_flow_control(Vec::new());
         if waives_leases {
             let because = "the node may measure its leases with timers".to_string();
-            judge.follow(now, &Directive::Waiver { properties: NEEDS_LEASES.to_vec(), because });
+            judge.follow(
+                now,
+                &Directive::Waiver { properties: NEEDS_LEASES.to_vec(), cause: Cause::Leases, because },
+            );
         }
     }
 }

@@ -16,7 +16,7 @@ use crate::adapter;
 use crate::build::membership;
 use crate::kind::Recovered;
 use crate::step_path::StepPath;
-use crate::{Halt, Observers, Runner, all_nodes};
+use crate::{Halt, Runner, all_nodes};
 use core::{Core, EVERY_NODE, NodeFacts, Survey};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, node_list};
@@ -100,8 +100,6 @@ impl Runner<'_> {
                 self.inject(&Fault::Crash { process })?;
             }
         }
-        // The crash loses what a lying disk had reported as durable, and the node restarts at once.
-        self.waive_for_lost_data();
         Ok(())
     }
 
@@ -190,15 +188,12 @@ impl Runner<'_> {
         }
     }
 
-    /// Whether a fault outside the model, or a violation that is known, can have cost committed entries. The healing may just
-    /// have revealed it, so that nothing is waived yet. Otherwise the run must go on: a node may have removed the entries only
-    /// from its memory so far, and `durability` reports that once the write is durable.
+    /// Whether a fault outside the model, or a violation that is known, can have cost committed entries. Otherwise the run must
+    /// go on: a node may have removed the entries only from its memory so far, and `durability` reports that once the write is
+    /// durable.
     fn is_loss_explained(&self) -> bool {
-        let Observers { judge, requests, .. } = self.sim.observer();
-        self.is_waived(Property::Durability)
-            || judge.has_data_losses()
-            || !requests.lost.is_empty()
-            || !judge.violations().is_empty()
+        let judge = &self.sim.observer().judge;
+        self.is_waived(Property::Durability) || !judge.violations().is_empty()
     }
 
     fn is_excused(&mut self, core: &Core, refused: &[ProcessId]) -> bool {

@@ -17,6 +17,7 @@ pub use situations::{Estimate, Situations};
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{Members, MessageFacts, Note, Outcome, Record, Role};
+use seaworthy_checker::violation::Property;
 use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -117,7 +118,9 @@ impl StatsCollector {
         for (total, (_, count)) in stats.judged.iter_mut().zip(judge.counts()) {
             *total = count;
         }
-        stats.operations_judged = judge.clients().history().operations().len() as u64;
+        if !judge.is_waived(Property::Linearizability) {
+            stats.operations_judged = judge.clients().history().operations().len() as u64;
+        }
         stats
     }
 

@@ -60,9 +60,8 @@ impl Runner<'_> {
                 let what = format!("the disk of node {process} cannot be wiped while the node is up");
                 return Err(self.impossible(format!("{what}: `crash` it first")));
             }
-            self.waive_for_wipe(process);
             self.inject(&Fault::WipeDisk { process })?;
-            self.forget_damage(process);
+            self.note_wipe(process);
         }
         Ok(())
     }

@@ -16,6 +16,9 @@ impl Runner<'_> {
             if nodes.is_empty() {
                 return Err(self.impossible(format!("no node matches `{one}` now")));
             }
+            if !matches!(one, MemberChange::Remove(_)) {
+                nodes.iter().for_each(|node| self.note_late_promises(*node));
+            }
             changes.extend(nodes.into_iter().map(node_id).map(|node| match one {
                 MemberChange::AddVoter(_) => adapter::Change::AddVoter(node),
                 MemberChange::AddLearner(_) => adapter::Change::AddLearner(node),

@@ -48,6 +48,12 @@ impl Runner<'_> {
     }
 
     pub(super) fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
+        if let Fault::Restart { process } = *fault
+            && process.0 < self.scenario.nodes
+            && !self.sim.is_up(process)
+        {
+            self.waive_for_restart(process);
+        }
         self.sim.inject(fault).map_err(|why| self.impossible(why.to_string()))
     }
 

@@ -28,12 +28,11 @@ impl Runner<'_> {
         self.annotate_step(step, &nodes.nodes, "")?.into_iter().try_for_each(|process| self.restart(process))
     }
 
+    /// Does the same as `crash` and then `restart`.
     pub(super) fn reboot(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
-        for process in self.annotate_step(step, &nodes.nodes, "")? {
-            self.inject(&Fault::Crash { process })?;
-            self.restart(process)?;
-        }
-        Ok(())
+        let nodes = self.annotate_step(step, &nodes.nodes, "")?;
+        nodes.iter().try_for_each(|process| self.inject(&Fault::Crash { process: *process }))?;
+        nodes.into_iter().try_for_each(|process| self.restart(process))
     }
 
     /// Crashes nodes. `keep` and `torn` apply to this crash only.

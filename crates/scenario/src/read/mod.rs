@@ -4,7 +4,10 @@ mod advice;
 mod fault;
 mod lexical;
 mod located;
+mod step_line;
 mod syntax;
+
+pub use step_line::line_of_step;
 
 use crate::check;
 use crate::document::Scenario;

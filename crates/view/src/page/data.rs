@@ -80,6 +80,7 @@ struct Broken<'a> {
 pub(super) struct Data<'a> {
     name: &'a str,
     shows: &'a str,
+    warnings: &'a [String],
     verdict: &'a str,
     failed: bool,
     seed: &'a str,
@@ -168,6 +169,7 @@ impl<'a> Data<'a> {
         Self {
             name: &about.name,
             shows: &about.shows,
+            warnings: &about.warnings,
             verdict: &about.verdict,
             failed: about.failed,
             seed: &about.seed,

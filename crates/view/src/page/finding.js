@@ -16,6 +16,7 @@ function drawFinding() {
   // A failed step breaks no rule of Raft.
   const finding = ({ property, what, rule }) => (property === "expectation" ? what.split("\n")[0] : `Rule: ${rule}`);
   byId("summary").textContent = violation ? finding(violation) : data.shows;
+  byId("summary").after(...data.warnings.map((text) => element("p", { class: "warning" }, asSentence(text))));
   // The playground has its own verdict, and a lesson must not give its end away.
   byId("finding").classList.toggle("unseen", isEmbedded && (!violation || chapters.length > 0));
   byId("wrong").hidden = !violation;

@@ -3,7 +3,7 @@
 use super::{FlowControl, Judge};
 use crate::external::EventKind;
 use crate::oracles::Reports;
-use crate::record::{Damage, Directive, NodeRules};
+use crate::record::{Cause, Damage, Directive, NodeRules};
 use crate::violation::{Property, Violation};
 use core::hash::{Hash, Hasher};
 use sim_core::{ProcessId, Stamp};
@@ -12,6 +12,7 @@ use sim_core::{ProcessId, Stamp};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Findings {
     waivers: Vec<(Property, String)>,
+    causes: Vec<(Cause, String)>,
     failure: Option<Violation>,
 }
 
@@ -28,9 +29,17 @@ impl Judge {
             Directive::Rules(nodes) => self.set_rules(nodes),
             Directive::InitialDisk { node, disk } if exists(node) => self.begin_with(*node, disk.into()),
             Directive::Damage { node, damage } if exists(node) => self.set_damage(*node, damage),
-            Directive::InitialDisk { .. } | Directive::Damage { .. } => {}
-            Directive::Waiver { properties, because } => {
-                properties.iter().for_each(|one| self.waive(*one, because))
+            Directive::DataLoss { node, is_wiped } if exists(node) => self.lose_data(*node, *is_wiped),
+            Directive::Replaced { node } if exists(node) => self.oracles.durable_vote.forget(*node),
+            Directive::InitialDisk { .. }
+            | Directive::Damage { .. }
+            | Directive::DataLoss { .. }
+            | Directive::Replaced { .. } => {}
+            Directive::Waiver { properties, cause, because } => self.waive(properties, *cause, because),
+            Directive::Tolerated(violation) => {
+                if self.is_waived(violation.property) && !self.violations.is_closed(violation.property) {
+                    self.violations.push(violation.property, violation.clone());
+                }
             }
             Directive::RepeatAllowed { follower } => self.allow_repeat(*follower),
             Directive::Checked(property) => self.count_check(*property),
@@ -50,7 +59,12 @@ impl Judge {
         for (node, rules) in nodes.iter().enumerate().filter(|(_, rules)| !rules.unreported.is_empty()) {
             for property in Self::SAFETY {
                 if let Some(lack) = property.lacks(Reports::ALL.without(&rules.unreported)) {
-                    self.waive(property, &format!("node {node} does not report {lack}"));
+                    self.waive(
+                        &[property],
+                        Cause::MissingReports,
+                        &format!("node {node} does not report {lack}"),
+                    );
+                    self.disable(property);
                 }
             }
             if rules.unreported.contains(&EventKind::Vote) {
@@ -59,10 +73,16 @@ impl Judge {
         }
     }
 
-    fn waive(&mut self, property: Property, because: &str) {
-        if !self.is_waived(property) {
-            self.disable(property);
-            self.findings.waivers.push((property, because.to_string()));
+    pub(super) fn waive(&mut self, properties: &[Property], cause: Cause, because: &str) {
+        let before = self.findings.waivers.len();
+        for property in properties {
+            if !self.is_waived(*property) {
+                self.violations.waive(*property);
+                self.findings.waivers.push((*property, because.to_string()));
+            }
+        }
+        if self.findings.waivers.len() > before {
+            self.findings.causes.push((cause, because.to_string()));
         }
     }
 
@@ -82,6 +102,18 @@ impl Judge {
     #[must_use]
     pub fn waivers(&self) -> &[(Property, String)] {
         &self.findings.waivers
+    }
+
+    /// Returns the faults that waived a property, in order, each with its sentence in [`Judge::waivers`].
+    #[must_use]
+    pub fn causes(&self) -> &[(Cause, String)] {
+        &self.findings.causes
+    }
+
+    /// Returns the first violation of each property after its waiver. None of them fails the run.
+    #[must_use]
+    pub fn tolerated(&self) -> &[Violation] {
+        self.violations.tolerated()
     }
 
     /// Returns whether the property is among [`Judge::waivers`].

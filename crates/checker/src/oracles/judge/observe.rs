@@ -31,7 +31,8 @@ impl Judge {
     #[inline(never)]
     fn observe_rare(&mut self, stamp: Stamp, record: &Record) {
         match record {
-            Record::Panicked { .. } => {
+            Record::Panicked { process, .. } => {
+                self.note_stop(*process);
                 show!(self, stamp, record, Panicked);
                 self.cluster.apply(stamp, record);
             }
@@ -39,7 +40,8 @@ impl Judge {
                 show!(self, stamp, record, Booted);
                 self.cluster.apply(stamp, record);
             }
-            Record::Crashed { .. } => {
+            Record::Crashed { process, .. } => {
+                self.note_stop(*process);
                 self.cluster.apply(stamp, record);
                 show!(self, stamp, record, AfterCrash);
             }

@@ -35,6 +35,7 @@ pub fn first_breach(property: Property, history: &[(Stamp, Record)], nodes: u16)
         if property == Property::LogMatching {
             past.keep_log(&after, record);
         }
+        past.keep_removal(&world, &after, record);
         past.keep_read(&after, record);
         past.keep_record(&after, record);
         world = after;
@@ -58,6 +59,8 @@ struct Past {
     effects: BTreeMap<u64, (Hash64, Effect)>,
     /// The pending reads: node, name, and the length of the committed log when the read was requested.
     reads: Vec<(ProcessId, u64, u64)>,
+    /// The committed entry that a restarted node has removed since it last acted.
+    removed: BTreeMap<ProcessId, u64>,
 }
 
 impl Past {
@@ -77,6 +80,31 @@ impl Past {
             Note::Append { .. } => self.places.extend(node.log.places()),
             Note::Recovered { last_index, .. } => self.places.extend(places_found(&node.log, *last_index)),
             Note::Installed(facts) => self.places.push((facts.index, facts.term, facts.log)),
+            _ => {}
+        }
+    }
+
+    fn keep_removal(&mut self, before: &World, after: &World, record: &Record) {
+        let Some((process, node)) = record.process().and_then(|process| before.nodes.get_key_value(&process))
+        else {
+            return;
+        };
+        match record {
+            Record::Noted { note: Note::Truncate { from }, .. } => {
+                let index = (*from).max(1);
+                let is_settled =
+                    (1..).zip(&before.committed_in).any(|(at, term)| at == index && *term <= node.term);
+                if node.life > 1 && index > node.commit && is_settled && before.agrees(&node.log, index) {
+                    self.removed.insert(*process, index);
+                }
+            }
+            Record::WriteDurable { .. } if !after.nodes[process].disk.log.lacks_end_of(&node.disk.log) => {}
+            Record::WriteDurable { .. }
+            | Record::Sent { .. }
+            | Record::Crashed { .. }
+            | Record::Noted { note: Note::Recovered { .. }, .. } => {
+                self.removed.remove(process);
+            }
             _ => {}
         }
     }
@@ -167,10 +195,13 @@ impl Moment<'_> {
         else {
             return false;
         };
+        let has_dropped =
+            self.past.removed.get(&process).is_some_and(|index| !self.after.agrees(&after.log, *index));
         match self.record {
             Record::Noted { note, .. } => self.note_breaks(property, process, before, after, note),
             Record::Sent { facts, .. } => match property {
                 Property::MessageSanity => self.is_bad_message(process, before, facts),
+                Property::Durability => has_dropped,
                 Property::DurableVote => {
                     vote_of(self.record).is_some_and(|vote| self.is_bad_grant(after, vote))
                 }
@@ -180,7 +211,8 @@ impl Moment<'_> {
                 Property::MonotonicDurableTerm => has_lost_term_or_vote(before, after),
                 Property::StateOrder => has_compacted_too_much(after),
                 Property::Durability => {
-                    after.disk.log.lacks_end_of(&before.disk.log) && self.has_lost_committed_entries()
+                    after.disk.log.lacks_end_of(&before.disk.log)
+                        && (has_dropped || self.has_lost_committed_entries())
                 }
                 _ => false,
             },

@@ -1,0 +1,195 @@
+//! Follows disks that are damaged or have lost durable data, and notices when a committed entry is lost because of them.
+
+use super::Judge;
+use crate::cluster_state::{Finding, LogState};
+use crate::record::{Cause, Hash64};
+use crate::violation::Property;
+use sim_core::{ProcessId, Stamp};
+use std::collections::BTreeMap;
+
+/// The properties whose oracles read single entries of a log, and not only its hash.
+const NEEDS_ENTRIES: [Property; 6] = [
+    Property::LogMatching,
+    Property::StateMachineSafety,
+    Property::ConfigSafety,
+    Property::SnapshotConsistency,
+    Property::StateOrder,
+    Property::ExactlyOnce,
+];
+
+/// A committed entry that the cluster has lost: a node has committed another one in its place, or no node has it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct LostEntry {
+    /// The first index that is known to be lost.
+    pub index: u64,
+    /// Whether a client had been told that a write at this index, or at a later one, is done.
+    pub was_acknowledged: bool,
+}
+
+/// What is wrong with the disks.
+#[derive(Clone, Debug, Default, Hash)]
+pub(super) struct Losses {
+    /// Whether a disk has lost durable data in this run.
+    pub(super) has_happened: bool,
+    /// The nodes whose disks have lost data since they last ran, and whether they have lost everything.
+    pub(super) lost_disks: BTreeMap<ProcessId, bool>,
+    /// The nodes whose disks are damaged in a way that they may not detect.
+    damaged_disks: BTreeMap<ProcessId, UndetectableDamage>,
+    /// Those that lost data because of it, since [`Judge::take_data_losses`] was last called.
+    unreported: Vec<ProcessId>,
+    /// The nodes that refused their disks at their last start, with the error.
+    refusals: BTreeMap<ProcessId, String>,
+    /// For each node, the highest index of a configuration in any log when it last stopped. Nodes with 0 are left out.
+    pub(super) configuration_at_stop: BTreeMap<ProcessId, u64>,
+    lost_entry: Option<LostEntry>,
+}
+
+/// Damage that a node may not be able to detect.
+#[derive(Clone, Debug, Hash)]
+struct UndetectableDamage {
+    /// The properties that Raft cannot guarantee if the node loses data.
+    waived: Vec<Property>,
+    /// Whether it no longer counts once the node has reported what it found.
+    ends_with_next_report: bool,
+}
+
+impl Judge {
+    /// The disk of `node` was damaged, so the node may refuse to start from it.
+    pub fn damaged(&mut self, node: ProcessId) {
+        self.oracles.durability.damaged(node);
+    }
+
+    /// The damage to the disk of `node` was repaired.
+    pub fn undamaged(&mut self, node: ProcessId) {
+        self.oracles.durability.undamaged(node);
+    }
+
+    /// Waives the properties in `waived` if `node` finds an older state on its disk than was durable there. For damage
+    /// that the node cannot always distinguish from the effect of a crash.
+    pub fn allow_data_loss(&mut self, node: ProcessId, waived: &[Property]) {
+        self.losses
+            .damaged_disks
+            .insert(node, UndetectableDamage { waived: waived.to_vec(), ends_with_next_report: false });
+    }
+
+    /// Ends [`Judge::allow_data_loss`], because the damage is gone. If the node runs but has not reported what it found, this
+    /// takes effect after its next report.
+    ///
+    /// # Panics
+    ///
+    /// If the node does not exist.
+    pub fn forbid_data_loss(&mut self, node: ProcessId) {
+        if self.cluster.nodes[node.index()].has_recovered {
+            self.losses.damaged_disks.remove(&node);
+        } else if let Some(damage) = self.losses.damaged_disks.get_mut(&node) {
+            damage.ends_with_next_report = true;
+        }
+    }
+
+    /// Returns the nodes that lost data in the way that [`Judge::allow_data_loss`] allows, since the last call.
+    pub fn take_data_losses(&mut self) -> Vec<ProcessId> {
+        core::mem::take(&mut self.losses.unreported)
+    }
+
+    /// Returns whether [`Judge::take_data_losses`] would return a node.
+    #[must_use]
+    pub fn has_data_losses(&self) -> bool {
+        !self.losses.unreported.is_empty()
+    }
+
+    /// Returns whether a disk has lost durable data in this run.
+    #[must_use]
+    pub const fn has_lost_data(&self) -> bool {
+        self.losses.has_happened
+    }
+
+    /// Returns the first committed entry that was lost after that. One that no node has any more shows only at the end of the run.
+    #[must_use]
+    pub const fn lost_entry(&self) -> Option<LostEntry> {
+        self.losses.lost_entry
+    }
+
+    /// Returns the nodes that refused to start from their disks and have not started since, each with its error.
+    pub fn refusals(&self) -> impl Iterator<Item = (ProcessId, &str)> {
+        self.losses.refusals.iter().map(|(node, error)| (*node, error.as_str()))
+    }
+
+    pub(super) fn refuse_to_start(&mut self, node: ProcessId, error: &str) {
+        self.losses.refusals.insert(node, error.to_string());
+    }
+
+    pub(super) fn lose_data(&mut self, node: ProcessId, is_wiped: bool) {
+        self.losses.has_happened = true;
+        *self.losses.lost_disks.entry(node).or_default() |= is_wiped;
+        self.oracles.durability.set_incomplete(node, true);
+    }
+
+    /// Takes the state that a node has just found for the state of its disk, if the disk may have lost data. That loss is the
+    /// fault itself, so only what follows from it is a violation. `last` is the last index and the hash of the log.
+    #[cold]
+    pub(super) fn accept_loss(&mut self, node: ProcessId, last: (u64, Hash64)) {
+        let Some(found) = self.cluster.node(node).map(|state| state.found) else { return };
+        self.losses.refusals.remove(&node);
+        self.oracles.durability.set_incomplete(node, false);
+        let mut is_expected = self.losses.lost_disks.remove(&node).is_some();
+        if let Some(damage) = self.losses.damaged_disks.get(&node).cloned() {
+            if found == Finding::Older && !is_expected {
+                is_expected = true;
+                self.losses.has_happened = true;
+                self.losses.unreported.push(node);
+                let because = format!("both copies of durable data on the disk of node {node} were damaged");
+                self.waive(&damage.waived, Cause::DoubleDamage, &because);
+            }
+            if damage.ends_with_next_report {
+                self.losses.damaged_disks.remove(&node);
+            }
+        }
+        if !is_expected || found == Finding::Expected {
+            return;
+        }
+        self.oracles.monotonic_durable_term.forget(node);
+        if !self.cluster.nodes[node.index()].accept_found(last) {
+            let because = format!("the checks do not know the entries that node {node} restarted with");
+            self.waive(&NEEDS_ENTRIES, Cause::MissingReports, &because);
+            NEEDS_ENTRIES.into_iter().for_each(|property| self.disable(property));
+        }
+    }
+
+    /// Notices if a node has just committed other entries than the cluster did before.
+    #[cold]
+    pub(super) fn look_for_replaced_entries(&mut self, stamp: Stamp, process: ProcessId) {
+        let Some(node) = self.cluster.node(process) else { return };
+        let shared = node.commit.min(node.log.last_index()).min(self.committed.last_index());
+        // Forgotten entries cannot be compared. But every log had passed them, so one that a leader commits now is a new one.
+        let is_other =
+            !self.committed.agrees(&node.log, shared) || (node.leads() && shared < self.committed.base());
+        if is_other && self.losses.lost_entry.is_none() {
+            self.note_lost(stamp, self.committed.first_difference(&node.log, shared).unwrap_or(shared));
+        }
+    }
+
+    /// Notices if no node has the last committed entry, in memory or on a disk that it can start from.
+    pub(super) fn look_for_missing_entries(&mut self, stamp: Stamp) {
+        let Losses { has_happened: true, lost_entry: None, lost_disks, refusals, .. } = &self.losses else {
+            return;
+        };
+        let end = self.committed.last_index();
+        let held = |log: &LogState| self.committed.first_difference(log, end).map_or(end, |index| index - 1);
+        let is_readable =
+            |node: &ProcessId| lost_disks.get(node) != Some(&true) && !refusals.contains_key(node);
+        let nodes =
+            self.cluster.those(|_| true).filter(is_readable).map(|node| &self.cluster.nodes[node.index()]);
+        let logs = nodes.flat_map(|node| [&node.log, &node.durable.log]);
+        let kept =
+            logs.map(|log| if self.committed.agrees(log, end) { end } else { held(log) }).max().unwrap_or(0);
+        if kept < end {
+            self.note_lost(stamp, kept + 1);
+        }
+    }
+
+    fn note_lost(&mut self, stamp: Stamp, index: u64) {
+        let was_acknowledged =
+            self.linearizability.has_acknowledged(index..=self.committed.last_index(), stamp.number);
+        self.losses.lost_entry = Some(LostEntry { index, was_acknowledged });
+    }
+}

@@ -1,0 +1,221 @@
+//! What went wrong in runs that passed: waivers, what was broken after them, and nodes that never started again.
+//!
+//! Owns the sums and the sentences for one run and for many. No sum depends on the order of the runs.
+
+use seaworthy_checker::record::Cause;
+use seaworthy_checker::violation::Property;
+use seaworthy_runner::Outcome;
+use seaworthy_scenario::Seed;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+const EXCUSE: &str = "after a fault that Raft need not survive";
+
+/// The most properties that a sentence names.
+const NAMED_MAX: usize = 3;
+
+/// A number of runs, and the lowest of their seeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Runs {
+    /// The number of runs.
+    pub runs: u64,
+    /// The seed of one of them.
+    pub seed: Seed,
+}
+
+fn add_runs(sum: &mut Option<Runs>, next: Option<Runs>) {
+    *sum = match (*sum, next) {
+        (Some(one), Some(other)) => {
+            Some(Runs { runs: one.runs.saturating_add(other.runs), seed: Seed(one.seed.0.min(other.seed.0)) })
+        }
+        (one, other) => one.or(other),
+    };
+}
+
+fn add_counts<K: Ord + Copy>(sums: &mut BTreeMap<K, u64>, next: impl IntoIterator<Item = (K, u64)>) {
+    for (key, count) in next {
+        let sum = sums.entry(key).or_default();
+        *sum = sum.saturating_add(count);
+    }
+}
+
+/// The warnings about several runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Warnings {
+    /// The runs with a waiver.
+    pub with_waiver: Option<Runs>,
+    /// In how many runs each cause waived a property.
+    pub causes: BTreeMap<Cause, u64>,
+    /// In how many runs each property was waived.
+    pub waived: BTreeMap<Property, u64>,
+    /// The runs that broke a waived property.
+    pub with_breach: Option<Runs>,
+    /// In how many runs each property was broken after its waiver.
+    pub broken: BTreeMap<Property, u64>,
+    /// The runs that lost a committed entry.
+    pub lost_entry: Option<Runs>,
+    /// Those of them that lost a write which a client had been told is done.
+    pub lost_write: Option<Runs>,
+    /// The runs in which a node refused its disk and never started again.
+    pub node_stayed_down: Option<Runs>,
+}
+
+/// Returns the names of a few properties, or of the first ones and the number of the rest.
+#[must_use]
+pub fn some_names(properties: impl IntoIterator<Item = Property>) -> String {
+    let names: Vec<&str> = BTreeSet::from_iter(properties).into_iter().map(Property::name).collect();
+    match names.len() {
+        0..=NAMED_MAX => names.join(", "),
+        count => format!("{} and {} more", names[..NAMED_MAX - 1].join(", "), count + 1 - NAMED_MAX),
+    }
+}
+
+fn in_runs(runs: u64) -> String {
+    if runs == 1 { "1 run".to_string() } else { format!("{runs} runs") }
+}
+
+const fn loss(was_acknowledged: bool) -> &'static str {
+    if was_acknowledged { "an acknowledged write was lost" } else { "a committed entry was lost" }
+}
+
+impl Warnings {
+    /// Returns the warnings about one run as sentences, the worst first. They may contain text of a node.
+    #[must_use]
+    pub fn of_run(outcome: &Outcome) -> Vec<String> {
+        let mut lines = Vec::new();
+        if let Some(lost) = outcome.lost_entry {
+            lines.push(format!(
+                "warning: {}, {EXCUSE} (index {} is gone)",
+                loss(lost.was_acknowledged),
+                lost.index
+            ));
+        } else if let Some(first) = outcome.tolerated.first() {
+            lines.push(format!(
+                "warning: {} was broken, {EXCUSE}: {}",
+                first.property,
+                first.first_line().trim_end_matches(':')
+            ));
+        }
+        for (_, because) in &outcome.causes {
+            // A property can be violated before it is waived.
+            let is_violated =
+                |property: &Property| outcome.violations.iter().any(|found| found.property == *property);
+            let waived =
+                outcome.voided.iter().filter(|(property, why)| why == because && !is_violated(property));
+            let names = some_names(waived.map(|(property, _)| *property));
+            lines.extend((!names.is_empty()).then(|| format!("waived, because {because}: {names}")));
+        }
+        if outcome.tolerated.len() > usize::from(outcome.lost_entry.is_none()) {
+            lines.push(format!(
+                "broken after that: {}",
+                some_names(outcome.tolerated.iter().map(|found| found.property))
+            ));
+        }
+        lines.extend(
+            outcome.refusals.iter().map(|(node, error)| format!("node {node} never started again: {error}")),
+        );
+        lines
+    }
+
+    /// Returns whether there is nothing to warn about.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Adds a run.
+    pub fn add(&mut self, outcome: &Outcome) {
+        let run = |counts: bool| counts.then_some(Runs { runs: 1, seed: Seed(outcome.seed) });
+        let causes: BTreeMap<Cause, u64> = outcome.causes.iter().map(|(cause, _)| (*cause, 1)).collect();
+        self.merge(&Self {
+            with_waiver: run(!outcome.voided.is_empty()),
+            causes,
+            waived: outcome.voided.iter().map(|(property, _)| (*property, 1)).collect(),
+            with_breach: run(!outcome.tolerated.is_empty()),
+            broken: outcome.tolerated.iter().map(|found| (found.property, 1)).collect(),
+            lost_entry: run(outcome.lost_entry.is_some()),
+            lost_write: run(outcome.lost_entry.is_some_and(|lost| lost.was_acknowledged)),
+            node_stayed_down: run(!outcome.refusals.is_empty()),
+        });
+    }
+
+    /// Adds other runs.
+    pub fn merge(&mut self, next: &Self) {
+        let Self {
+            with_waiver,
+            causes,
+            waived,
+            with_breach,
+            broken,
+            lost_entry,
+            lost_write,
+            node_stayed_down,
+        } = next;
+        add_runs(&mut self.with_waiver, *with_waiver);
+        add_runs(&mut self.with_breach, *with_breach);
+        add_runs(&mut self.lost_entry, *lost_entry);
+        add_runs(&mut self.lost_write, *lost_write);
+        add_runs(&mut self.node_stayed_down, *node_stayed_down);
+        add_counts(&mut self.causes, causes.clone());
+        add_counts(&mut self.waived, waived.clone());
+        add_counts(&mut self.broken, broken.clone());
+    }
+
+    /// Returns the runs that the worst warning is about.
+    #[must_use]
+    pub fn worst(&self) -> Option<Runs> {
+        self.lost_write.or(self.lost_entry).or(self.with_breach)
+    }
+
+    /// Returns the worst warning in a few words.
+    #[must_use]
+    pub fn brief(&self) -> Option<String> {
+        let count = self.waived.len();
+        let waiver = if count == 1 {
+            "1 property is waived".to_string()
+        } else {
+            format!("{count} properties are waived")
+        };
+        let loss = self.lost_entry.map(|_| format!("warning: {}", loss(self.lost_write.is_some())));
+        let breach = self.with_breach.map(|_| "warning: a waived property was broken".to_string());
+        let stop = self.node_stayed_down.map(|_| "a node never started again".to_string());
+        let parts: Vec<String> =
+            [loss.or(breach).or(self.with_waiver.map(|_| waiver)), stop].into_iter().flatten().collect();
+        (!parts.is_empty()).then(|| parts.join("; "))
+    }
+
+    /// Returns the warnings as sentences, the worst first.
+    #[must_use]
+    pub fn lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        if let Some(Runs { runs, seed }) = self.worst() {
+            let what = if self.lost_entry.is_some() {
+                loss(self.lost_write.is_some())
+            } else {
+                "a waived property was broken"
+            };
+            let entries = self.lost_entry.filter(|all| all.runs > runs);
+            let rest =
+                entries.map(|all| format!("; {} lost a committed entry", all.runs)).unwrap_or_default();
+            lines.push(format!("warning: {what}, {EXCUSE} ({}, such as seed {seed}{rest})", in_runs(runs)));
+        }
+        if let Some(Runs { runs, .. }) = self.with_waiver {
+            let causes: Vec<&str> = self.causes.keys().map(|cause| cause.phrase()).collect();
+            let names = some_names(self.waived.keys().copied());
+            lines.push(format!("waived in {}, because of {}: {names}", in_runs(runs), causes.join(", ")));
+        }
+        if let Some(Runs { runs, .. }) = self.with_breach {
+            lines.push(format!(
+                "broken after that in {}: {}",
+                in_runs(runs),
+                some_names(self.broken.keys().copied())
+            ));
+        }
+        if let Some(Runs { runs, seed }) = self.node_stayed_down {
+            lines.push(format!("a node never started again in {}, such as seed {seed}", in_runs(runs)));
+        }
+        lines
+    }
+}

@@ -1,0 +1,53 @@
+//! Finds the line of a step in the text of a scenario.
+
+use super::{lexical, syntax, without_mark};
+use crate::path::{Path, Segment};
+
+/// Returns the line, from 1, of the step at a path that a violation names, such as `steps[3].then[0]` or `end`. Returns `None`
+/// if the text has no such step.
+#[must_use]
+pub fn line_of_step(text: &str, step: &str) -> Option<usize> {
+    let text = without_mark(text);
+    let tree = syntax::parse(text, lexical::DEPTH_MAX).ok()?;
+    let mut path = Path::default();
+    for part in step.split('.') {
+        let (name, rest) = part.split_at(part.find(['[', '(']).unwrap_or(part.len()));
+        // The paths of a run leave out these keys.
+        let keys = match name {
+            "then" | "else" => vec!["if", name],
+            _ => vec![name],
+        };
+        path.0.extend(keys.into_iter().map(|key| Segment::Key(key.to_string())));
+        if let Some(index) = rest.strip_prefix('[') {
+            path.0.push(Segment::Index(index.strip_suffix(']')?.parse().ok()?));
+        }
+    }
+    let (range, written) = path.locate(&tree, false);
+    let before = text[..range.start].replace("\r\n", "\n");
+    (written.0.last() == path.0.last()).then(|| 1 + before.matches(['\n', '\r']).count())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::line_of_step;
+
+    #[test]
+    fn nested_steps_are_found_with_every_line_end() {
+        let text = r#"{ "name": "lines", "nodes": 1, "steps": [
+            "heal",
+            { "repeat": { "times": 2, "steps": [
+                { "if": { "that": "synced", "then": ["heal"], "else": [
+                    "heal",
+                    { "choose": [{ "steps": ["heal"] },
+                        { "steps": ["heal"] }] }] } }] } }] }"#;
+        crate::Scenario::parse("lines.json", text).unwrap();
+        let inner = "steps[1].repeat(2).steps[0]";
+        for end in ["\n", "\r\n", "\r"] {
+            let line = |step: &str| line_of_step(&text.replace('\n', end), step);
+            assert_eq!((line("steps[0]"), line(inner)), (Some(2), Some(4)));
+            assert_eq!(line(&format!("{inner}.else[0]")), Some(5));
+            assert_eq!(line(&format!("{inner}.else[1].choose[1].steps[0]")), Some(7));
+            assert_eq!((line("steps[2]"), line("end"), line("drill idle")), (None, None, None));
+        }
+    }
+}
