@@ -7,6 +7,7 @@
 pub use crate::compat::in_fingerprint::*;
 
 use crate::execute::Outcome;
+use crate::text::time;
 use core::fmt;
 use core::str::FromStr;
 use sim_core::{Checkpoints, VirtualTime};
@@ -47,7 +48,11 @@ impl fmt::Display for Divergence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Between { agrees, differs, at } => {
-                write!(f, "the first difference is between records {agrees} and {differs} (at {at})")
+                write!(
+                    f,
+                    "the first difference is between records {agrees} and {differs} (at {})",
+                    time(at.nanos())
+                )
             }
             Self::AfterLast { agrees, expected: Some(expected), found } if expected != found => {
                 write!(f, "equal up to record {agrees}, but there are {found} records, expected {expected}")
@@ -56,7 +61,7 @@ impl fmt::Display for Divergence {
                 write!(f, "equal up to the last checkpoint (record {agrees}), different after it")
             }
             Self::AfterLast { .. } => {
-                f.write_str("the digests differ (without checkpoints it is not known where)")
+                f.write_str("the replay line of `-v` has checkpoints, which would show where the runs differ")
             }
         }
     }

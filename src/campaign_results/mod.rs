@@ -49,6 +49,9 @@ pub struct Campaign {
     /// The name of the injected bug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mutation: Option<String>,
+    /// Whether waived properties fail a run too.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub check_anyway: bool,
     /// The name and version of the Raft implementation, unless it is the built-in one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub implementation: Option<String>,
@@ -73,6 +76,7 @@ impl Campaign {
             strategy,
             scenario,
             mutation,
+            check_anyway: false,
             implementation: None,
         }
     }
@@ -100,6 +104,7 @@ impl Campaign {
             ("tool_version", there.tool_version.clone(), self.tool_version.clone()),
             ("seed", there.seeds.clone(), self.seeds.clone()),
             ("strategy", there.strategy.clone(), self.strategy.clone()),
+            ("--check-anyway", there.check_anyway.to_string(), self.check_anyway.to_string()),
             ("node", node(there), node(self)),
             ("scenario", name(there), name(self)),
             (

@@ -6,7 +6,7 @@ mod explore;
 pub(crate) use batch::{Fuzz, Merge, Regress, ReportOptions, Run};
 pub(crate) use explore::Explore;
 
-use crate::cli::exit::Exit;
+use crate::cli::init::Init;
 use crate::cli::nodes::NodeArgs;
 use crate::cli::score::ScoreArgs;
 use crate::cli::subject::SubjectArgs;
@@ -14,16 +14,17 @@ use crate::cli::{check_history::CheckHistory, debug::Debug, import::Import, judg
 use crate::execute::{Unavailable, build};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::Strategy;
-use crate::scenario::Seed;
+use crate::scenario::{Scenario, Seed};
 use crate::view::diff::SHOWN;
-use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
+use crate::violation::Property;
+use clap::{Args, Parser, Subcommand, ValueEnum};
 use core::ops::Range;
 use core::str::FromStr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-/// Deterministic simulator for Raft clusters: injects faults, checks every property, replays every run
+/// Simulates Raft clusters under faults, checks every property, replays every run
 #[derive(Debug, Parser)]
-#[command(name = "seaworthy", version, after_help = after_help(), max_term_width = 100)]
+#[command(name = "seaworthy", version, max_term_width = 80)]
 pub(crate) struct Cli {
     #[command(flatten)]
     pub(crate) common: Common,
@@ -31,59 +32,21 @@ pub(crate) struct Cli {
     pub(crate) command: Command,
 }
 
-/// Returns the end of the help. Options hide their environment variables (`hide_env`), which are listed here once.
-fn after_help() -> String {
-    let environment = "\
-Environment:
-  SEAWORTHY_FORMAT, SEAWORTHY_VIEW, SEAWORTHY_JOBS, SEAWORTHY_COLOR and SEAWORTHY_QUIET
-                           defaults for the options of these names
-  NO_COLOR, CLICOLOR_FORCE respected by `--color auto`";
-    format!("`seaworthy COMMAND --help` lists the options of a command.\n\n{environment}\n\n{}", Exit::TABLE)
-}
-
-/// The commands as `--help` groups them.
-const GROUPS: [(&str, &[&str]); 6] = [
-    ("Run and search", &["run", "fuzz", "explore", "merge", "replay", "score"]),
-    ("Work on a failure", &["explain", "shrink", "debug", "regress"]),
-    ("Scenario files", &["check", "list", "schema", "mutations"]),
-    ("Traces", &["show", "diff"]),
-    ("Other Raft implementations", &["nodes", "judge", "import", "check-history"]),
-    ("Installation", &["completions", "man"]),
-];
-
-/// Returns the command line, with the commands grouped in its help.
-pub(crate) fn command() -> clap::Command {
-    let command = Cli::command();
-    let styles = command.get_styles().clone();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
-    let mut template = "{about-with-newline}\n{usage-heading} {usage}\n".to_string();
-    for (heading, names) in GROUPS {
-        template += &format!("\n{header}{heading}:{header:#}\n");
-        for name in names {
-            let about = command.find_subcommand(name).and_then(clap::Command::get_about);
-            let about = about.map(ToString::to_string).unwrap_or_default();
-            template += &format!("  {literal}{name:<14}{literal:#} {about}\n");
-        }
-    }
-    template += &format!("\n{header}Global options:{header:#}\n{{options}}{{after-help}}");
-    command.help_template(template)
-}
-
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Global options")]
 pub(crate) struct Common {
-    /// Print only failures and errors
+    /// Print only failures, warnings and errors
     #[arg(short, long, global = true, env = "SEAWORTHY_QUIET", hide_env = true)]
     #[arg(value_parser = clap::builder::FalseyValueParser::new())]
     pub(crate) quiet: bool,
     /// Also print options, statistics and digests
     #[arg(short, long, global = true)]
     pub(crate) verbose: bool,
-    /// When to use colour: auto, always or never
+    /// When to use colour
     #[arg(long, global = true, value_name = "WHEN", value_enum, default_value_t = Color::Auto)]
-    #[arg(env = "SEAWORTHY_COLOR", hide_env = true, hide_possible_values = true)]
+    #[arg(env = "SEAWORTHY_COLOR", hide_env = true)]
     pub(crate) color: Color,
-    /// Width of tables and text in columns [default: the terminal's; in a pipe, 120 for tables]
+    /// Width in columns [default: the terminal's, or 120]
     #[arg(long, global = true, value_name = "N", value_parser = clap::value_parser!(u16).range(40..=1000))]
     pub(crate) width: Option<u16>,
     /// Draw with ASCII characters only
@@ -100,7 +63,7 @@ pub(crate) enum Color {
 
 /// The help of `--view`.
 pub(crate) const VIEWS: &str =
-    "What to draw: auto (shortens a long run), table (folds heartbeats), full (every record) or none";
+    "What to draw: an overview, all messages but heartbeats, every record, or nothing";
 
 /// What a table shows: see [`VIEWS`].
 // The variants have no doc comments: clap would print each on a line of its own, in the help of five commands.
@@ -120,53 +83,90 @@ pub(crate) enum Format {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run scenario files and check every property of Raft
+    /// Write a first scenario, or a first property test
+    Init(Init),
+    /// Run scenarios, and check every property of Raft
     Run(Run),
-    /// Search for failures with random scenarios, or one scenario and random seeds
+    /// Search for failures with random scenarios or seeds
     Fuzz(Fuzz),
-    /// Try every order of the next events, from dangerous states of a run
+    /// Try every order of events from the dangerous states of a run
     Explore(Explore),
     /// Merge the results of a sharded campaign
     Merge(Merge),
-    /// Replay a seed or a capsule, and check that the run is the same
+    /// Replay a seed, a capsule, or a directory of capsules
     Replay(Replay),
-    /// Measure availability, traffic and latency, and compare options or nodes
+    /// Measure availability, traffic and latency
     Score(ScoreArgs),
     /// Shrink a failure to a minimal reproduction
     Shrink(Shrink),
-    /// Replay capsules: fixed bugs must stay fixed, injected bugs must still fail
+    /// Replay capsules, as `replay` does for a directory
+    #[command(hide = true)]
     Regress(Regress),
-    /// Explain a failure: its events, the broken rule and the point of no return
+    /// Explain a failure, event by event
     Explain(Explain),
-    /// Step through a run in both directions and try what-if changes
+    /// Step through a run in both directions, and try changes
     Debug(Debug),
-    /// Validate scenario files without running them
+    /// Find the errors in scenario files without running them
+    #[command(name = "validate", alias = "check")]
     Check(Check),
-    /// List the scenarios in a directory
+    /// List the scenarios in a directory, or the examples
     List(List),
     /// Draw a run, or convert it for other tools
     Show(Show),
     /// Show where two traces diverge
     Diff(Diff),
-    /// Check whether client histories are linearizable
+    /// Check whether the history of clients is linearizable
     CheckHistory(CheckHistory),
-    /// Check the events of any Raft implementation (docs/judge.md)
+    /// Check the events that any Raft implementation has logged
+    #[command(name = "check-events", alias = "judge")]
     Judge(Judge),
-    /// Convert a log of Go's Raft tests to events for `judge`
+    /// Convert a log of Go's Raft tests to events
     Import(Import),
     /// Print the scenario format as a JSON schema or a reference
     Schema(Schema),
-    /// List the bugs that `--mutation` can inject
+    /// List the bugs that --mutation can inject
     Mutations(NodeArgs),
-    /// List the Raft implementations that `--node` can run, with their features
+    /// List the Raft implementations that --node can run
     Nodes(NodeArgs),
+    /// Print a page of the manual, or list the pages
+    Manual {
+        /// Page, such as tutorial
+        page: Option<String>,
+    },
     /// Print shell completions
     Completions {
         /// Shell to complete for
         shell: clap_complete::Shell,
     },
-    /// Print the manual page
+    /// Print the man page
     Man,
+}
+
+/// The options that change a scenario.
+#[derive(Args, Debug, Default)]
+pub(crate) struct Overrides {
+    /// Inject a bug into every node; `seaworthy mutations` lists them
+    #[arg(long, value_name = "NAME", value_parser = injected_bug)]
+    pub(crate) mutation: Option<String>,
+    /// Waive nothing after a fault that Raft need not survive, such as a wiped disk
+    #[arg(long)]
+    pub(crate) check_anyway: bool,
+}
+
+impl Overrides {
+    pub(crate) const fn is_used(&self) -> bool {
+        self.mutation.is_some() || self.check_anyway
+    }
+
+    /// Changes a scenario as the options ask.
+    pub(crate) fn apply(&self, scenario: &mut Scenario) {
+        if self.mutation.is_some() {
+            scenario.mutation.clone_from(&self.mutation);
+        }
+        if self.check_anyway {
+            scenario.check_anyway = Property::ALL.to_vec();
+        }
+    }
 }
 
 /// Returns the number of processors.
@@ -188,49 +188,67 @@ impl Jobs {
     }
 }
 
+const ONE_RUN: &str = "For one seed or capsule";
+const ONE_SEED: &str = "For a seed";
+
 #[derive(Args, Debug)]
 pub(crate) struct Replay {
-    /// Seed as it was printed, or path of a capsule
-    #[arg(value_name = "SEED|CAPSULE")]
-    pub(crate) what: SeedOrCapsule,
+    /// Seed of a run; or a capsule; or several capsules or directories of them, as a regression suite: fixed bugs must stay
+    /// fixed, and injected bugs must still fail
+    #[arg(required = true, value_name = "SEED|CAPSULE|DIR")]
+    pub(crate) what: Vec<SeedOrCapsule>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
-    /// Follow the recorded schedule by nearest match, even if the seed gives the same run
-    #[arg(long, alias = "nearly", help_heading = "Options for a capsule")]
-    pub(crate) approximate: bool,
-    /// Scenario that failed [default: drawn from the seed, as by `fuzz`]
-    #[arg(long, value_name = "FILE", help_heading = "Options for a seed")]
-    pub(crate) scenario: Option<PathBuf>,
-    /// Strategy that drew the scenario [default: portfolio]
-    #[arg(long, value_name = "NAME", conflicts_with = "scenario", help_heading = "Options for a seed")]
-    pub(crate) strategy: Option<Strategy>,
-    /// Inject a bug into every node; `seaworthy mutations` lists them
-    #[arg(long, value_name = "NAME", value_parser = injected_bug, help_heading = "Options for a seed")]
-    pub(crate) mutation: Option<String>,
-    /// Digest to expect: its 16 digits, or all that the replay line has
-    #[arg(long, help_heading = "Options for a seed")]
-    pub(crate) digest: Option<Fingerprint>,
+    /// Write a JUnit report of a regression suite; one capsule is then a suite too
+    #[arg(long, value_name = "FILE")]
+    pub(crate) junit: Option<PathBuf>,
     #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto, env = "SEAWORTHY_VIEW", hide_env = true)]
-    #[arg(hide_possible_values = true, help_heading = "Options for a seed")]
+    #[arg(help_heading = ONE_RUN)]
     pub(crate) view: View,
     /// Write a trace for `show` and `diff`, one JSON record per line
-    #[arg(long, value_name = "FILE", help_heading = "Options for a seed")]
+    #[arg(long, value_name = "FILE", help_heading = ONE_RUN)]
     pub(crate) trace: Option<PathBuf>,
     /// Write an HTML report: messages, and the state of every node at every moment
-    #[arg(long, value_name = "FILE", help_heading = "Options for a seed")]
+    #[arg(long, value_name = "FILE", help_heading = ONE_RUN)]
     pub(crate) html: Option<PathBuf>,
-    /// Write the drawn scenario to this file
-    #[arg(long, value_name = "FILE", conflicts_with = "scenario", help_heading = "Options for a seed")]
+    /// Write the scenario of the run to this file
+    #[arg(long = "output", alias = "save", value_name = "FILE", conflicts_with = "scenario", help_heading = ONE_RUN)]
     pub(crate) save: Option<PathBuf>,
+    /// Follow a capsule's schedule by nearest match, even if its seed gives the same run
+    #[arg(long, alias = "nearly", help_heading = ONE_RUN)]
+    pub(crate) approximate: bool,
+    /// Scenario of the run [default: drawn from the seed, as by `fuzz`]
+    #[arg(long, value_name = "FILE", help_heading = ONE_SEED)]
+    pub(crate) scenario: Option<PathBuf>,
+    /// Strategy that drew the scenario [default: portfolio]
+    #[arg(long, value_name = "NAME", conflicts_with = "scenario", help_heading = ONE_SEED)]
+    pub(crate) strategy: Option<Strategy>,
+    /// Digest that the run must have, from its replay line
+    #[arg(long, help_heading = ONE_SEED)]
+    pub(crate) digest: Option<Fingerprint>,
+    #[command(flatten, next_help_heading = ONE_SEED)]
+    pub(crate) overrides: Overrides,
     #[command(flatten)]
     pub(crate) node: NodeArgs,
+}
+
+impl Replay {
+    /// Returns the capsules and the directories among the arguments.
+    pub(crate) fn paths(&self) -> Vec<PathBuf> {
+        let path = |what: &SeedOrCapsule| match what {
+            SeedOrCapsule::Seed(_) => None,
+            SeedOrCapsule::Capsule(path) => Some(path.clone()),
+        };
+        self.what.iter().filter_map(path).collect()
+    }
 }
 
 /// What `replay` replays.
 #[derive(Clone, Debug)]
 pub(crate) enum SeedOrCapsule {
     Seed(Seed),
+    /// A capsule, or a directory of them.
     Capsule(PathBuf),
 }
 
@@ -241,8 +259,10 @@ impl FromStr for SeedOrCapsule {
         match text.parse() {
             Ok(seed) => Ok(Self::Seed(seed)),
             // No seed contains these characters.
-            Err(_) if text.contains(['/', '.', '\\']) => Ok(Self::Capsule(PathBuf::from(text))),
-            Err(error) => Err(format!("{error}; for a capsule, give its path, such as ./failure.json")),
+            Err(_) if text.contains(['/', '.', '\\', ':']) || Path::new(text).exists() => {
+                Ok(Self::Capsule(text.into()))
+            }
+            Err(error) => Err(format!("{error}; no capsule or directory has this name either")),
         }
     }
 }
@@ -280,9 +300,9 @@ pub(crate) struct Check {
 
 #[derive(Args, Debug)]
 pub(crate) struct List {
-    /// Directory of scenario files
-    #[arg(value_name = "DIR", default_value = "scenarios")]
-    pub(crate) folder: PathBuf,
+    /// Directory of scenario files, or example:all [default: scenarios if it exists, or else the examples]
+    #[arg(value_name = "DIR")]
+    pub(crate) folder: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
@@ -337,20 +357,5 @@ impl FromStr for SeedRange {
         let seed = |text: &str| text.parse::<Seed>().map(|seed| seed.0).map_err(|error| error.to_string());
         let (from, to) = (seed(from)?, seed(to)?);
         if from < to { Ok(Self(from..to)) } else { Err(format!("the range {from}..{to} is empty")) }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_help_lists_every_command_in_one_group() {
-        let mut listed: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.iter().copied()).collect();
-        let command = Cli::command();
-        let mut commands: Vec<&str> = command.get_subcommands().map(clap::Command::get_name).collect();
-        listed.sort_unstable();
-        commands.sort_unstable();
-        assert_eq!(listed, commands);
     }
 }

@@ -2,18 +2,21 @@
 
 use crate::SIM_VERSION;
 use crate::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
-use crate::cli::args::{Format, ReportOptions};
+use crate::cli::args::{Format, Overrides, ReportOptions};
 use crate::cli::capsules::{self, Saved};
-use crate::cli::nodes::Nodes;
+use crate::cli::nodes::{self, Nodes};
 use crate::cli::output::{Output, counted, shown};
-use crate::cli::play::print_result;
-use crate::cli::run::{all_as, program};
+use crate::cli::play::{print_result, verdict};
+use crate::cli::run::program;
+use crate::cli::subject::replay_of;
+use crate::cli::sweep::{all_as, look_at_warning};
 use crate::cli::{Exit, Failure, interrupt, junit};
 use crate::execute::{self, Limits, Outcome};
 use crate::fingerprint::Fingerprint;
-use crate::fuzz::{CANARY, LIMITS, States, Strategy, draw_by};
+use crate::fuzz::{CANARY, LIMITS, States, Strategy, draw_by, some_names};
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
+use crate::text::escaped;
 use crate::violation::{Signature, Violation};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -41,9 +44,8 @@ pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) ->
             None => scenario.implementation = Some(label.clone()),
         }
     }
-    if campaign.mutation.is_some() {
-        scenario.mutation.clone_from(&campaign.mutation);
-    }
+    Overrides { mutation: campaign.mutation.clone(), check_anyway: campaign.check_anyway }
+        .apply(&mut scenario);
     (
         if campaign.scenario.is_some() { scenario } else { crate::fuzz::explored(strategy, seed, scenario) },
         limits,
@@ -110,6 +112,7 @@ pub(crate) struct Kind<'a> {
     pub(crate) group: &'a Group<'a>,
     /// The run; none for results of another `sim_version`, where the seed gives another run.
     replayed: Option<Replayed>,
+    replay: Replay,
     /// The command that replays it.
     pub(crate) line: String,
     pub(crate) saved: Option<Saved>,
@@ -122,7 +125,7 @@ struct Replayed {
 }
 
 impl Replayed {
-    /// Removes the injected bug if another node fails in the same way without it, and returns whether it did. `regress` expects a
+    /// Removes the injected bug if another node fails in the same way without it, and returns whether it did. A regression suite expects a
     /// capsule with an injected bug to fail, so that capsule would hide a real bug.
     fn drop_needless_bug(&mut self) -> bool {
         let signature = |outcome: &Outcome| outcome.violation().map(Violation::signature);
@@ -147,7 +150,7 @@ impl<'a> Kind<'a> {
     /// Returns a kind of failure as the results describe it, without a replay.
     fn recorded(group: &'a Group<'a>, replay: &Replay) -> Self {
         let line = replay.line(group.shortest.seed.0, &group.shortest.digest);
-        Self { group, replayed: None, line, saved: None }
+        Self { group, replayed: None, replay: replay.clone(), line, saved: None }
     }
 
     /// Returns the violations of the run, if it was replayed.
@@ -159,7 +162,9 @@ impl<'a> Kind<'a> {
     pub(crate) fn what(&self) -> String {
         match self.violations().first() {
             Some(violation) => format!("{}: {}", violation.property, violation.details()),
-            None => self.signature().unwrap_or("a violation was expected, but none was found").to_string(),
+            None => {
+                self.signature().unwrap_or("the scenario demands a violation, but there was none").to_string()
+            }
         }
     }
 
@@ -169,14 +174,30 @@ impl<'a> Kind<'a> {
     }
 
     /// Returns the failure as text.
-    fn text(&self) -> String {
+    fn text(&self, version: u32, output: &Output) -> String {
         match &self.replayed {
-            Some(run) => report::text(&run.scenario, &run.outcome, &self.line),
+            Some(run) => verdict(&run.scenario, &self.replay, &run.outcome, &[], output),
             None => {
                 let FailedRun { seed, record, .. } = self.group.shortest;
-                format!("FAIL {}\n  seed {seed}  record #{record}\nreplay: {}", self.what(), self.line)
+                let note = format!(
+                    "this command needs the program that found the failure, with sim_version {version}"
+                );
+                format!(
+                    "FAIL {}\n  seed {seed}, record {record}\n  {note}\nreplay: {}",
+                    self.what(),
+                    self.line
+                )
             }
         }
+    }
+
+    /// Returns the command that explains the failure, if this program can replay it.
+    fn explain(&self) -> Option<String> {
+        let run = self.replayed.as_ref().filter(|run| run.outcome.violation().is_some())?;
+        let capsule = self.saved.as_ref().and_then(|saved| saved.path.as_deref());
+        Some(
+            capsule.map_or_else(|| self.replay.clone(), replay_of).command("explain", Some(run.outcome.seed)),
+        )
     }
 
     /// Returns the failure as JSON. What only a replay could show is null.
@@ -232,7 +253,7 @@ pub(crate) fn print_report(
 ) -> Result<Exit, Failure> {
     let version = results.campaign().sim_version;
     let groups = results.groups();
-    if version != SIM_VERSION && !groups.is_empty() {
+    if version != SIM_VERSION && !groups.is_empty() && args.format == Format::Json {
         output.info(&format!(
             "these results have sim_version {version}, this program has {SIM_VERSION}: replay failures with the program that \
              found them"
@@ -244,7 +265,10 @@ pub(crate) fn print_report(
         // Before the failures, which are the last lines on the screen.
         let tally = results.tally();
         if tally.runs > 0 {
-            output.info(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
+            output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
+        }
+        for warning in tally.warnings.lines().into_iter().chain(nodes::warning()) {
+            output.line(&warning)?;
         }
         // A search that stops at a failure leaves out the later runs on purpose.
         if !matches!(results.holes()[..], [(start, _)] if start == first.run + 1) {
@@ -257,7 +281,7 @@ pub(crate) fn print_report(
         let mut one = replay(results.campaign(), context, group, output)?;
         if args.format == Format::Text {
             // Printed first, since shrinking and writing files can fail.
-            print_result(&one.text(), true, output)?;
+            print_result(&one.text(version, output), true, output)?;
         }
         one.saved = save(args, &one, output)?;
         if args.format == Format::Text {
@@ -268,9 +292,12 @@ pub(crate) fn print_report(
     if args.format == Format::Json {
         let runs = failures.iter().map(|one| one.json(results.campaign())).collect();
         let document = report::document(runs, about(results, context, &groups));
-        output.json(&document)?;
+        nodes::print_json(document, output)?;
+    } else if groups.is_empty() {
+        print_pass(results, context, output)?;
     } else {
-        print_totals(results, context, &groups, output)?;
+        print_totals(results, &groups, output)?;
+        failures.iter().find_map(Kind::explain).map_or(Ok(()), |command| output.next(&command))?;
     }
     if let Some(path) = &args.junit {
         let replay = replay_command(results.campaign(), context);
@@ -299,6 +326,7 @@ fn replay_command(campaign: &Campaign, context: &Context<'_>) -> Replay {
         scenario: context.scenario.map(Path::to_path_buf),
         strategy: context.strategy,
         mutation: campaign.mutation.clone(),
+        check_anyway: campaign.check_anyway,
         node: context.nodes.arguments(campaign.implementation.as_deref()),
     }
 }
@@ -338,7 +366,7 @@ fn replay<'a>(
         replay.mutation = None;
     }
     let line = replay.line(found.seed.0, &Fingerprint::of(&run.outcome));
-    Ok(Kind { group, replayed: Some(run), line, saved: None })
+    Ok(Kind { group, replayed: Some(run), replay, line, saved: None })
 }
 
 /// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that can take minutes.
@@ -380,47 +408,52 @@ pub(crate) fn ranges(holes: &[(u64, u64)]) -> String {
     holes.iter().map(one).collect::<Vec<_>>().join(", ")
 }
 
-fn print_totals(
-    results: &CampaignResults,
-    context: &Context<'_>,
-    groups: &[Group<'_>],
-    output: &mut Output,
-) -> Result<(), Failure> {
-    let tally = results.tally();
-    if groups.is_empty() {
-        if !output.quiet && results.runs() > 0 {
-            let expect =
-                results.campaign().scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect);
-            let what = all_as(expect);
-            let (verdict, runs) = (context.extent.verdict(), counted(tally.runs, "run"));
-            let runs =
-                crate::text::escaped(&report::on_node(&runs, results.campaign().implementation.as_deref()));
-            output.line(&format!("{verdict} {runs}, {} events, {what}", tally.events))?;
-            output.line(&tally.text())?;
-            if let Some(States { reached, dangerous }) = context.states {
-                let (all, some) = (reached.len(), dangerous.len());
-                output
-                    .line(&format!("  {:<32}{all}, {some} of them dangerous", "protocol states reached"))?;
-            }
-        }
+/// Prints the verdict on runs without a failure, and what it does not show.
+fn print_pass(results: &CampaignResults, context: &Context<'_>, output: &mut Output) -> std::io::Result<()> {
+    let (campaign, tally, lost) = (results.campaign(), results.tally(), nodes::warning());
+    print_missing(results, output);
+    if results.runs() == 0 || (output.quiet && tally.warnings.worst().is_none() && lost.is_none()) {
+        return Ok(());
+    }
+    if output.verbose {
+        output.line(&format!("in the {}:\n{}", counted(tally.runs, "run"), tally.text()))?;
+    }
+    let what = all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect));
+    let runs = escaped(&report::on_node(&counted(tally.runs, "run"), campaign.implementation.as_deref()));
+    output.line(&format!("{} {runs}, {} events, {what}", context.extent.verdict(), tally.events))?;
+    let unchecked = Some(some_names(tally.never_checked())).filter(|names| !names.is_empty());
+    let unchecked = unchecked.map(|names| format!("no run had anything to check for {names}"));
+    let states = context.states.map(|States { reached, dangerous }| {
+        format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
+    });
+    for note in tally.warnings.lines().into_iter().chain(lost).chain(unchecked).chain(states) {
+        output.line(&format!("  {note}"))?;
+    }
+    let replay = replay_command(campaign, context);
+    // Random scenarios leave the fault model on purpose, so their warnings need no closer look.
+    let next = look_at_warning(&tally.warnings, &replay).filter(|_| context.scenario.is_some());
+    let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
+    let can_run = campaign.scenario.is_some() == context.scenario.is_some();
+    if can_run && matches!(context.extent, Extent::Complete) { output.next(&next) } else { Ok(()) }
+}
+
+/// Prints how many runs failed, and in how many ways.
+fn print_totals(results: &CampaignResults, groups: &[Group<'_>], output: &mut Output) -> std::io::Result<()> {
+    if groups.len() > GROUPS_SHOWN {
+        output
+            .line(&format!("{} of failure not shown", counted(groups.len() - GROUPS_SHOWN, "more kind")))?;
+    }
+    let failed = results.failed().count();
+    let kinds = if groups.len() == 1 {
+        "with one kind of failure".to_string()
     } else {
-        if groups.len() > GROUPS_SHOWN {
-            let rest = groups.len() - GROUPS_SHOWN;
-            output.line(&format!("{} of failure not shown", counted(rest, "more kind")))?;
-        }
-        let failed = results.failed().count();
-        if failed > 1 {
-            output.line(&format!(
-                "{failed} of {} runs failed, in {}",
-                results.runs(),
-                counted(groups.len(), "way")
-            ))?;
-        }
+        format!("with {} kinds of failure", groups.len())
+    };
+    if failed > 1 {
+        output.line(&format!("{failed} of {} runs failed, {kinds}", results.runs()))
+    } else {
+        Ok(())
     }
-    if groups.is_empty() {
-        print_missing(results, output);
-    }
-    Ok(())
 }
 
 /// Prints which runs have no result, if any.
@@ -452,6 +485,7 @@ fn about(results: &CampaignResults, context: &Context<'_>, groups: &[Group<'_>])
         "failures": kinds.collect::<Vec<_>>(),
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": context.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
+        "warnings": results.tally().warnings.lines(),
         "tally": results.tally(),
         "situations": results.tally().estimate(),
         "coverage": context.states.map(|states| json!({

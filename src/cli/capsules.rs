@@ -1,9 +1,7 @@
-//! Reads, writes and replays capsules.
+//! Reads and writes capsules, and describes the result of their replay.
 
 use crate::capsule::{self, Answer, Capsule, KeepError, MinimalReproduction};
-use crate::cli::args::{Format, Replay};
 use crate::cli::file_kind::{FileKind, mismatch};
-use crate::cli::files::CAPSULE_MAX;
 use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::{Exit, Failure, files, pages, shrink};
@@ -15,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 /// Reads a capsule.
 pub(crate) fn read(path: &Path, nodes: &Nodes) -> Result<Capsule, Failure> {
-    let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
+    let text = files::read_text(path)?;
     if !Capsule::is_meant_by(&text)
         && let Some(failure) = mismatch(path, &[FileKind::Capsule])
     {
@@ -178,34 +176,4 @@ pub(crate) const fn word(answer: &Answer) -> &'static str {
         Answer::OtherViolation => "other_violation",
         Answer::Edited { .. } => "edited",
     }
-}
-
-/// `seaworthy replay CAPSULE`.
-pub(crate) fn replay(path: &Path, args: &Replay, output: &mut Output) -> Result<Exit, Failure> {
-    let capsule = read(path, &Nodes::new(&args.node, output)?)?;
-    let unknown = |error: Unavailable| Failure::file(path, error);
-    let replayed =
-        if args.approximate { capsule.replay_approximately() } else { capsule.replay() }.map_err(unknown)?;
-    let (what, exit) = explained(&replayed.answer, &capsule);
-    if args.format == Format::Json {
-        let document = json!({
-            "schema_version": 1,
-            "capsule": about(Some(path), &capsule),
-            "answer": word(&replayed.answer),
-            "told": what,
-            "violations": replayed.outcome.violations,
-        });
-        output.json(&document)?;
-    } else {
-        let violation = &capsule.violation;
-        let title =
-            crate::report::on_node(violation.property.name(), capsule.scenario.implementation.as_deref());
-        output.line(&format!("{title}  seed {}  t={}", capsule.seed, violation.at))?;
-        output.line(&crate::report::finding(violation).join("\n"))?;
-        output.line(&what)?;
-        if let Some(reproduction) = &capsule.story {
-            output.info(&format!("minimal reproduction: {}", length(&capsule, reproduction)));
-        }
-    }
-    Ok(exit)
 }

@@ -30,13 +30,13 @@ impl Exit {
     /// Every code with its meaning, for the help and the manual page.
     pub const TABLE: &str = "\
 Exit codes:
-   0  every result was as expected
-   1  a property was violated, an expected violation did not happen, or two traces differ
+   0  everything passed
+   1  a check failed, a demanded violation did not happen, or two traces differ
    2  the command line is invalid
-   3  an input file is invalid or cannot be read, or an output file cannot be written
+   3  an input cannot be read or is invalid, or an output cannot be written
    4  there was nothing to run
-   5  a replay gave another digest than expected, or a capsule's schedule can no longer be followed
-   6  undecided: a history or events could not be checked, merged results are incomplete, or explore stopped early
+   5  a replay gave another run than the recorded one
+   6  undecided: a check, a search or merged results are incomplete
   70  internal error: a bug in seaworthy
  130  a campaign was interrupted before it found a failure";
 }

@@ -60,7 +60,7 @@ impl FileKind {
             Self::Capsule => ("a capsule", Some("explain")),
             Self::Trace => ("a trace", Some("show")),
             Self::Results => ("the results file of a campaign", Some("merge")),
-            Self::Events => ("an event file", Some("judge")),
+            Self::Events => ("an event file", Some("check-events")),
             Self::History => ("a history of clients", Some("check-history")),
             Self::Report => ("an HTML report", None),
         }

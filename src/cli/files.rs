@@ -1,15 +1,15 @@
-//! Input files: finds and reads them. `seaworthy check`, `list` and `schema`.
+//! Input files: finds and reads them. `seaworthy validate` and `schema`.
 
 use crate::capsule::Capsule;
-use crate::cli::args::{Check, Format, List, Schema, SchemaFormat};
+use crate::cli::args::{Check, Schema, SchemaFormat};
 use crate::cli::file_kind::{FileKind, mismatch};
-use crate::cli::output::{Output, counted, shown};
-pub(crate) use crate::cli::text_file::read_text;
-use crate::cli::text_file::text_of;
-use crate::cli::{Exit, Failure};
+use crate::cli::output::{Output, shown};
+use crate::cli::run::program;
+use crate::cli::{Exit, Failure, embedded, text_file};
 use crate::execute::unknown_name;
-use crate::scenario::{self, Expect, LibraryFile, Scenario, ScenarioError};
-use crate::text::escaped;
+use crate::report::quoted;
+use crate::scenario::{self, LibraryFile, Scenario, ScenarioError, Step};
+use crate::violation::Violation;
 use std::path::{Path, PathBuf};
 
 /// The maximum size of a capsule in bytes.
@@ -28,7 +28,10 @@ pub(crate) fn find_capsules(files: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> 
 fn find_any(what: &str, files: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
     let mut found = Vec::new();
     for file in files {
-        if file.is_dir() {
+        let examples = embedded::group(file);
+        if !examples.is_empty() {
+            found.extend(examples);
+        } else if file.is_dir() {
             collect(file, &mut found);
         } else {
             found.push(file.clone());
@@ -64,18 +67,64 @@ fn collect(folder: &Path, found: &mut Vec<PathBuf>) {
     }
 }
 
+/// Reads the text of a scenario or a capsule, from a file or from the examples.
+pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
+    if let Some(example) = embedded::example(path) {
+        return example.map(str::to_string).map_err(|why| Failure::file(path, why));
+    }
+    text_file::read_text(path, CAPSULE_MAX).map_err(|error| {
+        let program = quoted(&program());
+        // The manual names the examples by their paths in the repository.
+        let advice = match path.strip_prefix("scenarios").map(Path::to_string_lossy) {
+            _ if path.symlink_metadata().is_ok() => String::new(),
+            Ok(rest) if rest.is_empty() => {
+                format!(
+                    "\n`{program} init` writes a first scenario, and {} stands for all examples",
+                    embedded::ALL
+                )
+            }
+            Ok(rest) => {
+                let example = PathBuf::from(format!("example:{}", rest.trim_end_matches(".json")));
+                let exists = embedded::example(&example).is_some_and(|text| text.is_ok());
+                if exists {
+                    format!("\nthis program contains it, as {}", shown(&example))
+                } else {
+                    String::new()
+                }
+            }
+            Err(_) => String::new(),
+        };
+        Failure::file(path, format!("{error}{advice}"))
+    })
+}
+
+/// Returns the file and the line of the step that found a violation. The scenario may have been fitted to its node since.
+pub(crate) fn location(path: &Path, scenario: &Scenario, violation: &Violation) -> Option<String> {
+    let step = violation.step.as_deref().filter(|_| path.is_file() || embedded::is_example(path))?;
+    let text = read_text(path).ok()?;
+    let written = Scenario::parse("", &text).ok()?;
+    let line =
+        scenario::line_of_step(&text, step).filter(|_| has_same_shape(&written.steps, &scenario.steps))?;
+    Some(format!("{}:{line}", shown(path)))
+}
+
+/// Returns whether each step has the same path in both lists.
+fn has_same_shape(one: &[Step], other: &[Step]) -> bool {
+    let are_alike = |(one, other): (&Step, &Step)| {
+        one.blocks().into_iter().zip(other.blocks()).all(|(one, other)| has_same_shape(one, other))
+    };
+    one.len() == other.len() && one.iter().zip(other).all(are_alike)
+}
+
 /// Reads a scenario.
 pub(crate) fn read(path: &Path, output: &Output) -> Result<Scenario, Failure> {
-    // Opened here, because the error of a missing file has no line to show.
-    let file = std::fs::File::open(path).map_err(|error| Failure::file(path, error))?;
     if path.is_dir() {
         return Scenario::read(path).map_err(|error| invalid(path, &error, output));
     }
     // Read once, since a pipe can only be read once.
-    let text = text_of(file, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
+    let text = read_text(path)?;
     if Capsule::is_meant_by(&text) {
-        let what =
-            "this is a capsule, expected a scenario; use `explain` for one capsule, and `regress` for many";
+        let what = "this is a capsule, expected a scenario; use `replay` or `explain` for it";
         return Err(Failure::file(path, what));
     }
     parse(path, &text, output).map_err(|invalid| mismatch(path, &[FileKind::Scenario]).unwrap_or(invalid))
@@ -110,42 +159,6 @@ pub(crate) fn check(args: &Check, output: &mut Output) -> Result<Exit, Failure> 
     Err(Failure::new(Exit::BadInput, format!("invalid scenario files: {bad} of {}", files.len())))
 }
 
-/// Returns what a scenario expects: "passes", or "violates" and a property.
-pub(crate) fn verdict(scenario: &Scenario) -> String {
-    match scenario.expect {
-        Expect::Pass => "passes".to_string(),
-        Expect::Violation(property) => format!("violates {property}"),
-    }
-}
-
-pub(crate) fn list(args: &List, output: &mut Output) -> Result<Exit, Failure> {
-    let mut rows = Vec::new();
-    for file in find(std::slice::from_ref(&args.folder))? {
-        let scenario = read(&file, output)?;
-        rows.push((file, verdict(&scenario), scenario));
-    }
-    if args.format == Format::Json {
-        let row = |(file, verdict, scenario): &(PathBuf, String, Scenario)| {
-            serde_json::json!({
-                "file": file.to_string_lossy(),
-                "name": scenario.name,
-                "nodes": scenario.nodes,
-                "shows": scenario.shows,
-                "verdict": verdict,
-            })
-        };
-        let scenarios: Vec<_> = rows.iter().map(row).collect();
-        let document = serde_json::json!({ "schema_version": 1, "scenarios": scenarios });
-        output.json(&document)?;
-        return Ok(Exit::Clean);
-    }
-    for (file, verdict, scenario) in rows {
-        output.line(&format!("{}  ({}, {verdict})", shown(&file), counted(scenario.nodes, "node")))?;
-        output.line(&format!("    {}", escaped(&scenario.shows)))?;
-    }
-    Ok(Exit::Clean)
-}
-
 pub(crate) fn schema(args: &Schema, output: &mut Output) -> Result<Exit, Failure> {
     if args.format == SchemaFormat::Json && args.examples.is_some() {
         return Err(Failure::new(
@@ -156,7 +169,7 @@ pub(crate) fn schema(args: &Schema, output: &mut Output) -> Result<Exit, Failure
     let files = args.examples.as_ref().map_or(Ok(Vec::new()), |folder| find(std::slice::from_ref(folder)))?;
     let mut library = Vec::new();
     for file in files {
-        let text = read_text(&file, CAPSULE_MAX).map_err(|error| Failure::file(&file, error))?;
+        let text = read_text(&file)?;
         let scenario = parse(&file, &text, output)?;
         library.push(LibraryFile { path: file.to_string_lossy().replace('\\', "/"), text, scenario });
     }

@@ -34,7 +34,7 @@ pub(crate) fn find_canary(
         return Ok(None);
     }
     if !has_canary() {
-        output.info("no canary: this build has no injected bugs");
+        output.detail("the search is not tested first: this build has no injected bugs");
         return Ok(None);
     }
     let Some(run) = canary(strategy) else {
@@ -42,7 +42,7 @@ pub(crate) fn find_canary(
         return Err(Failure::new(Exit::Internal, format!("the search does not work: {what}")));
     };
     let of_node = if campaign.implementation.is_some() { " of the built-in node" } else { "" };
-    output.info(&format!("canary: injected bug {CANARY}{of_node} found in run {run}"));
+    output.detail(&format!("test of the search: it finds the injected bug {CANARY}{of_node} in run {run}"));
     Ok(Some(run))
 }
 
@@ -260,7 +260,7 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
             let mut scenario = files::read(path, output)?;
             // The campaign holds the bug of the command line separately.
             let own = scenario.mutation.clone();
-            nodes.fit(path, &mut scenario, args.mutation.as_ref())?;
+            nodes.fit(path, &mut scenario, args.overrides.mutation.as_ref())?;
             scenario.mutation = own;
             let implementation = scenario.implementation.clone();
             (Some(scenario), implementation)
@@ -277,8 +277,9 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
         Some(seeds) => format!("{}..{}", Seed(seeds.0.start), Seed(seeds.0.end)),
         None => Seed(seed).to_string(),
     };
-    let mut campaign = Campaign::new(seeds, args.strategy.to_string(), scenario, args.mutation.clone());
-    campaign.implementation = implementation;
+    let mut campaign =
+        Campaign::new(seeds, args.strategy.to_string(), scenario, args.overrides.mutation.clone());
+    (campaign.implementation, campaign.check_anyway) = (implementation, args.overrides.check_anyway);
     build::mutation(&scenario_of(&campaign, args.strategy, seed).0)?;
     let mut results = match &mut file {
         Some(file) => {
@@ -288,8 +289,8 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
         None => CampaignResults::new(campaign.clone(), bound),
     };
     let plan = Plan { args, campaign, seed, bound };
-    let which = if args.seeds.is_some() { "seeds" } else { "seed" };
-    output.info(&format!("fuzz  {which} {}", plan.campaign.seeds));
+    let which = if args.seeds.is_some() { "seeds" } else { "campaign seed" };
+    output.info(&format!("{which} {}", plan.campaign.seeds));
     let first = results.runs();
     if first > 0 {
         output.info(&format!("resuming after {}", counted(first, "run")));
@@ -332,7 +333,7 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     };
     // Before the report: a failure is the last thing on the screen.
     if done.chunks > 0 {
-        output.info(&rate(results.runs() - first, watch.elapsed()));
+        output.detail(&rate(results.runs() - first, watch.elapsed()));
     }
     let result = campaign::print_report(&results, &context, &args.report, output);
     if matches!(extent, Extent::Interrupted) && args.results.is_some() {

@@ -16,7 +16,7 @@ pub(crate) struct Import {
     #[arg(value_name = "LOG")]
     pub(crate) log: PathBuf,
     /// Write the events to this file instead of printing them
-    #[arg(long, value_name = "FILE")]
+    #[arg(long = "output", alias = "out", value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
     /// Test to convert, if the log has several
     #[arg(long, value_name = "NAME")]

@@ -8,18 +8,22 @@ mod capsules;
 mod check_history;
 mod debug;
 mod diff;
+mod embedded;
 mod exit;
 mod explain;
 mod explore;
 mod file_kind;
 mod files;
 mod fuzz;
+mod help;
 mod import;
+mod init;
 mod interrupt;
 mod judge;
 mod junit;
 pub mod limits;
-mod manual;
+mod lists;
+mod man_page;
 mod merge;
 mod nodes;
 mod output;
@@ -35,6 +39,7 @@ mod score;
 mod show;
 mod shrink;
 mod subject;
+mod sweep;
 mod text_file;
 mod wrap;
 
@@ -102,7 +107,7 @@ pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implemen
 /// Runs the program.
 #[must_use]
 pub fn main() -> ExitCode {
-    let parsed = args::command().try_get_matches().and_then(|matches| Cli::from_arg_matches(&matches));
+    let parsed = help::command().try_get_matches().and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,
         Err(error) => {
@@ -151,6 +156,8 @@ fn print(error: &clap::Error) -> Exit {
 fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
     output_paths::check(&cli.command, output)?;
     match &cli.command {
+        Command::Init(args) => init::init(args, output),
+        Command::Manual { page } => embedded::manual(page.as_deref(), output),
         Command::Run(args) => run::run(args, output),
         Command::Fuzz(args) => fuzz::fuzz(args, output),
         Command::Explore(args) => explore::explore(args, output),
@@ -162,48 +169,26 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
         Command::Explain(args) => explain::explain(args, output),
         Command::Debug(args) => debug::debug(args, output),
         Command::Check(args) => files::check(args, output),
-        Command::List(args) => files::list(args, output),
+        Command::List(args) => lists::scenarios(args, output),
         Command::Show(args) => show::show(args, output),
         Command::Diff(args) => diff::diff(args, output),
         Command::CheckHistory(args) => check_history::check_history(args, output),
         Command::Judge(args) => judge::judge(args, output),
         Command::Import(args) => import::import(args, output),
         Command::Schema(args) => files::schema(args, output),
-        Command::Mutations(args) => mutations(&nodes::Nodes::new(args, output)?, output),
-        Command::Nodes(args) => nodes::list(args, output),
+        Command::Mutations(args) => lists::mutations(args, output),
+        Command::Nodes(args) => lists::nodes(args, output),
         Command::Completions { shell } => {
             let mut text = Vec::new();
-            clap_complete::generate(*shell, &mut args::command(), "seaworthy", &mut text);
+            clap_complete::generate(*shell, &mut help::command(), "seaworthy", &mut text);
             output.raw(&text)?;
             Ok(Exit::Clean)
         }
         Command::Man => {
             let mut text = Vec::new();
-            manual::render(&mut text)?;
+            man_page::render(&mut text)?;
             output.raw(&text)?;
             Ok(Exit::Clean)
         }
     }
-}
-
-#[cfg(feature = "mutations")]
-fn mutations(nodes: &nodes::Nodes, output: &mut Output) -> Result<Exit, Failure> {
-    let mut scenario = crate::Scenario::new("any", 1);
-    scenario.implementation = nodes.declaration().label_in_files();
-    for mutation in crate::adapter::Mutation::every() {
-        scenario.mutation = Some(mutation.name().to_string());
-        if crate::execute::build::mutation(&scenario).is_err() {
-            continue;
-        }
-        output.line(&format!("{}  (breaks {})", mutation.name(), mutation.breaks()))?;
-        output.line(&format!("    {}", mutation.what()))?;
-        output.line(&format!("    source: {}", mutation.source()))?;
-    }
-    Ok(Exit::Clean)
-}
-
-#[cfg(not(feature = "mutations"))]
-fn mutations(_: &nodes::Nodes, _: &mut Output) -> Result<Exit, Failure> {
-    let message = "this build has no injected bugs: build it with the default features";
-    Err(Failure::new(Exit::NothingSelected, message))
 }

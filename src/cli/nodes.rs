@@ -1,15 +1,17 @@
 //! Chooses the Raft implementation that a command runs.
 
-use crate::cli::output::{Output, shown};
+use crate::cli::output::{Output, counted, shown};
 use crate::cli::{Exit, Failure};
 use crate::execute::{adapt_written, build, skip_reason};
-use crate::node::{BUILTIN, Declaration, Difference, Feature, Implementation};
+use crate::node::{BUILTIN, Declaration, Implementation};
 use crate::report::quoted;
 use crate::scenario::{Expect, Scenario};
 use crate::text::escaped;
 use clap::Args;
 use seaworthy_process::Program;
+use serde_json::{Value, json};
 use sim_core::Span;
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -21,7 +23,7 @@ pub(crate) struct NodeArgs {
     /// Raft implementation to run; `nodes` lists them [default: the one that the file names, or this program's]
     #[arg(long, value_name = "NAME", help_heading = "Raft implementation")]
     node: Option<String>,
-    /// Shell command that starts a Raft implementation in any language; see docs/node-protocol.md
+    /// Shell command that starts a Raft implementation in any language; see `seaworthy manual node-protocol`
     #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = command)]
     node_command: Option<String>,
     /// Time limit for each answer of --node-command [default: 1s]
@@ -76,6 +78,28 @@ pub(crate) fn connection() -> &'static [String] {
     CONNECTED.get().map_or(&[], |(_, arguments)| arguments)
 }
 
+/// Returns how many processes of `--node-command` were lost so far, by cause.
+fn lost_processes() -> BTreeMap<String, u64> {
+    CONNECTED.get().map(|(program, _)| program.lost_processes()).unwrap_or_default()
+}
+
+/// Returns a warning if a process of `--node-command` was lost so far.
+pub(crate) fn warning() -> Option<String> {
+    let lost = lost_processes();
+    let causes: Vec<&str> = lost.keys().map(String::as_str).collect();
+    let times = counted(lost.values().sum::<u64>(), "time");
+    (!lost.is_empty())
+        .then(|| escaped(&format!("warning: the node's process was lost {times}: {}", causes.join("; "))))
+}
+
+/// Prints a JSON document, with the processes of `--node-command` that were lost so far.
+pub(crate) fn print_json(mut document: Value, output: &mut Output) -> std::io::Result<()> {
+    if CONNECTED.get().is_some() {
+        document["lost_processes"] = json!(lost_processes());
+    }
+    output.json(&document)
+}
+
 /// Ends the processes of `--node-command`.
 pub(crate) fn disconnect() {
     if let Some((program, _)) = CONNECTED.get() {
@@ -122,6 +146,13 @@ impl Nodes {
     pub(crate) fn for_any_file(args: &NodeArgs, output: &mut Output) -> Result<Self, Failure> {
         let nodes = Self::new(args, output)?;
         Ok(Self { chosen: nodes.chosen.filter(|_| args.node.is_some()), ..nodes })
+    }
+
+    /// Returns the node of the command line, or else all nodes, each with whether it is the default.
+    pub(crate) fn listed(&self) -> Vec<(Implementation, bool)> {
+        let all = self.chosen.clone().map_or_else(crate::node::registered, |chosen| vec![chosen]);
+        let is_usual = |node: &Implementation| node.declaration() == self.usual.declaration();
+        all.into_iter().map(|node| (node.clone(), is_usual(&node))).collect()
     }
 
     /// Returns the node for drawn scenarios.
@@ -193,25 +224,4 @@ impl Nodes {
         let named = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
         [&named[..], connection()].concat()
     }
-}
-
-/// `seaworthy nodes`.
-pub(crate) fn list(args: &NodeArgs, output: &mut Output) -> Result<Exit, Failure> {
-    let nodes = Nodes::new(args, output)?;
-    let all = nodes.chosen.clone().map_or_else(crate::node::registered, |chosen| vec![chosen]);
-    for node in all.iter().map(Implementation::declaration) {
-        let usual = if node == nodes.usual.declaration() { "  (default)" } else { "" };
-        output.line(&format!("{}{usual}", node.label()))?;
-        for (heading, has) in [("has", true), ("lacks", false)] {
-            let features = Feature::ALL.iter().filter(|feature| node.has(**feature) == has);
-            let names: Vec<&str> = features.map(|feature| feature.name()).collect();
-            for (row, names) in names.chunks(5).enumerate() {
-                output.line(&format!("  {:<9}{}", if row == 0 { heading } else { "" }, names.join(" ")))?;
-            }
-        }
-        for difference in Difference::ALL.iter().filter(|difference| node.differs(**difference)) {
-            output.line(&format!("  differs  {}: {difference}", difference.name()))?;
-        }
-    }
-    Ok(Exit::Clean)
 }

@@ -3,6 +3,8 @@
 use crate::cli::Failure;
 use crate::cli::args::{Color, Common, View};
 use crate::cli::wrap::{with_ascii_signs, wrapped};
+use crate::fingerprint::Fingerprint;
+use crate::text::width;
 use crate::view::{Detail, TableOptions, printable};
 use core::fmt::Display;
 use core::ops::RangeInclusive;
@@ -80,6 +82,21 @@ impl Output {
         self.raw(self.fitted(text, self.wraps.0).as_bytes())
     }
 
+    /// Prints the command to try next, unless `--quiet` is set.
+    pub(crate) fn next(&mut self, command: &str) -> io::Result<()> {
+        if self.quiet { Ok(()) } else { self.line(&format!("next: {command}")) }
+    }
+
+    /// Returns how many rows of the screen a text takes.
+    pub(crate) fn rows(&self, text: &str) -> usize {
+        self.fitted(text, self.wraps.0).lines().map(|line| width(line).div_ceil(self.width).max(1)).sum()
+    }
+
+    /// Returns the digest for a replay line that people read: its checkpoints are long, and come only with `--verbose`.
+    pub(crate) fn digest(&self, whole: &Fingerprint) -> Fingerprint {
+        Fingerprint { digest: whole.digest, checkpoints: whole.checkpoints.clone().filter(|_| self.verbose) }
+    }
+
     /// Prints a JSON document.
     pub(crate) fn json(&mut self, document: &impl Display) -> io::Result<()> {
         self.raw(format!("{}\n", printable(&document.to_string())).as_bytes())
@@ -116,6 +133,13 @@ impl Output {
     /// Prints a line to standard error, unless `--quiet` is set.
     pub(crate) fn info(&mut self, text: &str) {
         if !self.quiet {
+            self.warn(text);
+        }
+    }
+
+    /// Prints a line to standard error if `--verbose` is set.
+    pub(crate) fn detail(&mut self, text: &str) {
+        if self.verbose {
             self.warn(text);
         }
     }

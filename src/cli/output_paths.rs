@@ -65,8 +65,10 @@ impl<'a> Paths<'a> {
                 paths.report(&args.report).output("--output", args.output.as_ref())
             }
             Command::Replay(args) => {
+                let inputs = files::find_capsules(&args.paths()).unwrap_or_default();
+                let paths = Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Regress);
                 let paths = paths.input(args.scenario.as_ref()).output("--trace", args.trace.as_ref());
-                paths.output("--html", args.html.as_ref()).output("--save", args.save.as_ref())
+                paths.output("--html", args.html.as_ref()).output("--output", args.save.as_ref())
             }
             Command::Score(args) => {
                 let inputs = [files::find(&args.files).unwrap_or_default(), args.load.clone()].concat();
@@ -80,13 +82,13 @@ impl<'a> Paths<'a> {
             Command::Explore(args) => paths
                 .input(Some(&args.file))
                 .input(args.run.scenario.as_ref())
-                .output("--save", args.save.as_ref()),
+                .output("--output", args.save.as_ref()),
             Command::Diff(args) => {
                 let paths = paths.input(Some(&args.one)).input(Some(&args.other));
                 paths.output("--html", args.html.as_ref())
             }
             Command::Judge(args) => paths.input(Some(&args.file)).output("--trace", args.trace.as_ref()),
-            Command::Import(args) => paths.input(Some(&args.log)).output("--out", args.out.as_ref()),
+            Command::Import(args) => paths.input(Some(&args.log)).output("--output", args.out.as_ref()),
             Command::Regress(args) => {
                 let inputs = args
                     .junit
@@ -100,6 +102,8 @@ impl<'a> Paths<'a> {
             Command::Show(args) => paths.input(Some(&args.file)),
             Command::CheckHistory(args) => Self { inputs: args.files.clone(), ..paths },
             Command::Check(_)
+            | Command::Init(_)
+            | Command::Manual { .. }
             | Command::List(_)
             | Command::Schema(_)
             | Command::Mutations(_)

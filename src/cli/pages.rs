@@ -2,14 +2,13 @@
 
 use crate::capsule::{self, Capsule};
 use crate::cli::Failure;
-use crate::cli::nodes::connection;
-use crate::cli::play::record;
-use crate::cli::run::program;
+use crate::cli::play::{record, warnings};
+use crate::cli::subject::replay_of;
 use crate::cluster_state::DiskState;
 use crate::execute::Unavailable;
 use crate::execute::build::disks::beginnings;
-use crate::report::{self, Likelihood, quoted};
-use crate::scenario::Scenario;
+use crate::report::{self, Likelihood};
+use crate::scenario::{Expect, Scenario};
 use crate::view::{About, Records};
 use crate::violation::Violation;
 use serde_json::Value;
@@ -41,6 +40,7 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
         digest: end.map(|end| end.digest.clone()).unwrap_or_default(),
         replay: word(of_end("replay")),
         violations,
+        warnings: serde_json::from_value(of_end("warnings").clone()).unwrap_or_default(),
         inevitable: serde_json::from_value(of_end("inevitable").clone()).unwrap_or_default(),
         likelihood: serde_json::from_value(of_end("likelihood").clone()).unwrap_or_default(),
         captions: scenario.as_ref().map(Scenario::captions).unwrap_or_default(),
@@ -99,15 +99,18 @@ pub(crate) fn next_to(path: &Path, capsule: &Capsule) -> Result<Option<PathBuf>,
             &"this file is not a report of seaworthy, so the capsule's report does not replace it",
         ));
     }
+    // A minimal reproduction demands its violation, and would pass.
+    let shown = &Scenario { expect: Expect::Pass, ..shown.clone() };
     let (seed, limits) =
         (if capsule.story.is_some() { shown.seed.0 } else { capsule.seed.0 }, capsule.limits());
     let unknown = |error: Unavailable| bad(&error);
     let (outcome, kept) = record(shown, seed, limits).map_err(unknown)?;
     // A campaign writes many reports, so it does not wait for the branches of a whole run.
     let likelihood = Likelihood::of_steps(shown, &outcome, limits).map_err(unknown)?;
-    let mut replay = format!("{} replay {}", quoted(&program()), quoted(&path.to_string_lossy()));
-    replay.extend(connection().iter().map(|argument| format!(" {}", quoted(argument))));
-    let about = likelihood.about(shown, &outcome, replay);
+    let about = About {
+        warnings: warnings(&outcome),
+        ..likelihood.about(shown, &outcome, replay_of(path).command("replay", None))
+    };
     let mut text = Vec::new();
     kept.records().page(&about, &mut text).map_err(|error| bad(&error))?;
     let text = String::from_utf8(text).map_err(|error| bad(&error))?;

@@ -1,29 +1,44 @@
-//! `seaworthy regress`: fixed bugs must stay fixed, and injected bugs must still fail.
+//! Replays capsules as a regression suite: fixed bugs must stay fixed, and injected bugs must still fail.
 
 use crate::capsule::{Answer, Capsule, Replayed};
 use crate::cli::args::{Format, Regress};
 use crate::cli::capsules::{about, explained, read, word};
 use crate::cli::junit::{self, Finding, Package};
-use crate::cli::nodes::Nodes;
+use crate::cli::nodes::{self, NodeArgs, Nodes};
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::progress::Watch;
-use crate::cli::run::program;
+use crate::cli::subject::replay_of;
 use crate::cli::{Exit, Failure, files};
-use crate::report::quoted;
+use crate::report::Replay;
 use crate::text::escaped;
 use quick_junit::TestCase;
 use serde_json::{Value, json};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-pub(crate) fn regress(args: &Regress, output: &mut Output) -> Result<Exit, Failure> {
-    junit::reporting(args.junit.as_deref(), Package::Regress, output, |junit, output| {
-        check_all(args, junit, output)
-    })
+/// The capsules of a regression suite, and how to report on them.
+pub(crate) struct Suite<'a> {
+    pub(crate) files: &'a [PathBuf],
+    pub(crate) junit: Option<&'a Path>,
+    pub(crate) format: Format,
+    pub(crate) node: &'a NodeArgs,
 }
 
-fn check_all(args: &Regress, junit: &mut junit::Report, output: &mut Output) -> Result<Exit, Failure> {
-    let paths = files::find_capsules(&args.files)?;
-    let nodes = Nodes::for_any_file(&args.node, output)?;
+/// `seaworthy regress`, the old name of `replay` for a suite.
+pub(crate) fn regress(args: &Regress, output: &mut Output) -> Result<Exit, Failure> {
+    Suite { files: &args.files, junit: args.junit.as_deref(), format: args.format, node: &args.node }
+        .run(output)
+}
+
+impl Suite<'_> {
+    pub(crate) fn run(&self, output: &mut Output) -> Result<Exit, Failure> {
+        junit::reporting(self.junit, Package::Regress, output, |junit, output| check_all(self, junit, output))
+    }
+}
+
+fn check_all(args: &Suite<'_>, junit: &mut junit::Report, output: &mut Output) -> Result<Exit, Failure> {
+    let paths = files::find_capsules(args.files)?;
+    let nodes = Nodes::for_any_file(args.node, output)?;
+    let (mut of_other_versions, mut next) = (0usize, None);
     let mut exits = Vec::new();
     let mut rows = Vec::new();
     for path in &paths {
@@ -31,6 +46,8 @@ fn check_all(args: &Regress, junit: &mut junit::Report, output: &mut Output) -> 
         // An invalid capsule does not stop the others.
         let (exit, what, row, test) = match check(path, &nodes) {
             Ok(checked) => {
+                of_other_versions += usize::from(checked.is_of_other_version);
+                next = next.or(checked.next);
                 (checked.exit, format!("{}  {}", shown(path), checked.result), checked.row, checked.test)
             }
             Err(failure) => {
@@ -47,7 +64,7 @@ fn check_all(args: &Regress, junit: &mut junit::Report, output: &mut Output) -> 
         );
         exits.push(exit);
         rows.push(row);
-        let verdict = if exit == Exit::Clean { "ok  " } else { "FAIL" };
+        let verdict = if exit == Exit::Clean { "PASS" } else { "FAIL" };
         if args.format == Format::Text && (exit != Exit::Clean || !output.quiet) {
             output.line(&format!("{verdict} {what}"))?;
         }
@@ -56,12 +73,22 @@ fn check_all(args: &Regress, junit: &mut junit::Report, output: &mut Output) -> 
     let broken = exits.iter().filter(|exit| **exit == Exit::BadInput).count();
     if args.format == Format::Json {
         let document = json!({ "schema_version": 1, "failed": failed, "broken": broken, "capsules": rows });
-        output.json(&document)?;
+        nodes::print_json(document, output)?;
     } else {
-        let checked = counted(paths.len() - broken, "capsule");
-        let unexpected = counted(failed - broken, "unexpected result");
-        let others = if broken == 0 { String::new() } else { format!("; {broken} could not be checked") };
-        output.info(&format!("{checked} checked, {unexpected}{others}"));
+        let all = counted(paths.len(), "capsule");
+        let mut lines =
+            vec![if failed == 0 { format!("{all} passed") } else { format!("{failed} of {all} failed") }];
+        lines.extend((broken > 0).then(|| format!("  {broken} could not be read or run")));
+        if of_other_versions > 0 {
+            lines.push(format!(
+                "  {of_other_versions} recorded by another version, and so replayed by nearest match"
+            ));
+        }
+        lines.extend(nodes::warning().map(|warning| format!("  {warning}")));
+        if failed > 0 || !output.quiet {
+            output.line(&lines.join("\n"))?;
+        }
+        next.iter().try_for_each(|command| output.next(command))?;
     }
     let worst = [Exit::Violation, Exit::BadInput, Exit::NotReproduced];
     Ok(worst.into_iter().find(|exit| exits.contains(exit)).unwrap_or(Exit::Clean))
@@ -73,6 +100,9 @@ struct Checked {
     result: String,
     row: Value,
     test: TestCase,
+    is_of_other_version: bool,
+    /// The command to try if the capsule failed.
+    next: Option<String>,
 }
 
 fn check(path: &Path, nodes: &Nodes) -> Result<Checked, Failure> {
@@ -86,10 +116,6 @@ fn check(path: &Path, nodes: &Nodes) -> Result<Checked, Failure> {
         if matches!(approximate.answer, Answer::Fixed | Answer::StillFails | Answer::FailsOtherwise { .. }) {
             replayed = approximate;
         }
-    }
-    let (mut result, _) = explained(&replayed.answer, &capsule);
-    if let Some(note) = capsule.version_note() {
-        result = format!("{result} ({})", escaped(&note));
     }
     let exit = match (&replayed.answer, is_injected) {
         (Answer::Reproduced | Answer::StillFails, true) | (Answer::Fixed, false) => Exit::Clean,
@@ -105,6 +131,18 @@ fn check(path: &Path, nodes: &Nodes) -> Result<Checked, Failure> {
             _,
         ) => Exit::NotReproduced,
     };
+    let note = capsule.version_note();
+    let mut result = match (&replayed.answer, is_injected) {
+        (Answer::Reproduced | Answer::StillFails, true) => "its injected bug is still found".to_string(),
+        (Answer::Fixed, true) => "its injected bug is no longer found".to_string(),
+        (Answer::Fixed, false) => "fixed".to_string(),
+        (answer, _) => explained(answer, &capsule).0,
+    };
+    if let Some(note) = note.as_ref().filter(|_| exit != Exit::Clean) {
+        result = format!("{result} ({})", escaped(note));
+    }
+    let node = nodes.arguments(capsule.scenario.implementation.as_deref());
+    let replay = Replay { node, ..replay_of(path) };
     let row = json!({
         "capsule": about(Some(path), &capsule),
         "answer": word(&replayed.answer),
@@ -114,11 +152,12 @@ fn check(path: &Path, nodes: &Nodes) -> Result<Checked, Failure> {
     let test = if exit == Exit::Clean {
         junit::passed(name, &result)
     } else {
-        let finding =
-            finding(&capsule, &replayed, &result).with("replay", replay_line(path, &capsule, nodes));
+        let finding = finding(&capsule, &replayed, &result).with("replay", replay.command("replay", None));
         junit::failed(name, &[finding.with("capsule", shown(path))])
     };
-    Ok(Checked { exit, result, row, test })
+    let next = (exit == Exit::Violation && replayed.answer != Answer::Fixed)
+        .then(|| replay.command("explain", None));
+    Ok(Checked { exit, result, row, test, is_of_other_version: note.is_some(), next })
 }
 
 /// Describes an unexpected result for the JUnit report.
@@ -138,13 +177,4 @@ fn finding(capsule: &Capsule, replayed: &Replayed, result: &str) -> Finding {
         | Answer::Edited { .. }
         | Answer::NotPossible { .. } => Finding::new(result.to_string()).with("recorded", recorded.details()),
     }
-}
-
-/// Returns the command that checks only this capsule.
-fn replay_line(path: &Path, capsule: &Capsule, nodes: &Nodes) -> String {
-    let path = path.to_string_lossy();
-    let here = if path.starts_with('-') { "./" } else { "" };
-    let mut words = vec![program(), "regress".to_string(), format!("{here}{path}")];
-    words.extend(nodes.arguments(capsule.scenario.implementation.as_deref()));
-    words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
 }

@@ -1,104 +1,173 @@
-//! `seaworthy replay`: replays a seed exactly.
+//! `seaworthy replay`: replays a seed or a capsule exactly. [`regress`] replays several capsules.
 
+use crate::capsule::Answer;
 use crate::cli::args::{Format, Replay as Args, SeedOrCapsule};
-use crate::cli::nodes::Nodes;
+use crate::cli::campaign::DETERMINISM;
+use crate::cli::nodes::{self, Nodes};
 use crate::cli::output::{Output, shown};
-use crate::cli::play::Play;
-use crate::cli::run::announce;
+use crate::cli::play::{Play, next_command, print_result};
 use crate::cli::subject::Subject;
-use crate::cli::{Exit, Failure, capsules};
+use crate::cli::{Exit, Failure, capsules, regress};
 use crate::execute::Outcome;
 use crate::fingerprint::Fingerprint;
 use crate::report;
-use crate::scenario::{Scenario, Seed};
+use crate::scenario::{Expect, Scenario, Seed};
+use crate::text::{escaped, time};
 use serde_json::json;
+use std::path::Path;
 
 /// The number of records to draw before and after a violation.
 const AROUND: u64 = 60;
 
 pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> {
-    let seed = match &args.what {
-        SeedOrCapsule::Seed(seed) => seed.0,
-        SeedOrCapsule::Capsule(path) => {
-            let is_of_seed = args.scenario.is_some() || args.digest.is_some() || args.mutation.is_some();
-            let writes = args.save.is_some() || args.trace.is_some() || args.html.is_some();
-            if is_of_seed || args.strategy.is_some() || writes {
-                let message = "--scenario, --strategy, --mutation, --digest, --trace, --html and --save need a seed, not a \
-                               capsule; `run CAPSULE` takes --trace and --html, and `shrink CAPSULE` takes --save";
-                return Err(Failure::new(Exit::Usage, message));
-            }
-            return capsules::replay(path, args, output);
+    let usage = |message: &str| Err(Failure::new(Exit::Usage, message));
+    let paths = args.paths();
+    match (&args.what[..], &paths[..]) {
+        ([SeedOrCapsule::Seed(_)], _) if args.approximate => {
+            usage("--approximate needs a capsule: a seed has no recorded schedule")
         }
-    };
-    if args.approximate {
-        return Err(Failure::new(
-            Exit::Usage,
-            "--approximate needs a capsule: a seed has no recorded schedule",
-        ));
+        ([SeedOrCapsule::Seed(_)], _) if args.junit.is_some() => {
+            usage("--junit needs capsules; `run` takes it for a seed")
+        }
+        ([SeedOrCapsule::Seed(seed)], _) => replay_seed(seed.0, args, output),
+        (all, paths) if all.len() > paths.len() => {
+            usage("a seed must be the only argument; `fuzz --seeds A..B` runs many")
+        }
+        _ if args.scenario.is_some()
+            || args.strategy.is_some()
+            || args.digest.is_some()
+            || args.overrides.is_used() =>
+        {
+            usage(
+                "--scenario, --strategy, --digest, --mutation and --check-anyway need a seed: a capsule has its own",
+            )
+        }
+        (_, [path]) if !path.is_dir() && args.junit.is_none() => replay_capsule(path, args, output),
+        _ if args.trace.is_some() || args.html.is_some() || args.save.is_some() || args.approximate => {
+            usage("--trace, --html, --output and --approximate need one capsule, not a regression suite")
+        }
+        (_, paths) => {
+            let suite = regress::Suite {
+                files: paths,
+                junit: args.junit.as_deref(),
+                format: args.format,
+                node: &args.node,
+            };
+            suite.run(output)
+        }
     }
-    let nodes = Nodes::new(&args.node, output)?;
-    let Subject { scenario, limits, replay, .. } = Subject::of_seed(
-        seed,
-        args.scenario.as_deref(),
-        args.strategy,
-        args.mutation.as_ref(),
-        &nodes,
-        output,
-    )?;
+}
+
+/// Returns how to write and draw a run, and writes its scenario if that is asked for.
+fn prepare<'a>(subject: &'a Subject, args: &'a Args, output: &mut Output) -> Result<Play<'a>, Failure> {
     if let Some(path) = &args.save {
         // Keeps the limit, so that a livelock is one in the saved scenario too.
-        let saved = Scenario { events_max: Some(limits.events_max), ..scenario.clone() };
+        let saved = Scenario { events_max: Some(subject.limits.events_max), ..subject.scenario.clone() };
         std::fs::write(path, saved.to_json()).map_err(|error| Failure::file(path, error))?;
         output.info(&format!("scenario written to {}", shown(path)));
     }
-    announce(&scenario, &Seed(seed).to_string(), output);
-    let play = Play {
-        scenario: &scenario,
-        seed,
-        limits,
-        trace: args.trace.as_deref(),
-        html: args.html.as_deref(),
-        view: args.view,
-        format: args.format,
-        around: Some(AROUND),
-        replay,
-    };
-    let outcome = play.play(output)?;
-    play.print_verdict(&outcome, output)?;
-    if args.format == Format::Json {
-        let line = play.line(&outcome);
-        let run = report::run_json(&scenario, &outcome, &line);
-        let same = args.digest.as_ref().map(|fingerprint| fingerprint.check(&outcome).is_ok());
-        output.json(&report::document(vec![run], json!({ "digest_matches": same })))?;
-    }
-    compare(args.digest.as_ref(), &outcome, output)
+    let (trace, html) = (args.trace.as_deref(), args.html.as_deref());
+    Ok(Play { subject, trace, html, view: args.view, format: args.format, around: Some(AROUND) })
 }
 
-/// Returns the exit code of a run, or an error if it does not have the expected digest.
-pub(crate) fn compare(
-    fingerprint: Option<&Fingerprint>,
-    outcome: &Outcome,
-    output: &mut Output,
-) -> Result<Exit, Failure> {
-    match fingerprint.map(|fingerprint| fingerprint.check(outcome)) {
-        Some(Err(divergence)) => {
-            let expected =
-                fingerprint.map(|fingerprint| format!("{:016x}", fingerprint.digest)).unwrap_or_default();
-            let (found, records) = (format!("{:016x}", outcome.digest), outcome.records);
-            let what = [
-                format!("not reproduced: the digest is {found} after {records} records, expected {expected}"),
-                divergence.to_string(),
-                "the scenario file, the node, the build or the options differ from those that printed the digest"
-                    .to_string(),
-            ];
-            let what = what.join("\n  ");
-            Err(Failure::new(Exit::NotReproduced, what))
+fn replay_seed(seed: u64, args: &Args, output: &mut Output) -> Result<Exit, Failure> {
+    let nodes = Nodes::new(&args.node, output)?;
+    let subject =
+        Subject::of_seed(seed, args.scenario.as_deref(), args.strategy, &args.overrides, &nodes, output)?;
+    let play = prepare(&subject, args, output)?;
+    let played = play.play(output)?;
+    let outcome = &played.outcome;
+    let is_same = args.digest.as_ref().map(|fingerprint| fingerprint.check(outcome).is_ok());
+    let (note, next) = match is_same {
+        Some(true) => {
+            (Some("reproduced: the digest is the same".to_string()), next_command(&subject, outcome))
         }
-        same => {
-            if same.is_some() {
-                output.info("reproduced: the digest is as expected");
-            }
-            Ok(if outcome.verdict.as_expected() { Exit::Clean } else { Exit::Violation })
+        Some(false) => (None, None),
+        // Nothing tells the seed of a campaign from that of a run.
+        None if outcome.verdict.as_expected() => {
+            let note = format!(
+                "this was one run; if {} is a campaign seed, the next command repeats that campaign",
+                Seed(seed)
+            );
+            (Some(note), Some(format!("{} --seed {}", subject.replay.command("fuzz", None), Seed(seed))))
         }
+        None => (None, next_command(&subject, outcome)),
+    };
+    play.print(&played, note.as_slice(), next, output)?;
+    if args.format == Format::Json {
+        let run = report::run_json(&subject.scenario, outcome, &play.line(outcome));
+        nodes::print_json(report::document(vec![run], json!({ "digest_matches": is_same })), output)?;
     }
+    compare(args.digest.as_ref(), &subject, outcome)?;
+    Ok(if outcome.verdict.as_expected() { Exit::Clean } else { Exit::Violation })
+}
+
+/// Fails if the run of a subject does not have the expected digest. A second run then shows whether the node is to blame.
+pub(crate) fn compare(
+    expected: Option<&Fingerprint>,
+    subject: &Subject,
+    outcome: &Outcome,
+) -> Result<(), Failure> {
+    let Some((expected, Err(divergence))) =
+        expected.map(|expected| (expected.digest, expected.check(outcome)))
+    else {
+        return Ok(());
+    };
+    let why = match (&subject.scenario.implementation, Fingerprint::of(outcome).check(&subject.run()?)) {
+        (Some(node), Err(again)) => {
+            let (node, seed) = (escaped(node), Seed(outcome.seed));
+            format!(
+                "{node} is not deterministic: seed {seed} gives two different runs: {again}\n  {DETERMINISM}"
+            )
+        }
+        _ => format!(
+            "{divergence}\n  the scenario file, the node, the build or the options differ from those that printed the digest"
+        ),
+    };
+    let what =
+        format!("not reproduced: the digest is {:016x}, expected {expected:016x}\n  {why}", outcome.digest);
+    Err(Failure::new(Exit::NotReproduced, what))
+}
+
+/// Replays a capsule. If it is reproduced, the drawing and the verdict are those of its minimal reproduction.
+fn replay_capsule(path: &Path, args: &Args, output: &mut Output) -> Result<Exit, Failure> {
+    let capsule = capsules::read(path, &Nodes::new(&args.node, output)?)?;
+    let replayed = if args.approximate { capsule.replay_approximately() } else { capsule.replay() };
+    let replayed = replayed.map_err(|error| Failure::file(path, error))?;
+    let (what, exit) = capsules::explained(&replayed.answer, &capsule);
+    let mut subject = Subject::of_capsule(path, capsule.clone(), false);
+    subject.scenario.expect = Expect::Pass;
+    let play = prepare(&subject, args, output)?;
+    let is_drawn = replayed.answer == Answer::Reproduced && args.format == Format::Text;
+    let played =
+        (is_drawn || args.trace.is_some() || args.html.is_some()).then(|| play.play(output)).transpose()?;
+    let next = (exit == Exit::Violation).then(|| subject.replay.command("explain", None));
+    if args.format == Format::Json {
+        let document = json!({
+            "schema_version": 1,
+            "capsule": capsules::about(Some(path), &capsule),
+            "answer": capsules::word(&replayed.answer),
+            "told": what,
+            "violations": replayed.outcome.violations,
+        });
+        nodes::print_json(document, output)?;
+    } else if let Some(played) = played.filter(|_| is_drawn) {
+        play.print(&played, &[what], next, output)?;
+    } else {
+        let violation = &capsule.violation;
+        let title =
+            escaped(&report::on_node(violation.property.name(), capsule.scenario.implementation.as_deref()));
+        output.line(&format!(
+            "recorded: {title}  seed {}  at {}",
+            capsule.seed,
+            time(violation.at.nanos())
+        ))?;
+        output.line(&report::finding(violation).join("\n"))?;
+        let notes = capsule.version_note().map(|note| escaped(&note)).into_iter().chain(nodes::warning());
+        let word = if exit == Exit::Clean { "PASS" } else { "FAIL" };
+        let text = notes.fold(format!("{word} {what}"), |text, note| format!("{text}\n  {note}"));
+        print_result(&text, exit != Exit::Clean, output)?;
+        next.iter().try_for_each(|command| output.next(command))?;
+    }
+    Ok(exit)
 }

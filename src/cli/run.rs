@@ -1,25 +1,20 @@
-//! `seaworthy run`: runs scenario files with one seed or many.
+//! `seaworthy run`: draws the run of one scenario, or prints a line for each of many.
 
 use crate::cli::args::{Format, Run, View};
 use crate::cli::file_kind::FileKind;
 use crate::cli::junit::{self, Package, Properties};
-use crate::cli::nodes::Nodes;
+use crate::cli::nodes::{self, Nodes};
 use crate::cli::output::{Output, counted};
-use crate::cli::play::{Play, print_result};
+use crate::cli::play::{Play, next_command, print_result, verdict};
 use crate::cli::progress::Watch;
 use crate::cli::subject::{Subject, seed_in};
+use crate::cli::sweep::{SHOWN_MAX, Sweep};
 use crate::cli::{Exit, Failure, capsules, files};
-use crate::execute::{self, Outcome, Verdict, resolved};
-use crate::fingerprint::Fingerprint;
-use crate::parallel::{Flow, in_order};
-use crate::report::{self, Replay};
-use crate::scenario::{Expect, Scenario, Seed};
+use crate::report;
+use crate::scenario::Expect;
 use crate::text::escaped;
-use core::ops::Range;
 use core::time::Duration;
-use indexmap::IndexMap;
 use serde_json::{Value, json};
-use sim_core::Digest;
 use std::path::Path;
 
 /// Returns the name of this program for a replay line.
@@ -33,25 +28,25 @@ pub(crate) fn run(args: &Run, output: &mut Output) -> Result<Exit, Failure> {
     })
 }
 
-/// Collects the runs of one scenario for the reports.
-struct Results<'a> {
-    documents: &'a mut Vec<Value>,
-    /// None without `--junit`.
-    properties: Option<Properties<'a>>,
-}
-
-impl Results<'_> {
-    fn count(&mut self, outcome: &Outcome, replay: &Replay) {
-        if let Some(properties) = &mut self.properties {
-            properties.add_run(outcome, replay);
-        }
-    }
+/// The results of all scenarios so far.
+#[derive(Default)]
+struct Totals {
+    ran: usize,
+    failed: usize,
+    /// The scenarios that passed with the violation that they demand.
+    demanding: usize,
+    with_warning: usize,
+    skipped: Vec<Value>,
+    documents: Vec<Value>,
+    /// The verdicts of the first failed runs. They come after the list of scenarios.
+    verdicts: Vec<String>,
+    next: Option<String>,
 }
 
 fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Result<Exit, Failure> {
     let paths = files::find(&args.files)?;
-    let several = paths.len() > 1 || args.seeds.is_some();
-    if several && (args.trace.is_some() || args.html.is_some()) {
+    let is_list = paths.len() > 1;
+    if (is_list || args.seeds.is_some()) && (args.trace.is_some() || args.html.is_some()) {
         return Err(Failure::new(Exit::Usage, "--trace and --html need a single scenario and a single seed"));
     }
     if args.seeds.is_some() && args.view.is_some_and(|view| view != View::None) {
@@ -62,52 +57,121 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
     }
     let nodes = Nodes::new(&args.node, output)?;
     // Read all files first, so that an error in the last one is reported at once.
-    let mut scenarios = Vec::new();
-    for path in paths {
-        scenarios.push(open(&path, args, &nodes, output)?);
-    }
-    let mut documents = Vec::new();
-    let (mut failed, mut skipped) = (0, Vec::new());
-    let count = scenarios.len();
-    for (subject, reason) in &scenarios {
-        let Subject { scenario, replay, .. } = subject;
-        let (file, watch) = (replay.scenario.clone(), Watch::start());
+    let subjects: Vec<_> =
+        paths.iter().map(|path| open(path, args, &nodes, output)).collect::<Result<_, _>>()?;
+    let mut totals = Totals::default();
+    for (subject, reason) in &subjects {
+        let (scenario, file, watch) = (&subject.scenario, subject.replay.scenario.as_deref(), Watch::start());
         if let Some(reason) = reason {
-            junit.add(&scenario.name, file.as_deref(), Properties::all_skipped(reason), Duration::ZERO);
+            junit.add(&scenario.name, file, Properties::all_skipped(reason), Duration::ZERO);
             if args.format == Format::Text && !output.quiet {
                 output.line(&format!("SKIP {}  {reason}", escaped(&scenario.name)))?;
             }
-            skipped.push(json!({ "name": scenario.name, "reason": reason }));
+            totals.skipped.push(json!({ "name": scenario.name, "reason": reason }));
             continue;
         }
-        let properties = args.junit.is_some().then(|| Properties::new(Some(scenario)));
-        let mut results = Results { documents: &mut documents, properties };
-        let as_expected = match &args.seeds {
-            Some(seeds) => sweep(args, scenario, replay, seeds.0.clone(), output, &mut results)?,
-            None => {
-                let view = args.view.unwrap_or(if several { View::None } else { View::Auto });
-                single(args, subject, view, output, &mut results)?
-            }
-        };
-        if let Some(properties) = results.properties {
+        let mut sweep = Sweep::new(subject, args.junit.is_some());
+        run_one(args, is_list, &mut sweep, &mut totals, output)?;
+        totals.ran += 1;
+        totals.failed += usize::from(!sweep.has_passed());
+        totals.demanding += usize::from(sweep.has_passed() && scenario.expect != Expect::Pass);
+        totals.with_warning += usize::from(!sweep.warnings.is_empty());
+        if let Some(properties) = sweep.properties {
             // The name of a drawn scenario depends on its seed.
             let name = if file.is_none() && subject.capsule.is_none() { "seed" } else { &scenario.name };
-            junit.add(name, file.as_deref(), properties.tests(), watch.elapsed());
+            junit.add_properties(name, file, properties, watch.elapsed());
         }
-        failed += usize::from(!as_expected);
     }
     if args.format == Format::Json {
-        output.json(&report::document(documents, json!({ "skipped": skipped })))?;
-    } else if count > 1 && skipped.len() < count {
-        let result =
-            if failed == 0 { "all as expected".to_string() } else { format!("{failed} not as expected") };
-        let rest = if skipped.is_empty() { String::new() } else { format!("; {} skipped", skipped.len()) };
-        output.info(&format!("{}, {result}{rest}", counted(count - skipped.len(), "scenario")));
+        let extra = json!({ "skipped": totals.skipped });
+        nodes::print_json(report::document(core::mem::take(&mut totals.documents), extra), output)?;
+    } else if is_list && totals.ran > 0 {
+        totals.print(output)?;
     }
-    if skipped.len() == count {
+    if totals.ran == 0 {
         return Err(Failure::new(Exit::NothingSelected, "nothing was run: every scenario was skipped"));
     }
-    Ok(if failed == 0 { Exit::Clean } else { Exit::Violation })
+    Ok(if totals.failed == 0 { Exit::Clean } else { Exit::Violation })
+}
+
+/// Runs a scenario with its seeds, and prints the result: in one line if it is one of a list.
+fn run_one(
+    args: &Run,
+    is_list: bool,
+    sweep: &mut Sweep<'_>,
+    totals: &mut Totals,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let subject = sweep.subject;
+    let view = args.view.unwrap_or(if is_list { View::None } else { View::Auto });
+    let is_brief = is_list && view == View::None && !output.verbose;
+    if let Some(seeds) = &args.seeds {
+        sweep.run(seeds.0.clone(), args.jobs.count(), output)?;
+        totals.documents.extend(sweep.json(&seeds.0));
+        if args.format == Format::Text && !is_brief {
+            sweep.print(!is_list, output)?;
+        }
+    } else {
+        let (trace, html) = (args.trace.as_deref(), args.html.as_deref());
+        let play = Play { subject, trace, html, view, format: args.format, around: None };
+        let played = play.play(output)?;
+        if !is_brief {
+            play.print(&played, &[], next_command(subject, &played.outcome).filter(|_| !is_list), output)?;
+        }
+        totals.documents.push(report::run_json(
+            &subject.scenario,
+            &played.outcome,
+            &play.line(&played.outcome),
+        ));
+        sweep.add(played.outcome);
+    }
+    if args.format == Format::Text && is_brief {
+        if !output.quiet || !sweep.has_passed() || sweep.warnings.worst().is_some() {
+            print_result(&sweep.row(), !sweep.has_passed(), output)?;
+        }
+        let first = sweep.failures.first().filter(|_| totals.verdicts.len() < SHOWN_MAX);
+        totals
+            .verdicts
+            .extend(first.map(|outcome| verdict(&subject.scenario, &subject.replay, outcome, &[], output)));
+    }
+    if totals.next.is_none() {
+        totals.next = sweep.failures.first().and_then(|outcome| next_command(subject, outcome));
+    }
+    Ok(())
+}
+
+impl Totals {
+    /// Prints the first failures of a list of scenarios, and its summary.
+    fn print(&self, output: &mut Output) -> std::io::Result<()> {
+        for verdict in &self.verdicts {
+            output.line("")?;
+            print_result(verdict, true, output)?;
+        }
+        let (all, lost) = (counted(self.ran, "scenario"), nodes::warning());
+        if output.quiet && self.failed == 0 && lost.is_none() {
+            return Ok(());
+        }
+        let verdict = if self.failed == 0 {
+            format!("{all} passed")
+        } else {
+            format!("{} of {all} failed", self.failed)
+        };
+        let notes = [
+            (self.demanding, "with the violation that they demand"),
+            (self.with_warning, "with a waiver or a warning"),
+            (self.skipped.len(), "skipped"),
+        ];
+        let notes =
+            notes.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}"));
+        output.line("")?;
+        print_result(
+            &[verdict].into_iter().chain(notes).collect::<Vec<_>>().join("; "),
+            self.failed > 0,
+            output,
+        )?;
+        lost.iter().try_for_each(|warning| output.line(&format!("  {warning}")))?;
+        self.next.iter().try_for_each(|command| output.next(command))
+    }
 }
 
 /// Returns the run of a file, with the reason if it must be skipped. A single argument may also be a capsule or a seed.
@@ -117,168 +181,24 @@ fn open(
     nodes: &Nodes,
     output: &Output,
 ) -> Result<(Subject, Option<String>), Failure> {
-    let (is_alone, mutation) = (args.files == [path], args.mutation.as_ref());
+    let (is_alone, overrides) = (args.files == [path], &args.overrides);
     let seed = seed_in(path).filter(|_| is_alone);
     let is_capsule = is_alone && FileKind::of(path) == Some(FileKind::Capsule);
     if (is_capsule || seed.is_some()) && (args.seed.is_some() || args.seeds.is_some()) {
         return Err(Failure::new(Exit::Usage, "--seed and --seeds need a scenario, not a capsule or a seed"));
     }
     if let Some(seed) = seed {
-        return Ok((Subject::of_seed(seed, None, None, mutation, nodes, output)?, None));
+        return Ok((Subject::of_seed(seed, None, None, overrides, nodes, output)?, None));
     }
-    if is_capsule && mutation.is_some() {
-        return Err(Failure::new(
-            Exit::Usage,
-            "--mutation needs a scenario or a seed: a capsule has its own injected bug",
-        ));
+    if is_capsule && overrides.is_used() {
+        let message = "--mutation and --check-anyway need a scenario or a seed: a capsule has its own";
+        return Err(Failure::new(Exit::Usage, message));
     }
     if is_capsule {
         return Ok((Subject::of_capsule(path, capsules::read(path, nodes)?, false).failing()?, None));
     }
     let mut scenario = files::read(path, output)?;
-    let skipped = nodes.fit_or_skip(path, &mut scenario, mutation)?;
-    Ok((Subject::of_scenario(Some(path), scenario, mutation, nodes), skipped))
-}
-
-/// Prints the seed and every option before the run, so that a crash of the program does not lose them.
-pub(crate) fn announce(scenario: &Scenario, seeds: &str, output: &mut Output) {
-    output.info(&format!("{}  seed {seeds}", escaped(&scenario.name)));
-    for line in resolved(scenario).into_iter().filter(|_| output.verbose).collect::<Vec<_>>() {
-        output.info(&format!("  {}", escaped(&line)));
-    }
-}
-
-fn single(
-    args: &Run,
-    subject: &Subject,
-    view: View,
-    output: &mut Output,
-    results: &mut Results<'_>,
-) -> Result<bool, Failure> {
-    let (scenario, seed) = (&subject.scenario, args.seed.map_or(subject.seed, |seed| seed.0));
-    announce(scenario, &Seed(seed).to_string(), output);
-    let play = Play {
-        scenario,
-        seed,
-        limits: subject.limits,
-        trace: args.trace.as_deref(),
-        html: args.html.as_deref(),
-        view,
-        format: args.format,
-        around: None,
-        replay: subject.replay.clone(),
-    };
-    let outcome = play.play(output)?;
-    play.print_verdict(&outcome, output)?;
-    results.count(&outcome, &play.replay);
-    let line = play.line(&outcome);
-    results.documents.push(report::run_json(scenario, &outcome, &line));
-    Ok(outcome.verdict.as_expected())
-}
-
-/// Returns the result of several runs that all were as expected.
-pub(crate) fn all_as(expect: Expect) -> String {
-    match expect {
-        Expect::Pass => "no violation".to_string(),
-        Expect::Violation(property) => format!("{property} violated in every run, as expected"),
-    }
-}
-
-/// What a failed run without a violation violated, in JSON.
-const NOTHING: &str = "nothing";
-
-/// At most this many failing seeds of a scenario are reported in full.
-const SHOWN_MAX: u64 = 5;
-
-fn sweep(
-    args: &Run,
-    scenario: &Scenario,
-    replay: &Replay,
-    seeds: Range<u64>,
-    output: &mut Output,
-    results: &mut Results<'_>,
-) -> Result<bool, Failure> {
-    announce(scenario, &format!("{}..{}", seeds.start, seeds.end), output);
-    let count = seeds.end - seeds.start;
-    let work = |index: u64| {
-        let seed = seeds.start + index;
-        Some(execute::Run::new(scenario).seed(seed).run())
-    };
-    let (mut failed, mut digest, mut problem) = (0u64, Digest::new(), None);
-    // Violations by property, in order of appearance.
-    let mut broken: IndexMap<&str, u64> = IndexMap::new();
-    // What the passes do not show, with the number of runs.
-    let mut caveats: IndexMap<String, u64> = IndexMap::new();
-    in_order(count, args.jobs.count(), work, |_, result: Result<Outcome, _>| {
-        let printed = match result {
-            Ok(outcome) => {
-                digest.word(outcome.digest);
-                results.count(&outcome, replay);
-                if outcome.verdict == Verdict::Passed {
-                    outcome
-                        .caveats(scenario)
-                        .into_iter()
-                        .for_each(|one| *caveats.entry(one).or_default() += 1);
-                }
-                if outcome.verdict.as_expected() {
-                    return Flow::Continue;
-                }
-                failed += 1;
-                let property = outcome.violation().map_or(NOTHING, |violation| violation.property.name());
-                *broken.entry(property).or_default() += 1;
-                if failed > SHOWN_MAX {
-                    return Flow::Continue;
-                }
-                let line = replay.line(outcome.seed, &Fingerprint::of(&outcome));
-                if args.format == Format::Json {
-                    results.documents.push(report::run_json(scenario, &outcome, &line));
-                    Ok(())
-                } else {
-                    print_result(&report::text(scenario, &outcome, &line), true, output)
-                        .map_err(Failure::from)
-                }
-            }
-            Err(unknown) => Err(unknown.into()),
-        };
-        match printed {
-            Ok(()) => Flow::Continue,
-            Err(failure) => {
-                problem = Some(failure);
-                Flow::Stop
-            }
-        }
-    });
-    if let Some(failure) = problem {
-        return Err(failure);
-    }
-    let (name, digest) = (&scenario.name, digest.value());
-    if args.format == Format::Json {
-        results.documents.push(json!({
-            "name": name,
-            "implementation": scenario.implementation,
-            "seeds": [Seed(seeds.start).to_string(), Seed(seeds.end).to_string()],
-            "as_expected": count - failed,
-            "failed": failed,
-            "broken": broken,
-            "caveats": caveats,
-            "digest": format!("{digest:016x}"),
-        }));
-    } else if failed > 0 || !output.quiet {
-        let (word, result) = if failed == 0 {
-            ("PASS", all_as(scenario.expect))
-        } else {
-            let count = |(property, count): (&&str, &u64)| match *property {
-                NOTHING => format!("{count} without the expected violation"),
-                property => format!("{count} {property}"),
-            };
-            ("FAIL", format!("{failed} failed: {}", broken.iter().map(count).collect::<Vec<_>>().join(", ")))
-        };
-        let seeds = counted(count, "seed");
-        let name = escaped(&report::title(scenario));
-        output.line(&format!("{word} {name}  {seeds}, {result}  digest {digest:016x}"))?;
-        for (caveat, runs) in &caveats {
-            output.line(&format!("  {caveat} ({runs} of {count} runs)"))?;
-        }
-    }
-    Ok(failed == 0)
+    let skipped = nodes.fit_or_skip(path, &mut scenario, overrides.mutation.as_ref())?;
+    let subject = Subject::of_scenario(Some(path), scenario, overrides, nodes);
+    Ok((Subject { seed: args.seed.map_or(subject.seed, |seed| seed.0), ..subject }, skipped))
 }

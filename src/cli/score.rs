@@ -52,7 +52,7 @@ pub(crate) struct ScoreArgs {
     /// Raft implementation to score; repeatable; `nodes` lists them [default: this program's]
     #[arg(long, value_name = "NAME", help_heading = "Raft implementation")]
     node: Vec<String>,
-    /// Shell command that starts a Raft implementation to score; repeatable; see docs/node-protocol.md
+    /// Shell command that starts a Raft implementation to score; repeatable; see `seaworthy manual node-protocol`
     #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = super::nodes::command)]
     node_command: Vec<String>,
     /// Time limit for each answer of --node-command [default: 1s]

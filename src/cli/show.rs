@@ -9,8 +9,8 @@ use crate::cli::args::{Format, VIEWS, View};
 use crate::cli::file_kind::FileKind;
 use crate::cli::output::Output;
 use crate::cli::play::{KEPT_MAX, Play, focus, print_table};
-use crate::cli::subject::{Subject, SubjectArgs, seed_in};
-use crate::cli::{Exit, Failure, pages};
+use crate::cli::subject::{SubjectArgs, seed_in};
+use crate::cli::{Exit, Failure, embedded, pages};
 use crate::cluster_state::ClusterState;
 use crate::view::{About, ChromeWriter, Detail, Heading, Keeper, TableOptions, state_of};
 use clap::{Args, ValueEnum};
@@ -60,7 +60,6 @@ pub(crate) struct Show {
     #[arg(long, value_enum, default_value_t = ShowFormat::Table, hide_possible_values = true)]
     pub(crate) format: ShowFormat,
     #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto, env = "SEAWORTHY_VIEW", hide_env = true)]
-    #[arg(hide_possible_values = true)]
     pub(crate) view: View,
     /// First record to show
     #[arg(long, value_name = "RECORD")]
@@ -117,26 +116,23 @@ fn run_and_trace(args: &Show, output: &mut Output) -> Result<Option<TempPath>, F
     }
     if !(matches!(kind, Some(FileKind::Scenario | FileKind::Capsule))
         || seed_in(&args.file).is_some()
+        || embedded::is_example(&args.file)
         || args.run.is_used())
     {
         return Ok(None);
     }
-    let Subject { scenario, seed, limits, replay, .. } = args.run.open(&args.file, output)?.failing()?;
+    let subject = args.run.open(&args.file, output)?.failing()?;
     let no_file = |error| {
         Failure::new(Exit::BadInput, format!("no temporary file for the trace (see TMPDIR): {error}"))
     };
     let path = NamedTempFile::with_prefix("seaworthy-").map_err(no_file)?.into_temp_path();
-    let (view, format) = (View::None, Format::Text);
     Play {
-        scenario: &scenario,
-        seed,
-        limits,
+        subject: &subject,
         trace: Some(&path),
         html: None,
-        view,
-        format,
+        view: View::None,
+        format: Format::Text,
         around: None,
-        replay,
     }
     .play(output)?;
     output.take_unwritten().map_or(Ok(Some(path)), Err)
@@ -201,7 +197,7 @@ fn draw(
                 let options = TableOptions { detail: Detail::Essentials, ..options };
                 return Ok(output.raw(records.table(&heading, &options).as_bytes())?);
             }
-            return Ok(print_table(records, &heading, args.view, options, output)?);
+            return Ok(print_table(records, &heading, args.view, options, 0, output)?);
         }
     };
     Ok(output.raw(drawn.as_bytes())?)

@@ -1,13 +1,13 @@
 //! The run that a command works on: a scenario, a capsule, or a seed as a replay line has it.
 
 use crate::capsule::Capsule;
-use crate::cli::args::injected_bug;
-use crate::cli::files::{self, CAPSULE_MAX};
+use crate::cli::args::Overrides;
+use crate::cli::files;
 use crate::cli::nodes::{NodeArgs, Nodes, connection};
 use crate::cli::output::Output;
 use crate::cli::run::program;
 use crate::cli::{Exit, Failure, capsules, replay};
-use crate::execute::{self, Limits, adapt};
+use crate::execute::{self, Limits, Outcome, Unavailable, adapt};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::{self, Strategy};
 use crate::report::Replay;
@@ -22,9 +22,8 @@ pub(crate) struct SubjectArgs {
     /// Seed for a scenario [default: the one in the file]
     #[arg(long)]
     seed: Option<Seed>,
-    /// Inject a bug into every node; `seaworthy mutations` lists them
-    #[arg(long, value_name = "NAME", value_parser = injected_bug)]
-    mutation: Option<String>,
+    #[command(flatten)]
+    overrides: Overrides,
     /// Scenario for a seed [default: drawn from the seed, as by `fuzz`]
     #[arg(long, value_name = "FILE")]
     pub(crate) scenario: Option<PathBuf>,
@@ -67,6 +66,16 @@ pub(crate) fn no_violation(argument: &Path, seed: u64) -> String {
     format!("no violation with seed {}\n{advice}", Seed(seed))
 }
 
+/// Returns what it takes to replay a capsule.
+pub(crate) fn replay_of(capsule: &Path) -> Replay {
+    Replay {
+        program: program(),
+        capsule: Some(capsule.to_path_buf()),
+        node: connection().to_vec(),
+        ..Replay::default()
+    }
+}
+
 fn usage<T>(message: &str) -> Result<T, Failure> {
     Err(Failure::new(Exit::Usage, message))
 }
@@ -74,30 +83,33 @@ fn usage<T>(message: &str) -> Result<T, Failure> {
 impl SubjectArgs {
     /// Returns whether any of these options is set.
     pub(crate) const fn is_used(&self) -> bool {
-        let Self { seed, mutation, scenario, strategy, digest, whole, node } = self;
-        let selects = seed.is_some() || mutation.is_some() || scenario.is_some() || strategy.is_some();
+        let Self { seed, overrides, scenario, strategy, digest, whole, node } = self;
+        let selects = seed.is_some() || overrides.is_used() || scenario.is_some() || strategy.is_some();
         selects || digest.is_some() || *whole || node.is_used()
     }
 
     /// Returns the run that `argument` and these options select. A capsule must stay as it is.
     pub(crate) fn open(&self, argument: &Path, output: &mut Output) -> Result<Subject, Failure> {
         let subject = self.open_to_change(argument, output)?;
-        if subject.capsule.is_some() && (self.seed.is_some() || self.mutation.is_some()) {
-            return usage(
-                "--seed and --mutation need a scenario: a capsule has its own seed and injected bug",
-            );
+        if subject.capsule.is_some() && (self.seed.is_some() || self.overrides.is_used()) {
+            return usage("--seed, --mutation and --check-anyway need a scenario: a capsule has its own");
         }
         Ok(subject)
     }
 
     /// Does the same, but lets `--seed` and `--mutation` change the run of a capsule.
     pub(crate) fn open_to_change(&self, argument: &Path, output: &mut Output) -> Result<Subject, Failure> {
-        let (nodes, mutation) = (Nodes::new(&self.node, output)?, self.mutation.as_ref());
+        let nodes = Nodes::new(&self.node, output)?;
         let mut subject = match seed_in(argument) {
             Some(_) if self.seed.is_some() => return usage("--seed needs a scenario, but this is a seed"),
-            Some(seed) => {
-                Subject::of_seed(seed, self.scenario.as_deref(), self.strategy, mutation, &nodes, output)?
-            }
+            Some(seed) => Subject::of_seed(
+                seed,
+                self.scenario.as_deref(),
+                self.strategy,
+                &self.overrides,
+                &nodes,
+                output,
+            )?,
             None if self.scenario.is_some() || self.strategy.is_some() => {
                 return usage("--scenario and --strategy need a seed, but this is a file");
             }
@@ -110,13 +122,9 @@ impl SubjectArgs {
             return usage("--digest needs a scenario or a seed: a capsule has its own digests");
         }
         subject.seed = self.seed.map_or(subject.seed, |seed| seed.0);
-        if mutation.is_some() {
-            subject.scenario.mutation = mutation.cloned();
-        }
+        self.overrides.apply(&mut subject.scenario);
         if self.digest.is_some() {
-            let outcome =
-                execute::Run::new(&subject.scenario).seed(subject.seed).limits(subject.limits).run()?;
-            replay::compare(self.digest.as_ref(), &outcome, output)?;
+            replay::compare(self.digest.as_ref(), &subject, &subject.run()?)?;
         }
         Ok(subject)
     }
@@ -127,28 +135,30 @@ impl SubjectArgs {
         {
             return Err(Failure::file(path, format!("there is no such file; for the seed, write {seed}")));
         }
-        let text = files::read_text(path, CAPSULE_MAX).map_err(|error| Failure::file(path, error))?;
+        let text = files::read_text(path)?;
         if Capsule::is_meant_by(&text) {
             return Ok(Subject::of_capsule(path, capsules::parse(path, &text, nodes)?, self.whole));
         }
         let mut scenario = files::parse(path, &text, output)?;
-        nodes.fit(path, &mut scenario, self.mutation.as_ref())?;
-        Ok(Subject::of_scenario(Some(path), scenario, self.mutation.as_ref(), nodes))
+        nodes.fit(path, &mut scenario, self.overrides.mutation.as_ref())?;
+        Ok(Subject::of_scenario(Some(path), scenario, &self.overrides, nodes))
     }
 }
 
 impl Subject {
-    /// Returns the run of a scenario that fits its node. `mutation` is the injected bug of the command line.
+    /// Returns the run of a scenario that fits its node.
     pub(crate) fn of_scenario(
         path: Option<&Path>,
-        scenario: Scenario,
-        mutation: Option<&String>,
+        mut scenario: Scenario,
+        overrides: &Overrides,
         nodes: &Nodes,
     ) -> Self {
+        overrides.apply(&mut scenario);
         let replay = Replay {
             program: program(),
             scenario: path.map(Path::to_path_buf),
-            mutation: mutation.cloned(),
+            mutation: overrides.mutation.clone(),
+            check_anyway: overrides.check_anyway,
             node: nodes.arguments(scenario.implementation.as_deref()),
             ..Replay::default()
         };
@@ -160,19 +170,20 @@ impl Subject {
         seed: u64,
         path: Option<&Path>,
         strategy: Option<Strategy>,
-        mutation: Option<&String>,
+        overrides: &Overrides,
         nodes: &Nodes,
         output: &Output,
     ) -> Result<Self, Failure> {
         if let Some(path) = path {
             let mut scenario = files::read(path, output)?;
-            nodes.fit(path, &mut scenario, mutation)?;
-            return Ok(Self { seed, ..Self::of_scenario(Some(path), scenario, mutation, nodes) });
+            nodes.fit(path, &mut scenario, overrides.mutation.as_ref())?;
+            return Ok(Self { seed, ..Self::of_scenario(Some(path), scenario, overrides, nodes) });
         }
         let strategy = strategy.unwrap_or_default();
-        let mut scenario = Scenario { mutation: mutation.cloned(), ..fuzz::draw_by(strategy, seed) };
+        let mut scenario = fuzz::draw_by(strategy, seed);
+        overrides.apply(&mut scenario);
         adapt(&mut scenario, nodes.declaration());
-        let drawn = Self::of_scenario(None, fuzz::explored(strategy, seed, scenario), mutation, nodes);
+        let drawn = Self::of_scenario(None, fuzz::explored(strategy, seed, scenario), overrides, nodes);
         Ok(Self { seed, limits: fuzz::LIMITS, replay: Replay { strategy, ..drawn.replay }, ..drawn })
     }
 
@@ -182,9 +193,13 @@ impl Subject {
             Some(reproduction) if !whole => reproduction.scenario.clone(),
             _ => Scenario { seed: capsule.seed, ..capsule.scenario.clone() },
         };
-        let (file, node) = (Some(path.to_path_buf()), connection().to_vec());
-        let replay = Replay { program: program(), capsule: file, node, ..Replay::default() };
+        let replay = replay_of(path);
         Self { seed: scenario.seed.0, limits: capsule.limits(), scenario, replay, capsule: Some(capsule) }
+    }
+
+    /// Makes the run.
+    pub(crate) fn run(&self) -> Result<Outcome, Unavailable> {
+        execute::Run::new(&self.scenario).seed(self.seed).limits(self.limits).run()
     }
 
     /// Checks a capsule, and makes its violation a failure. A minimal reproduction expects it, and would pass.

@@ -2,6 +2,7 @@
 
 use crate::execute::build::disks::beginnings;
 use crate::execute::{Limits, Outcome, Run, Unavailable};
+use crate::fuzz::Warnings;
 use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
 use crate::record::Record;
 use crate::scenario::{Scenario, Seed};
@@ -32,6 +33,7 @@ pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Opti
         digest: format!("{:016x}", outcome.digest),
         replay,
         violations: outcome.violations.clone(),
+        warnings: Warnings::of_run(outcome),
         ..about_scenario(scenario)
     }
 }
@@ -40,7 +42,7 @@ pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Opti
 #[must_use]
 pub fn verdict(word: &str, property: Option<Property>) -> String {
     match property {
-        Some(property) if word == "PASS" => format!("BUG FOUND: violates {property}, as expected"),
+        Some(property) if word == "PASS" => format!("PASS: violates {property}, as the scenario demands"),
         Some(property) => format!("{word} {property}"),
         None => word.to_string(),
     }

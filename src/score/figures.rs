@@ -52,6 +52,14 @@ pub(super) enum Cell {
 }
 
 impl Cell {
+    /// Returns whether this figure is more than a fifth above or below another one.
+    pub(super) fn differs_from(self, other: Self) -> bool {
+        match (self, other) {
+            (Self::Number(own), Self::Number(other)) => own.abs_diff(other) > other / 5,
+            (own, other) => own != other && own != Self::Absent && other != Self::Absent,
+        }
+    }
+
     /// Returns at most six characters.
     pub(super) fn text(self) -> String {
         match self {
@@ -116,6 +124,16 @@ impl Figures {
 #[cfg(test)]
 mod tests {
     use super::Cell;
+
+    #[test]
+    fn a_figure_differs_if_it_is_more_than_a_fifth_away() {
+        let differs = |own, other| Cell::Number(own).differs_from(Cell::Number(other));
+        assert_eq!(
+            [differs(120, 100), differs(121, 100), differs(79, 100), differs(1, 0)],
+            [false, true, true, true]
+        );
+        assert!(Cell::Never.differs_from(Cell::Number(5)) && !Cell::Absent.differs_from(Cell::Number(5)));
+    }
 
     #[test]
     fn numbers_are_rounded_to_six_characters_and_never_to_zero() {

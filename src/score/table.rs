@@ -1,6 +1,6 @@
 //! Writes a scorecard as text.
 
-use super::figures::HEADINGS;
+use super::figures::{Cell, Figures, HEADINGS};
 use super::{Contender, Scorecard};
 use crate::execute::ServiceFigures;
 use crate::text::{inert, width, wrap};
@@ -48,7 +48,15 @@ fn part(card: &Scorecard, shown: &[usize], columns: usize, ascii: bool) -> (Vec<
                             contender.label
                         ));
                     }
-                    vec![row(figures.cells().map(|cell| cell.text()))]
+                    let first = card.contenders[0].figures(situation).map_or(figures.cells(), Figures::cells);
+                    let mut first = first.into_iter();
+                    let mark = |cell: Cell| {
+                        if first.next().is_some_and(|first| cell.differs_from(first)) { "*" } else { "" }
+                    };
+                    let marks = figures.cells().map(mark);
+                    vec![row(core::array::from_fn(|at| {
+                        format!("{}{}", marks[at], figures.cells()[at].text())
+                    }))]
                 }
                 Err(why) => {
                     wrapped(&why, columns - LABEL - 1).iter().map(|line| format!(" {line}")).collect()
@@ -69,5 +77,8 @@ fn part(card: &Scorecard, shown: &[usize], columns: usize, ascii: bool) -> (Vec<
         "gap: longest wait for service. outage: sum of gaps of {} or more, per run.",
         ServiceFigures::OUTAGE_MIN
     ));
+    if let [first, _, ..] = &card.contenders[..] {
+        notes.push(format!("*: differs from {} by more than a fifth.", first.label));
+    }
     (lines, notes)
 }

@@ -58,3 +58,4 @@ mod trace_verdicts;
 mod tutorial;
 mod views;
 mod views_wording;
+mod waivers;

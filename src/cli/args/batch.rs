@@ -1,6 +1,6 @@
 //! The options of the commands that make many runs: `run`, `fuzz`, `merge` and `regress`.
 
-use super::{Format, Jobs, SeedRange, VIEWS, View, injected_bug};
+use super::{Format, Jobs, Overrides, SeedRange, VIEWS, View};
 use crate::cli::nodes::NodeArgs;
 use crate::fuzz::Strategy;
 use crate::scenario::Seed;
@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 #[derive(Args, Debug)]
 pub(crate) struct Run {
-    /// Scenario files, or directories of them; or one capsule; or one seed, as `fuzz` prints it
+    /// Scenario files, directories of them, or example:NAME (`seaworthy list` has the names)
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// Seed: decimal, 0x… or a 40-digit git hash [default: the scenario's]
@@ -18,12 +18,11 @@ pub(crate) struct Run {
     /// Run with each seed from A to B, excluding B
     #[arg(long, value_name = "A..B")]
     pub(crate) seeds: Option<SeedRange>,
-    /// Inject a bug into every node; `seaworthy mutations` lists them
-    #[arg(long, value_name = "NAME", value_parser = injected_bug)]
-    pub(crate) mutation: Option<String>,
+    #[command(flatten)]
+    pub(crate) overrides: Overrides,
     #[command(flatten)]
     pub(crate) jobs: Jobs,
-    #[arg(long, help = format!("{VIEWS} [default: auto for a single run]"), value_enum, hide_possible_values = true)]
+    #[arg(long, help = format!("{VIEWS} [default: auto for a single run]"), value_enum)]
     pub(crate) view: Option<View>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
@@ -63,9 +62,8 @@ pub(crate) struct Fuzz {
     pub(crate) seed: Option<Seed>,
     #[arg(long, value_name = "NAME", default_value_t = Strategy::Portfolio, help = strategy_help())]
     pub(crate) strategy: Strategy,
-    /// Inject a bug into every node; `seaworthy mutations` lists them
-    #[arg(long, value_name = "NAME", value_parser = injected_bug)]
-    pub(crate) mutation: Option<String>,
+    #[command(flatten)]
+    pub(crate) overrides: Overrides,
     /// Count the protocol states that are reached; costs time and memory
     #[arg(long, conflicts_with = "results")]
     pub(crate) coverage: bool,

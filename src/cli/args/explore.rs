@@ -28,7 +28,7 @@ pub(crate) struct Explore {
     #[arg(long, value_name = "STATES", default_value_t = 200_000, value_parser = value_parser!(u32).range(1..=1_000_000_000))]
     pub(crate) budget: u32,
     /// Write the scenario of a violation to this file [default: NAME-DIGEST.json]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long = "output", alias = "save", value_name = "FILE")]
     pub(crate) save: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]

@@ -3,18 +3,12 @@
 //! It must not depend on the wall clock: a resumed or merged campaign has the same report as an undisturbed one.
 
 use super::{Finding, Package, Properties, Report, plain};
-use crate::campaign_results::{CHUNK, Campaign, CampaignResults};
-use crate::cli::campaign::{Context, Kind, ranges, scenario_of};
+use crate::campaign_results::CampaignResults;
+use crate::cli::campaign::{Context, Kind, ranges};
 use crate::cli::output::{Output, shown};
-use crate::execute;
-use crate::fuzz::{Strategy, run_seed};
-use crate::scenario::Seed;
 use crate::violation::Property;
 use core::time::Duration;
 use std::path::Path;
-
-/// At most this many runs are repeated to see which properties they waive.
-const REPEATED_MAX: usize = 16;
 
 /// Writes the JUnit report of a campaign, with every kind of failure.
 pub(crate) fn write_campaign<'a>(
@@ -27,7 +21,7 @@ pub(crate) fn write_campaign<'a>(
     let (campaign, tally) = (results.campaign(), results.tally());
     let scenario = campaign.scenario.as_deref();
     let mut properties = Properties::new(scenario);
-    properties.add_passes(&tally, &always_waived(results, context.strategy));
+    properties.add_passes(&tally);
     for kind in failures {
         if kind.violations().is_empty() {
             let property = kind.group.shortest.property.or_else(|| properties.expected());
@@ -42,7 +36,7 @@ pub(crate) fn write_campaign<'a>(
     // Results have no count of events for a failed run, so its records stand in.
     let work = results.failed().fold(tally.events, |sum, run| sum.saturating_add(run.record));
     let mut report = Report::new(Package::Fuzz);
-    let suite = report.add(name, None, properties.tests(), Duration::from_micros(work));
+    let suite = report.add_properties(name, None, properties, Duration::from_micros(work));
     let holes = results.holes();
     for (name, value) in [
         ("runs", Some(results.runs().to_string())),
@@ -58,33 +52,6 @@ pub(crate) fn write_campaign<'a>(
         }
     }
     report.write(Some(path), context.extent.reason(), output);
-}
-
-/// Returns the properties that each of the first passing runs waives. Results count checks, but do not record waivers.
-fn always_waived(results: &CampaignResults, strategy: Strategy) -> Vec<(Property, String)> {
-    let passing = results.chunks().flat_map(|chunk| {
-        let runs = (0..chunk.runs).map(|index| chunk.number * CHUNK + index);
-        runs.filter(|run| chunk.failed.iter().all(|failed| failed.run != *run))
-    });
-    let mut waivers = passing.take(REPEATED_MAX).filter_map(|run| {
-        let seed = seed_of(results.campaign(), run)?;
-        let (scenario, limits) = scenario_of(results.campaign(), strategy, seed);
-        Some(execute::Run::new(&scenario).seed(seed).limits(limits).run().ok()?.voided)
-    });
-    let mut waived = waivers.next().unwrap_or_default();
-    while !waived.is_empty()
-        && let Some(next) = waivers.next()
-    {
-        waived.retain(|(property, _)| next.iter().any(|(other, _)| other == property));
-    }
-    waived
-}
-
-fn seed_of(campaign: &Campaign, run: u64) -> Option<u64> {
-    match campaign.seeds.split_once("..") {
-        Some((first, _)) => first.parse::<Seed>().ok()?.0.checked_add(run),
-        None => Some(run_seed(campaign.seeds.parse::<Seed>().ok()?.0, run)),
-    }
 }
 
 fn with_reproduction(finding: Finding, kind: &Kind<'_>) -> Finding {

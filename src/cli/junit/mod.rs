@@ -10,7 +10,8 @@ pub(crate) use properties::Properties;
 
 use crate::capsule;
 use crate::cli::output::Output;
-use crate::cli::{Exit, Failure};
+use crate::cli::{Exit, Failure, nodes};
+use crate::text::time;
 use crate::violation::Violation;
 use core::time::Duration;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
@@ -141,6 +142,20 @@ impl Report {
         self.suites.last_mut().expect("a suite was just added")
     }
 
+    /// Adds a test for each property of a scenario, and the warnings about its runs.
+    pub(crate) fn add_properties(
+        &mut self,
+        name: &str,
+        file: Option<&Path>,
+        properties: Properties<'_>,
+        time: Duration,
+    ) -> &mut TestSuite {
+        let warnings = properties.warnings.lines();
+        let suite = self.add(name, file, properties.tests(), time);
+        warn(suite, &warnings);
+        suite
+    }
+
     /// Returns a class name that no other suite has: GitLab shows only one of two tests with the same names.
     fn new_class(&mut self, name: &str) -> String {
         // Jenkins splits a class name at its last dot.
@@ -164,12 +179,20 @@ impl Report {
     fn save(mut self, path: &Path, unfinished: Option<&str>) -> Result<(), Failure> {
         let test = unfinished.map_or_else(|| passed("finished", ""), |why| error("finished", why));
         self.classes.clear();
-        self.add("command", None, vec![test], Duration::ZERO);
+        warn(self.add("command", None, vec![test], Duration::ZERO), nodes::warning().as_slice());
         let mut report = quick_junit::Report::new("seaworthy");
         report.set_time(self.suites.iter().filter_map(|suite| suite.time).sum());
         report.add_test_suites(self.suites);
         let text = report.to_string().map_err(|error| Failure::file(path, error))?;
         capsule::replace(path, &text).map_err(|error| Failure::file(path, error))
+    }
+}
+
+/// Adds warnings to a suite. Some build servers show only its properties, and others only its output.
+fn warn(suite: &mut TestSuite, warnings: &[String]) {
+    if !warnings.is_empty() {
+        let text = plain(&warnings.join("\n"));
+        suite.add_property(("warnings", text.as_str())).set_system_out(text);
     }
 }
 
@@ -195,7 +218,7 @@ impl Finding {
         let finding = violation.cause.iter().fold(finding, |finding, cause| finding.with("cause", cause));
         finding
             .with("rule", violation.rule())
-            .with("at", format!("{}, record #{}", violation.at, violation.record))
+            .with("at", format!("{}, record {}", time(violation.at.nanos()), violation.record))
     }
 
     /// Adds a line to the body.

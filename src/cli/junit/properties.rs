@@ -1,10 +1,10 @@
-//! One test for each property of a scenario. It passes only if a run that passed has checked the property and not waived it.
+//! One test for each property of a scenario. It passes only if a run that passed has checked the property, and not every such run waived it.
 
 use super::{Finding, failed, passed, skipped};
 use crate::cli::output::counted;
 use crate::execute::{Outcome, Verdict};
 use crate::fingerprint::Fingerprint;
-use crate::fuzz::Tally;
+use crate::fuzz::{Tally, Warnings};
 use crate::report::Replay;
 use crate::scenario::{End, Expect, Scenario, Step};
 use crate::violation::Property;
@@ -18,8 +18,8 @@ const FINDINGS_MAX: usize = 20;
 #[derive(Default)]
 struct Evidence {
     checks: u64,
-    /// Why a run did not check it.
-    waived: Option<String>,
+    /// Why a run waived or skipped it.
+    why_not: Option<String>,
     findings: Vec<Finding>,
     /// The number of failures beyond [`FINDINGS_MAX`].
     omitted: u64,
@@ -31,12 +31,14 @@ pub(crate) struct Properties<'a> {
     scenario: Option<&'a Scenario>,
     /// The number of runs that were as expected.
     passes: u64,
+    /// The warnings about them.
+    pub(super) warnings: Warnings,
     evidence: BTreeMap<Property, Evidence>,
 }
 
 impl<'a> Properties<'a> {
-    pub(crate) const fn new(scenario: Option<&'a Scenario>) -> Self {
-        Self { scenario, passes: 0, evidence: BTreeMap::new() }
+    pub(crate) fn new(scenario: Option<&'a Scenario>) -> Self {
+        Self { scenario, passes: 0, warnings: Warnings::default(), evidence: BTreeMap::new() }
     }
 
     /// Returns the tests of a scenario that was not run.
@@ -53,7 +55,10 @@ impl<'a> Properties<'a> {
                 tally
                     .add(outcome, self.scenario.is_some_and(|scenario| matches!(scenario.end, End::Live(_))));
                 let excused = outcome.excused.clone().map(|why| (Property::Convergence, why));
-                self.add_passes(&tally, &[&outcome.voided, excused.as_slice()].concat());
+                for (property, why) in outcome.voided.iter().cloned().chain(excused) {
+                    self.evidence.entry(property).or_default().why_not.get_or_insert(why);
+                }
+                self.add_passes(&tally);
             }
             Verdict::FailedToFail(property) => {
                 let finding = Finding::new(format!("Expected a violation of {property}, but found none"));
@@ -67,17 +72,16 @@ impl<'a> Properties<'a> {
         }
     }
 
-    /// Adds runs that were as expected, with the properties that they waived.
-    pub(super) fn add_passes(&mut self, tally: &Tally, waived: &[(Property, String)]) {
+    /// Adds runs that were as expected.
+    pub(super) fn add_passes(&mut self, tally: &Tally) {
+        self.warnings.merge(&tally.warnings);
         self.passes += tally.runs;
         // A step fails if it cannot be executed, so it is an expectation even if it asserts nothing.
         let can_fail = |step: &Step| !matches!(step, Step::Sleep(_));
         let has_expectations = self.scenario.is_some_and(|scenario| scenario.steps.iter().any(can_fail));
         for property in Property::ALL {
             let evidence = self.evidence.entry(*property).or_default();
-            if let Some((_, why)) = waived.iter().find(|(waived, _)| waived == property) {
-                evidence.waived.get_or_insert_with(|| why.clone());
-            } else if *property == Property::Expectation && has_expectations {
+            if *property == Property::Expectation && has_expectations {
                 evidence.checks += tally.runs;
             } else {
                 evidence.checks += tally.judged.get(property.name()).unwrap_or(&0);
@@ -103,29 +107,44 @@ impl<'a> Properties<'a> {
     }
 
     /// Returns a test for every property.
-    pub(crate) fn tests(mut self) -> Vec<TestCase> {
+    pub(super) fn tests(mut self) -> Vec<TestCase> {
         Property::ALL.iter().map(|property| self.test(*property)).collect()
     }
 
     fn test(&mut self, property: Property) -> TestCase {
-        let Evidence { checks, waived, mut findings, omitted } =
+        let Evidence { checks, why_not, mut findings, omitted } =
             self.evidence.remove(&property).unwrap_or_default();
         let (name, runs) = (property.name(), counted(self.passes, "run"));
         if omitted > 0 {
             findings.push(Finding::new(format!("{} not shown", counted(omitted, "more failure"))));
         }
-        match (self.expected(), waived) {
+        let count = |counts: &BTreeMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
+        let (waived, broken) = (count(&self.warnings.waived), count(&self.warnings.broken));
+        let breach = if broken > 0 {
+            format!("; broken after that in {}", counted(broken, "run"))
+        } else {
+            String::new()
+        };
+        let waiver = if waived > 0 {
+            format!("; waived in {}{breach}", counted(waived, "run"))
+        } else {
+            String::new()
+        };
+        let causes: Vec<&str> = self.warnings.causes.keys().map(|cause| cause.phrase()).collect();
+        match (self.expected(), why_not.or_else(|| (waived > 0).then(|| causes.join(", ")))) {
             _ if !findings.is_empty() => failed(name, &findings),
             _ if self.passes == 0 => skipped(name, "not checked to the end: no run passed"),
             (Some(expected), _) if expected == property => {
-                passed(name, &format!("violated in {runs}, as expected"))
+                passed(name, &format!("violated in {runs}, as the scenario demands"))
             }
             (Some(expected), _) => skipped(
                 name,
                 &format!("not checked to the end: the scenario expects a violation of {expected}"),
             ),
-            (None, _) if checks > 0 => passed(name, &format!("{} in {runs}", counted(checks, "check"))),
-            (None, Some(why)) => skipped(name, &format!("waived: {why}")),
+            (None, _) if checks > 0 && waived < self.passes => {
+                passed(name, &format!("{} in {runs}{waiver}", counted(checks, "check")))
+            }
+            (None, Some(why)) => skipped(name, &format!("waived: {why}{breach}")),
             (None, None) => skipped(name, &format!("nothing to check in {runs}")),
         }
     }

@@ -11,7 +11,6 @@ mod predicates;
 mod processes;
 mod reads;
 mod snapshots;
-mod waived_properties;
 
 use crate::support::{fails, passes, play, scenario};
 use seaworthy::execute::Verdict;

@@ -1,12 +1,12 @@
 //! `seaworthy man`: one manual page with every command and its options.
 
-use crate::cli::args;
+use crate::cli::help;
 use clap_mangen::Man;
 use std::io::{self, Write};
 
 /// Writes the page as roff. `Man::render` would only refer to a page for each command, and those are not installed.
 pub(crate) fn render(page: &mut dyn Write) -> io::Result<()> {
-    let program = args::command();
+    let program = help::command();
     let man = Man::new(program.clone());
     man.render_title(page)?;
     man.render_name_section(page)?;
@@ -16,7 +16,7 @@ pub(crate) fn render(page: &mut dyn Write) -> io::Result<()> {
         render_command(command, page)?;
     }
     writeln!(page, ".SH \"ENVIRONMENT AND EXIT CODES\"")?;
-    render_after_help(&program, page)
+    verbatim(&format!("{}\n\n{}", help::ENVIRONMENT, crate::cli::Exit::TABLE), page)
 }
 
 fn render_command(command: &clap::Command, page: &mut dyn Write) -> io::Result<()> {
@@ -61,7 +61,7 @@ mod tests {
         let mut page = Vec::new();
         render(&mut page).unwrap();
         let page = String::from_utf8(page).unwrap().replace("\\-", "-");
-        for command in args::command().get_subcommands().filter(|command| !command.is_hide_set()) {
+        for command in help::command().get_subcommands().filter(|command| !command.is_hide_set()) {
             let heading = format!("\"SEAWORTHY {}\"", command.get_name().to_uppercase());
             let section = page.split("\n.SH ").find(|section| section.starts_with(&heading)).unwrap();
             let options = command.get_arguments().filter(|option| !option.is_hide_set());

@@ -1,7 +1,8 @@
-//! Faults outside Raft's model waive the properties that rely on the model, and reports name them.
+//! Faults outside Raft's model waive the properties that rely on the model.
 
-use super::{passes, play, scenario};
+use crate::support::{passes, play, scenario};
 use seaworthy::execute::{Outcome, Verdict};
+use seaworthy::oracles::Judge;
 use seaworthy::violation::Property;
 
 const LIE: &str = r#"{ "lie_about_fsync": "f" }, { "propose": "x" }, { "sleep": "100ms" }, { "isolate": "l" }, { "crash": "f" },
@@ -18,20 +19,6 @@ fn lost_acknowledged_writes_waive_most_properties() {
 }
 
 #[test]
-fn reports_list_waived_properties_with_the_reason() {
-    let fields = r#""steps": [LED, { "crash": "f" }, { "wipe": "f" }, { "restart": "f" }]"#;
-    let (scenario, outcome) = (scenario(fields), passes(fields));
-    let text = seaworthy::report::text(&scenario, &outcome, "again");
-    let line = text.lines().find(|line| line.contains("not checked")).expect("there is a line about it");
-    assert!(line.starts_with("  not checked, because the disk of node"), "{line}");
-    assert!(line.contains("was wiped: ") && line.contains("election_safety"), "{line}");
-    let json = seaworthy::report::run_json(&scenario, &outcome, "again");
-    assert_eq!(json["voided"].as_array().map(Vec::len), Some(outcome.voided.len()));
-    assert_eq!(json["voided"][0]["property"], outcome.voided[0].0.name());
-    assert_eq!(json["voided"][0]["because"], outcome.voided[0].1);
-}
-
-#[test]
 fn wiped_disks_waive_properties_only_if_they_had_durable_state() {
     let used = passes(r#""steps": [LED, { "crash": "f" }, { "wipe": "f" }, { "restart": "f" }]"#);
     assert!(used.voided.iter().all(|(_, because)| because.contains("was wiped")));
@@ -40,6 +27,41 @@ fn wiped_disks_waive_properties_only_if_they_had_durable_state() {
         r#""down": [2], "steps": [{ "wipe": 2 }, { "restart": 2 }, { "until": { "that": "single_leader" } }]"#,
     );
     assert_eq!(empty.voided, []);
+}
+
+#[test]
+fn a_wiped_node_that_stays_down_waives_nothing() {
+    let outcome = passes(
+        r#""steps": [LED, { "crash": "f" }, { "wipe": "f" }, { "sleep": "1s" }], "end": { "stop": "for good" }"#,
+    );
+    assert_eq!((outcome.voided, outcome.lost_entry), (vec![], None));
+}
+
+#[test]
+fn checks_count_only_until_their_waiver() {
+    let counts = |time: &str| {
+        let steps = format!(
+            r#"LED, {{ "crash": "f" }}, {{ "wipe": "f" }}, {{ "restart": "f" }}, {{ "sleep": "{time}" }}"#
+        );
+        let happened =
+            passes(&format!(r#""workload": {{ "clients": 1, "operations": 500 }}, "steps": [{steps}]"#))
+                .happened;
+        let count = |property| {
+            Judge::SAFETY.iter().position(|own| *own == property).map(|index| happened.judged[index])
+        };
+        (count(Property::MessageSanity), happened.operations_judged, count(Property::CommitMonotonic))
+    };
+    let (short, long) = (counts("1ms"), counts("1s"));
+    assert!(short.0 > Some(0) && short.0 == long.0 && long.1 == 0 && short.2 < long.2, "{short:?} {long:?}");
+}
+
+#[test]
+fn a_node_that_cannot_start_is_named_until_it_does() {
+    let rot = r#"LED, { "propose": "x" }, { "sleep": "50ms" }, { "snapshot": "f" }, { "sleep": "50ms" },
+        { "rot": { "nodes": "f", "file": "snapshot" } }, { "reboot": "f" }"#;
+    let refusals = passes(&format!(r#""steps": [{rot}]"#)).refusals;
+    assert!(matches!(&refusals[..], [(_, error)] if error.contains("snapshot is corrupt")), "{refusals:?}");
+    assert_eq!(passes(&format!(r#""steps": [{rot}, {{ "wipe": "f" }}]"#)).refusals, []);
 }
 
 #[test]

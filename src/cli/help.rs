@@ -1,0 +1,139 @@
+//! The layout of `--help`: groups of commands, and examples.
+
+use crate::cli::Exit;
+use crate::cli::args::Cli;
+use clap::{Command, CommandFactory};
+
+/// The commands as `--help` groups them.
+const GROUPS: [(&str, &[&str]); 4] = [
+    ("Run and search", &["init", "run", "fuzz", "explore", "merge", "score"]),
+    ("Work on a failure", &["replay", "explain", "shrink", "debug", "show", "diff"]),
+    ("Check files", &["validate", "check-history", "check-events", "import"]),
+    ("Look up", &["list", "mutations", "nodes", "schema", "manual", "man", "completions"]),
+];
+
+/// The examples of the program, and of each command: its arguments, and what it does.
+const EXAMPLES: &[(&str, &str, &str)] = &[
+    ("", "init", "write a first scenario"),
+    ("", "run example:figure_8_overwritten", "run an example"),
+    ("", "fuzz --mutation commit_not_capped", "find an injected bug"),
+    ("init", "", "write scenarios/first.jsonc"),
+    ("init", "--proptest", "write the package raft-tests"),
+    ("run", "scenarios/first.jsonc", "draw one run"),
+    ("run", "scenarios --seeds 0..100", "run a directory with 100 seeds"),
+    ("run", "example:all", "run all examples"),
+    ("fuzz", "--time 5min", "search random scenarios"),
+    ("fuzz", "mine.json --runs 1000", "search seeds of one scenario"),
+    ("fuzz", "--node-command ./my-raft", "search on your own Raft"),
+    ("explore", "mine.json --depth 6", "try all orders of six events"),
+    ("merge", "a.ndjson b.ndjson", "report on two shards"),
+    ("score", "--with pre_vote=false", "measure what an option costs"),
+    ("replay", "0x2a --scenario mine.json", "repeat a run"),
+    ("replay", "bug.json --html bug.html", "draw a capsule"),
+    ("replay", ".seaworthy", "check all capsules"),
+    ("explain", "bug.json", "explain a capsule"),
+    ("shrink", "mine.json --output small.json", "shrink a failed scenario"),
+    ("debug", "bug.json", "step through a capsule"),
+    ("show", "bug.json --format mermaid", "draw a diagram for an issue"),
+    ("diff", "old.ndjson new.ndjson", "compare two traces"),
+    ("validate", "scenarios", "check a directory"),
+    ("check-history", "history.edn", "check a history of Jepsen"),
+    ("check-events", "events.ndjson", "check the log of a cluster"),
+    ("import", "test.log --output events.ndjson", "convert a log"),
+    ("list", "example:all", "list the examples"),
+    ("mutations", "-v", "describe each bug"),
+    ("nodes", "--node-command ./my-raft", "see what your Raft declares"),
+    ("schema", "--format markdown", "print the reference"),
+    ("manual", "checks", "read what a pass means"),
+    ("man", "", "print the page as roff"),
+    ("completions", "bash", "print completions for bash"),
+];
+
+/// The variables of the environment. Options hide theirs (`hide_env`), so that the help of each stays short.
+pub(crate) const ENVIRONMENT: &str = "\
+SEAWORTHY_FORMAT, _VIEW, _JOBS, _COLOR and _QUIET set the defaults of those
+options. `--color auto` respects NO_COLOR and CLICOLOR_FORCE.";
+
+/// Returns the examples of a command as a part of its help.
+fn examples(name: &str) -> String {
+    let rows = EXAMPLES.iter().filter(|(command, ..)| *command == name);
+    let line =
+        |arguments: &str| ["seaworthy", name, arguments].join(" ").replace("  ", " ").trim_end().to_string();
+    let width = rows.clone().map(|(_, arguments, _)| line(arguments).len()).max().unwrap_or(0);
+    rows.fold("Examples:".to_string(), |text, (_, arguments, what)| {
+        format!("{text}\n  {:<width$}  {what}", line(arguments))
+    })
+}
+
+/// Returns the command line with its help.
+pub(crate) fn command() -> Command {
+    let mut command = Cli::command();
+    let styles = command.get_styles().clone();
+    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let mut template = "{about-with-newline}{usage-heading} {usage}\n".to_string();
+    for (heading, names) in GROUPS {
+        template += &format!("\n{header}{heading}:{header:#}\n");
+        for name in names {
+            let about = command.find_subcommand(name).and_then(Command::get_about);
+            template += &format!(
+                "  {literal}{name:<14}{literal:#} {}\n",
+                about.map(ToString::to_string).unwrap_or_default()
+            );
+            command = command.mut_subcommand(name, |command| {
+                let before = command.get_after_help().map(|text| format!("{text}\n\n")).unwrap_or_default();
+                command.after_help(before + &examples(name))
+            });
+        }
+    }
+    // Every command lists the global options, and `man` lists the environment.
+    template += "{after-help}";
+    let more = "`seaworthy COMMAND --help` lists the options of a command.";
+    command.help_template(template).after_help(format!(
+        "{}\n\n{more}\n{ENVIRONMENT}\n\n{}",
+        examples(""),
+        Exit::TABLE
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_help_lists_every_command_in_one_group_and_with_an_example() {
+        let mut listed: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.iter().copied()).collect();
+        let command = Cli::command();
+        let visible = command.get_subcommands().filter(|command| !command.is_hide_set());
+        let mut commands: Vec<&str> = visible.map(Command::get_name).collect();
+        listed.sort_unstable();
+        commands.sort_unstable();
+        assert_eq!(listed, commands);
+        for name in listed {
+            assert!(EXAMPLES.iter().any(|(command, ..)| *command == name), "{name}");
+        }
+    }
+
+    #[cfg(feature = "mutations")]
+    #[test]
+    fn every_example_is_a_valid_command_line() {
+        for (name, arguments, _) in EXAMPLES {
+            let line = format!("seaworthy {name} {arguments}");
+            command()
+                .try_get_matches_from(line.split_whitespace())
+                .unwrap_or_else(|error| panic!("{line}: {error}"));
+        }
+    }
+
+    #[test]
+    fn every_help_fits_80_columns_and_names_no_file_of_the_repository() {
+        let mut command = command();
+        command.build();
+        let main = command.render_long_help().to_string();
+        assert!(main.lines().count() <= 60, "{main}");
+        let helps: Vec<String> =
+            command.get_subcommands_mut().map(|one| one.render_help().to_string()).collect();
+        for line in helps.iter().chain([&main]).flat_map(|help| help.lines()) {
+            assert!(line.chars().count() <= 80 && !line.contains("docs/"), "{line}");
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Runs as JSON.
+
+use crate::SIM_VERSION;
+use crate::execute::Outcome;
+use crate::fuzz::Warnings;
+use crate::record::MESSAGE_KINDS;
+use crate::scenario::{Scenario, Seed};
+use serde_json::{Value, json};
+use sim_core::Span;
+
+/// The version of the JSON documents.
+pub const SCHEMA_VERSION: u32 = 1;
+
+/// Returns a run as JSON. Seeds and digests are strings, because JSON readers round large numbers.
+#[must_use]
+pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
+    let traffic = outcome.stats.traffic(None, None);
+    let voided =
+        outcome.voided.iter().map(|(property, because)| json!({ "property": property, "because": because }));
+    let refusals = outcome.refusals.iter().map(|(node, error)| json!({ "node": node, "error": error }));
+    json!({
+        "name": scenario.name,
+        "implementation": scenario.implementation,
+        "seed": Seed(outcome.seed).to_string(),
+        "verdict": outcome.verdict.word(),
+        "expected": scenario.expect,
+        "violations": outcome.violations,
+        "voided": voided.collect::<Vec<_>>(),
+        "broken_after_waiver": outcome.tolerated,
+        "lost_entry": outcome.lost_entry.map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged })),
+        "never_started_again": refusals.collect::<Vec<_>>(),
+        "warnings": Warnings::of_run(outcome),
+        "ended_ns": outcome.at,
+        "liveness_excused": outcome.excused,
+        "caveats": outcome.caveats(scenario),
+        "records": outcome.records,
+        "digest": format!("{:016x}", outcome.digest),
+        "events": outcome.stats.events,
+        "messages_sent": traffic.messages,
+        "messages_delivered": outcome.stats.delivered,
+        "service": service_json(outcome),
+        "replay": replay,
+    })
+}
+
+/// Returns the service figures of a whole run. A figure is null if there was nothing to measure.
+fn service_json(outcome: &Outcome) -> Value {
+    let (stats, service) = (&outcome.happened, &outcome.happened.service);
+    let (mut messages, mut bytes) = (0, 0);
+    for (kind, _) in (0u8..).zip(MESSAGE_KINDS).filter(|(_, name)| !name.starts_with("Client")) {
+        let traffic = outcome.stats.traffic(None, Some(kind));
+        messages += traffic.messages;
+        bytes += traffic.bytes;
+    }
+    let if_called = |span: Span| (stats.calls > 0).then_some(span.nanos());
+    json!({
+        "calls": stats.calls,
+        "calls_served": stats.answers,
+        "without_service_longest_ns": if_called(service.longest_gap),
+        "without_service_total_ns": if_called(service.outages),
+        "call_p50_ns": service.latencies.percentile(50).map(Span::nanos),
+        "call_p99_ns": service.latencies.percentile(99).map(Span::nanos),
+        "elections": stats.elections,
+        "commits": stats.committed_at_end,
+        "messages_per_1000_commits": (messages * 1_000).checked_div(stats.committed_at_end),
+        "bytes_per_commit": bytes.checked_div(stats.committed_at_end),
+    })
+}
+
+/// Returns the JSON document around runs.
+#[must_use]
+pub fn document(runs: Vec<Value>, extra: Value) -> Value {
+    let mut document = json!({
+        "schema_version": SCHEMA_VERSION,
+        "tool_version": env!("CARGO_PKG_VERSION"),
+        "sim_version": SIM_VERSION,
+    });
+    if let (Value::Object(document), Value::Object(extra)) = (&mut document, extra) {
+        document.extend(extra);
+        document.insert("runs".to_string(), Value::Array(runs));
+    }
+    document
+}

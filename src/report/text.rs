@@ -1,0 +1,95 @@
+//! The verdict of a run as text.
+
+use super::title;
+use crate::execute::{Outcome, Verdict};
+use crate::fuzz::{Strategy, Warnings};
+use crate::scenario::{Scenario, Seed};
+use crate::text::{escaped, time};
+use crate::violation::Violation;
+
+/// Returns the verdict of a run and its replay line as text.
+#[must_use]
+pub fn text(scenario: &Scenario, outcome: &Outcome, replay: &str) -> String {
+    format!("{}\nreplay: {replay}", verdict_lines(scenario, outcome, None).join("\n"))
+}
+
+/// Returns the verdict, and below it what is wrong and what a pass does not show. `location` is the file and the line of the
+/// step that failed.
+pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Option<&str>) -> Vec<String> {
+    let (name, seed, end) = (escaped(&title(scenario)), Seed(outcome.seed), time(outcome.at.nanos()));
+    let ended = |word: &str| format!("{word} {name}  seed {seed}  ended at {end}");
+    let mut lines = match (outcome.verdict, outcome.violation()) {
+        (Verdict::Passed, _) | (Verdict::Failed, None) => vec![ended(outcome.verdict.word())],
+        (Verdict::FailedAsExpected(property), _) => {
+            let found = outcome.violations.iter().find(|violation| violation.property == property);
+            let demand = format!("  the scenario demands a violation of {property}, and it happened:");
+            [ended("PASS"), demand].into_iter().chain(found.into_iter().flat_map(finding)).collect()
+        }
+        (Verdict::FailedToFail(property), _) => {
+            vec![
+                ended("FAIL"),
+                format!("  the scenario demands a violation of {property}, but there was none"),
+            ]
+        }
+        (Verdict::Failed, Some(violation)) => failure(scenario, outcome, violation, location),
+    };
+    let mut notes = Warnings::of_run(outcome);
+    notes.extend(outcome.excused.iter().map(|why| format!("liveness was not checked: {why}")));
+    if outcome.verdict == Verdict::Passed {
+        notes.extend(outcome.caveats(scenario));
+    }
+    lines.extend(notes.iter().map(|note| format!("  {}", clipped(note))));
+    lines
+}
+
+fn failure(
+    scenario: &Scenario,
+    outcome: &Outcome,
+    violation: &Violation,
+    location: Option<&str>,
+) -> Vec<String> {
+    let Violation { property, record, at, cause, .. } = violation;
+    // The name of a random scenario only says how it was drawn.
+    let is_drawn = scenario.name.strip_prefix("fuzz_").is_some_and(|name| name.parse::<Strategy>().is_ok());
+    let subject = match &scenario.implementation {
+        _ if !is_drawn => format!("  in {}", title(scenario)),
+        Some(node) => format!("  on {node}"),
+        None => String::new(),
+    };
+    let (subject, seed, at) = (escaped(&subject), Seed(outcome.seed), time(at.nanos()));
+    let mut lines = vec![format!("FAIL {property}{subject}  seed {seed}  at {at}, record {record}")];
+    lines.extend(finding(violation));
+    lines.extend(location.map(|location| format!("  the step is at {location}")));
+    lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
+    let others: Vec<&str> =
+        outcome.violations[1..].iter().take(4).map(|other| other.property.name()).collect();
+    if !others.is_empty() {
+        lines.push(format!("  also: {}", others.join(", ")));
+    }
+    lines
+}
+
+/// The most lines of a violation's text in a report.
+const DETAILS_MAX: usize = 5;
+
+/// Returns what is wrong as indented lines: the headline if it says more, and the details.
+pub(crate) fn finding(violation: &Violation) -> Vec<String> {
+    let (headline, details) = (violation.headline(), violation.details());
+    let mut lines: Vec<&str> = details.lines().map(str::trim_start).collect();
+    if lines.len() > DETAILS_MAX {
+        lines.splice(DETAILS_MAX - 2..lines.len() - 1, ["(`explain` prints all lines)"]);
+    }
+    let letters = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+    let says_more = lines.first().is_some_and(|first| letters(first) != letters(&headline));
+    let headline = says_more.then(|| format!("  {}:", clipped(&headline)));
+    headline.into_iter().chain(lines.iter().map(|line| format!("  {}", clipped(line)))).collect()
+}
+
+/// Returns a text as one line of at most 400 characters that is safe to print.
+fn clipped(text: &str) -> String {
+    let clean = escaped(text.trim_end());
+    match clean.char_indices().nth(400) {
+        Some((end, _)) => format!("{}…", &clean[..end]),
+        None => clean,
+    }
+}

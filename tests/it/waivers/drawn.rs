@@ -1,0 +1,148 @@
+//! Random scenarios with faults outside the fault model, on the correct node.
+
+use crate::support::bulk;
+use proptest::prelude::*;
+use seaworthy::fuzz::{LIMITS, Warnings, draw, run_seed};
+use seaworthy::parallel::{Flow, in_order};
+use seaworthy::record::{Hash64, MessageFacts, Note, Record};
+use seaworthy::scenario::{Seed, Step, Target};
+use seaworthy::{Outcome, Run, Scenario, Verdict};
+use sim_core::{Interest, Observer, RandomStream, RecordKind, Stamp};
+use std::collections::BTreeMap;
+
+/// Faults of node `N`. At each semicolon, the steps of the scenario go on.
+const FAULTS: [&str; 7] = [
+    r#"{ "crash": N }; { "crash": N }, { "wipe": N }; { "restart": N }"#,
+    r#"{ "lie_about_fsync": N }; { "reboot": N }"#,
+    r#"{ "lie_about_fsync": N }; { "crash": N }; { "lie_about_fsync": { "nodes": N, "on": false } }, { "restart": N }"#,
+    r#"{ "misdirect_write": { "nodes": N, "file": "log", "at": 1000000 } }, { "misdirect_write": { "nodes": N, "file": "tail", "at": 1000000 } }; { "reboot": N }"#,
+    r#"{ "set_clock": { "nodes": N, "drift": "-30%" } }, { "isolate": N }; { "reboot": N }"#,
+    r#"{ "crash": N }; { "change": { "to": "all", "changes": "-N" } }; { "crash": N }, { "wipe": N }, { "restart": N };
+       { "change": { "to": "all", "changes": "learner +N" } }; { "change": { "to": "all", "changes": "+N" } }"#,
+    r#"{ "crash": N }, { "wipe": N }; { "change": { "to": "all", "changes": "-N" } };
+       { "change": { "to": "all", "changes": "+N" } }; { "restart": N }"#,
+];
+
+/// Draws a scenario as `fuzz` does, and adds up to three faults among its steps.
+fn with_faults(seed: u64) -> Scenario {
+    let (mut scenario, mut draws) = (draw(seed), RandomStream::new(seed, "waivers", 0));
+    for _ in 0..draws.between(1, 3) {
+        let fault = draws.pick(&FAULTS).replace('N', &draws.below(scenario.nodes.into()).to_string());
+        let mut at = draws.index(scenario.steps.len() + 1);
+        for part in fault.split(';') {
+            let pause = format!(r#"{{ "sleep": "{}ms" }}"#, draws.pick(&[1, 20, 400]));
+            let steps: Vec<Step> =
+                serde_json::from_str(&format!("[{pause}, {part}]")).expect("the steps are valid");
+            // The steps between two pauses belong together.
+            let count = steps.len();
+            at += scenario.steps[at..].iter().take_while(|step| !matches!(step, Step::Sleep(_))).count();
+            scenario.steps.splice(at..at, steps);
+            at = (at + count + draws.index(3)).min(scenario.steps.len());
+        }
+    }
+    scenario
+}
+
+/// Notices by itself, without the oracles, that two nodes have applied different entries at one index.
+#[derive(Default)]
+struct Applied {
+    entries: BTreeMap<u64, (u64, Hash64)>,
+    has_conflict: bool,
+}
+
+impl Observer<MessageFacts, Note> for Applied {
+    fn interest(&self) -> Interest {
+        Interest::of(&[RecordKind::Noted])
+    }
+
+    fn observe(&mut self, _: Stamp, record: &Record) {
+        if let Record::Noted { note: Note::Apply { index, term, command, .. }, .. } = record {
+            self.has_conflict |=
+                *self.entries.entry(*index).or_insert((*term, *command)) != (*term, *command);
+        }
+    }
+}
+
+#[test]
+fn the_correct_node_is_never_accused_and_every_lost_entry_is_reported() {
+    let work = |index: u64| {
+        let (seed, mut applied) = (run_seed(40, index), Applied::default());
+        let outcome = Run::new(&with_faults(seed)).seed(seed).limits(LIMITS).observer(&mut applied).run();
+        Some((outcome.expect("no bug is named"), applied.has_conflict))
+    };
+    let (mut warnings, mut conflicts, mut wrong) = (Warnings::default(), 0, Vec::new());
+    in_order(bulk(1_000, 200_000), 2, work, |_, (outcome, has_conflict): (Outcome, bool)| {
+        let says_so = Warnings::of_run(&outcome).first().is_some_and(|line| line.contains(" was lost, "));
+        if outcome.verdict != Verdict::Passed || (has_conflict && !says_so) {
+            let file = format!("{}/waivers-{:x}.json", env!("CARGO_TARGET_TMPDIR"), outcome.seed);
+            std::fs::write(&file, with_faults(outcome.seed).seeded(Seed(outcome.seed)).to_text()).unwrap();
+            wrong.push(format!(
+                "{file}: {:?}",
+                outcome.violation().map(|found| (found.property, &found.what))
+            ));
+        }
+        conflicts += u64::from(has_conflict);
+        warnings.add(&outcome);
+        Flow::Continue
+    });
+    println!("{conflicts} runs applied conflicting entries; {warnings:?}");
+    assert!(wrong.is_empty(), "{} runs: {:#?}", wrong.len(), &wrong[..wrong.len().min(40)]);
+    assert!(
+        conflicts > 0 && warnings.lost_write.is_some() && warnings.causes.len() >= 4,
+        "the faults are too mild"
+    );
+}
+
+/// Returns what a user learns from a run.
+fn result(scenario: &Scenario, seed: u64) -> impl PartialEq + core::fmt::Debug + use<> {
+    let outcome = Run::new(scenario).seed(seed).limits(LIMITS).run().expect("this build has the bug");
+    let broken: Vec<_> =
+        outcome.violations.iter().chain(&outcome.tolerated).map(|found| found.signature()).collect();
+    (outcome.verdict, broken, outcome.voided, outcome.lost_entry, outcome.refusals, outcome.at)
+}
+
+/// Replaces each `reboot` by a `crash` and a `restart`.
+fn spelled_out(steps: &[Step]) -> Vec<Step> {
+    let spell = |step: &Step| match step {
+        Step::Reboot(nodes) if matches!(nodes.nodes, Target::Node(_) | Target::List(_) | Target::All) => {
+            vec![
+                Step::Crash(seaworthy::scenario::Crash::of(nodes.nodes.clone())),
+                Step::Restart(nodes.clone()),
+            ]
+        }
+        step => vec![step.clone()],
+    };
+    steps.iter().flat_map(spell).collect()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: bulk(150, 20_000),
+        rng_seed: proptest::test_runner::RngSeed::Fixed(40),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn reboot_gives_the_same_result_as_crash_and_restart(seed: u64, all_at: Option<prop::sample::Index>) {
+        let mut scenario = with_faults(seed);
+        if let Some(at) = all_at {
+            scenario.steps.insert(at.index(scenario.steps.len()), Step::from_json(r#"{ "reboot": "all" }"#).unwrap());
+        }
+        let long = Scenario { steps: spelled_out(&scenario.steps), ..scenario.clone() };
+        prop_assert_eq!(result(&scenario, seed), result(&long, seed));
+    }
+
+    /// `provoke` draws both forms, and executes them without the checks that follow a step of the scenario.
+    #[test]
+    fn crashes_through_provoke_accuse_no_node_whose_disk_lied(seed: u64) {
+        let provoke = r#"{ "provoke": { "with": ["crash", "heal"], "length": 6 } }"#;
+        let scenario = crate::support::scenario(&format!(
+            r#""workload": {{ "clients": 1, "operations": 20 }}, "steps": [{{ "lie_about_fsync": "all" }}, LED, {provoke}]"#
+        ));
+        let mut records = Vec::new();
+        let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).observer(&mut records).run().unwrap();
+        let has_lost = records.iter().any(|(_, record)| matches!(record, Record::Crashed { synced_lost: 1.., .. }));
+        prop_assert_eq!((outcome.verdict, !outcome.voided.is_empty()), (Verdict::Passed, has_lost), "{:?}", outcome.violations);
+    }
+}

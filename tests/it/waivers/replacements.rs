@@ -1,0 +1,77 @@
+//! A disk may be wiped without a waiver once the cluster no longer relies on it, and only then.
+
+use crate::support::{bulk, scenario};
+use seaworthy::{Outcome, Run, Verdict};
+
+const REMOVE: &str = r#"{ "change": { "changes": "-f", "expect": "accepted" } }, { "sleep": "300ms" }"#;
+const LEARN: &str =
+    r#"{ "change": { "changes": "learner +f", "expect": "accepted" } }, { "sleep": "300ms" }"#;
+const PROMOTE: &str = r#"{ "change": { "changes": "+f", "expect": "accepted" } }, { "sleep": "300ms" }"#;
+const CRASH: &str = r#"{ "crash": "f" }"#;
+const WIPE: &str = r#"{ "wipe": "f" }"#;
+const RESTART: &str = r#"{ "restart": "f" }"#;
+const WAIT: &str = r#"{ "sleep": "300ms" }"#;
+
+fn outcomes(fields: &str, steps: &[&str]) -> impl Iterator<Item = Outcome> + use<> {
+    let clients = r#""raft": { "preset": "production" }, "workload": { "clients": 2, "operations": 40 }"#;
+    let scenario = scenario(&format!(r#"{fields} {clients}, "steps": [LED, {}]"#, steps.join(", ")));
+    (0..bulk(12, 400)).map(move |seed| Run::new(&scenario).seed(seed).run().expect("this build has the bug"))
+}
+
+#[track_caller]
+fn assert_waives(is_waived: bool, fields: &str, steps: &[&str]) {
+    for outcome in outcomes(fields, steps) {
+        let result = (outcome.verdict, !outcome.voided.is_empty());
+        assert_eq!(
+            result,
+            (Verdict::Passed, is_waived),
+            "seed {}: {steps:?}: {:?}",
+            outcome.seed,
+            outcome.violations
+        );
+    }
+}
+
+#[test]
+fn replacing_a_disk_by_the_book_waives_nothing_in_any_order() {
+    assert_waives(false, "", &[CRASH, REMOVE, WIPE, RESTART, LEARN, PROMOTE]);
+    assert_waives(false, "", &[CRASH, WIPE, REMOVE, LEARN, RESTART, WAIT, PROMOTE]);
+    assert_waives(false, "", &[REMOVE, CRASH, WAIT, LEARN, WIPE, RESTART, WAIT, PROMOTE]);
+    assert_waives(false, "", &[REMOVE, CRASH, WIPE]);
+}
+
+#[test]
+fn a_node_that_the_cluster_may_still_count_on_waives() {
+    assert_waives(true, "", &[CRASH, WIPE, RESTART, REMOVE]);
+    // It has acknowledged entries as a learner.
+    assert_waives(true, "", &[REMOVE, LEARN, CRASH, WIPE, RESTART]);
+    // The removal is not committed.
+    assert_waives(true, "", &[r#"{ "isolate": "g" }"#, CRASH, r#"{ "change": "-f" }"#, WIPE, RESTART]);
+    // An acknowledgement of its old log arrives after it was added again.
+    let (hold, release) =
+        (r#"{ "hold": { "from": "f", "to": "l" } }"#, r#"{ "release": { "from": "f", "to": "l" } }"#);
+    assert_waives(true, "", &[hold, WAIT, CRASH, REMOVE, LEARN, release, WAIT, WIPE, RESTART]);
+}
+
+/// Both start in the first configuration, of which they are a quorum.
+#[test]
+fn two_removed_nodes_of_three_that_are_wiped_together_waive() {
+    let both = [REMOVE, CRASH, WIPE].map(|step| step.replace("f\"", "g\""));
+    assert_waives(true, "", &[REMOVE, &both[0], CRASH, &both[1], WIPE, &both[2], RESTART]);
+}
+
+#[cfg(feature = "mutations")]
+#[test]
+fn wiping_a_removed_node_hides_no_bug() {
+    let fields = r#""nodes": 4, "mutation": "retry_applied", "network": { "links": [{ "from": "all", "to": "clients", "loss": "30%" }] },"#;
+    let late = r#"{ "repeat": { "times": 20, "steps": [{ "call": { "op": { "append": { "key": "a", "value": "b" } }, "within": "1min" } }] } }"#;
+    let text = format!(
+        r#"{fields} "raft": {{ "preset": "production" }}, "steps": [LED, {}]"#,
+        [REMOVE, CRASH, WIPE, RESTART, late].join(", ")
+    );
+    let outcome = Run::new(&scenario(&text)).run().unwrap();
+    assert_eq!(
+        (outcome.violation().map(|found| found.property.name()), outcome.voided),
+        (Some("exactly_once"), vec![])
+    );
+}
