@@ -216,7 +216,12 @@ impl Renderer {
         let which = format!("event {} of {}{name}", event + 1, recording.count());
         let gap = self.width.saturating_sub(width(&place) + width(&which)).max(2);
         let mut out = format!("{}{:gap$}{}\n", self.ink(BOLD, &place), "", self.ink(DIM, &which));
-        out.push_str(&self.lines(0, PLAIN, &recording.describe(event)));
+        let mut sentences = recording.describe(event);
+        // The mark of a failed step says the same as its violation.
+        sentences.retain(|text| {
+            !recording.violations(event).any(|it| text.starts_with(&format!("{}: ", it.property)))
+        });
+        out.push_str(&self.lines(0, PLAIN, &sentences));
         for violation in recording.violations(event) {
             let sentences = format!(
                 "✗ {}: {}",

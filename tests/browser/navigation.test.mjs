@@ -64,6 +64,12 @@ testReport("a time is at the same place in the diagram, the overview and the sli
     assert.equal(await selectedEvent(page), records.findLast(({ t }) => t <= nanos).n, text);
   }
   assert.match(await page.textContent("#found"), /^Enter a time/);
+  // Times are cut off as in the terminal, and lead back to their event.
+  const late = records.findLast(({ t }, index) => t % 1000 > 500 && records[index + 1]?.t > t + 1000);
+  const shown = `${Math.floor(late.t / 1e6)}.${`${Math.floor(late.t / 1e3) % 1000}`.padStart(3, "0")}ms`;
+  await enter(page, "#time", shown);
+  assert.equal(await selectedEvent(page), late.n);
+  assert.ok((await page.textContent("#event-title")).endsWith(`at ${shown}`));
   const [slider, picture] = [await page.locator("#scrub").boundingBox(), await page.locator("#picture").boundingBox()];
   for (const x of [200, 300, 1000, 1100]) {
     await page.mouse.click(picture.x + x, slider.y + slider.height / 2);
@@ -105,8 +111,8 @@ testReport("calls show operation and duration, and the slowest can be selected",
   const [slowest] = calls.sort((one, other) => other.nanos - one.nanos || one.n - other.n);
   const [duration, operation, client, , result] = await textsOf(page, "#slowest td");
   assert.deepEqual([duration, client], [`${Number((slowest.nanos / 1e9).toFixed(2))}s`, `client ${slowest.client}`]);
-  assert.match(operation, /^(get|put|append) \d/);
-  assert.match(result, /^(gives up$|done|reads)/);
+  assert.match(operation, /^(get|put|append) .*"k\d+"/);
+  assert.match(result, /^(gets no answer$|succeeds|reads)/);
   await assertLabelsAreFound(page);
   await page.click(`.call[data-record="${calls[2].n - 1}"]`);
   assert.equal(await selectedEvent(page), calls[2].n);
@@ -125,7 +131,7 @@ testReport("a history that is not linearizable opens at its calls, with the name
   for (const [, client, number] of rows) {
     await page.click(`.call.broken[data-record="${number - 1}"]`);
     assert.equal(await selectedEvent(page), Number(number));
-    assert.ok((await page.textContent("#sentence")).startsWith(`${client}: `));
+    assert.ok((await page.textContent("#sentence")).startsWith(`${client} starts call `));
   }
 });
 

@@ -27,21 +27,21 @@ function expectedCell(state, index) {
   const [entry, disk] = [logOf(state), state.disk.log].map((log) => log.entries[index - log.base - 1]);
   if (!entry) return "";
   const progress = index <= state.applied ? "✓✓" : index <= state.commit ? "✓" : "";
-  return [`t${entry.term}`, disk?.term === entry.term && disk?.command === entry.command, progress];
+  return [`${entry.term}`, disk?.term === entry.term && disk?.command === entry.command, progress];
 }
 
 function expectedFields(state) {
-  const snapshot = (facts) => (facts ? `${facts.index}/${facts.term}` : "");
+  const snapshot = (facts) => (facts ? `index ${facts.index} (term ${facts.term})` : "");
   const inMemory = (name) => [name, state.up ? `${state[name] ?? "none"}` : "–"];
   const last = lastIndex(state.disk.log);
-  const diskVote = state.disk.vote === null ? "" : `, vote ${state.disk.vote}`;
-  const diskSnapshot = state.disk.snapshot ? `, snapshot ${snapshot(state.disk.snapshot)}` : "";
+  const diskVote = state.disk.vote === null ? "" : `, vote for node ${state.disk.vote}`;
+  const diskSnapshot = state.disk.snapshot ? `, snapshot up to index ${state.disk.snapshot.index}` : "";
   return {
     role: state.life === 0 ? "not started" : !state.up ? "down" : state.paused ? "paused" : state.role.replace("_", "-"),
     ...Object.fromEntries(["term", "vote", "commit", "applied"].map(inMemory)),
     restarts: state.life > 1 ? `${state.life - 1}` : "",
     snapshot: snapshot(state.snapshot),
-    disk: `term ${state.disk.term}${diskVote}, ${last > 0 ? `log to ${last}` : "no log"}${diskSnapshot}`,
+    disk: `term ${state.disk.term}${diskVote}, ${last > 0 ? `log up to index ${last}` : "no log"}${diskSnapshot}`,
   };
 }
 
@@ -57,7 +57,7 @@ export async function compareState(page, trace, number) {
     const where = `node ${node} after ${number}`;
     for (const [name, text] of Object.entries(expectedFields(wanted)))
       assert.equal(fields[name] ?? "", text, `${name} of ${where}`);
-    const isListed = (voter) => fields.configuration.includes(`${voter}`) || fields.configuration.includes("-");
+    const isListed = (voter) => fields.configuration.includes(`${voter}`);
     assert.ok(wanted.members.voters.every(isListed), where);
     assert.ok([0, ...indexes].includes(lastIndex(logOf(wanted))), `the end of the log of ${where}`);
     assert.deepEqual(cells, indexes.map((index) => expectedCell(wanted, index)), where);

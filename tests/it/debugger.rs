@@ -67,7 +67,7 @@ fn the_violation_is_announced_where_continue_stops_and_a_change_shows_what_diffe
     let file = empty_directory("debugger_announces").join("early.json");
     let steps = r#""steps": [{ "campaign": 0 }, { "until": { "that": "single_leader" } }, { "assert": "no_leader" }]"#;
     std::fs::write(&file, crate::support::scenario(steps).to_text()).unwrap();
-    let script = b"continue\nwhy\nprev cause\nprev cause\nlose\ndiff\n";
+    let script = b"continue\nprev role\nwhy\nlose\ndiff\n";
     let printed = text(&debug(&[file.to_str().unwrap(), "--width", "80"], script).stdout);
     let after =
         |words: &str| printed.split_once(words).unwrap_or_else(|| panic!("no `{words}` in {printed}")).1;

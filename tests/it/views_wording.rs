@@ -96,7 +96,7 @@ fn notation(line: &str) -> Option<String> {
     // A number follows its noun or precedes its unit.
     let is_bare = |pair: &&[&str]| {
         let before =
-            ["→", "←", "for", "commits", "appends", "applies", "acknowledges", "isolate", "crash", "restart"];
+            ["→", "←", "for", "commits", "appends", "applies", "accepts", "isolate", "crash", "restart"];
         before.contains(&pair[0]) && pair[1].parse::<u64>().is_ok()
     };
     let bare = words.windows(2).find(is_bare).map(|pair| pair.join(" "));
@@ -149,7 +149,7 @@ fn no_view_needs_a_legend_for_its_words() {
 }
 
 #[test]
-fn a_wider_table_is_never_much_longer() {
+fn a_table_is_not_longer_at_120_columns_than_at_80() {
     for nodes in 1..=7 {
         let steps = r#""steps": [{ "until": { "that": "single_leader" } }, { "propose": "x" }, { "crash": "leader" }]"#;
         let run = Played::of(scenario(&format!(r#""nodes": {nodes}, {steps}"#)), 1, Limits::default());

@@ -25,8 +25,8 @@ pub(crate) struct CommandReader {
     calls: BTreeMap<ProcessId, Box<Call>>,
     /// Whether the previous record delivered the request of a client.
     is_request: bool,
-    /// The last entry that was appended: its index and command.
-    appended: Option<(u64, Hash64)>,
+    /// The last entry that was appended: its node and index, and its command.
+    appended: Option<((ProcessId, u64), Hash64)>,
 }
 
 impl CommandReader {
@@ -42,9 +42,10 @@ impl CommandReader {
                 return Some((*command, Command::Call(*process, self.calls.remove(process)?)));
             }
             Note::Proposed { command, text } => return Some((*command, proposed(text, was_request))),
-            Note::Append { index, command, .. } => self.appended = Some((*index, *command)),
+            Note::Append { index, command, .. } => self.appended = Some(((*process, *index), *command)),
             Note::Members { index, .. } => {
-                let (_, command) = self.appended.take().filter(|(appended, _)| appended == index)?;
+                let (_, command) =
+                    self.appended.take().filter(|(appended, _)| *appended == (*process, *index))?;
                 return Some((command, Command::Internal("configuration change")));
             }
             _ => {}

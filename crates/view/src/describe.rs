@@ -1,6 +1,6 @@
 //! Describes records.
 
-use crate::commands::{Command, CommandReader};
+use crate::commands::Command;
 use crate::notes::{NOTHING, persisted};
 use crate::past::Past;
 use crate::phrase::Phrase;
@@ -31,7 +31,6 @@ pub(super) struct Words {
     pub(super) ascii: bool,
     /// The commands in words, by their hashes.
     commands: BTreeMap<Hash64, String>,
-    reader: CommandReader,
     /// The heartbeats that were not delivered. The record of a loss has only the id of its message.
     heartbeats: BTreeSet<MessageId>,
     /// The content of writes, for the record that reports them as durable.
@@ -45,14 +44,17 @@ impl Words {
         } else {
             Glyphs { to: "→", from: "←", lost: "×" }
         };
-        let (commands, reader, heartbeats, writes) = Default::default();
-        Self { glyphs, count, full, ascii, commands, reader, heartbeats, writes }
+        let (commands, heartbeats, writes) = Default::default();
+        Self { glyphs, count, full, ascii, commands, heartbeats, writes }
     }
 
-    /// Remembers what the records before the first one have revealed.
-    pub(super) fn remember(&mut self, past: &Past) {
-        self.reader = past.reader.clone();
-        past.commands().for_each(|(hash, command)| self.know(*hash, command));
+    /// Learns all commands of a run in advance: a change of the configuration is in a log before a record says so.
+    pub(super) fn learn_commands(&mut self, past: Option<&Past>, lines: &[(Stamp, Record)]) {
+        past.into_iter().flat_map(Past::commands).for_each(|(hash, command)| self.know(*hash, command));
+        let mut reader = past.map(|past| past.reader.clone()).unwrap_or_default();
+        for (hash, command) in lines.iter().filter_map(|(_, record)| reader.read(record)) {
+            self.know(hash, &command);
+        }
     }
 
     fn know(&mut self, hash: Hash64, command: &Command) {
@@ -72,9 +74,6 @@ impl Words {
 
     /// Remembers what later records refer to.
     pub(super) fn learn(&mut self, record: &Record) {
-        if let Some((hash, command)) = self.reader.read(record) {
-            self.know(hash, &command);
-        }
         match record {
             Record::Sent { id, facts: MessageFacts::AppendEntries { entries: 0, .. }, .. } => {
                 self.heartbeats.insert(*id);

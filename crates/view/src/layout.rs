@@ -7,7 +7,7 @@ use seaworthy_checker::record::{Note, Record};
 use sim_core::VirtualTime;
 
 /// The narrowest text in a node's own lane. With less room most phrases would wrap, so all nodes share one lane.
-const LANE_MIN: usize = 40;
+const LANE_MIN: usize = 52;
 /// The narrowest text in a shared lane.
 const TEXT_MIN: usize = 5;
 /// A shared lane has the marks of all nodes next to it if its text stays at least this wide.
@@ -110,6 +110,20 @@ pub(super) fn rounded(at: VirtualTime) -> String {
         millis @ ..10_000 => format!("{millis}ms"),
         millis => format!("{}.{:03}s", millis / 1_000, millis % 1_000),
     }
+}
+
+/// Wraps phrases like [`seaworthy_text::wrap`], but keeps each number in the line of the word before it: "node 1", "term 2".
+pub(super) fn wrap(phrases: &[String], width: usize) -> Vec<String> {
+    const NO_BREAK: char = '\u{a0}';
+    let glued = |phrase: &String| -> String {
+        let bytes = phrase.as_bytes();
+        let is_glued = |at: usize| {
+            at > 0 && bytes[at - 1].is_ascii_alphabetic() && bytes.get(at + 1).is_some_and(u8::is_ascii_digit)
+        };
+        phrase.char_indices().map(|(at, c)| if c == ' ' && is_glued(at) { NO_BREAK } else { c }).collect()
+    };
+    let lines = seaworthy_text::wrap(&phrases.iter().map(glued).collect::<Vec<_>>(), width);
+    lines.into_iter().map(|line| line.replace(NO_BREAK, " ")).collect()
 }
 
 fn decimal_digits(number: u64) -> usize {

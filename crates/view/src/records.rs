@@ -78,7 +78,7 @@ impl<'a> Records<'a> {
     /// Returns what describes the records.
     pub(crate) fn words(&self, full: bool, ascii: bool) -> Words {
         let mut words = Words::new(self.nodes, full, ascii);
-        self.past.iter().for_each(|past| words.remember(past));
+        words.learn_commands(self.past, self.lines);
         words
     }
 

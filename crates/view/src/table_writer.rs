@@ -1,11 +1,11 @@
 //! Draws the lines of the table: columns, borders and colours, without knowledge of records.
 
 use crate::cluster::{Mark, Reach, Standing};
-use crate::layout::Layout;
+use crate::layout::{Layout, wrap};
 use crate::records::Records;
 use crate::{Heading, TableOptions};
 use anstyle::{Ansi256Color, AnsiColor, Color, Style};
-use seaworthy_text::{inert, pad, time, width, wrap};
+use seaworthy_text::{inert, pad, time, width};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

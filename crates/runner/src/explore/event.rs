@@ -113,13 +113,13 @@ impl Event {
         }
     }
 
-    /// Describes the event.
-    pub(super) fn describe(self, runner: &Runner<'_>) -> String {
+    /// Describes the event, which is possible in `state`.
+    pub(super) fn describe(self, state: &State<'_>, runner: &Runner<'_>) -> String {
         let name = |process| named_processes(&[process], runner.scenario.nodes);
         match self {
             Self::Message { id, is_copy, .. } => {
                 let copy = if is_copy { "a copy of " } else { "" };
-                let pending = runner.sim.pending_events().into_iter().find_map(|event| match event.what {
+                let pending = state.sim.pending_events().into_iter().find_map(|event| match event.what {
                     EventKind::Message { id: held, facts } if held == id => Some(facts.noun(Fields::Most)),
                     _ => None,
                 });

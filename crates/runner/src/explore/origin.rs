@@ -111,7 +111,7 @@ impl Origin {
             let (mut state, mut runner) = (self.state(), self.runner());
             for choice in path {
                 let Some(&event) = state.events(bounds).get(*choice as usize) else { break };
-                events.push(event.describe(&runner));
+                events.push(event.describe(&state, &runner));
                 if state.advance(event, bounds, &mut runner, &mut scenario.steps).is_err() {
                     break;
                 }

@@ -115,11 +115,10 @@ impl Runner<'_> {
         let number = client.0 - self.scenario.nodes;
         self.annotate(super::Lazy(|| {
             let whom = to.map(|to| format!(" on node {to}")).unwrap_or_default();
-            format!(
-                "client {number} ({}) calls {}{whom}",
-                call.client,
-                scripted_call(&script).describe(false)
-            )
+            // The name that a client has by default says nothing.
+            let name =
+                if call.client.as_str() == "caller" { String::new() } else { format!(" ({})", call.client) };
+            format!("client {number}{name} calls {}{whom}", scripted_call(&script).describe(false))
         }));
         self.sim.request(client, Request::Call(Box::new(script)));
         if !call.wait {

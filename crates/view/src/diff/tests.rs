@@ -53,15 +53,15 @@ fn what_happens_in_both_stands_beside_each_other() {
     assert_eq!((difference.common, difference.lengths), (common, [common + 4, common + 5]));
     // Five that are the same come first. "both" has another number.
     assert_eq!(marks(&difference), "=====<~~>~>");
-    let shown = text(&difference, 100, false);
+    let shown = text(&difference, 160, false);
     assert!(
         shown.starts_with(&format!(
-            "They diverge at record {}, at 0.400s, after {common} common records",
+            "They diverge at record {}, at 400.000ms, after {common} common records",
             common + 1
         )),
         "{shown}"
     );
-    assert!(shown.lines().all(|line| line.chars().count() <= 100), "{shown}");
+    assert!(shown.lines().all(|line| line.chars().count() <= 160), "{shown}");
     assert!(
         shown.contains("verdict: PASS | FAIL")
             && shown.lines().any(|line| line.contains("only here") && line.ends_with('<'))
@@ -69,7 +69,16 @@ fn what_happens_in_both_stands_beside_each_other() {
     let page = html(&difference);
     assert!(page.contains("default-src 'none'") && !page.contains("<script") && !page.contains("{{"));
     assert_eq!(page.matches("<tr class=\"only\">").count(), 3);
-    assert_eq!((shown.clone(), page), (text(&difference, 100, false), html(&difference)));
+    assert_eq!((shown.clone(), page), (text(&difference, 160, false), html(&difference)));
+    let narrow = text(&difference, 80, false);
+    let rows: Vec<&str> = narrow.lines().skip_while(|line| !line.contains("only here")).take(4).collect();
+    let expected = [
+        "< 36 400.000ms  only here",
+        "  36 400.000ms  both",
+        "~ 37 500.000ms  late (was at 400.000ms)",
+        "> 38 500.000ms  only there",
+    ];
+    assert_eq!(rows, expected);
 }
 
 #[test]
@@ -79,9 +88,9 @@ fn what_is_of_one_kind_and_another_stands_beside_it() {
     other.election_timer(0, 170).crash(1, 0).mark("both");
     let difference = compared(&one.lines, &other.lines, 40);
     assert_eq!(marks(&difference), "=====|>~");
-    let shown = text(&difference, 120, true);
+    let shown = text(&difference, 160, true);
     assert!(
-        shown.lines().any(|line| line.contains("150") && line.contains(" | ") && line.contains("170")),
+        shown.lines().any(|line| line.contains("302.1") && line.contains(" | ") && line.contains("322.1")),
         "{shown}"
     );
 }

@@ -1,7 +1,8 @@
 //! The comparison of two runs for a terminal.
 
 use super::{Described, Difference, Row};
-use seaworthy_text::{inert, pad, time, width, wrap};
+use crate::layout::wrap;
+use seaworthy_text::{inert, pad, time, width};
 
 /// The narrowest terminal in which the runs stand side by side. In a narrower one most records would wrap.
 const BESIDE_MIN: usize = 160;

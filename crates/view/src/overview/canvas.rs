@@ -4,12 +4,12 @@ use super::row::{Rank, Row};
 use crate::TableOptions;
 use crate::cluster::{Mark, Reach, Standing};
 use crate::describe::Words;
-use crate::layout::WIDTH_MIN;
+use crate::layout::{WIDTH_MIN, wrap};
 use crate::records::Records;
 use crate::table_writer::style_of;
 use anstyle::{AnsiColor, Color, Style};
 use seaworthy_checker::record::{Note, Record};
-use seaworthy_text::{pad, time, width, wrap};
+use seaworthy_text::{pad, time, width};
 use sim_core::ProcessId;
 use std::collections::BTreeSet;
 
@@ -131,7 +131,7 @@ impl<'a> Canvas<'a> {
             Rank::Check | Rank::Step => ("", DIM),
             Rank::Minor | Rank::Major => ("", PLAIN),
         };
-        let texts = self.wrapped(&format!("{pointer}{}", row.spell(self.words)), room, ROW_LINES);
+        let texts = self.wrapped(&row.spell(self.words), room - pointer.len());
         let line = |(index, text): (usize, &String)| {
             let is_later = index == 0 && above.is_none_or(|(above, _)| above.at != row.at);
             let at = if is_later { time(row.at.nanos()) } else { String::new() };
@@ -143,7 +143,8 @@ impl<'a> Canvas<'a> {
                 pad(&mut line, width(&cell), self.lane);
             }
             pad(&mut line, 2, gaps);
-            (line + &self.ink(style, text)).trim_end().to_string()
+            let text = format!("{:1$}{text}", if index == 0 { pointer } else { "" }, pointer.len());
+            (line + &self.ink(style, &text)).trim_end().to_string()
         };
         texts.iter().enumerate().map(line).collect()
     }
@@ -192,12 +193,12 @@ impl<'a> Canvas<'a> {
         legend
     }
 
-    /// Breaks a text into at most `most` lines. The last one ends with dots if that is not all.
-    fn wrapped(&self, text: &str, room: usize, most: usize) -> Vec<String> {
+    /// Breaks a text into at most [`ROW_LINES`] lines. The last one ends with dots if that is not all.
+    fn wrapped(&self, text: &str, room: usize) -> Vec<String> {
         let mut lines = wrap(&[text.to_string()], room);
-        if lines.len() > most {
-            lines.truncate(most);
-            let (last, dots) = (&mut lines[most - 1], if self.options.ascii { "..." } else { "…" });
+        if lines.len() > ROW_LINES {
+            lines.truncate(ROW_LINES);
+            let (last, dots) = (&mut lines[ROW_LINES - 1], if self.options.ascii { "..." } else { "…" });
             while width(last) + width(dots) > room {
                 last.pop();
             }

@@ -1,7 +1,7 @@
 // Finds events: by the words that the page shows for them, or by their time.
-const normalized = (text) => text.toLowerCase().replace(/[ :,·]+/g, " ").trim();
+const normalized = (text) => text.toLowerCase().replace(/[ :,·()]+/g, " ").trim();
 
-/** Returns whether a text has a phrase. A number at its end must be whole: "t3" is not in "t30". */
+/** Returns whether a text has a phrase. A number at its end must be whole: "term 3" is not in "term 30". */
 function mentions(text, phrase) {
   for (let at = text.indexOf(phrase); at >= 0; at = text.indexOf(phrase, at + 1)) {
     if (!/\d\d/.test(text.slice(at + phrase.length - 1, at + phrase.length + 1))) return true;
@@ -68,9 +68,9 @@ function parseTime(text) {
 function goToTime(text) {
   const nanos = parseTime(text);
   if (nanos === null) return "Enter a time such as 500ms or 1.5s.";
-  // The page rounds times to microseconds. A time that is copied from it must find its event.
-  choose(recordAtTime(nanos % 1000 === 0 ? nanos + 499 : nanos));
-  if (nanos > when[count - 1] + 500) return `The report ends at ${time(when[count - 1])}.`;
+  // The page cuts times off after the microseconds. A time that is copied from it must find its event.
+  choose(recordAtTime(nanos % 1000 === 0 ? nanos + 999 : nanos));
+  if (nanos > when[count - 1]) return `The report ends at ${time(when[count - 1])}.`;
   return nanos < when[0] ? `The report starts at ${time(when[0])}.` : `Selected the last event up to ${time(nanos)}.`;
 }
 

@@ -2,7 +2,6 @@
 
 use super::data::{Data, number};
 use super::{About, page, state};
-use crate::describe::Words;
 use crate::records::Records;
 use crate::tests::trace::{Trace, append, heartbeat, isolate};
 use seaworthy_checker::cluster_state::ClusterState;
@@ -116,8 +115,8 @@ fn bands_last_from_what_cuts_to_what_heals() {
         })
         .collect();
     let cut = shown[1].2;
-    assert!(cut.starts_with("partition 0 | 1"), "{cut}");
-    assert_eq!(shown, [(0, 3, "isolate 3"), (1, 2, cut), (2, 4, cut), (5, -1, "isolate 0")]);
+    assert!(cut.starts_with("partition node 0 | nodes 1"), "{cut}");
+    assert_eq!(shown, [(0, 3, "isolate node 3"), (1, 2, cut), (2, 4, cut), (5, -1, "isolate node 0")]);
 }
 
 /// A log as the script has it.
@@ -143,7 +142,7 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
     let changes = numbers(&data["changes"]);
     let mut cluster_state = ClusterState::new(nodes);
     about.disks.iter().for_each(|(node, disk)| cluster_state.begin_with(*node, disk.clone()));
-    let mut words = Words::new(nodes, true, false);
+    let mut words = Records::whole(nodes, lines).words(true, false);
     let mut fields = vec![[-1_i64; 17]; usize::from(nodes)];
     let mut logs = vec![[Log::default(), Log::default()]; usize::from(nodes)];
     let (mut at, mut compared) = (0, 0);

@@ -16,24 +16,22 @@ fn an_election_reads_as_a_narrative() {
     same(
         &draw(&Trace::elected(), &options(100)),
         r#"
-PASS story; seed 0x2a; digest 00c0ffee; 35 records, ended +900.000ms
-┌─────────────┬────────────────────────────┬───────────────────────────┬───────────────────────────┐
-│ #       TIME│0                           │1                          │2                          │
-├─────────────┼────────────────────────────┼───────────────────────────┼───────────────────────────┤
-│ 1   +0.000ms│F0 boots; timeout in 150ms  │F0 boots; timeout in 190ms │F0 boots; timeout in 230ms │
-│10 +150.000ms│F0                          │C1 becomes candidate t1    │F0                         │
-│             │                            │   timeout in 214ms        │                           │
-│             │                            │   → all RequestVote t1    │                           │
-│             │                            │    last 0/0               │                           │
-│19 +151.250ms│F1 ← 1 RequestVote t1       │C1                         │F0                         │
-│             │   votes for 1 (t1)         │                           │                           │
-│24           │F1 → 1 grants vote t1       │C1                         │F1 ← 1 RequestVote t1      │
-│             │                            │                           │   votes for 1 (t1)        │
-│31           │F1                          │C1                         │F1 → 1 grants vote t1      │
-│33 +152.000ms│F1                          │L1 ← 0 grants vote t1      │F1                         │
-│             │                            │   becomes leader t1       │                           │
-└─────────────┴────────────────────────────┴───────────────────────────┴───────────────────────────┘
-L leader; C candidate; F follower
+PASS story; seed 0x2a; digest 00c0ffee; 35 records, ended at 900.000ms
+┌────────────┬────────┬────────────────────────────────────────────────────────────────────────────┐
+│ #      time│0  1  2 │event                                                                       │
+├────────────┼────────┼────────────────────────────────────────────────────────────────────────────┤
+│ 1   0.000ms│F0      │node 0 starts; will time out in 150ms                                       │
+│ 4          │F0 F0   │node 1 starts; will time out in 190ms                                       │
+│ 7          │F0 F0 F0│node 2 starts; will time out in 230ms                                       │
+│10 150.000ms│F0 C1 F0│node 1 becomes candidate in term 1; will time out in 214ms                  │
+│            │        │       → nodes 0 and 2: RequestVote (term 1)                                │
+│19 151.250ms│F1 C1 F0│node 0 ← node 1: RequestVote (term 1); votes for node 1 in term 1           │
+│24          │F1 C1 F0│node 0 → node 1: grants its vote (term 1)                                   │
+│26          │F1 C1 F1│node 2 ← node 1: RequestVote (term 1); votes for node 1 in term 1           │
+│31          │F1 C1 F1│node 2 → node 1: grants its vote (term 1)                                   │
+│33 152.000ms│F1 L1 F1│node 1 ← node 0: grants its vote (term 1); becomes leader in term 1         │
+└────────────┴────────┴────────────────────────────────────────────────────────────────────────────┘
+L leader; C candidate; F follower; the number is the term
 "#,
     );
 }
@@ -60,14 +58,12 @@ fn quiet_heartbeats_are_counted_and_their_fate_is_shown() {
     same(
         &drawn[drawn.find("waited until").expect("the mark is drawn")..],
         r#"
-until quiet: yes ────────────────────────────────────────────────────────────────┤
-│ 92 +510.000ms│F1                         │L1 2 heartbeats (t1), 1    │F1                         │
-│              │                           │    lost, 1 unanswered     │                           │
-│ 98 +520.000ms├─ the rest is on its way ──────────────────────────────────────────────────────────┤
-│100 +530.000ms│F1                         │L1 2 heartbeats (t1), all  │F1                         │
-│              │                           │    under way              │                           │
-└──────────────┴───────────────────────────┴───────────────────────────┴───────────────────────────┘
-L leader; C candidate; F follower
+waited until all is quiet ────────────────────────────────────────────────────────┤
+│ 92 510.000ms│F1 L1 F1│node 1 sends 2 heartbeats (term 1), 1 lost, 1 unanswered                   │
+│ 98 520.000ms├─ the rest is on its way ───────────────────────────────────────────────────────────┤
+│100 530.000ms│F1 L1 F1│node 1 sends 2 heartbeats (term 1), all in flight                          │
+└─────────────┴────────┴───────────────────────────────────────────────────────────────────────────┘
+L leader; C candidate; F follower; the number is the term
 "#,
     );
     assert!(drawn.contains("12 heartbeats in 250ms"));
@@ -93,17 +89,18 @@ fn a_partition_stands_beside_the_role_while_it_lasts() {
     same(
         &drawn[drawn.find("partition nodes").expect("the mark is drawn")..],
         r#"
-partition 0,2 | 1 ────────────────────────────────────────────┤
-│38 +170.000ms│F1a                  │L1b                  │F1a commit 1        │
-│39 +180.000ms├─ heal ─────────────────────────────────────────────────────────┤
-│40           │F1                   │L1                   │F1  commit 2        │
-│41 +190.000ms├─ isolate 1 ────────────────────────────────────────────────────┤
-│42           │F1                   │L1╳                  │F1  commit 3        │
-│43 +200.000ms├─ reconnect 1; cut 0→1, keeping messages in flight ─────────────┤
-│45           │F1╱                  │L1╱                  │F1  commit 4        │
-└─────────────┴─────────────────────┴─────────────────────┴────────────────────┘
-L leader; C candidate; F follower; ╱ some links cut; ╳ cut off
-a b sides of a partition
+partition nodes 0 and 2 | node 1 ──────────────────────────────┤
+│38 170.000ms│F1a L1b F1a│node 2 commits index 1                               │
+│39 180.000ms├─ heal ──────────────────────────────────────────────────────────┤
+│40          │F1  L1  F1 │node 2 commits index 2                               │
+│41 190.000ms├─ isolate node 1 ────────────────────────────────────────────────┤
+│42          │F1  L1╳ F1 │node 2 commits index 3                               │
+│43 200.000ms├─ reconnect node 1; cut the link from node 0 to node 1, keeping ─┤
+│            ├─  messages in flight ───────────────────────────────────────────┤
+│45          │F1╱ L1╱ F1 │node 2 commits index 4                               │
+└────────────┴───────────┴─────────────────────────────────────────────────────┘
+L leader; C candidate; F follower; the number is the term; ╱ some links cut
+╳ cut off; a b sides of a partition
 "#,
     );
 }
@@ -120,19 +117,16 @@ fn a_crash_and_a_restart_are_seen_in_the_lane() {
     same(
         &drawn[drawn.find("crash node 1").expect("the mark is drawn")..],
         r#"
-crash 1 ────────────────────────────────────────────────────────────────┤
-│38           │F1                      │X  crash (2 writes      │F1                      │
-│             │                        │    pending)            │                        │
-│39 +170.000ms├─ pause 2 ────────────────────────────────────────────────────────────────┤
-│40           │F1                      │X                       │Z1 paused               │
-│41 +180.000ms├─ restart 1 ──────────────────────────────────────────────────────────────┤
-│42           │F1                      │F1 restart, life 2      │Z1                      │
-│             │                        │   recovers t1 log 0    │                        │
-│44 +181.000ms│F1                      │X  panicked: no quorum  │Z1                      │
-│             │                        │    (at raft.rs:7:1)    │                        │
-│45 +190.000ms│F1                      │X                       │F1 resumed              │
-└─────────────┴────────────────────────┴────────────────────────┴────────────────────────┘
-L leader; C candidate; F follower; Z paused; X down
+crash node 1 ────────────────────────────────────────────────────────────┤
+│38          │F1 X  F1│node 1 crashes (2 writes pending)                                 │
+│39 170.000ms├─ pause node 2 ────────────────────────────────────────────────────────────┤
+│40          │F1 X  Z1│node 2 is paused                                                  │
+│41 180.000ms├─ restart node 1 ──────────────────────────────────────────────────────────┤
+│42          │F1 F1 Z1│node 1 restarts; recovers term 1, empty log                       │
+│44 181.000ms│F1 X  Z1│node 1 panics: no quorum (at raft.rs:7:1)                         │
+│45 190.000ms│F1 X  F1│node 2 resumes                                                    │
+└────────────┴────────┴──────────────────────────────────────────────────────────────────┘
+L leader; C candidate; F follower; Z paused; X down; the number is the term
 "#,
     );
 }
@@ -155,19 +149,12 @@ fn a_lost_message_says_why() {
     same(
         &drawn[drawn.find("node 0 becomes candidate").expect("it is drawn")..],
         r#"
-becomes candidate │F0                   │F0                   │F0                  │
-│           │    t1               │                     │                     │                    │
-│           │   → all RequestVote │                     │                     │                    │
-│           │    t1 last 0/0      │                     │                     │                    │
-│           │   × RequestVote to  │                     │                     │                    │
-│           │    2,3 lost (cut)   │                     │                     │                    │
-│16 +2.000ms│C1                   │F0 → 0 refuses 4 (t1)│F0                   │F0                  │
-│17 +3.000ms│C1                   │F0 × AppendEntries   │F0                   │F0                  │
-│           │                     │    response to 0    │                     │                    │
-│           │                     │    lost (receiver   │                     │                    │
-│           │                     │    down)            │                     │                    │
-└───────────┴─────────────────────┴─────────────────────┴─────────────────────┴────────────────────┘
-C candidate; F follower
+node 0 becomes candidate in term 1; → all others: RequestVote (term 1)     │
+│          │           │       × nodes 2 and 3: RequestVote is lost (link cut)                     │
+│16 2.000ms│C1 F0 F0 F0│node 1 → node 0: rejects AppendEntries (term 1, prevLogIndex 4)            │
+│17 3.000ms│C1 F0 F0 F0│node 1 × node 0: answer to AppendEntries is lost (receiver down)           │
+└──────────┴───────────┴───────────────────────────────────────────────────────────────────────────┘
+C candidate; F follower; the number is the term
 "#,
     );
 }
@@ -197,18 +184,15 @@ fn a_command_is_followed_by_its_text() {
     same(
         &drawn[drawn.find("propose ").expect("the mark is drawn")..],
         r#"
-propose "42" to 1 ────────────────────────────────────────────────────────────────┤
-│37           │F1                          │L1 proposed "42"           │F1                         │
-│             │                            │   append 1 (t1) "42"      │                           │
-│             │                            │   → all AppendEntries t1  │                           │
-│             │                            │    +1 after 0/0           │                           │
-│45 +161.500ms│F1 ← 1 AppendEntries t1 +1  │L1                         │F1                         │
-│             │   append 1 (t1) "42"       │                           │                           │
-│51 +163.000ms│F1                          │L1 ← 0 accepts 1 (t1)      │F1                         │
-│             │                            │   commit 1                │                           │
-│             │                            │   apply 1 (t1) "42"       │                           │
-└─────────────┴────────────────────────────┴───────────────────────────┴───────────────────────────┘
-L leader; C candidate; F follower
+propose "42" to node 1 ────────────────────────────────────────────────────────────┤
+│37          │F1 L1 F1│node 1 gets a proposal: "42"; appends index 1 (term 1): "42"                │
+│            │        │       → nodes 0 and 2: AppendEntries (term 1, index 1)                     │
+│45 161.500ms│F1 L1 F1│node 0 ← node 1: AppendEntries (term 1, index 1)                            │
+│            │        │       appends index 1 (term 1): "42"                                       │
+│51 163.000ms│F1 L1 F1│node 1 ← node 0: acknowledges index 1 (term 1); commits index 1             │
+│            │        │       applies index 1 (term 1): "42"                                       │
+└────────────┴────────┴────────────────────────────────────────────────────────────────────────────┘
+L leader; C candidate; F follower; the number is the term
 "#,
     );
 }
@@ -220,39 +204,36 @@ fn every_record_is_an_entry_in_full() {
     same(
         &drawn,
         r#"
-PASS story; seed 0x2a; digest 00c0ffee; 53 records, ended +900.000ms
-┌─────────────┬──────────────────────────────────┬──────────────────────────────────┬──────────────────────────────────┐
-│ #       TIME│0                                 │1                                 │2                                 │
-├─────────────┼──────────────────────────────────┼──────────────────────────────────┼──────────────────────────────────┤
-│30 +151.250ms│F1                                │C1                                │F1 write 3 holds t1 vote 1        │
-│31           │F1                                │C1                                │F1 durable t1 vote 1              │
-│32           │F1                                │C1                                │F1 → 1 grants vote t1             │
-│33 +152.000ms│F1                                │C1 ← 0 grants vote t1             │F1                                │
-│34           │F1                                │L1 becomes leader t1              │F1                                │
-│35 +152.100ms│F1                                │L1 ← 2 grants vote t1             │F1                                │
-│36 +160.000ms├─ propose "42" to 1 ────────────────────────────────────────────────────────────────────────────────────┤
-│37           │F1                                │L1 proposed "42"                  │F1                                │
-│38           │F1                                │L1 append 1 (t1) "42"             │F1                                │
-│39           │F1                                │L1 write 4 issued                 │F1                                │
-│40           │F1                                │L1 write 4 holds log 1            │F1                                │
-│41           │F1                                │L1 accepts it at 1 (t1)           │F1                                │
-│42           │F1                                │L1 → 0 AppendEntries t1 +1 after  │F1                                │
-│             │                                  │    0/0 commit 0                  │                                  │
-│43           │F1                                │L1 → 2 AppendEntries t1 +1 after  │F1                                │
-│             │                                  │    0/0 commit 0                  │                                  │
-│44 +161.000ms│F1                                │L1 durable log 1                  │F1                                │
-│45 +161.500ms│F1 ← 1 AppendEntries t1 +1 after  │L1                                │F1                                │
-│             │    0/0 commit 0                  │                                  │                                  │
-│46           │F1 append 1 (t1) "42"             │L1                                │F1                                │
-│47           │F1 write 5 issued                 │L1                                │F1                                │
-│48           │F1 write 5 holds log 1            │L1                                │F1                                │
-│49 +162.000ms│F1 durable log 1                  │L1                                │F1                                │
-│50           │F1 → 1 accepts 1 (t1)             │L1                                │F1                                │
-│51 +163.000ms│F1                                │L1 ← 0 accepts 1 (t1)             │F1                                │
-│52           │F1                                │L1 commit 1                       │F1                                │
-│53           │F1                                │L1 apply 1 (t1) "42"              │F1                                │
-└─────────────┴──────────────────────────────────┴──────────────────────────────────┴──────────────────────────────────┘
-L leader; C candidate; F follower
+PASS story; seed 0x2a; digest 00c0ffee; 53 records, ended at 900.000ms
+┌────────────┬────────┬────────────────────────────────────────────────────────────────────────────────────────────────┐
+│ #      time│0  1  2 │event                                                                                           │
+├────────────┼────────┼────────────────────────────────────────────────────────────────────────────────────────────────┤
+│30 151.250ms│F1 C1 F1│node 2 stores in write 3: term 1, vote for node 1                                               │
+│31          │F1 C1 F1│node 2 completes write 3: term 1, vote for node 1                                               │
+│32          │F1 C1 F1│node 2 → node 1: grants its vote (term 1)                                                       │
+│33 152.000ms│F1 C1 F1│node 1 ← node 0: grants its vote (term 1)                                                       │
+│34          │F1 L1 F1│node 1 becomes leader in term 1                                                                 │
+│35 152.100ms│F1 L1 F1│node 1 ← node 2: grants its vote (term 1)                                                       │
+│36 160.000ms├─ propose "42" to node 1 ────────────────────────────────────────────────────────────────────────────────┤
+│37          │F1 L1 F1│node 1 gets a proposal: "42"                                                                    │
+│38          │F1 L1 F1│node 1 appends index 1 (term 1): "42"                                                           │
+│39          │F1 L1 F1│node 1 issues write 4                                                                           │
+│40          │F1 L1 F1│node 1 stores in write 4: log up to index 1                                                     │
+│41          │F1 L1 F1│node 1 accepts it at index 1 (term 1)                                                           │
+│42          │F1 L1 F1│node 1 → node 0: AppendEntries (term 1, index 1, prevLogTerm 0, leaderCommit 0)                 │
+│43          │F1 L1 F1│node 1 → node 2: AppendEntries (term 1, index 1, prevLogTerm 0, leaderCommit 0)                 │
+│44 161.000ms│F1 L1 F1│node 1 completes write 4: log up to index 1                                                     │
+│45 161.500ms│F1 L1 F1│node 0 ← node 1: AppendEntries (term 1, index 1, prevLogTerm 0, leaderCommit 0)                 │
+│46          │F1 L1 F1│node 0 appends index 1 (term 1): "42"                                                           │
+│47          │F1 L1 F1│node 0 issues write 5                                                                           │
+│48          │F1 L1 F1│node 0 stores in write 5: log up to index 1                                                     │
+│49 162.000ms│F1 L1 F1│node 0 completes write 5: log up to index 1                                                     │
+│50          │F1 L1 F1│node 0 → node 1: acknowledges index 1 (term 1)                                                  │
+│51 163.000ms│F1 L1 F1│node 1 ← node 0: acknowledges index 1 (term 1)                                                  │
+│52          │F1 L1 F1│node 1 commits index 1                                                                          │
+│53          │F1 L1 F1│node 1 applies index 1 (term 1): "42"                                                           │
+└────────────┴────────┴────────────────────────────────────────────────────────────────────────────────────────────────┘
+L leader; C candidate; F follower; the number is the term
 "#,
     );
 }
@@ -264,9 +245,19 @@ fn nodes_get_lanes_of_their_own_if_phrases_fit_them() {
     let id = trace.send(0, 1, request(1));
     trace.at(2_000).deliver(id, request(1)).note(1, Note::Vote { term: 1, candidate: p(0) });
     same(
-        &draw(&trace, &options(110)),
+        &draw(&trace, &options(124)),
         r#"
-LANES
+PASS story; seed 0x2a; digest 00c0ffee; 9 records, ended at 900.000ms
+┌─────────┬────────────────────────────────────────────────────────┬───────────────────────────────────────────────────────┐
+│#    time│node 0                                                  │node 1                                                 │
+├─────────┼────────────────────────────────────────────────────────┼───────────────────────────────────────────────────────┤
+│1 0.000ms│F0 starts                                               │F0 starts                                              │
+│5 1.000ms│C1 becomes candidate in term 1                          │F0                                                     │
+│         │   → node 1: RequestVote (term 1)                       │                                                       │
+│8 2.000ms│C1                                                      │F0 ← node 0: RequestVote (term 1)                      │
+│         │                                                        │   votes for node 0 in term 1                          │
+└─────────┴────────────────────────────────────────────────────────┴───────────────────────────────────────────────────────┘
+C candidate; F follower; the number is the term
 "#,
     );
 }
@@ -278,18 +269,25 @@ fn forty_columns_break_no_word() {
         &draw(&Trace::elected(), &TableOptions { window, ..options(40) }),
         r#"
 PASS story; seed 0x2a; digest 00c0ffee
-35 records, ended +900.000ms
-┌──────────┬───────────────────────────┐
-│      TIME│node: event                │
-├──────────┼───────────────────────────┤
-│+150.000ms│1: C1 becomes candidate t1 │
-│          │      timeout in 214ms     │
-│          │      → all RequestVote t1 │
-│          │       last 0/0            │
-│+151.250ms│0: F1 ← 1 RequestVote t1   │
-│          │      votes for 1 (t1)     │
-└──────────┴───────────────────────────┘
+35 records, ended at 900.000ms
+┌─────────┬────────────────────────────┐
+│     time│event                       │
+├─────────┼────────────────────────────┤
+│150.000ms│C1 node 1 becomes candidate │
+│         │           in term 1        │
+│         │          will time out     │
+│         │           in 214ms         │
+│         │          → nodes 0 and 2:  │
+│         │           RequestVote      │
+│         │           (term 1)         │
+│151.250ms│F1 node 0 ← node 1:         │
+│         │           RequestVote      │
+│         │           (term 1)         │
+│         │          votes for node 1  │
+│         │           in term 1        │
+└─────────┴────────────────────────────┘
 C candidate; F follower
+the number is the term
 "#,
     );
 }
@@ -309,19 +307,20 @@ fn nodes_without_room_for_lanes_share_one() {
         &draw(&trace, &TableOptions { window: Some(17..=u64::MAX), ..options(60) }),
         r#"
 PASS story; seed 0x2a; digest 00c0ffee
-39 records, ended +900.000ms
-┌───────────┬──────────────────────────────────────────────┐
-│ #     TIME│node: event                                   │
-├───────────┼──────────────────────────────────────────────┤
-│17 +0.000ms│8: F0  boots                                  │
-│19 +1.000ms│3: C1  becomes candidate t1                   │
-│           │       → all RequestVote t1 last 0/0          │
-│29 +2.000ms│0: F0  ← 3 RequestVote t1; votes for 3 (t1)   │
-│31 +3.000ms├─ isolate 3 ──────────────────────────────────┤
-│33         │3: C1╳ × RequestVote to 1,2,4-8 lost (cut in  │
-│           │        flight)                               │
-└───────────┴──────────────────────────────────────────────┘
-C candidate; F follower; ╳ cut off
+39 records, ended at 900.000ms
+┌──────────┬───────────────────────────────────────────────┐
+│ #    time│event                                          │
+├──────────┼───────────────────────────────────────────────┤
+│17 0.000ms│F0  node 8 starts                              │
+│19 1.000ms│C1  node 3 becomes candidate in term 1         │
+│          │           → all others: RequestVote (term 1)  │
+│29 2.000ms│F0  node 0 ← node 3: RequestVote (term 1)      │
+│          │           votes for node 3 in term 1          │
+│31 3.000ms├─ isolate node 3 ──────────────────────────────┤
+│33        │C1╳ node 3 × nodes 1, 2, 4, 5, 6, 7 and 8:     │
+│          │            RequestVote is lost (cut in flight)│
+└──────────┴───────────────────────────────────────────────┘
+C candidate; F follower; the number is the term; ╳ cut off
 "#,
     );
 }
@@ -336,25 +335,24 @@ fn ascii_draws_with_plus_minus_and_bar() {
     same(
         &drawn,
         r#"
-PASS story; seed 0x2a; digest 00c0ffee; 38 records, ended +900.000ms
-+-------------+------------------------+------------------------+------------------------+
-| #       TIME|0                       |1                       |2                       |
-+-------------+------------------------+------------------------+------------------------+
-|10 +150.000ms|F0                      |C1  becomes candidate t1|F0                      |
-|             |                        |    timeout in 214ms    |                        |
-|             |                        |    -> all RequestVote  |                        |
-|             |                        |     t1 last 0/0        |                        |
-|19 +151.250ms|F1  <- 1 RequestVote t1 |C1                      |F0                      |
-|             |    votes for 1 (t1)    |                        |                        |
-|24           |F1  -> 1 grants vote t1 |C1                      |F1  <- 1 RequestVote t1 |
-|             |                        |                        |    votes for 1 (t1)    |
-|31           |F1                      |C1                      |F1  -> 1 grants vote t1 |
-|33 +152.000ms|F1                      |L1  <- 0 grants vote t1 |F1                      |
-|             |                        |    becomes leader t1   |                        |
-|36 +160.000ms+- isolate 1 -> alone -----------------------------------------------------+
-|38 +161.000ms|F1                      |L1% proposed "n\u{e9}"  |F1                      |
-+-------------+------------------------+------------------------+------------------------+
-L leader; C candidate; F follower; % cut off
+PASS story; seed 0x2a; digest 00c0ffee; 38 records, ended at 900.000ms
++------------+-----------+---------------------------------------------------------------+
+| #      time|0   1   2  |event                                                          |
++------------+-----------+---------------------------------------------------------------+
+|10 150.000ms|F0  C1  F0 |node 1 becomes candidate in term 1; will time out in 214ms     |
+|            |           |       -> nodes 0 and 2: RequestVote (term 1)                  |
+|19 151.250ms|F1  C1  F0 |node 0 <- node 1: RequestVote (term 1)                         |
+|            |           |       votes for node 1 in term 1                              |
+|24          |F1  C1  F0 |node 0 -> node 1: grants its vote (term 1)                     |
+|26          |F1  C1  F1 |node 2 <- node 1: RequestVote (term 1)                         |
+|            |           |       votes for node 1 in term 1                              |
+|31          |F1  C1  F1 |node 2 -> node 1: grants its vote (term 1)                     |
+|33 152.000ms|F1  L1  F1 |node 1 <- node 0: grants its vote (term 1)                     |
+|            |           |       becomes leader in term 1                                |
+|36 160.000ms+- isolate node 1 -> alone -------------------------------------------------+
+|38 161.000ms|F1  L1% F1 |node 1 gets a proposal: "n\u{e9}"                              |
++------------+-----------+---------------------------------------------------------------+
+L leader; C candidate; F follower; the number is the term; % cut off
 "#,
     );
 }
@@ -367,25 +365,24 @@ fn the_violating_row_is_pointed_at() {
     same(
         &drawn,
         r#"
-PASS story; seed 0x2a; digest 00c0ffee; 35 records, ended +900.000ms
-┌─────────────────┬───────────────────────┬───────────────────────┬──────────────────────┐
-│     #       TIME│0                      │1                      │2                     │
-├─────────────────┼───────────────────────┼───────────────────────┼──────────────────────┤
-│    25 +151.250ms│F1 → 1 grants vote t1  │C1                     │F0                    │
-│>>> 30           │F1                     │C1                     │F1 ← 1 RequestVote t1 │
-│                 │                       │                       │   votes for 1 (t1)   │
-│                 │                       │                       │   write 3 holds t1   │
-│                 │                       │                       │    vote 1            │
-│    31           │F1                     │C1                     │F1 → 1 grants vote t1 │
-│    33 +152.000ms│F1                     │L1 ← 0 grants vote t1  │F1                    │
-│                 │                       │   becomes leader t1   │                      │
-└─────────────────┴───────────────────────┴───────────────────────┴──────────────────────┘
-L leader; C candidate; F follower
+PASS story; seed 0x2a; digest 00c0ffee; 35 records, ended at 900.000ms
+┌────────────────┬────────┬──────────────────────────────────────────────────────────────┐
+│     #      time│0  1  2 │event                                                         │
+├────────────────┼────────┼──────────────────────────────────────────────────────────────┤
+│    25 151.250ms│F1 C1 F0│node 0 → node 1: grants its vote (term 1)                     │
+│>>> 30          │F1 C1 F1│node 2 ← node 1: RequestVote (term 1)                         │
+│                │        │       votes for node 1 in term 1                             │
+│                │        │       stores in write 3: term 1, vote for node 1             │
+│    31          │F1 C1 F1│node 2 → node 1: grants its vote (term 1)                     │
+│    33 152.000ms│F1 L1 F1│node 1 ← node 0: grants its vote (term 1)                     │
+│                │        │       becomes leader in term 1                               │
+└────────────────┴────────┴──────────────────────────────────────────────────────────────┘
+L leader; C candidate; F follower; the number is the term
 "#,
     );
     let colored = draw(&trace, &TableOptions { violation, color: true, ..options(90) });
     let inverted: Vec<&str> = colored.lines().filter(|line| line.starts_with("\u{1b}[7m")).collect();
-    assert_eq!(inverted.len(), 2, "every line of the row is inverted, and no other");
+    assert_eq!(inverted.len(), 3, "every line of the row is inverted, and no other");
     assert!(inverted[0].contains(">>> "));
     assert!(inverted.iter().all(|line| line.matches('\u{1b}').count() == 2), "nothing ends it early");
 }

@@ -60,7 +60,7 @@ fn the_last_records_look_the_same_without_the_first_ones() {
     let mut page = Vec::new();
     kept.records().page(&About::default(), &mut page).expect("memory takes everything");
     let page = String::from_utf8(page).expect("it is text");
-    assert!(page.contains(&format!("\"first\":{}", dropped + 1)) && page.contains("isolate 2"));
+    assert!(page.contains(&format!("\"first\":{}", dropped + 1)) && page.contains("isolate node 2"));
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn commands_of_old_entries_keep_their_text() {
     );
     let kept = kept(Keeper::new(3, &[], 2), &trace.lines);
     let drawn = kept.records().table(&heading(), &options(120));
-    assert!(drawn.contains("apply 1 (t1) \"first\""), "{drawn}");
+    assert!(drawn.contains("applies index 1 (term 1): \"first\""), "{drawn}");
     assert!(kept.past.commands().count() < 200_001, "commands that no log holds are forgotten");
 }
 
