@@ -1,14 +1,17 @@
 //! `seaworthy check-history`: checks whether client histories are linearizable.
 
+mod doubts;
+
 use crate::cli::args::Format;
 use crate::cli::output::{Output, counted, source_name};
 use crate::cli::text_file::open_lines;
 use crate::cli::{Exit, Failure};
 use crate::linear::{
-    Action, Assumed, Checked, Explanation, History, Model, Moment, Operation, OperationId, Outcome, SIZE_MAX,
-    Value, Verdict, budget, check,
+    Action, Checked, Explanation, History, Model, Moment, Operation, OperationId, Outcome, SIZE_MAX, Value,
+    Verdict, budget, check,
 };
 use clap::{Args, ValueEnum};
+use doubts::Doubts;
 use serde_json::{Value as Json, json};
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -21,15 +24,19 @@ pub(crate) enum ModelName {
 
 #[derive(Args, Debug)]
 pub(crate) struct CheckHistory {
-    /// History files: JSON, or Jepsen's history.edn and history.txt (docs/history-format.md); `-` for standard input
+    /// History files: JSON, or Jepsen's history.edn, history.txt or jepsen.log; `-` for standard input. See
+    /// `seaworthy manual history-format`
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// What the clients use: register (get, put, cas) or kv (keys with get, put, cas, append, delete)
     #[arg(long, value_enum, default_value_t = ModelName::Kv, hide_possible_values = true)]
     pub(crate) model: ModelName,
     /// Initial value of the register or of every key [default: none]
-    #[arg(long, value_name = "VALUE")]
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub(crate) initial: Option<String>,
+    /// The register or keys had no value at first: do not guess one for a history of Jepsen
+    #[arg(long, conflicts_with = "initial")]
+    pub(crate) initially_absent: bool,
     /// Check reads of null in histories of Jepsen's registers too: the register had no value
     #[arg(long)]
     pub(crate) null_is_absent: bool,
@@ -58,6 +65,9 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
         if args.null_is_absent {
             history.take_null_as_absent();
         }
+        if args.initially_absent {
+            history.take_keys_as_absent_at_first();
+        }
         histories.push((source_name(path), history));
     }
     for (name, history) in &histories {
@@ -74,16 +84,18 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
     let (mut violated, mut undecided) = (false, false);
     let mut documents = Vec::new();
     for (name, history) in &histories {
-        let checked = check(history, &model, args.budget.unwrap_or_else(|| budget(history)));
+        let budget = args.budget.unwrap_or_else(|| budget(history));
+        let checked = check(history, &model, budget);
+        let doubts = Doubts::of(history, &model, &checked, budget);
         match &checked.verdict {
             Verdict::Linearizable => {}
             Verdict::Violation(_) => violated = true,
             Verdict::Undecided { .. } => undecided = true,
         }
         if args.format == Format::Json {
-            documents.push(document(name, history, &checked));
-        } else if !output.quiet || !is_pass(history, &checked) {
-            output.line(&text(name, history, &model, &checked))?;
+            documents.push(document(name, history, &checked, &doubts));
+        } else if !output.quiet || !is_pass(history, &checked) || doubts.any() {
+            output.line(&text(name, history, &checked, &doubts))?;
         }
     }
     if args.format == Format::Json {
@@ -123,7 +135,7 @@ fn read(path: &Path, model: &Model, output: &Output) -> Result<History, Failure>
     })
 }
 
-fn text(name: &str, history: &History, model: &Model, checked: &Checked) -> String {
+fn text(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_>) -> String {
     let size = counted(history.operations().len(), "operation");
     let verdict = match &checked.verdict {
         Verdict::Linearizable => match idle(history, checked) {
@@ -156,58 +168,7 @@ fn text(name: &str, history: &History, model: &Model, checked: &Checked) -> Stri
             )
         }
     };
-    let notes = notes(history, model, checked);
-    [verdict].into_iter().chain(notes).collect::<Vec<_>>().join("\n  ")
-}
-
-/// Says what a verdict assumes, and what would change it.
-fn notes(history: &History, model: &Model, checked: &Checked) -> Vec<String> {
-    let (assumed, is_violation) = (&checked.assumed, matches!(checked.verdict, Verdict::Violation(_)));
-    let mut notes = Vec::new();
-    if let Some(initial) = &assumed.initial {
-        notes.push(format!(
-            "assumed that keys held {initial} at first, which no call wrote; --initial says what they held"
-        ));
-    } else if is_violation
-        && model.initial().is_none()
-        && let Some(initial) = history.unstated_initial()
-    {
-        notes.push(format!("no call wrote {initial}: if keys held it at first, use --initial {initial}"));
-    } else if let Verdict::Violation(explanation) = &checked.verdict
-        && let Some(value) = unwritten(history, explanation)
-    {
-        notes.push(format!(
-            "no call in this file wrote {value} there: if events are missing, this is no violation"
-        ));
-    }
-    if assumed.nulls > 0 && !is_violation {
-        let reads = counted(assumed.nulls, "read");
-        notes.push(format!(
-            "not checked: {reads} of null, which means \"not known\" for Jepsen's registers; --null-is-absent checks them"
-        ));
-    }
-    if history.had_versions() && !is_violation {
-        notes.push("not checked: the versions of the values".to_string());
-    }
-    if history.is_by_key() && is_violation {
-        notes.push("each key was checked separately: the values are [key, value]".to_string());
-    }
-    notes
-}
-
-/// Returns the value of a read that is a violation by itself, because no call tried to write it to that key.
-fn unwritten<'h>(history: &'h History, explanation: &Explanation) -> Option<&'h Value> {
-    let [OperationId(index)] = explanation.operations.as_slice() else { return None };
-    let Operation { key, outcome: Outcome::Read(Some(value)), .. } = &history.operations()[*index] else {
-        return None;
-    };
-    let writes = |operation: &Operation| match &operation.action {
-        Action::Put(new) | Action::Cas { new, .. } => new == value,
-        Action::Append(_) => true,
-        Action::Get | Action::Delete => false,
-    };
-    let is_written = history.operations().iter().any(|operation| operation.key == *key && writes(operation));
-    (!is_written).then_some(value)
+    [verdict].into_iter().chain(doubts.notes()).collect::<Vec<_>>().join("\n  ")
 }
 
 /// Lists at most eight keys.
@@ -219,7 +180,7 @@ fn list(keys: &[Value]) -> String {
     words.join(", ")
 }
 
-fn document(name: &str, history: &History, checked: &Checked) -> Json {
+fn document(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_>) -> Json {
     let mut document = json!({
         "file": name,
         "operations": history.operations().len(),
@@ -227,10 +188,7 @@ fn document(name: &str, history: &History, checked: &Checked) -> Json {
         "searched": checked.searched,
         "steps": checked.steps,
     });
-    if checked.assumed != Assumed::default() {
-        let initial = value(checked.assumed.initial.as_ref());
-        document["assumed"] = json!({ "initial": initial, "unchecked_null_reads": checked.assumed.nulls });
-    }
+    doubts.add_to(&mut document);
     match &checked.verdict {
         Verdict::Linearizable => {
             document["verdict"] = "linearizable".into();
@@ -249,7 +207,6 @@ fn document(name: &str, history: &History, checked: &Checked) -> Json {
 }
 
 fn violation(history: &History, explanation: &Explanation) -> Json {
-    let moment = |moment: Moment| json!({ "event": moment.number, "time_ns": moment.at });
     let operation = |id: &OperationId| {
         let operation = &history.operations()[id.0];
         let mut document = json!({
@@ -282,6 +239,10 @@ fn violation(history: &History, explanation: &Explanation) -> Json {
         "reduced": explanation.reduced,
         "operations": explanation.operations.iter().map(operation).collect::<Vec<_>>(),
     })
+}
+
+fn moment(moment: Moment) -> Json {
+    json!({ "event": moment.number, "time_ns": moment.at })
 }
 
 /// Returns a value as text, or null if it is absent. Values from a history file are always text.

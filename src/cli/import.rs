@@ -43,7 +43,7 @@ pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure
             write(events, &mut sink).and_then(|()| sink.flush()).map_err(file)?;
         }
     }
-    // Violations are left to `judge`: here only the leaders are printed.
+    // Violations are left to `check-events`: here only the leaders are printed.
     let judged = external::judge(events, ()).map_err(|error| bad(&error.message))?;
     let (count, nodes) = (counted(events.list.len(), "event"), counted(events.header.count(), "node"));
     output.info(&format!("{count} from {nodes}: {}", judged.reigns.summary(&events.header)));

@@ -6,7 +6,7 @@ use crate::cli::text_file::open_lines;
 use crate::cli::{Exit, Failure};
 use crate::external::{self, Cause, Checked, EventReader, Header, How, Judged, inert_name};
 use crate::record::{MessageFacts, Note, Record};
-use crate::text::escaped;
+use crate::text::{escaped, time};
 use crate::view::{Heading, table};
 use crate::violation::{RuleId, Violation};
 use clap::Args;
@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Args, Debug)]
 pub(crate) struct Judge {
-    /// Events, one per line (docs/judge.md); `-` for standard input
+    /// Events, one per line (see `seaworthy manual judge`); `-` for standard input
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     /// Write a trace for `show` and `diff`
@@ -155,7 +155,7 @@ fn drawn(
     table(nodes, kept, &heading, &output.table_options(args.view, window, violation))
 }
 
-fn place(header: &Header, cause: Cause) -> String {
+fn position(header: &Header, cause: Cause) -> String {
     let log = header.log.as_deref().map_or_else(|| "the log".to_string(), inert_name);
     match (cause.line, cause.log_line) {
         (Some(line), Some(of_log)) => format!("line {line} (line {of_log} of {log})"),
@@ -166,16 +166,20 @@ fn place(header: &Header, cause: Cause) -> String {
 
 fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers: bool) -> String {
     let (nodes, count) = (counted(header.nodes.len(), "node"), counted(judged.events, "event"));
-    let mut lines = vec![format!("{} {path}  {nodes}, {count}, {}", word(exit), judged.ended)];
+    let mut lines = vec![format!("{} {path}  {nodes}, {count}, {}", word(exit), time(judged.ended.nanos()))];
     for (violation, cause) in judged.violations.iter().zip(&judged.causes) {
         let Violation { property, at, what, cause: why, .. } = violation;
-        let place = place(header, *cause);
-        lines.push(format!("  {property} is violated at {place}, at {at}: {}", escaped(what)));
+        let position = position(header, *cause);
+        lines.push(format!(
+            "  {property} is violated at {position}, at {}: {}",
+            time(at.nanos()),
+            escaped(what)
+        ));
         lines.extend(why.iter().map(|why| format!("    cause: {}", escaped(why))));
         lines.push(format!("    {}", violation.rule()));
         if violation.rule_id() == Some(RuleId::RemovedCommitted) {
             lines.push(
-                "    If the log was compacted here, give the event its `to`, too (docs/judge.md)."
+                "    If the log was compacted here, give the event its `to`, too: see `seaworthy manual judge`."
                     .to_string(),
             );
         }

@@ -1,7 +1,7 @@
 //! Reads the files of users as text. Every command reads its input here.
 //!
-//! Owns what editors, Windows, terminals and build servers do to a text: byte-order marks, UTF-16, colours, blank lines and times
-//! before each line. Text is decoded while it is read, so a file of gigabytes is never in memory as a whole.
+//! Owns what editors, Windows, terminals and build servers do to a text: byte-order marks, UTF-16, line ends, colours, blank
+//! lines and times before each line. Text is decoded while it is read, so a file of gigabytes is never in memory as a whole.
 
 use anstream::adapter::strip_bytes;
 use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
@@ -69,9 +69,20 @@ pub(crate) struct Text {
     line: usize,
     column: usize,
     ended: bool,
+    line_ends: LineEnds,
     /// Whether bytes that are no character are replaced instead of refused.
     replaces: bool,
     wrong: Option<(ErrorKind, String)>,
+}
+
+/// What ends the lines of a text. After the first line feed, a carriage return alone is part of its line, as in a progress bar.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LineEnds {
+    /// There was no line feed yet.
+    Unknown,
+    /// The same, and the last character was a carriage return.
+    AfterReturn,
+    Feeds,
 }
 
 impl Text {
@@ -102,6 +113,7 @@ impl Text {
             line: 0,
             column: 0,
             ended: length == 0,
+            line_ends: LineEnds::Unknown,
             replaces: false,
             wrong: None,
         })
@@ -126,6 +138,7 @@ impl Text {
         let bytes = &self.bytes[self.rest.clone()];
         let (result, read) =
             self.decoder.decode_to_string_without_replacement(bytes, &mut self.text, is_last);
+        self.end_lines_at_returns();
         match memchr::memrchr(b'\n', self.text.as_bytes()) {
             Some(last) => {
                 self.line += memchr::memchr_iter(b'\n', self.text.as_bytes()).count();
@@ -136,7 +149,9 @@ impl Text {
         match result {
             DecoderResult::Malformed(..) if self.replaces => self.text.push('\u{fffd}'),
             DecoderResult::Malformed(length, behind) => {
-                let first = read.checked_sub(usize::from(length + behind)).map(|index| bytes[index]);
+                let first = read
+                    .checked_sub(usize::from(length + behind))
+                    .map(|index| self.bytes[self.rest.start + index]);
                 self.wrong = Some(self.malformed(first, is_last));
             }
             DecoderResult::InputEmpty | DecoderResult::OutputFull => {}
@@ -146,12 +161,33 @@ impl Text {
         Ok(())
     }
 
+    /// Turns the carriage returns before the first line feed into line feeds, unless they lead up to it.
+    fn end_lines_at_returns(&mut self) {
+        if self.line_ends == LineEnds::Feeds || self.text.is_empty() {
+            return;
+        }
+        let feed = self.text.find('\n');
+        if feed == Some(0) && self.line_ends == LineEnds::AfterReturn {
+            self.text.remove(0);
+            self.line_ends = LineEnds::Feeds;
+            return;
+        }
+        self.line_ends = match feed {
+            Some(_) => LineEnds::Feeds,
+            None if self.text.ends_with('\r') => LineEnds::AfterReturn,
+            None => LineEnds::Unknown,
+        };
+        let end = feed.map_or(self.text.len(), |feed| self.text[..feed].trim_end_matches('\r').len());
+        let lines = self.text[..end].replace('\r', "\n");
+        self.text.replace_range(..end, &lines);
+    }
+
     /// Describes bytes that are no character.
     fn malformed(&self, first: Option<u8>, is_last: bool) -> (ErrorKind, String) {
-        let place = format!("line {}, column {}", self.line + 1, self.column + 1);
+        let position = format!("line {}, column {}", self.line + 1, self.column + 1);
         let name = self.decoder.encoding().name();
         if is_last {
-            let what = format!("{place}: ends within a character: the file is cut off or not {name}");
+            let what = format!("{position}: ends within a character: the file is cut off or not {name}");
             return (ErrorKind::UnexpectedEof, what);
         }
         let byte = first.map_or_else(|| "a byte".to_string(), |byte| format!("byte {byte:#04x}"));
@@ -159,7 +195,7 @@ impl Text {
             true => ": if the file has an older encoding, such as Windows-1252, save it as UTF-8",
             false => "",
         };
-        (ErrorKind::InvalidData, format!("{place}: {byte} is not {name}{hint}"))
+        (ErrorKind::InvalidData, format!("{position}: {byte} is not {name}{hint}"))
     }
 }
 

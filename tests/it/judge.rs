@@ -9,7 +9,7 @@ use std::process::Output;
 /// A log of a test run of another Raft, the first file that this project checked.
 const LOG: &str = "tests/it/logs/leader-disconnect-reconnect-5.txt";
 const LEADERS: &str =
-    "2 leads term 1 from 0.171722s to 0.631061s; 3 leads term 2 from 0.485981s to 0.918550s";
+    "node 2 leads term 1 from 171.722ms to 631.061ms; node 3 leads term 2 from 485.981ms to 918.550ms";
 
 fn temporary(name: &str, bytes: &[u8]) -> PathBuf {
     let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name);
@@ -81,7 +81,7 @@ fn a_correct_log_passes_and_its_leaders_are_listed() {
     assert!(out.contains("checked: election_safety 2, durable_vote 24, log_matching"), "{out}");
     assert!(
         out.contains(
-            "not checked: state_machine_safety (needs apply), message_sanity (sends are logged late"
+            "not checked: state_machine_safety (needs apply), message_sanity (the header sets sends_are_late)"
         ),
         "{out}"
     );
@@ -155,7 +155,7 @@ fn an_inserted_second_vote_is_reported_at_its_line() {
     let (code, out, _) = import_and_judge("twice", &log.join("\n"));
     assert_eq!(code, Some(1));
     assert!(
-        out.contains("durable_vote is violated at line 45 (line 50 of \"twice.txt\"), at 0.174075s"),
+        out.contains("durable_vote is violated at line 45 (line 50 of \"twice.txt\"), at 174.075ms"),
         "{out}"
     );
     assert!(
@@ -198,7 +198,8 @@ fn conflicting_logs_and_a_decreasing_commit_index_are_reported() {
     let mut back = log();
     back[49] = back[49].replace("commitIndex := 0", "commitIndex := 1");
     let (_, out, _) = import_and_judge("back", &back.join("\n"));
-    let violation = out.lines().find(|line| line.contains("2 took its commit index back from 1 to 0"));
+    let violation =
+        out.lines().find(|line| line.contains("node 2 lowered its commit index from index 1 to index 0"));
     assert!(violation.is_some_and(|line| line.contains("commit_monotonic is violated at line")), "{out}");
 }
 
@@ -278,8 +279,8 @@ fn checked_events_can_be_shown_in_every_view() {
     let judged = seaworthy(&["judge", events, "--trace", trace, "--view", "table", "--width", "150"]);
     let drawn = text(&judged.stdout);
     assert_eq!(judged.status.code(), Some(0), "{}", text(&judged.stderr));
-    assert!(drawn.contains("becomes leader t1") && drawn.contains("isolate 2"), "{drawn}");
-    let shown = seaworthy(&["show", trace, "--width", "150"]);
+    assert!(drawn.contains("becomes leader in term 1") && drawn.contains("isolate node 2"), "{drawn}");
+    let shown = seaworthy(&["show", trace, "--view", "table", "--width", "150"]);
     assert!(
         text(&shown.stdout).starts_with(&drawn[..drawn.rfind("PASS ").expect("a verdict")]),
         "the same table"

@@ -55,15 +55,13 @@ fn refused_header(from: &str, to: &str, expected: &str) {
 fn other_files_are_refused() {
     refused(b"", "line 1, column 1: an empty file, expected a header");
     refused(b"\n\n  \n", "an empty file, expected a header");
-    refused(b"\0\0\0\0", "line 1, column 1: not a JSON object: found the control character U+0000");
-    refused(
-        b"<html><script>alert(1)</script>",
-        "line 1, column 1: not a JSON object: found `<`: expected an object",
-    );
-    refused(b"[1,2]", "not a JSON object: found `[`: expected an object");
-    refused(&HEADER.as_bytes()[..60], "line 1, column 60: not a JSON object: found a text without an end");
+    refused(b"\0\0\0\0", "line 1, column 1: found the control character U+0000");
+    refused(b"<html><script>alert(1)</script>", "line 1, column 1: found `<`: expected an object");
+    refused(b"```json\n{}\n```", "line 1, column 1: found a Markdown fence");
+    refused(b"[1,2]", "found `[`: expected an object");
+    refused(&HEADER.as_bytes()[..60], "line 1, column 60: found a text without an end");
     let nested = "[".repeat(60_000);
-    refused(format!("{{\"format\":{nested}").as_bytes(), "not a JSON object: found the end of the line");
+    refused(format!("{{\"format\":{nested}").as_bytes(), "found the end of the line");
 }
 
 #[test]
@@ -126,7 +124,10 @@ fn invalid_times_and_numbers_are_refused() {
     };
     refused_event(&role("-1", "1"), "2: `at`: found -1, expected a whole number of ns from 0 to ");
     refused_event(&role("1.5", "1"), "2: `at`: found 1.5, expected a whole number of ns");
-    refused_event(&role("1e3", "1"), "2: `at`: found 1e3, expected a whole number of ns");
+    refused_event(
+        &role("1e3", "1"),
+        "2: `at`: found 1e3 (write it without an exponent), expected a whole number of ns",
+    );
     refused_event(&role("\"6\"", "1"), "2: `at`: found \"6\", expected a whole number of ns");
     refused_event(&role("18446744073709551615", "1"), "2: `at`: found 18446744073709551615, expected");
     refused_event(&role("99999999999999999999999", "1"), "2: `at`: found ");
@@ -164,10 +165,7 @@ fn invalid_events_are_refused() {
         r#"{"at":6,"node":"a","event":"boot","trem":1}"#,
         "35: `trem`: unknown field, expected one of event, at, node, line",
     );
-    refused_event(
-        r#"{"at":6,"node":"a","event":"term","term":1,"term":2}"#,
-        "44: not a JSON object: `term` stands twice",
-    );
+    refused_event(r#"{"at":6,"node":"a","event":"term","term":1,"term":2}"#, "44: `term` appears twice");
     refused_event(
         r#"{"at":6,"node":"a","event":"append","index":0,"term":1,"command":""}"#,
         "37: `index`: found 0, expected a whole number from 1",
@@ -178,7 +176,7 @@ fn invalid_events_are_refused() {
     );
     refused_event(
         r#"{"at":6,"node":"a","event":"config","index":0,"voters":["a","b","a"]}"#,
-        "47: `voters`: \"a\" stands twice",
+        "47: `voters`: \"a\" appears twice",
     );
     // Another field has the value `role`.
     refused_event(
@@ -187,9 +185,9 @@ fn invalid_events_are_refused() {
     );
     refused_event(
         r#"{"at":6,"node":"a","event":"role","role":"leader""#,
-        "50: not a JSON object: found the end of the line: expected a comma or the closing brace",
+        "50: found the end of the line: expected a comma or the closing brace",
     );
-    refused_event(&format!("{BOOT}{BOOT}"), "35: not a JSON object: found `{`: expected the end of the line");
+    refused_event(&format!("{BOOT}{BOOT}"), "35: found `{`: expected the end of the line");
 }
 
 #[test]

@@ -25,7 +25,8 @@ const HISTORY: &str = r#"{"process":0,"type":"invoke","op":"put","key":"é","val
 {"process":1,"type":"invoke","op":"get","key":"é"}
 {"process":1,"type":"ok","op":"get","key":"é","value":"1"}
 "#;
-const SCENARIO: &str = r#"{ "name": "plain", "shows": "société", "nodes": 3, "steps": [{ "sleep": "1s" }] }
+const SCENARIO: &str = r#"// A comment ends with its line.
+{ "name": "plain", "shows": "société", "nodes": 3, "steps": [{ "sleep": "1s" }] }
 "#;
 
 /// Saves a file in a directory of this test, so that its name is the same for each form.
@@ -66,6 +67,9 @@ fn encodings(text: &str) -> Vec<(&'static str, Vec<u8>)> {
         ("utf16le-without-mark", utf16(text, u16::to_le_bytes)),
         ("utf16be-without-mark", utf16(text, u16::to_be_bytes)),
         ("crlf", text.replace('\n', "\r\n").into_bytes()),
+        ("cr", text.replace('\n', "\r").into_bytes()),
+        ("cr-then-lf", (text.trim_end().replace('\n', "\r") + "\n").into_bytes()),
+        ("utf16-cr", utf16(&marked.replace('\n', "\r"), u16::to_be_bytes)),
         ("utf16-crlf", utf16(&marked.replace('\n', "\r\n"), u16::to_le_bytes)),
         ("end", text.trim_end().as_bytes().to_vec()),
     ]

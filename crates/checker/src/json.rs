@@ -62,7 +62,19 @@ impl Json<'_> {
             Self::Other(text) if text.starts_with('{') => "an object".to_string(),
             Self::Other(text) if text.starts_with(['[', '(']) => "a list too deep inside lists".to_string(),
             Self::Other(text) if text.starts_with("#{") => "a set".to_string(),
-            Self::Other(number) => format!("the number {}", short(number)),
+            Self::Other(number) => format!("the number {}{}", short(number), self.advice()),
+        }
+    }
+
+    /// Returns what an error adds after this value: a number such as `1e2` is whole, but is not read.
+    pub(crate) fn advice(&self) -> &'static str {
+        let is_number =
+            |text: &str| text.bytes().all(|byte| byte.is_ascii_digit() || b"+-.eE".contains(&byte));
+        match self {
+            Self::Other(text) if is_number(text) && text.contains(['e', 'E']) => {
+                " (write it without an exponent)"
+            }
+            _ => "",
         }
     }
 }
@@ -79,6 +91,7 @@ pub(crate) fn unexpected(text: &str, rest: Range<usize>, within: Within, expecte
     let (found, length) = match text[rest.clone()].chars().next() {
         None if within == Within::File => ("the end of the file".to_string(), 0),
         None => ("the end of the line".to_string(), 0),
+        Some(_) if text[rest.clone()].starts_with("```") => ("a Markdown fence".to_string(), 3),
         Some(c) if c.is_control() => (format!("the control character U+{:04X}", u32::from(c)), c.len_utf8()),
         Some(c) => (format!("`{c}`"), c.len_utf8()),
     };
@@ -122,9 +135,12 @@ pub(crate) struct Scanner<'t> {
 pub(crate) fn object<'t>(text: &'t str, line: Range<usize>, expected: &str) -> Result<Vec<Field<'t>>, Flaw> {
     let mut scanner = Scanner::new(text, line, Within::Line);
     let fields = scanner.event(expected)?;
+    let end = scanner.at;
     scanner.space();
     if scanner.at < scanner.end {
-        return Err(scanner.unexpected("the end of the line: one event a line"));
+        let has_return = text[end..scanner.at].contains('\r');
+        let why = if has_return { "a carriage return alone does not end it" } else { "one event a line" };
+        return Err(scanner.unexpected(&format!("the end of the line: {why}")));
     }
     Ok(fields)
 }
@@ -132,7 +148,7 @@ pub(crate) fn object<'t>(text: &'t str, line: Range<usize>, expected: &str) -> R
 /// Refuses a field that occurs twice.
 pub(crate) fn only_once(fields: &[Field<'_>], name: &str, range: &Range<usize>) -> Result<(), Flaw> {
     if fields.iter().any(|field| field.name == name) {
-        let message = format!("`{}` stands twice in this event: expected every field once", short(name));
+        let message = format!("`{}` appears twice in this event: expected each field once", short(name));
         return Err(Flaw::new(range.clone(), message));
     }
     Ok(())
@@ -272,53 +288,25 @@ impl<'t> Scanner<'t> {
 
     /// Reads a string.
     fn text(&mut self) -> Result<(Cow<'t, str>, Range<usize>), Flaw> {
-        let (range, escapes) = self.quoted()?;
+        let (range, escapes) = quoted(self.text, &mut self.at, self.end, Controls::Escaped)?;
         let quoted = &self.text[range.clone()];
         if !escapes {
             return Ok((Cow::Borrowed(&quoted[1..quoted.len() - 1]), range));
         }
         match serde_json::from_str(quoted) {
             Ok(text) => Ok((Cow::Owned(text), range)),
+            Err(_) if serde_json::from_str::<IgnoredAny>(quoted).is_ok() => Err(half_a_pair(range)),
             Err(_) => Err(bad_escape(range)),
         }
     }
 
     /// Skips a string. Its escapes must be valid JSON, but need not be valid characters.
     fn skip_text(&mut self) -> Result<(), Flaw> {
-        let (range, escapes) = self.quoted()?;
+        let (range, escapes) = quoted(self.text, &mut self.at, self.end, Controls::Escaped)?;
         if escapes && serde_json::from_str::<IgnoredAny>(&self.text[range.clone()]).is_err() {
             return Err(bad_escape(range));
         }
         Ok(())
-    }
-
-    /// Returns the range of a string, and whether it contains escapes.
-    fn quoted(&mut self) -> Result<(Range<usize>, bool), Flaw> {
-        let start = self.at;
-        let mut escapes = false;
-        self.at += 1;
-        loop {
-            match self.peek() {
-                Some(b'"') => break,
-                Some(b'\\') => {
-                    escapes = true;
-                    self.at += 2;
-                }
-                Some(byte) if byte < b' ' => {
-                    let message = format!(
-                        "found the control character U+{byte:04X} in a text: expected it escaped, \\u{byte:04x}"
-                    );
-                    return Err(Flaw::new(self.at..self.at + 1, message));
-                }
-                Some(_) => self.at += 1,
-                None => {
-                    let message = "found a text without an end: expected a closing `\"` on the same line";
-                    return Err(Flaw::new(start..start + 1, message));
-                }
-            }
-        }
-        self.at += 1;
-        Ok((start..self.at, escapes))
     }
 
     /// Reads a number, null, true or false.
@@ -349,6 +337,52 @@ impl<'t> Scanner<'t> {
             }
         }
     }
+}
+
+/// Whether a string may contain control characters, such as line breaks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Controls {
+    Allowed,
+    Escaped,
+}
+
+/// Moves `at` past the string that begins there. Returns its range, and whether it contains escapes.
+pub(crate) fn quoted(
+    text: &str,
+    at: &mut usize,
+    end: usize,
+    controls: Controls,
+) -> Result<(Range<usize>, bool), Flaw> {
+    let (start, mut escapes) = (*at, false);
+    loop {
+        *at += 1;
+        match text.as_bytes()[..end].get(*at) {
+            Some(b'"') => break,
+            Some(b'\\') => {
+                escapes = true;
+                *at += 1;
+            }
+            Some(byte) if *byte < b' ' && controls == Controls::Escaped => {
+                let message = format!(
+                    "found the control character U+{byte:04X} in a text: expected it escaped, \\u{byte:04x}"
+                );
+                return Err(Flaw::new(*at..*at + 1, message));
+            }
+            Some(_) => {}
+            None => {
+                let within = if controls == Controls::Escaped { " on the same line" } else { "" };
+                let message = format!("found a text without an end: expected a closing `\"`{within}");
+                return Err(Flaw::new(start..start + 1, message));
+            }
+        }
+    }
+    *at += 1;
+    Ok((start..*at, escapes))
+}
+
+/// Reports a string with an escape that is only half of a character.
+pub(crate) fn half_a_pair(range: Range<usize>) -> Flaw {
+    Flaw::new(range, "found half of a surrogate pair: expected both halves, such as \\ud83d\\ude00")
 }
 
 fn bad_escape(range: Range<usize>) -> Flaw {

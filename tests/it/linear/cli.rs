@@ -170,11 +170,117 @@ fn jepsen_histories_are_checked_unchanged() {
         assert!(out.contains("each key was checked separately: the values are [key, value]"), "{out}");
         // The other key was not written.
         let other = stale.replace(":read :value [\"k\" ", ":read :value [\"l\" ");
-        let (out, _) = run(&["-", "--model", model], other.as_bytes(), 0);
+        let (out, _) = run(&["-", "--model", model], other.as_bytes(), 1);
+        assert!(
+            out.contains("not linearizable on key \"l\"") && out.contains("with --initial 1, no"),
+            "{out}"
+        );
+        let (out, _) = run(&["-", "--model", model, "--initial", "1"], other.as_bytes(), 0);
         assert!(out.contains("PASS standard input  linearizable  3 operations on 2 keys"), "{out}");
-        assert!(out.contains("assumed that keys held 1 at first"), "{out}");
         run(&["-", "--model", model, "--initial", "0"], other.as_bytes(), 1);
     }
+}
+
+/// Returns calls of one client as Jepsen's `history.txt`. Each is an operation, a key and a value.
+fn columns(calls: &[(&str, &str, &str)]) -> Vec<u8> {
+    let lines = |(f, key, value): &(&str, &str, &str)| {
+        let asked = if *f == "read" { "nil" } else { value };
+        format!("5 :invoke :{f} [{key} {asked}]\n5 :ok :{f} [{key} {value}]\n")
+    };
+    calls.iter().map(lines).collect::<String>().into_bytes()
+}
+
+/// Returns the text with `--quiet` and the JSON document of a history on standard input.
+#[track_caller]
+fn reports(options: &[&str], history: &[u8], code: i32) -> (String, Value) {
+    let (json, _) = run(&[&["-", "--format", "json"], options].concat(), history, code);
+    let document: Value = serde_json::from_str(&json).expect("one JSON document");
+    (run(&[&["-", "--quiet"], options].concat(), history, code).0, document["histories"][0].clone())
+}
+
+const DEPENDS: &str = "the verdict depends on the initial value";
+
+#[test]
+fn a_pass_that_rests_on_a_guess_says_so_in_every_report() {
+    let history = columns(&[("read", "8", "-4"), ("write", "8", "6"), ("read", "8", "6")]);
+    let (out, document) = reports(&[], &history, 0);
+    assert!(out.contains(DEPENDS) && out.contains("--initial -4 or --initially-absent"), "{out}");
+    assert!(document["depends_on_initial"] == true && document["assumed"]["initial"] == "-4", "{document}");
+    for (options, code) in [(&["--initial", "-4"][..], 0), (&["--initially-absent"], 1)] {
+        let (out, document) = reports(options, &history, code);
+        assert!(!out.contains("--initial") && document["depends_on_initial"] == false, "{out}{document}");
+    }
+    run(&["-", "--initial", "1", "--initially-absent"], &history, 2);
+}
+
+#[test]
+fn a_failure_that_another_initial_value_removes_names_that_value() {
+    let history = columns(&[("read", "8", "2"), ("write", "8", "6"), ("write", "8", "2")]);
+    let (out, document) = reports(&[], &history, 1);
+    assert!(out.contains(DEPENDS) && out.contains("with --initial 2, no violation is found"), "{out}");
+    assert!(document["depends_on_initial"] == true && document["passes_with_initial"] == "2", "{document}");
+    assert_eq!(reports(&["--initial", "2"], &history, 0).0, "");
+    let stale = [history, columns(&[("read", "8", "6")])].concat();
+    let (out, document) = reports(&[], &stale, 1);
+    assert!(!out.contains(DEPENDS) && out.contains("--initial 2 shows another violation"), "{out}");
+    assert_eq!(document["depends_on_initial"], false);
+}
+
+#[test]
+fn a_value_that_follows_a_read_of_nil_is_no_initial_value() {
+    for other_key in [&[("write", "9", "7")][..], &[]] {
+        let history = columns(&[other_key, &[("read", "8", "nil"), ("read", "8", "7")]].concat());
+        for options in [&[][..], &["--null-is-absent"]] {
+            let (out, document) = reports(options, &history, 1);
+            let blamed = document["violation"]["operations"].as_array().expect("a list");
+            assert!(blamed.len() == 1 && blamed[0]["answer"] == "7" && !out.contains("--initial"), "{out}");
+        }
+    }
+}
+
+#[test]
+fn times_that_contradict_the_order_of_lines_are_named() {
+    let call = |process: u64, op: &str, value: &str, [call, end]: [u64; 2]| {
+        let (asked, answer) = if op == "get" { ("null", value) } else { (value, "null") };
+        let event = |kind: &str, value: &str, ms: u64| {
+            format!(
+                r#"{{"process":{process},"type":"{kind}","op":"{op}","key":"q","value":{value},"time":{ms}000000}}"#
+            )
+        };
+        event("invoke", asked, call) + "\n" + &event("ok", answer, end) + "\n"
+    };
+    let (old, new) = (call(1, "put", "10", [1, 2]), call(2, "put", "20", [30, 40]));
+    // The log of each client follows that of the one before.
+    for (read, is_last, code, by_time, effect) in [
+        (
+            call(3, "get", "10", [70, 80]),
+            false,
+            0,
+            false,
+            "by 50ms from #4 to #5\n  sorted by time, the history is NOT",
+        ),
+        (
+            call(3, "get", "10", [5, 6]),
+            true,
+            1,
+            true,
+            "by 35ms from #4 to #5\n  sorted by time, the history is lin",
+        ),
+        (
+            call(3, "get", "20", [35, 45]),
+            true,
+            0,
+            true,
+            "by 5ms from #4 to #5\n  sorted by time, the history has the same",
+        ),
+    ] {
+        let history = if is_last { format!("{old}{new}{read}") } else { format!("{old}{read}{new}") };
+        let (out, document) = reports(&[], history.as_bytes(), code);
+        assert!(out.contains("the times contradict the order") && out.contains(effect), "{out}");
+        assert_eq!(document["time_goes_back"]["linearizable_by_time"], by_time);
+    }
+    let (out, document) = reports(&[], format!("{old}{new}{}", call(3, "get", "20", [40, 41])).as_bytes(), 0);
+    assert!(out.is_empty() && document["time_goes_back"].is_null(), "{out}");
 }
 
 #[test]
@@ -212,7 +318,7 @@ fn reads_of_unwritten_values_suggest_the_initial_option() {
     let history = br#"{"process": 1, "type": "invoke", "op": "get", "key": "x"}
 {"process": 1, "type": "ok", "value": 0}"#;
     let (out, _) = run(&["-"], history, 1);
-    assert!(out.contains("no call wrote 0: if keys held it at first, use --initial 0"), "{out}");
+    assert!(out.contains("with --initial 0, no violation is found"), "{out}");
     // This cannot be the initial value, because another value was written before.
     let write = |value| format!("0 :invoke :write [\"k\" {value}]\n0 :ok :write [\"k\" {value}]\n");
     let read = "0 :invoke :read [\"k\" nil]\n0 :ok :read [\"k\" 2]\n";

@@ -7,7 +7,7 @@ use sim_core::Stream;
 
 /// How a history is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Format {
+pub(super) enum Format {
     /// A JSON array on one line.
     Array,
     /// A JSON array on many lines.
@@ -72,7 +72,7 @@ fn edn(value: &Json) -> String {
     }
 }
 
-fn written(history: &History, format: Format) -> String {
+pub(super) fn written(history: &History, format: Format) -> String {
     let mut rows = Vec::new();
     for (operation, kind, value, seen) in events(history) {
         let Operation { process, action, .. } = operation;

@@ -5,6 +5,7 @@ mod cli;
 mod compare;
 mod formats;
 mod history_file;
+mod initial;
 mod random;
 
 use crate::support::bulk;

@@ -40,7 +40,7 @@ pub(super) fn why_unchecked(property: Property, header: &Header) -> Option<Strin
         return Some(format!("needs {lack}"));
     }
     (property == Property::MessageSanity && header.sends_are_late)
-        .then(|| "sends are logged late (sends_are_late)".to_string())
+        .then(|| "the header sets sends_are_late".to_string())
 }
 
 /// Returns which part of a property cannot be checked, if any.

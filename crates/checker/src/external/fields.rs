@@ -26,7 +26,7 @@ impl<'a> Fields<'a> {
         let list = json::object(text, 0..text.len(), expected).map_err(|flaw| EventError {
             line,
             column: column(text, flaw.range.start),
-            message: format!("not a JSON object: {}", escaped(&flaw.message)),
+            message: escaped(&flaw.message),
         })?;
         Ok(Self { text, line, list, asked: Vec::new() })
     }
@@ -46,7 +46,7 @@ impl<'a> Fields<'a> {
         match &self.text[value.range.clone()] {
             text if text.starts_with('[') => "a list".to_string(),
             text if text.starts_with('{') => "an object".to_string(),
-            text => escaped(&short(text)),
+            text => escaped(&short(text)) + value.value.advice(),
         }
     }
 

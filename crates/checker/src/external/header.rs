@@ -182,7 +182,7 @@ impl Header {
             let node = self.node(name);
             let node = node.ok_or_else(|| format!("there is no node {}", inert_name(name)))?;
             if !nodes.insert(node) {
-                return Err(format!("{} stands twice", inert_name(name)));
+                return Err(format!("{} appears twice", inert_name(name)));
             }
         }
         Ok(nodes.into_iter().collect())

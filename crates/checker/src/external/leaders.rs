@@ -2,6 +2,7 @@
 
 use crate::external::{Header, inert_name};
 use crate::record::{MessageFacts, Note, Record, Role};
+use seaworthy_text::time;
 use sim_core::{Observer, ProcessId, Stamp, VirtualTime};
 
 /// The time during which a node led a term.
@@ -41,7 +42,7 @@ impl Leaders {
         });
     }
 
-    /// Returns a summary in one line: "2 leads term 1 from 0.172s to 0.631s; 3 leads term 2 from 0.488s on".
+    /// Returns a summary in one line: "node 2 leads term 1 from 172.000ms to 631.000ms; node 3 leads term 2 from 488.000ms on".
     #[must_use]
     pub fn summary(&self, header: &Header) -> String {
         if self.list.is_empty() {
@@ -61,8 +62,8 @@ impl Leaders {
                 true => leader.to_string(),
                 false => inert_name(header.name_of(leader)),
             };
-            let until = until.map_or_else(|| "on".to_string(), |until| format!("to {until}"));
-            parts.push(format!("{name} leads term {term} from {from} {until}"));
+            let until = until.map_or_else(|| "on".to_string(), |until| format!("to {}", time(until.nanos())));
+            parts.push(format!("node {name} leads term {term} from {} {until}", time(from.nanos())));
         }
         parts.join("; ")
     }

@@ -205,9 +205,9 @@ fn a_summary_names_the_first_and_the_last_leaders() {
     let judged = holds("role", &lines);
     let header = Header::new(vec!["a".into()], [EventKind::Role].into()).expect("a node");
     let summary = judged.reigns.summary(&header);
-    assert!(summary.starts_with("\"a\" leads term 1 from 0.000s to 0.000000001s; "), "{summary}");
-    assert!(summary.contains("; … 8 more …; \"a\" leads term 15 from"), "{summary}");
-    assert!(summary.ends_with("\"a\" leads term 20 from 0.000000019s on"), "{summary}");
+    assert!(summary.starts_with("node \"a\" leads term 1 from 0.000ms to 0.000ms; "), "{summary}");
+    assert!(summary.contains("; … 8 more …; node \"a\" leads term 15 from"), "{summary}");
+    assert!(summary.ends_with("\"a\" leads term 20 from 0.000ms on"), "{summary}");
 }
 
 #[test]
@@ -325,7 +325,7 @@ fn a_last_line_that_was_cut_off_counts_as_absent() {
     assert!(reader.is_cut_off());
     assert_eq!(judged.events + 2, file.lines().count() as u64);
     let error = Events::read(format!("{cut}\n").as_bytes()).expect_err("the line is complete");
-    assert!(error.message.starts_with("not a JSON object"), "{error}");
+    assert!(error.message.starts_with("found ") && error.line == file.lines().count() as u64, "{error}");
 }
 
 #[test]

@@ -62,7 +62,7 @@ pub enum Outcome {
 pub struct Moment {
     /// The number of the event, from 1. It decides the order of events. In a file, it is the line number.
     pub number: u64,
-    /// The time, which is used only in explanations.
+    /// The time. It does not decide a verdict.
     pub at: VirtualTime,
 }
 
@@ -96,6 +96,10 @@ pub struct History {
     last: u64,
     is_by_key: bool,
     leaves_open: LeavesOpen,
+    /// Whether the user said that the keys had no value at first.
+    begins_absent: bool,
+    /// Whether some events have no time. Theirs is 0.
+    lacks_times: bool,
 }
 
 /// What a history leaves open, as Jepsen's do.
@@ -208,6 +212,41 @@ impl History {
     /// Sets that a null that was read means that the key had no value. This is the default except for Jepsen's registers.
     pub const fn take_null_as_absent(&mut self) {
         self.leaves_open.null = false;
+    }
+
+    /// Sets that the keys had no value at first, so that no other initial value is assumed or proposed.
+    pub const fn take_keys_as_absent_at_first(&mut self) {
+        self.leaves_open.initial = false;
+        self.begins_absent = true;
+    }
+
+    pub(crate) const fn begins_absent(&self) -> bool {
+        self.begins_absent
+    }
+
+    /// Returns the time to store for an event, which may have none.
+    pub(crate) fn time_or_zero(&mut self, time: Option<VirtualTime>) -> VirtualTime {
+        self.lacks_times |= time.is_none();
+        time.unwrap_or(VirtualTime::ZERO)
+    }
+
+    pub(crate) fn is_timed(&self, moment: Moment) -> bool {
+        !self.lacks_times || moment.at != VirtualTime::ZERO
+    }
+
+    /// Returns the history with other numbers for its events. `number` also gets whether the event is a return.
+    pub(crate) fn renumbered(&self, number: impl Fn(Moment, bool) -> u64) -> Self {
+        let mut history = self.clone();
+        for Operation { call, end, .. } in &mut history.operations {
+            call.number = number(*call, false);
+            *end = end.map(|end| Moment { number: number(end, true), ..end });
+        }
+        history.operations.sort_unstable_by_key(|operation| operation.call.number);
+        for (index, operation) in history.operations.iter().enumerate() {
+            let standing = if operation.end.is_some() { Standing::Returned } else { Standing::GivenUp };
+            history.processes.insert(operation.process, Called { index, standing });
+        }
+        history
     }
 
     /// Sets the key of an operation that named it only when it returned.

@@ -25,12 +25,14 @@ mod assumed;
 mod certificate;
 mod explain;
 mod history;
+mod initial;
 mod model;
 mod part;
 mod read;
 mod search;
 #[cfg(test)]
 mod testing;
+mod times;
 mod value;
 mod zones;
 
@@ -38,8 +40,10 @@ pub use assumed::Assumed;
 pub use certificate::{Inconsistency, Positions, certify};
 pub use explain::Explanation;
 pub use history::{Action, History, Misfit, Moment, Operation, OperationId, Outcome};
+pub use initial::{OtherInitial, other_initial};
 pub use model::Model;
 pub use read::{HistoryError, LINE_MAX, SIZE_MAX};
+pub use times::Disorder;
 pub use value::Value;
 
 use part::{Item, Null, Part};
@@ -116,7 +120,7 @@ pub fn check(history: &History, model: &Model, budget: u64) -> Checked {
         Some(initial) => model.clone().starting_with(initial.clone()),
         None => model.clone(),
     };
-    let null = if assumed.nulls > 0 { Null::Unknown } else { Null::Absent };
+    let null = assumed.null();
     Checked { assumed, ..check_as(history, &model, null, budget) }
 }
 

@@ -1,4 +1,5 @@
-//! Parses the lines of Jepsen's `history.txt`: process, type, operation and value, separated by tabs or spaces, then the error.
+//! Parses the events of Jepsen's `history.txt` and `jepsen.log`: process, type, operation and value, separated by tabs or spaces,
+//! then the error.
 
 use crate::json::{Field, Flaw, Json, Placed, Within};
 use crate::linear::read::edn;
@@ -7,22 +8,21 @@ use std::borrow::Cow;
 
 const TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
 
-/// What a logger writes before each event.
-const LOGGER: &str = "jepsen.util";
+/// The loggers that write events to `jepsen.log`, in old and in new versions.
+const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
-/// Returns the range of the event in a line, without what a logger wrote before it.
-fn logged(text: &str, line: Range<usize>) -> Range<usize> {
-    if begins_with_event(text, line.clone()) {
-        return line;
-    }
-    let Some(at) = text[line.clone()].find(LOGGER) else { return line };
-    let rest = &text[line.start + at + LOGGER.len()..line.end];
-    line.end - rest.trim_start_matches([' ', '-', ':', '\t']).len()..line.end
+/// Returns the range of the event in a line of `jepsen.log`, if it has one.
+pub(super) fn logged(text: &str, line: Range<usize>) -> Option<Range<usize>> {
+    LOGGERS.iter().find_map(|logger| {
+        let (_, rest) = text[line.clone()].split_once(logger)?;
+        let event = line.end - rest.trim_start_matches([' ', '-', ':', '\t', ']']).len()..line.end;
+        is_event(text, event.clone()).then_some(event)
+    })
 }
 
-/// Returns whether a line is one of a log, with an event in it.
-pub(super) fn is_logged(text: &str, line: Range<usize>) -> bool {
-    logged(text, line.clone()) != line
+/// Returns whether any line of a text is an event of `jepsen.log`.
+pub(super) fn is_log(text: &str) -> bool {
+    text.lines().any(|line| logged(line, 0..line.len()).is_some())
 }
 
 /// Returns the next word of a line, and moves the start of `rest` behind it.
@@ -35,11 +35,7 @@ fn word(text: &str, rest: &mut Range<usize>) -> Range<usize> {
 }
 
 /// Returns whether a line begins with a process and the type of an event.
-pub(super) fn is_event(text: &str, line: Range<usize>) -> bool {
-    begins_with_event(text, logged(text, line))
-}
-
-fn begins_with_event(text: &str, mut rest: Range<usize>) -> bool {
+pub(super) fn is_event(text: &str, mut rest: Range<usize>) -> bool {
     let process = &text[word(text, &mut rest)];
     let kind = &text[word(text, &mut rest)];
     let is_process = process.trim_start_matches(':') == "nemesis"
@@ -48,8 +44,7 @@ fn begins_with_event(text: &str, mut rest: Range<usize>) -> bool {
 }
 
 /// Returns the fields of the event on a line.
-pub(super) fn event(text: &str, line: Range<usize>) -> Result<Vec<Field<'_>>, Flaw> {
-    let mut rest = logged(text, line);
+pub(super) fn event(text: &str, mut rest: Range<usize>) -> Result<Vec<Field<'_>>, Flaw> {
     let mut fields = Vec::new();
     for name in ["process", "type", "f"] {
         let range = word(text, &mut rest);

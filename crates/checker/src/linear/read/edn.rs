@@ -4,7 +4,9 @@
 //! expression in a field that is ignored here, and `edn-rs` is deprecated. As in JSON, only the values of an event are
 //! understood, and recursion is limited to their depth.
 
-use crate::json::{DEPTH_MAX, Field, Flaw, Json, Placed, Within, only_once, unexpected};
+use crate::json::{
+    Controls, DEPTH_MAX, Field, Flaw, Json, Placed, Within, half_a_pair, only_once, quoted, unexpected,
+};
 use core::ops::Range;
 use seaworthy_text::short;
 use std::borrow::Cow;
@@ -191,7 +193,7 @@ impl<'t> Scanner<'t> {
                     open.pop();
                 }
                 Some(b'"') => {
-                    self.quoted()?;
+                    quoted(self.text, &mut self.at, self.end, Controls::Allowed)?;
                 }
                 Some(b'\\') => {
                     // The character may be a bracket.
@@ -241,46 +243,21 @@ impl<'t> Scanner<'t> {
 
     /// Reads a string.
     fn string(&mut self) -> Result<Cow<'t, str>, Flaw> {
-        let (range, escapes) = self.quoted()?;
+        let (range, escapes) = quoted(self.text, &mut self.at, self.end, Controls::Allowed)?;
         let inside = &self.text[range.start + 1..range.end - 1];
         if !escapes {
             return Ok(Cow::Borrowed(inside));
         }
-        unescaped(inside).map(Cow::Owned).ok_or_else(|| {
-            Flaw::new(
-                range,
-                "found an escape that EDN does not have: expected one such as \\n, \\\" or \\u00e9",
-            )
-        })
-    }
-
-    /// Returns the range of a string, and whether it contains escapes.
-    fn quoted(&mut self) -> Result<(Range<usize>, bool), Flaw> {
-        let start = self.at;
-        let mut escapes = false;
-        self.at += 1;
-        loop {
-            match self.peek() {
-                Some(b'"') => break,
-                Some(b'\\') => {
-                    escapes = true;
-                    self.at += 2;
-                }
-                Some(_) => self.at += 1,
-                None => {
-                    let message = "found a text without an end: expected a closing `\"`";
-                    return Err(Flaw::new(start..start + 1, message));
-                }
-            }
-        }
-        self.at += 1;
-        Ok((start..self.at, escapes))
+        let Some(units) = unescaped(inside) else {
+            let message = "found an escape that EDN does not have: expected one such as \\n, \\\" or \\u00e9";
+            return Err(Flaw::new(range, message));
+        };
+        String::from_utf16(&units).map(Cow::Owned).map_err(|_| half_a_pair(range))
     }
 }
 
-/// Replaces the escapes of a string. Returns `None` if one is invalid.
-fn unescaped(text: &str) -> Option<String> {
-    // As UTF-16, because an escape may be half of a character.
+/// Replaces the escapes of a string. Returns UTF-16, because an escape may be half of a character, or `None` if one is invalid.
+fn unescaped(text: &str) -> Option<Vec<u16>> {
     let mut units: Vec<u16> = Vec::with_capacity(text.len());
     let mut rest = text.chars();
     while let Some(c) = rest.next() {
@@ -307,7 +284,7 @@ fn unescaped(text: &str) -> Option<String> {
             _ => return None,
         });
     }
-    String::from_utf16(&units).ok()
+    Some(units)
 }
 
 /// Returns what a word stands for.

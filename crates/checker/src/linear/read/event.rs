@@ -31,7 +31,7 @@ pub(super) struct Event<'t> {
     pub(super) process: u64,
     pub(super) process_range: Range<usize>,
     pub(super) kind: Kind,
-    pub(super) time: VirtualTime,
+    pub(super) time: Option<VirtualTime>,
     /// The range of the whole event.
     pub(super) range: Range<usize>,
     /// The number of its line, or of the event if events share lines.
@@ -117,8 +117,11 @@ pub(super) fn read(raw: Raw<'_>, number: u64, numbered: Numbered) -> Result<Opti
         process_range: process.range,
         kind: word(&kind, "type", &KINDS)?,
         time: match time {
-            Some(time) => VirtualTime::from_nanos(whole(&time, "a time, a whole number of nanoseconds")?),
-            None => VirtualTime::ZERO,
+            // Jepsen's history library writes -1 for a missing time.
+            None | Some(Placed { value: Json::Null | Json::Number("-1"), .. }) => None,
+            Some(time) => {
+                Some(VirtualTime::from_nanos(whole(&time, "a time, a whole number of nanoseconds")?))
+            }
         },
         op: match op {
             Some(op) => Some((word(&op, "operation", &OPS)?, op.range)),
@@ -305,7 +308,7 @@ impl Event<'_> {
         match &self.op {
             Some((name @ ("append" | "delete"), range)) => {
                 let message = format!(
-                    "found `{name}`: expected get, put or cas, for a register has no more\nuse --model kv"
+                    "found `{name}`: expected get, put or cas, the operations of a register\nuse --model kv"
                 );
                 Err(Flaw::new(range.clone(), message))
             }
@@ -316,7 +319,7 @@ impl Event<'_> {
     /// Returns the action of a call.
     pub(super) fn action(&self) -> Result<Action, Flaw> {
         self.no_seen()?;
-        let Some((name, _)) = &self.op else { return self.missing("op", "for this is a call") };
+        let Some((name, _)) = &self.op else { return self.missing("op", "because this is a call") };
         let written = || match &self.value {
             Some(value) => present(value),
             None => self.missing("value", &format!("what to {name}")),

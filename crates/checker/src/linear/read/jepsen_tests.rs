@@ -70,6 +70,44 @@ fn history_txt_is_read_as_jepsen_writes_it() {
 }
 
 #[test]
+fn jepsen_log_is_read_in_old_and_new_layouts() {
+    for before in [
+        "INFO  jepsen.util - ",
+        "2019-05-06 07:08:09,010{GMT}\tINFO\t[jepsen worker 3] jepsen.util: ",
+        "2026-05-06 07:08:09,010{GMT}\tINFO\t[jepsen worker 3] jepsen.print: ",
+        "INFO [2026-05-06 07:08:09,010] jepsen worker 3 - jepsen.print ",
+        "[07:08:09] INFO [jepsen.util] ",
+    ] {
+        let lines = [
+            "Running test:\n{:concurrency 5\n :name \"cas\"}",
+            ":nemesis\t:info\t:start\tnil",
+            "3\t:invoke\t:write\t[7 2]",
+            "3\t:ok\t:write\t[7 2]",
+            "3\t:invoke\t:cas\t[7 [2 4]]",
+            "3\t:info\t:cas\t[7 [2 4]]\ttimeout\n\tat java.lang.Thread.run",
+            "Not linearizable. The prefix was:\n3\t:invoke\t:write\t[7 2]",
+        ];
+        let history = read(&lines.map(|line| format!("{before}{line}\n")).concat());
+        assert_eq!(summary(&history), ["7 put 2: Done", "7 cas 2 4: Unknown"], "{before}");
+        assert_eq!(history.operations()[0].call.number, 5);
+    }
+}
+
+#[test]
+fn a_time_may_be_missing() {
+    for none in ["-1", "nil"] {
+        let text = format!(
+            "{{:process 4 :type :invoke :f :write :value 1 :time 70}}\n{{:process 4 :type :ok :f :write :time {none}}}"
+        );
+        let history = read(&text);
+        assert_eq!(summary(&history), ["\"\" put 1: Done"]);
+        assert!(history.disorder().is_none() && history.sorted_by_time().is_none());
+    }
+    assert_eq!(read(r#"{"process": 0, "type": "invoke", "op": "get", "time": null}"#).operations().len(), 1);
+    assert!(refused("{:process 0 :type :invoke :f :read :time -2}").contains("expected a time"));
+}
+
+#[test]
 fn arrays_are_read_and_events_on_one_line_are_counted() {
     let array = r#"[{"process": 4, "type": "info", "f": "x"}, {"process": 0, "type": "invoke", "f": "write", "value": 1},
         {"process": 0, "type": "ok", "f": "write", "value": 1, "links": [[]]}]"#;
@@ -196,7 +234,7 @@ fn errors_name_the_position_and_what_was_expected() {
         ("{:process 0 :a {1 2)}", "test:1:20: found `)`: expected `}`"),
         ("{:process 0 :a \"x}", "test:1:16: found a text without an end"),
         ("{:process 0 :a \"\\q\"}", "test:1:16: found an escape that EDN does not have"),
-        ("{:process 0 :process 1}", "test:1:13: `process` stands twice"),
+        ("{:process 0 :process 1}", "test:1:13: `process` appears twice"),
         (
             "[{\"process\": \"nemesis\"}",
             "test:1:24: found the end of the file: expected a comma or the closing bracket of the array",

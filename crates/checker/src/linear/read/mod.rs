@@ -22,6 +22,7 @@ use crate::linear::read::source::Events;
 use crate::linear::value::Value;
 use core::fmt;
 use seaworthy_text::diagnostics::{Excerpt, FileError, Problem};
+use sim_core::VirtualTime;
 use std::collections::BTreeSet;
 
 /// The largest history file, in bytes.
@@ -245,7 +246,8 @@ impl Reader {
                 }
                 self.appended.insert(key.clone());
             }
-            self.history.call(event.process, key, action, event.time).map_err(misfit)?;
+            let time = self.history.time_or_zero(event.time);
+            self.history.call(event.process, key, action, time).map_err(misfit)?;
             return Ok(());
         }
         let outcome = match self.history.open_call(event.process) {
@@ -254,7 +256,13 @@ impl Reader {
             None => Outcome::Unknown,
         };
         let reads = matches!(outcome, Outcome::Read(_));
-        let OperationId(index) = self.history.end(event.process, outcome, event.time).map_err(misfit)?;
+        // An unknown outcome has no return, and so needs no time.
+        let time = if outcome == Outcome::Unknown {
+            VirtualTime::ZERO
+        } else {
+            self.history.time_or_zero(event.time)
+        };
+        let OperationId(index) = self.history.end(event.process, outcome, time).map_err(misfit)?;
         if reads {
             if self.layout.keys
                 && let Some(key) = event.key()?
@@ -294,7 +302,7 @@ impl Reader {
                     None => self.register = Some((key.clone(), event.number)),
                     Some((first, number)) if *first != key => {
                         let message = format!(
-                            "found the key {key}: expected {first} as {}, for a register has one key\n\
+                            "found the key {key}: expected {first} as {}, because a register has one key\n\
                              a history with several keys is one of a store: use --model kv",
                             event.location(*number)
                         );

@@ -27,6 +27,8 @@ enum Format {
     Edn,
     /// The lines of Jepsen's `history.txt`.
     Columns,
+    /// The same lines after the name of a logger, among other lines: `jepsen.log`.
+    Log,
 }
 
 /// The events of a file, in their order.
@@ -41,7 +43,7 @@ pub(super) struct Events<'t> {
     closing: Option<u8>,
     /// Whether an event was found.
     begun: bool,
-    /// Whether the next line may be no event: the error of the last one may continue on it, or it is a line of a log.
+    /// Whether the next line may be no event: the error of the last one may continue on it.
     may_be_other: bool,
 }
 
@@ -92,10 +94,12 @@ fn format(text: &str, at: usize) -> Format {
                 Some(b'{') if is_edn_map(text, first) => Format::Edn,
                 Some(b'#') => Format::Edn,
                 Some(b'{' | b']') => Format::Json,
+                _ if columns::is_log(rest) => Format::Log,
                 _ => Format::Lines,
             }
         }
         Some(_) if columns::is_event(text, line) => Format::Columns,
+        Some(first) if *first != b'{' && columns::is_log(rest) => Format::Log,
         _ => Format::Lines,
     }
 }
@@ -115,8 +119,6 @@ impl<'t> Events<'t> {
             begun: false,
             may_be_other: false,
         };
-        // Other parts of a program write to the same log.
-        events.may_be_other = format == Format::Columns && columns::is_logged(text, line_at(text, first));
         if matches!(format, Format::Json | Format::Edn) {
             events.at = first;
             events.closing = match text.as_bytes()[first] {
@@ -132,7 +134,7 @@ impl<'t> Events<'t> {
     /// Returns the next event.
     pub(super) fn next(&mut self) -> Result<Option<Raw<'t>>, Flaw> {
         match self.format {
-            Format::Lines | Format::Columns => self.next_line(),
+            Format::Lines | Format::Columns | Format::Log => self.next_line(),
             Format::Json => self.next_object(),
             Format::Edn => self.next_map(),
         }
@@ -160,6 +162,11 @@ impl<'t> Events<'t> {
             if content.is_empty() || content.starts_with("//") {
                 continue;
             }
+            if self.format == Format::Log {
+                // Jepsen's checker may print events again, without a logger.
+                let Some(event) = columns::logged(self.text, range) else { continue };
+                return self.raw(columns::event(self.text, event.clone())?, event);
+            }
             if range.len() > LINE_MAX {
                 let message =
                     format!("found a line of {} bytes: expected at most {LINE_MAX} (1 MiB)", range.len());
@@ -180,7 +187,7 @@ impl<'t> Events<'t> {
                 return Err(Flaw::new(range, message));
             }
             let fields = columns::event(self.text, range.clone())?;
-            self.may_be_other = fields.len() < 4 || columns::is_logged(self.text, range.clone());
+            self.may_be_other = fields.len() < 4;
             return self.raw(fields, range);
         }
         Ok(None)

@@ -75,7 +75,7 @@ fn an_error_names_what_was_found_and_what_was_expected() {
         (
             r#"{"process": 1, "process": 2}"#,
             16,
-            "`process` stands twice in this event: expected every field once",
+            "`process` appears twice in this event: expected each field once",
         ),
         (r#"{"type": "ok"}"#, 14, "found no `process`: expected the field `process` in this event"),
         (r#"{"process": 1}"#, 14, "found no `type`: expected the field `type` in this event"),
@@ -144,6 +144,21 @@ fn an_error_names_what_was_found_and_what_was_expected() {
             11,
             "found an escape that JSON does not have: expected one such as \\n, \\\" or \\u00e9",
         ),
+        (
+            r#"{"value": "a\ud83d."}"#,
+            11,
+            "found half of a surrogate pair: expected both halves, such as \\ud83d\\ude00",
+        ),
+        (
+            r#"{"process": 1e2, "type": "ok"}"#,
+            13,
+            "found the number 1e2 (write it without an exponent): expected the id of a process, a whole number",
+        ),
+        (
+            "{\"process\": 1}\r{}\n",
+            16,
+            "found `{`: expected the end of the line: a carriage return alone does not end it",
+        ),
         ("{\"a\0\": 1}", 4, "found the control character U+0000 in a text: expected it escaped, \\u0000"),
         (
             r#"{"process": 1, "type": "okay"}"#,
@@ -166,7 +181,7 @@ fn an_error_names_what_was_found_and_what_was_expected() {
 fn missing_and_superfluous_fields_are_refused() {
     let call = |rest: &str| format!(r#"{{"process": 1, "type": "invoke"{rest}}}"#);
     for (rest, column, message) in [
-        (r#", "key": 1"#, 42, "found no `op`: expected the field `op`, for this is a call"),
+        (r#", "key": 1"#, 42, "found no `op`: expected the field `op`, because this is a call"),
         (r#", "op": "get""#, 1, "found no `key`: expected the field `key` here"),
         (r#", "op": "put", "key": 1"#, 55, "found no `value`: expected the field `value`, what to put"),
         (
@@ -257,10 +272,15 @@ fn a_file_must_not_reuse_a_process_after_a_lost_call() {
 fn a_register_has_one_key_and_three_actions() {
     let model = Model::register();
     let other = r#"{"process": 2, "type": "invoke", "op": "get", "key": "y"}"#;
-    let message = "found the key \"y\": expected \"x\" as on line 1, for a register has one key";
+    let message = "found the key \"y\": expected \"x\" as on line 1, because a register has one key";
     wrong(&model, &[PUT, other], (2, 54), message);
     let delete = r#"{"process": 2, "type": "invoke", "op": "delete"}"#;
-    wrong(&model, &[delete], (1, 40), "found `delete`: expected get, put or cas, for a register has no more");
+    wrong(
+        &model,
+        &[delete],
+        (1, 40),
+        "found `delete`: expected get, put or cas, the operations of a register",
+    );
     let keyless = br#"{"process": 2, "type": "invoke", "op": "read"}"#;
     assert!(History::parse("test", keyless, &model).is_ok());
 }
