@@ -75,10 +75,35 @@ fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
         project.run("grep tally seaworthy-out/campaign.ndjson", 0)
     };
     let first = night(20_000_000_001);
-    project.run("seaworthy regress regressions", 3);
-    project.run("mkdir regressions; touch regressions/.gitkeep; seaworthy regress regressions", 4);
+    project.run("seaworthy replay regressions/", 3);
+    project.run("mkdir regressions; touch regressions/.gitkeep; seaworthy replay regressions/", 4);
     assert_ne!(night(20_000_000_002), first);
     assert_eq!(night(20_000_000_001), first, "a re-run repeats the search");
+}
+
+/// GitHub gives such a build no secrets, no repository variables and a read-only token.
+#[test]
+fn the_workflow_installs_the_program_for_a_pull_request_from_a_fork() {
+    let workflow = block("ci.md", "GitHub Actions", "yaml");
+    assert!(
+        workflow.contains("\n  pull_request:\n")
+            && workflow.contains("\npermissions:\n  contents: read\njobs:")
+    );
+    for unavailable in ["vars.", "secrets.", "github.token", "GITHUB_TOKEN", ": write", "pull_request_target"]
+    {
+        assert!(!workflow.contains(unavailable), "{unavailable}");
+    }
+    let filled = changed(&changed(&workflow, "URL", "file:///seaworthy"), "HASH", "0123e45");
+    let (_, variables) = filled.split_once("\n    env:\n").expect("the job has variables");
+    let variables = variables.lines().map_while(|line| line.strip_prefix("      "));
+    let variables: String = variables.map(|line| line.replacen(": ", "=", 1) + "\n").collect();
+    let script = format!("set -u; cargo() {{ echo \"$@\"; }}\n{variables}{}", steps()[0]);
+    let installed = Project::new("fork").run(&script, 0);
+    assert_eq!(installed, "install --locked --git file:///seaworthy --rev 0123e45 seaworthy\n");
+    assert!(
+        workflow.contains("-${{ env.SEAWORTHY_REV }}\n"),
+        "another commit must not find the cached program"
+    );
 }
 
 #[test]
