@@ -36,6 +36,7 @@ mod merging;
 mod node_command;
 mod nodes;
 mod old_names;
+mod other_viewers;
 mod output_files;
 mod point_of_no_return;
 mod provoke;

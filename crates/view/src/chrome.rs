@@ -3,7 +3,7 @@
 //!
 //! The format is described in "Trace Event Format" (Chromium). An arrow between messages attaches to the slice that encloses its
 //! time on the same track. So the messages of a node have a track of their own, and all that it sends and receives at one instant
-//! is one slice there.
+//! is one slice there. Each delivery from one node to another is an arrow with its own two ends. Clients have no track.
 
 use crate::cluster::{Cluster, Mark, Reach, Standing};
 use crate::describe::Words;
@@ -51,8 +51,8 @@ pub struct ChromeWriter<W: Write> {
     open: Vec<(Mark, VirtualTime)>,
     /// What each node sends and receives at the current instant.
     messages: Vec<Option<Slice>>,
-    /// The messages in flight: the number of the record that sent them, and the number of copies.
-    flows: BTreeMap<MessageId, (u64, u32)>,
+    /// The messages in flight: when they were sent, and the number of copies.
+    flows: BTreeMap<MessageId, (VirtualTime, u32)>,
     /// The time of the last record in the window.
     last: VirtualTime,
     out: W,
@@ -63,8 +63,16 @@ struct Slice {
     at: VirtualTime,
     names: Vec<String>,
     records: Vec<u64>,
-    /// The ends of arrows: `s` or `f`, and the record that sent the message.
-    arrows: Vec<(char, u64)>,
+    /// The arrows that wait until this slice is written.
+    arrows: Vec<Arrow>,
+}
+
+/// A delivery.
+struct Arrow {
+    /// The number of its record.
+    id: u64,
+    /// The sender and the receiver, each with its time.
+    ends: [(ProcessId, VirtualTime); 2],
 }
 
 /// A time in microseconds, the unit of the format, with three decimal places.
@@ -194,14 +202,15 @@ impl<W: Write> ChromeWriter<W> {
         let at = stamp.at;
         match record {
             Record::Sent { id, facts, .. } => {
-                self.flows.insert(id.original(), (stamp.number, 1));
-                let name = format!("→ {} {}", id.to, self.words.facts(facts));
-                self.message(id.from, stamp, name, 's', Some(stamp.number))
+                self.flows.insert(id.original(), (at, 1));
+                let name = format!("→ {} {}", self.words.name(id.to), self.words.facts(facts));
+                self.message(id.from, stamp, name, None)
             }
             Record::Delivered { id, facts } => {
-                let sent = self.arrives(id);
-                let name = format!("← {} {}", id.from, self.words.facts(facts));
-                self.message(id.to, stamp, name, 'f', sent)
+                let sent = self.arrives(id).filter(|_| id.from.0 < self.nodes);
+                let arrow = sent.map(|sent| Arrow { id: stamp.number, ends: [(id.from, sent), (id.to, at)] });
+                let name = format!("← {} {}", self.words.name(id.from), self.words.facts(facts));
+                self.message(id.to, stamp, name, arrow)
             }
             Record::Dropped { id, .. } => {
                 self.arrives(id);
@@ -214,7 +223,7 @@ impl<W: Write> ChromeWriter<W> {
                 Ok(())
             }
             Record::Noted { process, note: Note::Commit { index } } if process.0 < self.nodes => {
-                let name = format!("commit index of {process}");
+                let name = format!("commit index of node {process}");
                 self.event('C', 0, at, &name, format_args!("\"args\":{{\"index\":{index}}}"))
             }
             Record::Marked { text } => self.event(
@@ -228,25 +237,24 @@ impl<W: Write> ChromeWriter<W> {
         }
     }
 
-    /// Counts the arrival or loss of a message. Returns the record that sent it, if it is in the window.
-    fn arrives(&mut self, id: &MessageId) -> Option<u64> {
-        let (number, copies) = self.flows.get_mut(&id.original())?;
-        let number = *number;
+    /// Counts the arrival or loss of a message. Returns when it was sent, if that is in the window.
+    fn arrives(&mut self, id: &MessageId) -> Option<VirtualTime> {
+        let (sent, copies) = self.flows.get_mut(&id.original())?;
+        let sent = *sent;
         *copies -= 1;
         if *copies == 0 {
             self.flows.remove(&id.original());
         }
-        Some(number)
+        Some(sent)
     }
 
-    /// Adds a message to the slice of its instant. `sent` is the record that sent it.
+    /// Adds a message to the slice of its instant.
     fn message(
         &mut self,
         process: ProcessId,
         stamp: Stamp,
         name: String,
-        phase: char,
-        sent: Option<u64>,
+        arrow: Option<Arrow>,
     ) -> io::Result<()> {
         if process.0 >= self.nodes {
             return Ok(());
@@ -262,12 +270,11 @@ impl<W: Write> ChromeWriter<W> {
         });
         slice.names.push(name);
         slice.records.push(stamp.number);
-        slice.arrows.extend(sent.map(|sent| (phase, sent)));
+        slice.arrows.extend(arrow);
         Ok(())
     }
 
-    /// Writes the slice with the last messages of a node, and then its arrows: viewers read events of the same time in order. The
-    /// slice ends before the next one begins.
+    /// Writes the slice with the last messages of a node, and then its arrows. The slice ends before the next one begins.
     fn end_messages(&mut self, node: u16, next: Option<VirtualTime>) -> io::Result<()> {
         let Some(Slice { at, names, records, arrows }) = self.messages[usize::from(node)].take() else {
             return Ok(());
@@ -281,17 +288,19 @@ impl<W: Write> ChromeWriter<W> {
             &names.join("; "),
             format_args!("\"dur\":{length},\"args\":{{\"records\":{records}}}"),
         )?;
-        for (phase, sent) in arrows {
-            let bound = if phase == 'f' { ",\"bp\":\"e\"" } else { "" };
-            self.event(
-                phase,
-                track,
-                at,
-                "message",
-                format_args!("\"cat\":\"message\",\"id\":{sent}{bound}"),
-            )?;
+        arrows.into_iter().try_for_each(|arrow| self.arrow(arrow))
+    }
+
+    /// Writes an arrow, or lets it wait for the slice of its sender: viewers read events of the same time in order.
+    fn arrow(&mut self, arrow: Arrow) -> io::Result<()> {
+        let Arrow { id, ends: [(from, sent), (to, delivered)] } = arrow;
+        if let Some(slice) = self.messages[from.index()].as_mut().filter(|slice| slice.at == sent) {
+            slice.arrows.push(arrow);
+            return Ok(());
         }
-        Ok(())
+        let common = format!("\"cat\":\"message\",\"id\":{id}");
+        self.event('s', self.track(from.0), sent, "message", format_args!("{common}"))?;
+        self.event('f', self.track(to.0), delivered, "message", format_args!("{common},\"bp\":\"e\""))
     }
 
     /// Starts the slice of a node's new role.
@@ -306,7 +315,7 @@ impl<W: Write> ChromeWriter<W> {
             Reach::Partly => ", some links cut",
             Reach::Isolated => ", cut off",
         };
-        let name = format!("{} t{}{cut}", was.standing.name(), was.term);
+        let name = format!("{} in term {}{cut}", was.standing.name(), was.term);
         let (length, term) = (Micros(at.since(since).nanos()), was.term);
         self.event(
             'X',
@@ -354,11 +363,11 @@ mod tests {
             .collect()
         };
         let expected = [
-            ("follower t0", 0, 150_000),
-            ("follower t1", 150_000, 0),
-            ("candidate t1", 150_000, 2_000),
-            ("leader t1", 152_000, 148_000),
-            ("down t1", 300_000, 100_000),
+            ("follower in term 0", 0, 150_000),
+            ("follower in term 1", 150_000, 0),
+            ("candidate in term 1", 150_000, 2_000),
+            ("leader in term 1", 152_000, 148_000),
+            ("down in term 1", 300_000, 100_000),
         ];
         assert_eq!(slices(1), expected.map(|(name, since, long)| (name.to_string(), since, long)));
         let ids = |phase| of(phase).map(|event| event["id"].as_u64()).collect::<Vec<_>>();
@@ -379,7 +388,12 @@ mod tests {
             .filter(|event| event["args"]["term"].is_u64())
             .map(|event| (&event["tid"], &event["name"], &event["ts"]))
             .collect();
-        let expected = [(1, "leader t1"), (0, "follower t1"), (1, "down t1"), (2, "follower t1")];
+        let expected = [
+            (1, "leader in term 1"),
+            (0, "follower in term 1"),
+            (1, "down in term 1"),
+            (2, "follower in term 1"),
+        ];
         let expected = expected.map(|(node, name)| (json!(node), json!(name), json!(300_000)));
         assert_eq!(slices, expected.iter().map(|(node, name, at)| (node, name, at)).collect::<Vec<_>>());
         let steps = events.iter().filter(|event| event["ph"] == "i").map(|event| &event["name"]);
@@ -419,20 +433,16 @@ mod tests {
                 usize::try_from(record.as_u64().expect("a number")).expect("a place in the list") - 1
             };
             let records = around[0]["args"]["records"].as_array().expect("a list");
-            // The id of an arrow is the record that sends the message.
+            // The id of an arrow is the record that delivers the message.
+            let Record::Delivered { id, .. } = &trace.lines[position(&end["id"])].1 else { panic!("{end}") };
             let is_its = |record: &Value| match &trace.lines[position(record)].1 {
-                Record::Sent { .. } => end["ph"] == "s" && record == &end["id"],
-                Record::Delivered { id, .. } => {
-                    let sent = &trace.lines[position(&end["id"])].1;
-                    end["ph"] == "f"
-                        && matches!(sent, Record::Sent { id: sent, .. } if *sent == id.original())
-                }
-                _ => false,
+                Record::Sent { id: sent, .. } => end["ph"] == "s" && *sent == id.original(),
+                _ => end["ph"] == "f" && record == &end["id"],
             };
             assert!(records.iter().any(is_its), "{end} in {}", around[0]);
             arrows += 1;
         }
-        assert_eq!(arrows, 8 + 4 + 2);
+        assert_eq!(arrows, 8 + 4);
     }
 
     #[test]

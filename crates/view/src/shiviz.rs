@@ -6,7 +6,7 @@
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
-use seaworthy_text::inert;
+use seaworthy_text::{inert, time};
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::BTreeMap;
 
@@ -31,7 +31,8 @@ impl Records<'_> {
         let mut words = self.words(false, true);
         let mut clocks: BTreeMap<ProcessId, Clock> = BTreeMap::new();
         let mut sent: BTreeMap<MessageId, Clock> = BTreeMap::new();
-        let mut text = String::new();
+        // ShiViz takes the first two lines of an uploaded file as its pattern and delimiter. Empty ones mean the defaults.
+        let mut text = String::from("\n\n");
         for (stamp, record) in lines {
             words.learn(record);
             if window.is_some_and(|window| !window.contains(&stamp.number)) {
@@ -54,7 +55,12 @@ impl Records<'_> {
             let what = inert(&words.phrase(*stamp, record).spell(&words), true);
             let known: Vec<String> =
                 clock.iter().map(|(process, count)| format!("\"{}\":{count}", name(process))).collect();
-            text.push_str(&format!("{} {what}\n{} {{{}}}\n", stamp.at, name(&process), known.join(",")));
+            text.push_str(&format!(
+                "{} {what}\n{} {{{}}}\n",
+                time(stamp.at.nanos()),
+                name(&process),
+                known.join(",")
+            ));
         }
         text
     }
@@ -81,7 +87,7 @@ mod tests {
 
     /// Splits a log like the default pattern of ShiViz: event, host, clock.
     fn read(text: &str) -> Vec<(String, String, BTreeMap<String, u64>)> {
-        let lines: Vec<&str> = text.lines().collect();
+        let lines: Vec<&str> = text.lines().skip(2).collect();
         assert_eq!(lines.len() % 2, 0);
         let one = |pair: &[&str]| {
             let (host, clock) = pair[1].split_once(' ').expect("who, and a clock");
