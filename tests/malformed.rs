@@ -96,7 +96,7 @@ fn wrong_types_are_refused() {
     refused("{ \"name\": §true, \"nodes\": 3 }", &["found true", "text in quotes"]);
     refused("{ \"name\": \"x\", \"nodes\": §\"three\" }", &["found the text \"three\"", "1 to 255"]);
     refused("{ \"name\": \"x\", \"nodes\": §3.5 }", &["found the number 3.5"]);
-    refused("{ \"name\": \"x\", \"nodes\": §1e3 }", &["found the number 1e3"]);
+    refused("{ \"name\": \"x\", \"nodes\": §1e3 }", &["a cluster of 1000 nodes"]);
     refused("{ \"name\": \"x\", \"nodes\": §-1 }", &["found the number -1"]);
     refused("§{ \"name\": \"x\" }", &["`nodes` is missing"]);
     field_refused("\"raft\": §[]", &["found a list", "an object"]);

@@ -8,7 +8,8 @@ use crate::cli::run::program;
 use crate::cli::{Exit, Failure, embedded, text_file};
 use crate::execute::unknown_name;
 use crate::report::quoted;
-use crate::scenario::{self, LibraryFile, Scenario, ScenarioError, Step};
+use crate::scenario::{self, LibraryFile, Scenario, ScenarioError, Spelling, Step};
+use crate::text::{escaped, short};
 use crate::violation::Violation;
 use std::path::{Path, PathBuf};
 
@@ -118,8 +119,14 @@ fn has_same_shape(one: &[Step], other: &[Step]) -> bool {
 
 /// Reads a scenario.
 pub(crate) fn read(path: &Path, output: &Output) -> Result<Scenario, Failure> {
+    read_with_text(path, output).map(|(scenario, _)| scenario)
+}
+
+fn read_with_text(path: &Path, output: &Output) -> Result<(Scenario, String), Failure> {
     if path.is_dir() {
-        return Scenario::read(path).map_err(|error| invalid(path, &error, output));
+        return Scenario::read(path)
+            .map(|scenario| (scenario, String::new()))
+            .map_err(|error| invalid(path, &error, output));
     }
     // Read once, since a pipe can only be read once.
     let text = read_text(path)?;
@@ -127,7 +134,9 @@ pub(crate) fn read(path: &Path, output: &Output) -> Result<Scenario, Failure> {
         let what = "this is a capsule, expected a scenario; use `replay` or `explain` for it";
         return Err(Failure::file(path, what));
     }
-    parse(path, &text, output).map_err(|invalid| mismatch(path, &[FileKind::Scenario]).unwrap_or(invalid))
+    let scenario = parse(path, &text, output)
+        .map_err(|invalid| mismatch(path, &[FileKind::Scenario]).unwrap_or(invalid))?;
+    Ok((scenario, text))
 }
 
 /// Reads a scenario from a text, which came from `path`.
@@ -144,9 +153,11 @@ pub(crate) fn check(args: &Check, output: &mut Output) -> Result<Exit, Failure> 
     let files = find(&args.files)?;
     let mut bad = 0;
     for file in &files {
-        match read(file, output) {
+        match read_with_text(file, output) {
             Ok(_) if output.quiet => {}
-            Ok(scenario) => output.line(&format!("ok   {}  ({})", shown(file), scenario.name))?,
+            Ok((scenario, text)) => {
+                output.line(&format!("ok   {}  ({}){}", shown(file), scenario.name, spellings(&text)))?;
+            }
             Err(failure) => {
                 bad += 1;
                 output.error(&failure.message);
@@ -157,6 +168,20 @@ pub(crate) fn check(args: &Check, output: &mut Output) -> Result<Exit, Failure> 
         return Ok(Exit::Clean);
     }
     Err(Failure::new(Exit::BadInput, format!("invalid scenario files: {bad} of {}", files.len())))
+}
+
+/// Returns the lines about spellings that only this program reads, to follow another line.
+fn spellings(text: &str) -> String {
+    let line = |Spelling { line, column, found, regular }| {
+        let (found, regular) = (escaped(&short(&found)), escaped(&short(&regular)));
+        format!("\n       line {line}, column {column}: write {regular} instead of {found}")
+    };
+    let lines: String = Scenario::irregular_spellings(text).into_iter().map(line).collect();
+    if lines.is_empty() {
+        lines
+    } else {
+        format!("\n     the regular spellings, which the JSON schema accepts:{lines}")
+    }
 }
 
 pub(crate) fn schema(args: &Schema, output: &mut Output) -> Result<Exit, Failure> {

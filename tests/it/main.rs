@@ -40,6 +40,7 @@ mod other_viewers;
 mod output_files;
 mod point_of_no_return;
 mod provoke;
+mod scenario_files;
 mod scenario_semantics;
 mod score;
 #[cfg(feature = "mutations")]

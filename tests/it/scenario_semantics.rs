@@ -108,3 +108,25 @@ fn long_logs_are_applied_without_overflowing_the_stack() {
         { "sleep": "1s" }, { "crash": 0 }, { "restart": 0 }, { "sleep": "1s" } ]"#,
     );
 }
+
+#[test]
+fn the_round_can_be_part_of_keys_and_names() {
+    let rounds = r#"{ "repeat": { "times": 2, "steps": [
+        { "call": { "client": "c{round}", "op": { "put": { "key": "row_{round}", "value": "v{round}" } }, "bind": "n{round}" } },
+        { "assert": { "value": { "of": "n{round}", "key": "row_{round}", "equals": "v{round}" } } },
+        { "assert": { "clients_done": { "clients": "client c{round}" } } }, { "mark": "m{round}" } ] } }"#;
+    passes(&format!(
+        r#""steps": [{rounds},
+        {{ "call": {{ "client": "c2", "to": "n2", "op": {{ "get": "row_1" }}, "expect": {{ "value": "v1" }} }} }},
+        {{ "repeat": {{ "times": 2, "steps": [
+            {{ "call": {{ "op": {{ "get": "row_{{round}}" }}, "expect": {{ "value": "v{{round}}" }} }} }},
+            {{ "assert": {{ "leaders_elected": {{ "since": "m{{round}}", "at_most": 0 }} }} }} ] }} }}]"#
+    ));
+    let crash = r#"{ "repeat": { "times": 3, "steps": [{ "crash": "n{round}" }] } }"#;
+    let inner = rounds.replace(r#"{ "mark": "m{round}" }"#, crash);
+    for steps in [format!(r#"{rounds}, {{ "crash": "n3" }}"#), format!("{rounds}, {crash}"), inner] {
+        let text = format!(r#"{{ "name": "rounds", "nodes": 3, "steps": [{steps}] }}"#);
+        let error = seaworthy::Scenario::parse("rounds.json", &text).unwrap_err();
+        assert!(error.to_string().contains("is not bound here"), "{error}");
+    }
+}

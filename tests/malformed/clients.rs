@@ -51,7 +51,7 @@ fn unknown_clients_are_refused() {
     {
         with_clients_refused(
             &format!("{call}, {{ {stop} }}"),
-            &["`client alice` makes calls", "clients of the workload"],
+            &["`client alice` makes only the calls", "clients of the workload"],
         );
     }
     with_clients_refused(

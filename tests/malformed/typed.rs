@@ -78,7 +78,6 @@ fn a_proposed_line_never_changes_a_value() {
             Scenario::parse("typed.json", &format!("{{ \"name\": \"x\", {fields} }}")).expect_err(fields);
         error.problems()[0].advice().unwrap_or_default().lines().next().unwrap_or_default().to_owned()
     };
-    assert_eq!(advice(r#""nodes": 5.0"#), r#"write "nodes": 5"#);
     assert_eq!(advice(r#""nodes": 5.5"#), r#"for example "nodes": 5"#);
     for (step, expected) in [
         (r#"{ "sleep": { "ms": 5 } }"#, r#"write { "sleep": "5ms" }"#),
@@ -88,10 +87,56 @@ fn a_proposed_line_never_changes_a_value() {
         (r#"{ "sleep": "1,000ms" }"#, "for example"),
         (r#"{ "isolate": { "except": 1 } }"#, "for example"),
         (r#"{ "heal": false }"#, "for example"),
+        (r#"{ "repeat": 7 }"#, r#"for example { "repeat": { "times": 7,"#),
+        (r#"{ "crash": "!leader" }"#, "for example"),
+        (r#"{ "crash": "followers 2" }"#, "for example"),
+        (r#"{ "campaign": { "count": 2 } }"#, "for example"),
+        (r#"{ "call": { "op": { "get": "clé" } } }"#, "for example"),
+        (
+            r#"{ "type": "drop_messages", "kind": "PreVote" }"#,
+            r#"write { "drop_pending": { "kind": "PreVote" } }"#,
+        ),
+        (
+            r#"{ "drop_pending": { "kind": "AppendEntriesReply" } }"#,
+            r#"write { "drop_pending": { "kind": "AppendEntriesResponse" } }"#,
+        ),
         (r#"{ "never": { "that": "no_leader", "during": "1s" } }"#, "for example"),
     ] {
         let advice = advice(&format!(r#""nodes": 5, "steps": [{step}]"#));
         assert!(advice.starts_with(expected), "{step}: {advice}");
+    }
+}
+
+#[test]
+fn an_example_is_of_the_same_kind_as_the_mistake() {
+    for (fields, example) in [
+        (r#""pins": [{ "message": { "from": 0, "frob": 1 } }]"#, r#"{ "message": { "from""#),
+        (r#""pins": [{ "message": { "latency": true } }]"#, r#"{ "message": { "from""#),
+        (r#""pins": [{ "election_timeout": { "frob": 1 } }]"#, r#"{ "election_timeout": { "node""#),
+        (r#""steps": [{ "pin": { "message": { "frob": 1 } } }]"#, r#"{ "pin": { "message": { "from""#),
+        (r#""steps": [{ "call": { "op": { "delete": true } } }]"#, r#""delete": "x""#),
+        (r#""network": { "latency": { "constant": true } }"#, r#""constant": "1ms""#),
+        (r#""end": { "stop": true }"#, r#""stop": "#),
+    ] {
+        let error = Scenario::parse("typed.json", &format!(r#"{{ "name": "x", "nodes": 3, {fields} }}"#))
+            .expect_err(fields);
+        let advice = error.problems()[0].advice().unwrap_or_default();
+        assert!(advice.starts_with(&format!("for example {example}")), "{fields}: {advice}");
+    }
+}
+
+#[test]
+fn a_markdown_fence_is_named() {
+    for (before, after) in
+        [("```jsonc\n", "\n```\n"), ("Scenario: try it\n\n  ~~~\n", "\n  ~~~"), ("", "\n```\n")]
+    {
+        let text = format!(r#"{before}{{ "name": "copied", "nodes": 2 }}{after}"#);
+        let error = Scenario::parse("copied.json", &text).expect_err(&text);
+        assert!(
+            error.problems()[0]
+                .advice()
+                .is_some_and(|advice| advice.starts_with("remove the Markdown fence"))
+        );
     }
 }
 
@@ -113,6 +158,9 @@ fn common_spellings_are_read() {
         ("\"raft\": { \"preVote\": \"true\" }", "\"raft\": { \"pre_vote\": true }"),
         ("\"raft\": { \"election-timeout\": [\"150 ms\", \"300 ms\"] }", "\"seed\": 0"),
         ("\"network\": { \"loss\": \"10 %\" }", "\"network\": { \"loss\": \"10%\" }"),
+        ("\"down\": 2.0", "\"down\": [2]"),
+        ("\"events_max\": 1e6", "\"events_max\": 1000000"),
+        ("\"steps\": [{ \"propose\": 7.0 }]", "\"steps\": [{ \"propose\": \"7.0\" }]"),
         ("\"down\": 2", "\"down\": [2]"),
         ("\"down\": [\"2\"]", "\"down\": [2]"),
     ] {

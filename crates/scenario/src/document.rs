@@ -7,6 +7,7 @@ use crate::name::Name;
 use crate::network::NetworkOptions;
 use crate::node_key::NodeKey;
 use crate::raft::{RaftChange, RaftOptions};
+use crate::round::InRounds;
 use crate::seed::Seed;
 use crate::steps::{Pin, Step};
 use crate::storage::StorageOptions;
@@ -160,7 +161,9 @@ impl Scenario {
     #[inline]
     pub fn callers(&self) -> Vec<Name> {
         let mut names = Vec::new();
-        callers(&self.steps, &mut BTreeSet::new(), &mut names);
+        callers(&self.steps, &mut names);
+        let mut seen = BTreeSet::new();
+        names.retain(|name| seen.insert(name.clone()));
         names
     }
 
@@ -187,14 +190,14 @@ impl Scenario {
 }
 
 #[inline]
-fn callers<'a>(steps: &'a [Step], seen: &mut BTreeSet<&'a Name>, names: &mut Vec<Name>) {
+fn callers(steps: &[Step], names: &mut Vec<Name>) {
     for step in steps {
-        if let Step::Call(call) = step
-            && seen.insert(&call.client)
-        {
+        if let Step::Call(call) = step {
             names.push(call.client.clone());
         }
-        step.for_each_block(|steps| callers(steps, seen, names));
+        let first = names.len();
+        step.for_each_block(|steps| callers(steps, names));
+        Name::number_rounds(names, first, step);
     }
 }
 

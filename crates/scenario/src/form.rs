@@ -86,6 +86,13 @@ macro_rules! schema {
 
 pub(crate) use {as_text, read_forms, schema};
 
+/// Returns the schema of an object in which these fields are there, and not null.
+pub(crate) fn given(fields: &[&str]) -> Schema {
+    let nulls: Vec<Schema> =
+        fields.iter().map(|field| json_schema!({ "properties": { *field: { "const": null } } })).collect();
+    json_schema!({ "required": fields, "not": { "anyOf": nulls } })
+}
+
 /// Returns the schema of a text that matches `pattern`.
 pub(crate) fn text_form(pattern: &str) -> Schema {
     json_schema!({ "type": "string", "pattern": pattern })

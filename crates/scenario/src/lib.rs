@@ -45,6 +45,7 @@ mod preset;
 mod raft;
 mod read;
 mod reference;
+mod round;
 mod schema;
 mod seed;
 mod shorthand;
@@ -76,8 +77,9 @@ pub use predicate::{
 };
 pub use raft::{RaftChange, RaftOptions};
 pub use read::SIZE_MAX;
-pub use read::{ExtraCheck, document, line_of_step, without_mark};
+pub use read::{ExtraCheck, Spelling, document, line_of_step, without_mark};
 pub use reference::{LibraryFile, reference};
+pub use round::InRounds;
 pub use schema::schema;
 pub use seaworthy_text::diagnostics::{FileError as ScenarioError, Problem};
 

@@ -77,19 +77,19 @@ impl FromStr for Name {
     }
 }
 
-/// Returns whether `text` is `[a-z][a-z0-9_]*`.
+/// Returns whether `text` is `[a-z][a-z0-9_]*`, perhaps with `{round}` in it.
 pub(crate) fn is_identifier(text: &str) -> bool {
-    text.starts_with(|c: char| c.is_ascii_lowercase())
-        && text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_')
+    text.starts_with(|c: char| c.is_ascii_lowercase()) && crate::round::is_plain(text)
 }
 
 as_text!(Name, "a name, such as \"old\"");
 
 schema!(Name, {
     "type": "string",
-    "pattern": "^[a-z][a-z0-9_]{0,39}$",
+    "pattern": "^[a-z]([a-z0-9_]|\\{round\\})*$",
+    "maxLength": Name::LENGTH_MAX,
     "description": "A name for nodes or for a moment: a lower-case letter, then lower-case letters, digits and `_`, at \
-                    most 40 characters. Words that have a meaning as a target, such as `leader`, are none.",
+                    most 40 characters. Words that have a meaning as a target, such as `leader`, are reserved.",
     "not": { "enum": RESERVED },
 });
 

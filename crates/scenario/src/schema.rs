@@ -1,10 +1,21 @@
 //! The JSON schema of scenario files, generated from the types that read them.
 
 use crate::document::Scenario;
+use schemars::Schema;
+use schemars::transform::{RecursiveTransform, Transform};
 use serde_json::Value;
 
 /// Returns the JSON schema (draft 2020-12) of scenario files, for editors and other tools.
 #[must_use]
 pub fn schema() -> Value {
-    schemars::schema_for!(Scenario).to_value()
+    let mut schema = schemars::schema_for!(Scenario);
+    RecursiveTransform(limit).transform(&mut schema);
+    schema.to_value()
+}
+
+/// Adds the maximum of a 32-bit number, which validators do not take from its format.
+fn limit(schema: &mut Schema) {
+    if schema.get("format").is_some_and(|format| format == "uint32") && schema.get("maximum").is_none() {
+        schema.insert("maximum".to_owned(), u32::MAX.into());
+    }
 }

@@ -47,7 +47,7 @@ impl Scenario {
         let mut lines = Vec::new();
         for key in rest.iter().map(String::as_str).chain(ORDER) {
             let Some(value) = fields.get(key) else { continue };
-            let told = match value {
+            let written = match value {
                 Value::Array(steps) if key == "steps" && !steps.is_empty() => {
                     let steps: Vec<String> =
                         steps.iter().map(|step| format!("    {}", one_line(step))).collect();
@@ -55,7 +55,7 @@ impl Scenario {
                 }
                 value => one_line(value),
             };
-            lines.push(format!("  \"{key}\": {told}"));
+            lines.push(format!("  \"{key}\": {written}"));
         }
         format!("{{\n{}\n}}\n", lines.join(",\n"))
     }

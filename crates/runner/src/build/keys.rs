@@ -4,7 +4,7 @@
 //! the range of the workload.
 
 use seaworthy_kv as kv;
-use seaworthy_scenario::{Key, Operation, Predicate, Scenario, Step};
+use seaworthy_scenario::{InRounds, Key, Operation, Predicate, Scenario, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The first number for keys that the workload does not use.
@@ -14,10 +14,10 @@ const OWN_FIRST: u32 = 1_000_000;
 pub(crate) fn numbers(scenario: &Scenario) -> BTreeMap<Key, kv::Key> {
     let mut keys = Vec::new();
     of_steps(&scenario.steps, &mut keys);
-    let given: BTreeSet<u32> = keys.iter().filter_map(|key| key.number()).collect();
+    let given: BTreeSet<u32> = keys.iter().filter_map(Key::number).collect();
     let mut numbers = BTreeMap::new();
     let mut own = (OWN_FIRST..).filter(|number| !given.contains(number));
-    for key in keys {
+    for key in &keys {
         if !numbers.contains_key(key) {
             let number = key.number().or_else(|| own.next()).expect("there are more numbers than names");
             numbers.insert(key.clone(), kv::Key(number));
@@ -26,15 +26,15 @@ pub(crate) fn numbers(scenario: &Scenario) -> BTreeMap<Key, kv::Key> {
     numbers
 }
 
-fn of_steps<'a>(steps: &'a [Step], keys: &mut Vec<&'a Key>) {
+fn of_steps(steps: &[Step], keys: &mut Vec<Key>) {
     for step in steps {
         match step {
             Step::Call(call) => keys.push(match &call.op {
-                Operation::Get(keyed) | Operation::Delete(keyed) => &keyed.key,
-                Operation::Put(written) | Operation::Append(written) => &written.key,
-                Operation::Cas(cas) => &cas.key,
+                Operation::Get(keyed) | Operation::Delete(keyed) => keyed.key.clone(),
+                Operation::Put(written) | Operation::Append(written) => written.key.clone(),
+                Operation::Cas(cas) => cas.key.clone(),
             }),
-            Step::Read(read) => keys.extend(&read.key),
+            Step::Read(read) => keys.extend(read.key.clone()),
             Step::Until(until) => of_predicate(&until.that, keys),
             Step::Assert(assert) => of_predicate(&assert.that, keys),
             Step::Always(always) => of_predicate(&always.that, keys),
@@ -42,13 +42,15 @@ fn of_steps<'a>(steps: &'a [Step], keys: &mut Vec<&'a Key>) {
             // No other step names a key.
             _ => {}
         }
+        let first = keys.len();
         step.for_each_block(|steps| of_steps(steps, keys));
+        Key::number_rounds(keys, first, step);
     }
 }
 
-fn of_predicate<'a>(predicate: &'a Predicate, keys: &mut Vec<&'a Key>) {
+fn of_predicate(predicate: &Predicate, keys: &mut Vec<Key>) {
     match predicate {
-        Predicate::Value(asked) => keys.push(&asked.key),
+        Predicate::Value(asked) => keys.push(asked.key.clone()),
         Predicate::All(parts) | Predicate::Any(parts) => {
             parts.iter().for_each(|part| of_predicate(part, keys));
         }

@@ -55,7 +55,7 @@ impl Checker {
                 });
             }
             Client::Name(name) => {
-                if self.callers.contains(name) {
+                if self.is_caller(name) {
                     return;
                 }
                 let hint = self.nearest(name.as_str(), self.callers.iter().map(crate::Name::as_str));
@@ -104,8 +104,8 @@ impl Checker {
     /// good, and its next call would never return.
     fn worker_target(&mut self, target: &Target) {
         match target {
-            Target::Client(Client::Name(name)) if self.callers.contains(name) => self.wrong(format!(
-                "`{target}` makes calls, one at a time, when it is told to: expected clients of the workload, such as \
+            Target::Client(Client::Name(name)) if self.is_caller(name) => self.wrong(format!(
+                "`{target}` makes only the calls of `call` steps: expected clients of the workload, such as \
                  `client 0`"
             )),
             Target::Clients if !self.callers.is_empty() => self.wrong(

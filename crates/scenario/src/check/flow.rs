@@ -3,6 +3,7 @@
 use super::{Checker, Known};
 use crate::name::Name;
 use crate::predicate::Predicate;
+use crate::round::InRounds;
 use crate::steps::{Branch, If, Repeat, Step};
 use std::collections::BTreeSet;
 
@@ -25,7 +26,7 @@ impl Checker {
         }
     }
 
-    pub(crate) fn whole_story(&mut self, steps: &[Step]) {
+    pub(crate) fn all_steps(&mut self, steps: &[Step]) {
         self.steps(steps);
         let total = expanded(steps);
         self.wrong_if(total > STEPS_MAX, || {
@@ -38,13 +39,24 @@ impl Checker {
     }
 
     pub(crate) fn repeat(&mut self, repeat: &Repeat) {
-        self.under("times", |c| c.between(u64::from(repeat.times), 1, 1_000));
+        self.under("times", |c| c.between(u64::from(repeat.times), 1, u64::from(Repeat::TIMES_MAX)));
         self.under("steps", |c| {
             c.wrong_if(repeat.steps.is_empty(), || {
                 "nothing to repeat: expected at least one step".to_owned()
             });
+            // `{round}` in a name that was bound outside stood for another number.
+            let outer: Vec<Known> =
+                c.known.iter().filter(|known| known.name().has_round()).cloned().collect();
+            outer.iter().for_each(|known| _ = c.known.remove(known));
+            let times = c.times.replace(repeat.times.max(1));
+            let given = c.undone(|c| c.steps(&repeat.steps));
+            c.times = times;
+            c.known.extend(outer);
             // The steps run at least once, so their names are bound afterwards.
-            c.steps(&repeat.steps);
+            given
+                .iter()
+                .flat_map(|known| known.in_rounds(repeat.times.max(1)))
+                .for_each(|known| c.give(known));
         });
     }
 

@@ -15,6 +15,7 @@ pub use flow::STEPS_MAX;
 use crate::document::{EVENTS_MAX, NODES_MAX, Scenario, nodes_message};
 use crate::name::Name;
 use crate::path::{Path, Segment};
+use crate::round::InRounds;
 use core::fmt;
 use seaworthy_text::diagnostics::nearest;
 use sim_core::Span;
@@ -56,7 +57,23 @@ pub(crate) enum Known {
     Moment(Name),
 }
 
-/// The state of the check at one place of the scenario.
+impl Known {
+    const fn name(&self) -> &Name {
+        let (Self::Nodes(name) | Self::Moment(name)) = self;
+        name
+    }
+
+    /// Returns what it stands for in a `repeat` of this many rounds.
+    fn in_rounds(&self, times: u32) -> impl Iterator<Item = Self> {
+        self.name().in_rounds(times).map(if matches!(self, Self::Nodes(_)) {
+            Self::Nodes
+        } else {
+            Self::Moment
+        })
+    }
+}
+
+/// The state of the check at one position in the scenario.
 #[derive(Default)]
 pub(crate) struct Checker {
     pub(crate) nodes: u16,
@@ -67,13 +84,15 @@ pub(crate) struct Checker {
     /// The clients that make calls.
     callers: BTreeSet<Name>,
     path: Path,
+    /// The number of rounds of the innermost `repeat` around here.
+    times: Option<u32>,
     /// The names that are bound on every path to here.
     known: BTreeSet<Known>,
     /// The same names in the order of their first binding, so that a branch can be undone.
     given: Vec<Known>,
     findings: Vec<Finding>,
     /// The number of findings beyond [`SHOWN_MAX`].
-    untold: usize,
+    omitted: usize,
 }
 
 /// Returns the problems of `scenario`, and the number of further ones that are not reported.
@@ -83,7 +102,7 @@ pub(crate) fn check(scenario: &Scenario) -> (Vec<Finding>, usize) {
     let clients = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
     let mut checker = Checker { nodes: scenario.nodes, clients, has_workload, callers, ..Checker::default() };
     checker.document(scenario);
-    (checker.findings, checker.untold)
+    (checker.findings, checker.omitted)
 }
 
 impl Checker {
@@ -121,13 +140,13 @@ impl Checker {
         if self.findings.len() < SHOWN_MAX {
             self.findings.push(Finding { path: self.path.clone(), at_key, message });
         } else {
-            self.untold += 1;
+            self.omitted += 1;
         }
     }
 
     /// Returns the number of findings so far, reported or not.
     pub(crate) fn found(&self) -> usize {
-        self.findings.len() + self.untold
+        self.findings.len() + self.omitted
     }
 
     /// Returns the known name nearest to `word`, if it will be reported.
@@ -159,11 +178,25 @@ impl Checker {
     }
 
     pub(crate) fn names_nodes(&self, name: &Name) -> bool {
-        self.known.contains(&Known::Nodes(name.clone()))
+        self.knows(&Known::Nodes(name.clone()))
     }
 
     pub(crate) fn names_moment(&self, name: &Name) -> bool {
-        self.known.contains(&Known::Moment(name.clone()))
+        self.knows(&Known::Moment(name.clone()))
+    }
+
+    /// Returns whether a name is bound here in every round.
+    fn knows(&self, known: &Known) -> bool {
+        self.known.contains(known)
+            || self.times.is_some_and(|times| known.in_rounds(times).all(|one| self.known.contains(&one)))
+    }
+
+    /// Returns whether a `call` names this client in every round.
+    fn is_caller(&self, name: &Name) -> bool {
+        match self.times {
+            Some(times) => name.in_rounds(times).all(|one| self.callers.contains(&one)),
+            None => self.callers.contains(name),
+        }
     }
 
     pub(crate) fn document(&mut self, scenario: &Scenario) {
@@ -177,7 +210,7 @@ impl Checker {
         self.options(scenario);
         self.under("steps", |c| {
             c.room_for_callers();
-            c.whole_story(&scenario.steps);
+            c.all_steps(&scenario.steps);
         });
         self.ending(scenario);
         if let Some(events) = scenario.events_max {

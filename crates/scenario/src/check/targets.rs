@@ -140,7 +140,7 @@ impl Checker {
         if self.names_nodes(name) || self.names_moment(name) {
             return;
         }
-        let known = self.known.iter().map(|(Known::Nodes(name) | Known::Moment(name))| name.as_str());
+        let known = self.known.iter().map(|known| known.name().as_str());
         let hint = self.nearest(name.as_str(), known);
         let hint = hint.map_or_else(String::new, |word| format!("\ndid you mean `{word}`?"));
         self.wrong(format!(

@@ -110,6 +110,19 @@ pub fn without_mark(text: &str) -> &str {
 /// A check of the caller: returns the field that is wrong, and why.
 pub type ExtraCheck = fn(&Scenario) -> Option<(&'static str, String)>;
 
+/// A key or value that is not written in the regular way.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Spelling {
+    /// The line, from 1.
+    pub line: usize,
+    /// The column in characters, from 1.
+    pub column: usize,
+    /// The text in the file.
+    pub found: String,
+    /// The text to write instead.
+    pub regular: String,
+}
+
 impl Scenario {
     /// Reads the scenario file at `path`.
     ///
@@ -150,24 +163,31 @@ impl Scenario {
         Self::parse_with(name, text, |_| None)
     }
 
+    /// Returns the spellings in a text that [`Scenario::parse`] reads although they are not the regular ones, such as `"2 s"`.
+    /// The JSON schema may refuse them.
+    #[must_use]
+    pub fn irregular_spellings(text: &str) -> Vec<Spelling> {
+        let text = without_mark(text);
+        let read = |text: &str| flaws_in(text, |_| None);
+        let (respelt, _) = read_respelt(text, |_| None, &mut Advisor::new(&read));
+        let spelling = |(range, regular): (Range<usize>, &str)| {
+            let Excerpt { line, column, .. } = Excerpt::new("", text, range.start, range.end);
+            Spelling { line, column, found: text[range].to_owned(), regular: regular.to_owned() }
+        };
+        respelt.replacements().into_iter().map(spelling).collect()
+    }
+
     fn parse_with(name: &str, text: &str, extra: ExtraCheck) -> Result<Self, ScenarioError> {
         if text.len() > SIZE_MAX {
             return Err(whole_file(name, &too_large(text.len() as u64)));
         }
         let text = without_mark(text);
-        let (mut flaws, mut omitted) = match read_once(text, extra) {
-            Ok(scenario) => return Ok(scenario),
-            Err(wrong) => wrong,
-        };
-        let read = |text: &str| read_once(text, extra).err().map(|(flaws, _)| flaws).unwrap_or_default();
+        let read = |text: &str| flaws_in(text, extra);
         let mut advisor = Advisor::new(&read);
-        let mut respelt = Respelt::new(text);
-        while respelt.respell(&flaws[0], &mut advisor) {
-            (flaws, omitted) = match read_once(&respelt.text, extra) {
-                Ok(scenario) => return Ok(scenario),
-                Err(wrong) => wrong,
-            };
-        }
+        let (respelt, (flaws, omitted)) = match read_respelt(text, extra, &mut advisor) {
+            (_, Ok(scenario)) => return Ok(scenario),
+            (respelt, Err(wrong)) => (respelt, wrong),
+        };
         let problem = |(index, flaw): (usize, &Flaw)| {
             let help = (index < HELPED_MAX).then(|| advisor.help(&respelt.text, &flaws, index)).flatten();
             let range = respelt.original(&flaw.range);
@@ -191,8 +211,26 @@ impl Scenario {
 /// How many problems of a file come with a line to write.
 const HELPED_MAX: usize = 10;
 
-/// Reads a text as it is. Returns what is wrong, and the number of further problems.
-fn read_once(text: &str, extra: ExtraCheck) -> Result<Scenario, (Vec<Flaw>, usize)> {
+/// A scenario, or what is wrong and the number of further problems.
+type Reading = Result<Scenario, (Vec<Flaw>, usize)>;
+
+/// Reads a text, and replaces irregular spellings until it is a scenario or has another flaw.
+fn read_respelt(text: &str, extra: ExtraCheck, advisor: &mut Advisor<'_>) -> (Respelt, Reading) {
+    let mut respelt = Respelt::new(text);
+    loop {
+        match read_once(&respelt.text, extra) {
+            Err((flaws, _)) if respelt.respell(&flaws[0], advisor) => {}
+            reading => return (respelt, reading),
+        }
+    }
+}
+
+fn flaws_in(text: &str, extra: ExtraCheck) -> Vec<Flaw> {
+    read_once(text, extra).err().map(|(flaws, _)| flaws).unwrap_or_default()
+}
+
+/// Reads a text as it is.
+fn read_once(text: &str, extra: ExtraCheck) -> Reading {
     let tree = syntax::parse(text, lexical::DEPTH_MAX).map_err(|flaw| (vec![flaw], 0))?;
     let mut flaws = Vec::new();
     syntax::repeated_keys(&tree, &mut flaws);

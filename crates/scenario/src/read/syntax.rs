@@ -111,6 +111,8 @@ fn flaw(error: &ParseError, text: &str) -> Flaw {
             let found = text[start.min(text.len())..].chars().next().unwrap_or(' ');
             let shown = if found.is_control() || found == '\u{fffd}' {
                 format!("the character U+{:04X}", u32::from(found))
+            } else if found == '`' {
+                "a backtick".to_owned()
             } else {
                 format!("`{found}`")
             };

@@ -50,7 +50,7 @@ fn with_bare_words(mut text: String) -> String {
 
 /// All uses, by name. No step has the name of a predicate.
 pub(super) struct Examples<'a> {
-    files: &'a [LibraryFile],
+    pub(super) files: &'a [LibraryFile],
     definitions: &'a Map<String, Value>,
     used: BTreeMap<&'static str, Vec<Example<'a>>>,
     /// By definition and field: how often each value is given.

@@ -47,7 +47,8 @@ A scenario is one JSON object: who takes part, what happens, and what must hold.
 - Steps and predicates without options may be a single word: `"heal"`, `"synced"`.
 - Comments (`//`, `/* */`) and commas before a closing bracket are allowed.
 - Other spellings are read too if they can mean only one thing: `"10 ms"`, `"node 1"`, `dropPending`, or one value where a
-  list belongs. Everything else is an error, which shows the line to write instead.
+  list belongs. The JSON schema accepts only the regular spelling, which `seaworthy validate` shows. Everything else is an error.
+- An error shows the line to `write` instead, with your values, or else an example.
 
 Everything that a file leaves out has a default, which the tables show.
 "#;
@@ -92,8 +93,8 @@ struct Entry<'a> {
 
 impl<'a> Page<'a> {
     fn write(mut self, schema: &'a Value) -> String {
-        let told = fields(schema).into_iter().flat_map(|(_, field)| references(field)).collect();
-        let mut settings = self.closure(told);
+        let named = fields(schema).into_iter().flat_map(|(_, field)| references(field)).collect();
+        let mut settings = self.closure(named);
         let entries =
             ["Step", "Predicate"].into_iter().flat_map(|kind| self.inner(kind, &settings)).collect();
         let mut values = self.closure(entries);
@@ -102,23 +103,21 @@ impl<'a> Page<'a> {
         settings.retain(|name| !values.contains(name));
 
         self.text.push_str("# Scenario reference\n\n");
-        self.paragraph(
-            "Everything that a scenario file can say. New here? [The tutorial](tutorial.md) comes first. Each group of steps and \
-             of predicates begins with a scenario that you can run; the other examples are lines of [the \
-             library](../scenarios/README.md).",
-        );
-        self.text.push('\n');
-        self.paragraph(
-            "This page is written by the program, from the types that read scenarios. In `docs/`: `seaworthy schema --format \
-             markdown --examples ../scenarios > scenario-reference.md`. A test compares the two.",
-        );
+        self.paragraph("Every field, step and predicate of a scenario file. `seaworthy manual tutorial` is an introduction.");
+        if !self.examples.files.is_empty() {
+            self.text.push('\n');
+            self.paragraph(
+                "Each group of steps and of predicates begins with a scenario that you can run. The other examples are lines of \
+                 the example scenarios. `seaworthy schema --format markdown --examples FOLDER` writes this page.",
+            );
+        }
         self.contents(&settings, &values);
         self.text.push_str("\n## The file\n");
         self.text.push_str(BEGINNING);
         self.settings("", schema);
-        let mut told = Vec::new();
+        let mut earlier = Vec::new();
         for name in &settings {
-            self.section(name, &mut told);
+            self.section(name, &mut earlier);
         }
         let sections = settings.iter().chain(&values).copied().collect();
         self.text.push_str("\n## Steps\n\n");
@@ -135,7 +134,7 @@ impl<'a> Page<'a> {
         self.text.push_str("\n## Values\n\n");
         self.paragraph("Values that several of the above use.");
         for name in &values {
-            self.section(name, &mut told);
+            self.section(name, &mut earlier);
         }
         self.text
     }
@@ -194,9 +193,9 @@ impl<'a> Page<'a> {
     }
 
     fn entry(&mut self, name: &str, entry: &Entry<'a>, sections: &BTreeSet<&str>) {
-        let own = entry.takes.and_then(referred).filter(|name| self.is_told_here(name, sections));
+        let own = entry.takes.and_then(referred).filter(|name| self.is_described_here(name, sections));
         let definition = own.map(|name| &self.definitions[name]);
-        let told = match (definition, entry.takes) {
+        let text = match (definition, entry.takes) {
             (Some(takes), _) => match is_only_about_whom(takes) {
                 Some(field) => format!(
                     "{} Takes a {}, or an object with it as `{field}`.",
@@ -216,7 +215,7 @@ impl<'a> Page<'a> {
             (None, _) => entry.description.clone(),
         };
         let alone = if entry.is_word && entry.takes.is_some() { " The verb may stand alone." } else { "" };
-        self.paragraph(&format!("{told}{alone}"));
+        self.paragraph(&format!("{text}{alone}"));
         let examples = self.examples.best(name).into_iter().map(|example| {
             let name = example.file.rsplit_once("scenarios/").map_or(example.file, |(_, name)| name);
             format!("- `{}` in [{name}]({})\n", example.text, example.file)
@@ -232,27 +231,27 @@ impl<'a> Page<'a> {
 
     /// Whether several steps or predicates use it. Then its description comes first, and its form after it.
     fn is_shared(&self, name: &str) -> bool {
-        let told = ["Step", "Predicate"].into_iter().flat_map(|kind| references(&self.definitions[kind]));
-        told.filter(|told| *told == name).count() > 1
+        let named = ["Step", "Predicate"].into_iter().flat_map(|kind| references(&self.definitions[kind]));
+        named.filter(|other| *other == name).count() > 1
     }
 
     /// Returns whether a definition has no section of its own.
-    fn is_told_here(&self, name: &str, sections: &BTreeSet<&str>) -> bool {
+    fn is_described_here(&self, name: &str, sections: &BTreeSet<&str>) -> bool {
         !matches!(name, "Step" | "Predicate") && !sections.contains(name)
     }
 
-    /// Writes a definition that others refer to. `told` has the earlier ones.
-    fn section(&mut self, name: &'a str, told: &mut Vec<&'a str>) {
+    /// Writes a definition that others refer to. `earlier` has the earlier ones.
+    fn section(&mut self, name: &'a str, earlier: &mut Vec<&'a str>) {
         let definition = &self.definitions[name];
         self.text.push_str(&format!("\n### {}\n\n", title(name)));
         self.paragraph(&description(definition));
         let names = |definition: &'a Value| properties(definition).into_iter().flat_map(Map::keys);
         let own: BTreeSet<_> = names(definition).collect();
-        let same = told.iter().copied().find(|other| {
+        let same = earlier.iter().copied().find(|other| {
             let others: BTreeSet<_> = names(&self.definitions[*other]).collect();
             own.len() >= MANY && own.is_subset(&others)
         });
-        told.push(name);
+        earlier.push(name);
         if let Some(same) = same {
             let others = names(&self.definitions[same]).filter(|name| !own.contains(name));
             let others: Vec<_> = others.map(|name| format!("`{name}`")).collect();
@@ -272,7 +271,7 @@ impl<'a> Page<'a> {
 
     /// Writes the table of an object, with examples of its fields if there are any.
     fn settings(&mut self, name: &str, schema: &Value) {
-        let given = |field: &str, told: &Value| self.examples.setting(name, field, told);
+        let given = |field: &str, schema: &Value| self.examples.setting(name, field, schema);
         let given: words::Given<'_> = &given;
         let table = fields_table(schema, Some(given).filter(|_| self.examples.has_settings_of(name, schema)));
         self.text.push_str(&table);

@@ -163,8 +163,8 @@ fn choices_table(choices: &[Value], bare: &[&str]) -> String {
         let mut meaning = description(choice);
         let form = match properties(choice).and_then(|fields| fields.iter().next()) {
             Some((name, inner)) => {
-                for (field, told) in fields(inner) {
-                    meaning.push_str(&format!(" `{field}` ({}): {}", kind(told), description(told)));
+                for (field, schema) in fields(inner) {
+                    meaning.push_str(&format!(" `{field}` ({}): {}", kind(schema), description(schema)));
                 }
                 let alone =
                     if bare.contains(&name.as_str()) { format!("`\"{name}\"` or ") } else { String::new() };

@@ -49,8 +49,7 @@ impl FromStr for Key {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let is_key = text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_');
-        if !is_key || text.is_empty() || text.len() > Self::LENGTH_MAX {
+        if !crate::round::is_plain(text) || text.is_empty() || text.len() > Self::LENGTH_MAX {
             return Err(format!(
                 "`{text}` is not a key: expected 1 to {} lower-case letters, digits and `_`",
                 Self::LENGTH_MAX
@@ -64,7 +63,8 @@ as_text!(Key, "a key, such as \"x\"");
 
 schema!(Key, {
     "type": "string",
-    "pattern": "^[a-z0-9_]{1,40}$",
+    "pattern": "^([a-z0-9_]|\\{round\\})+$",
+    "maxLength": Key::LENGTH_MAX,
     "description": "A key: 1 to 40 lower-case letters, digits and `_`. `k7` is key 7 of the workload, any other \
                     name a key of its own.",
 });

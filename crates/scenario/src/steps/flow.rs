@@ -56,7 +56,7 @@ fn read_assert<'de, A: MapAccess<'de>>(mut map: A) -> Result<Assert, A::Error> {
     while let Some(key) = map.next_key_seed(AssertKey { bare })? {
         match key.as_str() {
             "that" => that = Some(map.next_value()?),
-            "bind" => bind = Some(map.next_value()?),
+            "bind" => bind = map.next_value()?,
             _ => {
                 bare = true;
                 that = Some(map.next_value_seed(Tagged(&key))?);
@@ -108,9 +108,13 @@ pub struct Repeat {
     /// How often, 1 to 1000.
     #[schemars(range(min = 1, max = 1_000))]
     pub times: u32,
-    /// The steps to repeat. `{round}` in any of their texts is the number of the round, from 1; in a nested `repeat`, that of
-    /// the inner one.
+    /// The steps to repeat. `{round}` in any of their texts (commands, keys, values, names and notes, but not numbers or
+    /// durations) is the number of the round, from 1; in a nested `repeat`, that of the inner one.
     pub steps: Vec<Step>,
+}
+
+impl Repeat {
+    pub(crate) const TIMES_MAX: u32 = 1_000;
 }
 
 /// One branch of a `choose`.

@@ -1,6 +1,7 @@
 //! Steps that cut, hold and slow down links.
 
 use crate::check::Checker;
+use crate::form::given;
 use crate::shorthand::{or, shorthand};
 use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;
@@ -151,12 +152,12 @@ impl From<Cut> for CutFields {
 }
 
 fn two_ways(schema: &mut schemars::Schema) {
-    let ways = serde_json::json!([{ "required": ["between", "and"] }, { "required": ["from", "to"] }]);
+    let ways = serde_json::json!([given(&["between", "and"]), given(&["from", "to"])]);
     schema.insert("oneOf".to_owned(), ways);
 }
 
 fn nodes_or_ends(schema: &mut schemars::Schema) {
-    let ways = serde_json::json!([{ "required": ["nodes"] }, { "required": ["from", "to"] }]);
+    let ways = serde_json::json!([given(&["nodes"]), given(&["from", "to"])]);
     schema.insert("oneOf".to_owned(), ways);
     or_target(schema);
 }

@@ -98,12 +98,14 @@ impl<'de> Deserialize<'de> for OneChange {
     }
 }
 
-const CHANGE_PATTERN: &str = "^ *(\\+|-|learner *\\+).+$";
+fn change_form() -> schemars::Schema {
+    text_form(&format!(r"^ *(\+|-|learner *\+){}$", crate::target::pattern()))
+}
 
 schema!(MemberChanges, {
     "description": "Changes that are made together: `\"+4\"` (a voter), `\"learner +5\"`, `\"-1\"`, or a list of them. \
                     Any target may follow the sign: `\"-leader\"`, `\"+spare\"`.",
-    "anyOf": [text_form(CHANGE_PATTERN), { "type": "array", "items": text_form(CHANGE_PATTERN), "minItems": 1 }],
+    "anyOf": [change_form(), { "type": "array", "items": change_form(), "minItems": 1 }],
 });
 
 /// How a cluster changes from one configuration to the next.
@@ -184,7 +186,9 @@ shorthand!(
     |full| full.expect.is_any().then_some(&full.to)
 );
 
-/// Requests a leadership transfer: the target that should lead, or an object with `to`.
+/// Requests a leadership transfer: the target that should lead, or an object with `to`. The built-in leader refuses writes and
+/// configuration changes during the transfer. If the transfer fails, the leader gives up at its first heartbeat after the longest
+/// election timeout: with the default options, writes are blocked for 300ms to 350ms.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Transfer", transform = or_target)]

@@ -1,6 +1,7 @@
 //! Pins: random draws with a fixed result.
 
 use crate::check::Checker;
+use crate::form::given;
 use crate::message_kind::MessageKind;
 use crate::steps::StepValue;
 use crate::target::Target;
@@ -83,7 +84,7 @@ struct MessagePinFields {
 
 fn latency_or_drop(schema: &mut schemars::Schema) {
     let dropped = serde_json::json!({ "required": ["drop"], "properties": { "drop": { "const": true } } });
-    schema.insert("oneOf".to_owned(), serde_json::json!([{ "required": ["latency"] }, dropped]));
+    schema.insert("oneOf".to_owned(), serde_json::json!([given(&["latency"]), dropped]));
 }
 
 impl TryFrom<MessagePinFields> for MessagePin {

@@ -241,19 +241,31 @@ read_forms!(
     list = |items| Vec::deserialize(items).map(Target::List),
 );
 
+/// Returns the regular expression of a target as text. It cannot count brackets.
+pub(crate) fn pattern() -> String {
+    let word = r"[0-9]+|[a-z]([a-z0-9_]|\{round\})*";
+    let one = format!(
+        r"(leader\s+of\s+term|follower)\s+[0-9]+|m(in|aj)ority\s+with\s+leader|(client\s+)?({word})|\[\s*\]"
+    );
+    let item = format!(r"\s*(all\s+but\s+|(all\s+but)?\[\s*)*({one})[\s\]]*");
+    format!("{item}(,{item})*")
+}
+
 /// Turns the variants and their documentation ("`up`: every node that …") into the accepted forms with their meaning.
 fn forms(schema: &mut schemars::Schema) {
     let variants =
         schema.remove("oneOf").and_then(|variants| variants.as_array().cloned()).unwrap_or_default();
     let form = |variant: &Value| {
-        let told = variant["description"].as_str().unwrap_or_default();
-        let (written, meaning) = told.split_once("`: ").unwrap_or_default();
+        let description = variant["description"].as_str().unwrap_or_default();
+        let (written, meaning) = description.split_once("`: ").unwrap_or_default();
         let written: Vec<&str> = written.trim_start_matches('`').split("` or `").collect();
         let inner = variant["properties"].as_object().and_then(|fields| fields.values().next());
         let mut form = match inner {
             // Numbers and lists are not written as text.
             Some(inner) if serde_json::from_str::<Value>(written[0]).is_ok() => inner.clone(),
-            Some(_) => json!({ "type": "string", "minLength": 1, "examples": written }),
+            Some(_) => {
+                json!({ "type": "string", "pattern": format!("^{}$", pattern()), "examples": written })
+            }
             None => json!({ "const": written[0] }),
         };
         form["description"] = meaning.into();

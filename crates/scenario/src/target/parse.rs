@@ -50,7 +50,7 @@ fn parse(rest: &mut &[&str], depth: u32) -> Result<Target, String> {
             Target::LeaderOfTerm(number(rest, "the number of a term")?)
         }
         "leader" => Target::Leader,
-        "follower" => Target::Follower(number(rest, "the place of a follower, such as `follower 0`")?),
+        "follower" => Target::Follower(number(rest, "the number of a follower, such as `follower 0`")?),
         "followers" => Target::Followers,
         "candidates" => Target::Candidates,
         "all" if take(rest, &["but"]) => Target::all_but(parse(rest, depth + 1)?),
@@ -70,7 +70,7 @@ fn parse(rest: &mut &[&str], depth: u32) -> Result<Target, String> {
         "random" => Target::Random,
         "[" => list(rest, depth + 1)?,
         digits if digits.bytes().all(|b| b.is_ascii_digit()) => Target::Node(node_number(digits)?),
-        "others" => return Err("`others` says not which: expected `all but` and a target".to_owned()),
+        "others" => return Err("`others` is ambiguous: expected `all but` and a target".to_owned()),
         "candidate" => {
             return Err(
                 "unknown target `candidate`: expected a target\ndid you mean `candidates`?".to_owned()

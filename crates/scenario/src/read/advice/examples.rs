@@ -147,12 +147,18 @@ const FIELDS: &[(&str, &str)] = &[
     ("events_max", "1000000"),
 ];
 
+const PINS: &[(&str, &str)] = &[
+    ("election_timeout", "{ \"node\": 0, \"delays\": [\"150ms\"] }"),
+    ("message", "{ \"from\": 0, \"to\": 1, \"kind\": \"AppendEntries\", \"latency\": \"20ms\" }"),
+];
+
 /// Fields that mean the same wherever they are.
 const EVERYWHERE: &[(&str, &str)] = &[
     ("latency", "{ \"uniform\": [\"1ms\", \"5ms\"] }"),
     ("write", "{ \"uniform\": [\"1ms\", \"5ms\"] }"),
     ("notice", "{ \"constant\": \"1ms\" }"),
     ("apply_delay", "{ \"constant\": \"1ms\" }"),
+    ("constant", "\"1ms\""),
     ("uniform", "[\"1ms\", \"5ms\"]"),
     ("heavy_tail", "{ \"min\": \"1ms\", \"typical\": \"2ms\", \"max\": \"1s\" }"),
     ("bimodal", "{ \"fast\": [\"1ms\", \"2ms\"], \"slow\": [\"50ms\", \"60ms\"], \"slow_share\": \"1%\" }"),
@@ -163,9 +169,12 @@ const EVERYWHERE: &[(&str, &str)] = &[
     ("periodic", "{ \"amplitude\": \"1%\", \"period\": \"10s\" }"),
     ("links", "[{ \"from\": 0, \"to\": 1, \"loss\": \"10%\" }]"),
     ("op", "{ \"put\": { \"key\": \"x\", \"value\": \"1\" } }"),
+    ("get", "\"x\""),
+    ("delete", "\"x\""),
     ("put", "{ \"key\": \"x\", \"value\": \"1\" }"),
     ("cas", "{ \"key\": \"x\", \"expected\": \"1\", \"value\": \"2\" }"),
     ("append", "{ \"key\": \"x\", \"value\": \"1\" }"),
+    ("stop", "\"the reason\""),
     ("live", "{ \"within\": \"20s\" }"),
     ("core", "{ \"quorum\": { \"connectivity\": \"chain\" } }"),
     ("snapshot", "{ \"index\": 3, \"term\": 1 }"),
@@ -175,8 +184,8 @@ const EVERYWHERE: &[(&str, &str)] = &[
 pub(super) fn of(key: &str, around: Option<&str>) -> Option<String> {
     let entry = format!("\"{key}\": {}", value(key, around)?);
     Some(match around {
-        Some("assert") => format!("{{ \"assert\": {{ {entry} }} }}"),
-        Some("steps" | "then" | "else" | "that" | "all" | "any" | "not") => format!("{{ {entry} }}"),
+        Some(verb @ ("assert" | "pin")) => format!("{{ \"{verb}\": {{ {entry} }} }}"),
+        Some("steps" | "then" | "else" | "that" | "all" | "any" | "not" | "pins") => format!("{{ {entry} }}"),
         _ => entry,
     })
 }
@@ -186,6 +195,7 @@ fn value(key: &str, around: Option<&str>) -> Option<&'static str> {
         None => FIELDS,
         Some("steps" | "then" | "else") => STEPS,
         Some("assert" | "that" | "all" | "any" | "not") => PREDICATES,
+        Some("pin" | "pins") => PINS,
         Some(_) => EVERYWHERE,
     };
     table.iter().find(|(name, _)| *name == key).map(|(_, value)| *value)
@@ -234,6 +244,7 @@ mod tests {
         for name in Predicate::NAMES {
             steps(&format!("{{ \"assert\": {} }}", of(name, Some("that")).expect(name)));
         }
+        PINS.iter().for_each(|(kind, _)| steps(&of(kind, Some("pin")).unwrap()));
         FIELDS.iter().for_each(|(field, _)| read(&of(field, None).unwrap()));
     }
 }

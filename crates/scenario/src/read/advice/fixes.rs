@@ -14,9 +14,16 @@ const OUTER: [&str; 10] =
 /// Keys that hold the verb in the formats of other tools: `{"type": "crash", "node": 0}`.
 const TAGS: [&str; 10] = ["type", "step", "action", "do", "event", "op", "kind", "verb", "fault", "f"];
 
-/// Keys that add no meaning to their value: `{"node": 1}` for `1`.
-const PLAIN_KEYS: [&str; 10] =
-    ["node", "nodes", "id", "target", "server", "value", "count", "duration", "time", "for"];
+/// Returns whether a key adds no meaning to its value, which belongs to the step or field `owner`: `{"node": 1}` for `1`.
+fn is_plain(property: &ObjectProp<'_>, owner: &str) -> bool {
+    match property.name.as_str() {
+        "node" | "nodes" | "id" | "target" | "server" | "value" => true,
+        // Elsewhere the number would be read as a node.
+        "count" => ["nodes", "times", "repeat"].contains(&owner),
+        "duration" | "time" | "for" => owner == "sleep" || property.value.as_string_lit().is_some(),
+        _ => false,
+    }
+}
 
 /// Returns the fixes for a flaw.
 pub(super) fn of(source: &str, flaw: &Flaw) -> Vec<Edit> {
@@ -140,14 +147,19 @@ fn one_key_too_many(site: &Site<'_, '_>, parent: &Object<'_>) -> Vec<Edit> {
 
 /// Fixes `{"type": "crash", "node": 0}`.
 fn of_tagged(parent: &Object<'_>, expected: &[&str]) -> Option<String> {
-    let (tags, rest): (Vec<_>, Vec<_>) = parent
-        .properties
-        .iter()
-        .partition(|property| TAGS.contains(&text::snake(property.name.as_str()).as_str()));
-    let verb = quoted(tags.iter().find_map(|tag| words::best(&tag.value.as_string_lit()?.value, expected))?);
+    let mut tags =
+        parent.properties.iter().filter(|tag| TAGS.contains(&text::snake(tag.name.as_str()).as_str()));
+    let (tag, word) =
+        tags.find_map(|tag| Some((tag, words::best(&tag.value.as_string_lit()?.value, expected)?)))?;
+    // Jepsen's operations have a `type` besides their verb.
+    let is_type = |property: &ObjectProp<'_>| {
+        ["\"type\": \"info\"", "\"type\": \"invoke\""].contains(&&*entry(property))
+    };
+    let rest = parent.properties.iter().filter(|other| other.range != tag.range && !is_type(other));
+    let (verb, rest) = (quoted(word), rest.collect::<Vec<_>>());
     Some(match rest.as_slice() {
         [] => verb,
-        [only] if PLAIN_KEYS.contains(&only.name.as_str()) => {
+        [only] if is_plain(only, word) => {
             format!("{{ {verb}: {} }}", written(&only.value))
         }
         _ => format!("{{ {verb}: {} }}", object(&rest.into_iter().map(entry).collect::<Vec<_>>())),
@@ -181,7 +193,7 @@ fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
             _ => Vec::new(),
         },
         Value::Object(object) => match object.properties.as_slice() {
-            [only] if PLAIN_KEYS.contains(&only.name.as_str()) => vec![written(&only.value)],
+            [only] if is_plain(only, key) => vec![written(&only.value)],
             // `{"seconds": 5}`
             [only] => Vec::from_iter(
                 text::with_unit(&written(&only.value), only.name.as_str()).map(|span| quoted(&span)),
@@ -232,10 +244,6 @@ fn of_number(number: &str, key: &str) -> Vec<String> {
     let voters = |count: u16| (0..count).map(|node| node.to_string()).collect::<Vec<_>>().join(", ");
     let count = number.parse().ok().filter(|count| key == "members" && (1..=16).contains(count));
     let fixes = [
-        number
-            .split_once('.')
-            .filter(|(_, fraction)| fraction.bytes().all(|digit| digit == b'0'))
-            .map(|(whole, _)| whole.to_owned()),
         text::with_unit(number, if is_short { "s" } else { "ms" }).map(|span| quoted(&span)),
         text::percentage(number).map(|(share, _)| quoted(&share)),
         ["0", "1"].contains(&number).then(|| (number == "1").to_string()),
@@ -257,7 +265,11 @@ fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
             let rest = if rest.parse::<u64>().is_ok() { rest.to_owned() } else { quoted(rest) };
             fixes.push(format!("{{ {}: {rest} }}", quoted(verb)));
         }
-        fixes.extend(words::best(source, flaw.clue.words()).map(quoted));
+        // The first of several words would leave out the others.
+        let is_first = |word: &&str| {
+            source.trim().strip_prefix(*word).is_some_and(|rest| rest.starts_with([' ', ':', '_', '-']))
+        };
+        fixes.extend(words::best(source, flaw.clue.words()).filter(|word| !is_first(word)).map(quoted));
         fixes.extend(["yes", "on"].contains(&&*lower).then(|| "true".to_owned()));
         fixes.extend(["no", "off"].contains(&&*lower).then(|| "false".to_owned()));
         let span = text::duration(source).map(|(span, _)| quoted(&span));
@@ -266,13 +278,14 @@ fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
         // A single duration is both the shortest and the longest.
         let single = span.filter(|_| flaw.clue == Clue::None).map(|span| format!("[{span}, {span}]"));
         fixes.extend(text::range(source).map(range_forms).into_iter().flatten().chain(single));
+        let has_number = source.contains(|c: char| c.is_ascii_digit());
         fixes.extend(
             words::best(source, crate::name::RESERVED)
-                .into_iter()
-                .flat_map(|word| [quoted(word), quoted(&format!("{word} 0"))]),
+                .filter(|word| !has_number && !is_first(word))
+                .map(quoted),
         );
     }
-    let rank = lower.strip_prefix("follower").map(|rest| rest.trim_matches(|c: char| !c.is_ascii_digit()));
+    let rank = lower.strip_prefix("follower").map(|rest| rest.trim_matches([' ', '_', '#', '[', ']']));
     let changes = [("add ", "+"), ("join ", "+"), ("remove ", "-"), ("delete ", "-")];
     let nodes = [
         text::node(source).map(|(number, _)| number),
@@ -281,10 +294,11 @@ fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
         changes.iter().find_map(|(verb, sign)| Some(change(sign, lower.strip_prefix(verb)?))),
     ];
     fixes.splice(0..0, nodes.into_iter().flatten());
+    // Only case and word breaks may change: other characters would be lost.
+    let is_words = source.starts_with(|c: char| c.is_ascii_alphabetic())
+        && source.chars().all(|c| c.is_ascii_alphanumeric() || " _-".contains(c));
     fixes.extend(
-        Some(text::snake(source))
-            .filter(|snake| snake != source && !snake.is_empty())
-            .map(|snake| quoted(&snake)),
+        Some(text::snake(source)).filter(|snake| is_words && snake != source).map(|snake| quoted(&snake)),
     );
     fixes
 }

@@ -1,8 +1,8 @@
 //! Says what to write instead of something wrong.
 //!
 //! `fixes.rs` knows a few fixes for each kind of mistake. This module applies the first one that the reader accepts, and repeats
-//! that until the step or field is valid. It never takes a fix back: if it gets stuck, the advice is an example. So a proposed
-//! line can be read, and keeps the user's values. `spelling.rs` handles the mistakes that need no error at all.
+//! that until the step or field is valid. It never takes a fix back: if it gets stuck, the advice is an example. So a line to
+//! "write" can be read, and has the user's values and no others. `spelling.rs` handles the mistakes that need no error at all.
 
 mod examples;
 mod fixes;
@@ -113,24 +113,34 @@ impl<'r> Advisor<'r> {
     /// Returns help for a flaw: the step or the field as it should be written, or else an example of it.
     pub(super) fn help(&mut self, text: &str, flaws: &[Flaw], index: usize) -> Option<String> {
         let flaw = &flaws[index];
-        if flaw.stage == Stage::Syntax
-            && let Some(help) = syntax::other_format(text, flaw).or_else(|| syntax::line(text, flaw))
-        {
-            return Some(help);
+        if flaw.stage == Stage::Syntax {
+            // A key appears twice, and only the user knows which value is meant.
+            if super::syntax::parse(text, super::lexical::DEPTH_MAX).is_ok() {
+                return None;
+            }
+            let help = syntax::fence(text)
+                .or_else(|| syntax::other_format(text, flaw))
+                .or_else(|| syntax::split_number(text, flaw));
+            if let Some(help) = help.or_else(|| syntax::line(text, flaw)) {
+                return Some(help);
+            }
         }
         let lacks_top_field = matches!(flaw.clue, Clue::Missing(_)) && flaw.label.is_empty();
         if !lacks_top_field && let Some(line) = self.fixed_line(text, flaw, flaws.len()) {
-            return Some(format!("write {line}"));
+            return Some(line);
         }
         let tree = site::parse(text).filter(|_| flaw.stage == Stage::Types)?;
         Site::find(&tree, &flaw.range).example(flaw.clue).map(|line| format!("for example {line}"))
     }
 
-    /// Fixes the step or the field around `flaw`, one of `count`, and returns it.
+    /// Fixes the step or the field around `flaw`, one of `count`, and returns the help with it.
     fn fixed_line(&mut self, text: &str, flaw: &Flaw, mut count: usize) -> Option<String> {
         let mut unit = site::unit(text, &flaw.range)?;
         let (mut text, mut flaw) = (text.to_owned(), flaw.clone());
+        // A list of steps lacks the other fields of a scenario.
+        let mut adds_values = text.trim_start().starts_with('[');
         for _ in 0..FIXES_MAX {
+            adds_values |= matches!(flaw.clue, Clue::Missing(_));
             let helps = |edited: &Edited| {
                 edited.removes(&flaw, count) || (flaw.stage == Stage::Types && edited.has_right_shape())
             };
@@ -139,7 +149,8 @@ impl<'r> Advisor<'r> {
             let (old, new) = (&fixed.edit.range, fixed.edit.new_range());
             unit = unit.start.min(old.start)..unit.end.max(old.end) + new.len() - old.len();
             let Some(next) = fixed.flaws.iter().find(|flaw| unit.contains(&flaw.range.start)) else {
-                return site::one_line(&fixed.text[unit]);
+                let verb = if adds_values { "for example" } else { "write" };
+                return site::one_line(&fixed.text[unit]).map(|line| format!("{verb} {line}"));
             };
             (flaw, count, text) = (next.clone(), fixed.flaws.len(), fixed.text);
         }

@@ -119,6 +119,12 @@ impl<'t, 'a> Site<'t, 'a> {
         if let (Clue::Missing(field), 1) = (clue, self.links.len()) {
             return examples::of(field, None);
         }
+        // The fields of a pin have the names of other fields, but not their forms.
+        if let Some(pin) = keys.iter().position(|key| ["pin", "pins"].contains(key))
+            && let Some(example) = keys.get(pin + 1).and_then(|kind| examples::of(kind, Some(keys[pin])))
+        {
+            return Some(example);
+        }
         // An unknown word may stand for one of ours.
         let (unknown, around) = match self.last().value {
             Value::StringLit(text) if !self.is_key => (Some(&*text.value), keys.last().copied()),
@@ -196,7 +202,7 @@ pub(super) fn one_line(text: &str) -> Option<String> {
         Some(list) => list[1..list.len() - 1].to_owned(),
         None => match inner("{", "}") {
             Some(object) if object.len() > 4 => object[2..object.len() - 2].to_owned(),
-            _ => text.split_whitespace().collect::<Vec<_>>().join(" "),
+            _ => text.lines().map(str::trim).collect::<Vec<_>>().join(" "),
         },
     };
     (!shown.is_empty() && shown.len() <= 4 * SHOWN_MAX).then_some(shown)
@@ -231,9 +237,9 @@ pub(super) fn object(entries: &[String]) -> String {
     if entries.is_empty() { "{}".to_owned() } else { format!("{{ {} }}", entries.join(", ")) }
 }
 
-/// Returns a number as JSON allows it: decimal, without a plus, with a digit before the point.
+/// Returns a number as JSON allows it: decimal, without a plus, with digits on both sides of a point.
 fn plain_number(number: &str) -> String {
-    let number = number.trim_start_matches('+');
+    let number = number.trim_start_matches('+').trim_end_matches('.');
     let hexadecimal = number.strip_prefix("0x").or_else(|| number.strip_prefix("0X"));
     if let Some(value) = hexadecimal.and_then(|digits| u64::from_str_radix(digits, 16).ok()) {
         return value.to_string();

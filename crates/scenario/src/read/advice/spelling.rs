@@ -30,6 +30,28 @@ impl Respelt {
         true
     }
 
+    /// Returns each replaced part of the file with its new text, in the order of the file.
+    pub(in crate::read) fn replacements(&self) -> Vec<(Range<usize>, &str)> {
+        // Ranges in the last text. A later edit may lie within an earlier one, or around it.
+        let mut ranges: Vec<Range<usize>> = Vec::new();
+        for edit in &self.edits {
+            let moved = |at: usize| at + edit.text.len() - edit.range.len();
+            let mut new = edit.new_range();
+            ranges.retain_mut(|range| {
+                if range.start >= edit.range.end {
+                    *range = moved(range.start)..moved(range.end);
+                } else if range.end > edit.range.start {
+                    new = range.start.min(new.start)..moved(range.end.max(edit.range.end));
+                    return false;
+                }
+                true
+            });
+            ranges.push(new);
+        }
+        ranges.sort_by_key(|range| range.start);
+        ranges.into_iter().map(|range| (self.original(&range), &self.text[range])).collect()
+    }
+
     /// Returns the range in the file that became `range`.
     pub(in crate::read) fn original(&self, range: &Range<usize>) -> Range<usize> {
         let before = |at: usize, is_end: bool| {
@@ -85,7 +107,7 @@ pub(super) fn of(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<Edit> {
                 words::same(source, crate::name::RESERVED).map(quoted),
             ]
         }
-        Value::NumberLit(number) => vec![Some(quoted(number.value))],
+        Value::NumberLit(number) => vec![Some(quoted(number.value)), text::whole(number.value)],
         _ => Vec::new(),
     };
     let wants_list = flaw.message.contains("a list") || flaw.message.contains("groups");

@@ -1,4 +1,4 @@
-//! Fixes for texts that are not JSON at all, and the recognition of YAML and TOML.
+//! Fixes for texts that are not JSON at all, and the recognition of Markdown, YAML and TOML.
 
 use super::Edit;
 use super::site::{line_around, parse, quoted, written};
@@ -80,6 +80,23 @@ pub(super) fn fixes(text: &str, flaw: &Flaw) -> Vec<Edit> {
     edits
 }
 
+/// Returns help if the scenario was copied from Markdown together with its fence.
+pub(super) fn fence(text: &str) -> Option<String> {
+    let mut lines = text.lines().map(str::trim_start);
+    let fence = lines.find_map(|line| ["```", "~~~"].into_iter().find(|fence| line.starts_with(fence)))?;
+    Some(format!(
+        "remove the Markdown fence: the lines that begin with {fence}, and any text outside of them"
+    ))
+}
+
+/// Returns help for `1,000` and `007`, which a repair would split into several numbers.
+pub(super) fn split_number(text: &str, flaw: &Flaw) -> Option<String> {
+    let (before, after) = text.split_at_checked(flaw.range.start)?;
+    let is_digit = |c: char| c.is_ascii_digit();
+    (after.starts_with(is_digit) && before.strip_suffix(',').unwrap_or(before).ends_with(is_digit))
+        .then(|| "a number has no commas and no leading zeros".to_owned())
+}
+
 /// Returns help if the file is YAML or TOML: its first lines as JSON.
 pub(super) fn other_format(text: &str, flaw: &Flaw) -> Option<String> {
     if flaw.stage != Stage::Syntax || text.trim_start().starts_with(['{', '[', '"']) {
@@ -114,6 +131,6 @@ pub(super) fn other_format(text: &str, flaw: &Flaw) -> Option<String> {
         lines.take_while(|line| !line.starts_with(' ')).map_while(|line| split(line, by).and_then(entry));
     let entries: Vec<String> = entries.take(4).collect();
     let written =
-        if entries.is_empty() { "\"name\": \"x\", \"nodes\": 3".to_owned() } else { entries.join(", ") };
+        if entries.is_empty() { "\"name\": …, \"nodes\": …".to_owned() } else { entries.join(", ") };
     Some(format!("this looks like {name}; a scenario is JSON: {{ {written}, \"steps\": [ … ] }}"))
 }

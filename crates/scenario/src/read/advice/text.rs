@@ -39,7 +39,8 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
                 is_certain = false;
                 "min"
             }
-            (None, "") => {
+            // In `1min 30`, the unit of the second number is not known.
+            (None, "") if parts.is_empty() && after.is_empty() => {
                 is_certain = false;
                 "ms"
             }
@@ -61,6 +62,18 @@ pub(super) fn duration(text: &str) -> Option<(String, bool)> {
         [only] => Some((format!("{sign}{only}"), is_certain)),
         _ => Some((format!("{sign}{}", spans.into_iter().fold(Span::ZERO, Span::plus)), false)),
     }
+}
+
+/// Returns the digits of a whole number that is written with a point or an exponent, as JSON Schema allows: `5.0`, `1e3`.
+pub(super) fn whole(number: &str) -> Option<String> {
+    let (mantissa, exponent) = number.split_once(['e', 'E']).unwrap_or((number, "0"));
+    let (before, after) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let digits = u128::try_from(format!("{before}{after}").parse::<i128>().ok()?).ok()?;
+    let shift = exponent.parse::<i32>().ok()?.checked_sub(after.len().try_into().ok()?)?;
+    let scale = 10_u128.checked_pow(shift.unsigned_abs())?;
+    let value =
+        if shift < 0 { (digits % scale == 0).then(|| digits / scale)? } else { digits.checked_mul(scale)? };
+    Some(value.to_string()).filter(|whole| whole != number)
 }
 
 /// Returns a bare number as a duration, if `unit` is a unit of time.
@@ -185,8 +198,22 @@ mod tests {
         for (text, written) in [("5m", "5min"), ("300", "300ms"), ("1m30s", "90s"), ("1,5s", "1.5s")] {
             assert_eq!(duration(text), Some((written.to_owned(), false)), "{text}");
         }
-        for text in ["", "fast", "_", "5 parsecs", "1..2", "1,000ms", "99999999999999999999s"] {
+        for text in
+            ["", "fast", "_", "5 parsecs", "1..2", "1,000ms", "1min 30", "1 500ms", "99999999999999999999s"]
+        {
             assert_eq!(duration(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn only_whole_numbers_lose_their_point_and_exponent() {
+        for (text, digits) in
+            [("5.0", "5"), ("-0.00", "0"), ("1e3", "1000"), ("2.5E+1", "25"), ("300e-2", "3")]
+        {
+            assert_eq!(whole(text).as_deref(), Some(digits));
+        }
+        for text in ["5", "5.5", "-5.0", "1e-1", "1e999", "1e-2147483648"] {
+            assert_eq!(whole(text), None, "{text}");
         }
     }
 

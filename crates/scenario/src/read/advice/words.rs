@@ -161,15 +161,21 @@ fn squeezed(word: &str) -> String {
     word.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
+/// Returns a word to compare, unless it is too long or has punctuation with a meaning, as `!leader` and `-leader` have.
+fn comparable(word: &str) -> Option<String> {
+    let is_word = !word.starts_with('-') && !word.contains(['!', '~', '^']);
+    Some(squeezed(word)).filter(|plain| is_word && !plain.is_empty() && word.len() <= WORD_MAX)
+}
+
 /// Returns the word of `expected` that differs from `word` only in case and punctuation.
 pub(super) fn same<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
-    let plain = Some(squeezed(word)).filter(|plain| !plain.is_empty() && word.len() <= WORD_MAX)?;
+    let plain = comparable(word)?;
     expected.iter().copied().find(|one| squeezed(one) == plain)
 }
 
 /// Returns the word of `expected` that `word` most likely stands for.
 pub(in crate::read) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
-    let plain = Some(squeezed(word)).filter(|plain| !plain.is_empty() && word.len() <= WORD_MAX)?;
+    let plain = comparable(word)?;
     let find = |is_it: &dyn Fn(&str) -> bool| expected.iter().copied().find(|one| is_it(one));
     let is_plural = |plural: &str, word: &str| matches!(plural.strip_prefix(word), Some("s" | "es"));
     // The table has the likelier word first.
@@ -178,8 +184,13 @@ pub(in crate::read) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e 
         .or_else(|| find(&|one| is_plural(&plain, &squeezed(one)) || is_plural(&squeezed(one), &plain)))
         .or_else(|| synonyms.find_map(|(ours, _)| find(&|one| one == *ours)))
         .or_else(|| nearest(word, expected.iter().copied()))
-        // `AppendEntriesRequest` for `AppendEntries`.
-        .or_else(|| find(&|one| one.len() > 4 && plain.starts_with(&squeezed(one))))
+        .or_else(|| {
+            let without = |ends: &[&str]| ends.iter().find_map(|end| plain.strip_suffix(end));
+            let response = without(&["reply", "resp", "result", "ack"]).map(|stem| format!("{stem}response"));
+            same(response.as_deref().or_else(|| without(&["request", "req", "args", "rpc"]))?, expected)
+        })
+        // `crash leader` for `crash`.
+        .or_else(|| same(word.split_once([' ', '_', '-', ':'])?.0, expected).filter(|one| one.len() > 4))
 }
 
 /// The longest list of words in an error. A longer one hides the line that helps.

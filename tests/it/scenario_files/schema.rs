@@ -1,16 +1,23 @@
 //! The JSON schema of scenarios: it is current, complete, and agrees with the reader.
 
-use seaworthy::scenario::{Scenario, schema};
+use super::sites;
+use crate::support::{assert_current, program, text};
+use regex::Regex;
+use seaworthy::scenario::{Scenario, Spelling, document, schema};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::sync::Mutex;
 
-/// Returns whether `value` matches `schema`, without checking patterns. Panics on keywords that our schema does not use yet, so
-/// that none is ignored.
+/// Returns whether `value` matches `schema`. Panics on keywords that our schema does not use yet, so that none is ignored.
 fn matches_schema(schema: &Value, value: &Value, root: &Value) -> bool {
     let Some(keywords) = schema.as_object() else {
         return schema.as_bool().expect("a schema is an object or a bool");
     };
     keywords.iter().all(|(keyword, rule)| match keyword.as_str() {
-        "$schema" | "$defs" | "title" | "description" | "default" | "examples" | "format" | "pattern" => true,
+        "$schema" | "$defs" | "title" | "description" | "default" | "examples" | "format" => true,
+        "pattern" => {
+            value.as_str().is_none_or(|text| matches_pattern(rule.as_str().expect("a pattern"), text))
+        }
         "$ref" => {
             let pointer =
                 rule.as_str().and_then(|name| name.strip_prefix('#')).expect("references are local");
@@ -40,10 +47,14 @@ fn matches_schema(schema: &Value, value: &Value, root: &Value) -> bool {
                 .iter()
                 .all(|(key, inner)| rules.get(key).is_none_or(|rule| matches_schema(rule, inner, root)))
         }),
-        // In our schema, all keys of such an object match the same pattern.
+        // In our schema, all keys of such an object must match its one pattern.
         "patternProperties" => value.as_object().is_none_or(|object| {
             let rules = rule.as_object().expect("an object");
-            object.values().all(|inner| rules.values().all(|rule| matches_schema(rule, inner, root)))
+            object.iter().all(|(key, inner)| {
+                rules
+                    .iter()
+                    .all(|(pattern, rule)| matches_pattern(pattern, key) && matches_schema(rule, inner, root))
+            })
         }),
         "additionalProperties" => value.as_object().is_none_or(|object| {
             let known = keywords.get("properties").and_then(Value::as_object);
@@ -53,7 +64,6 @@ fn matches_schema(schema: &Value, value: &Value, root: &Value) -> bool {
             };
             object.iter().all(|(key, inner)| is_known(key) || matches_schema(rule, inner, root))
         }),
-        "propertyNames" => true,
         "items" => {
             value.as_array().is_none_or(|items| items.iter().all(|item| matches_schema(rule, item, root)))
         }
@@ -75,10 +85,22 @@ fn matches_schema(schema: &Value, value: &Value, root: &Value) -> bool {
         "maxLength" => {
             value.as_str().is_none_or(|text| text.chars().count() as u64 <= rule.as_u64().expect("a number"))
         }
-        "minimum" => value.as_u64().is_none_or(|number| number >= rule.as_u64().expect("a number")),
-        "maximum" => value.as_u64().is_none_or(|number| number <= rule.as_u64().expect("a number")),
+        "minimum" => whole(value).is_none_or(|number| Some(number) >= whole(rule)),
+        "maximum" => whole(value).is_none_or(|number| Some(number) <= whole(rule)),
         other => panic!("this test does not know the keyword `{other}`"),
     })
+}
+
+fn matches_pattern(pattern: &str, text: &str) -> bool {
+    static COMPILED: Mutex<BTreeMap<String, Regex>> = Mutex::new(BTreeMap::new());
+    let mut compiled = COMPILED.lock().expect("every pattern is valid");
+    compiled.entry(pattern.to_owned()).or_insert_with(|| Regex::new(pattern).expect(pattern)).is_match(text)
+}
+
+/// Returns the value of an integer. For JSON Schema, `5.0` is one.
+fn whole(value: &Value) -> Option<i128> {
+    let text = value.as_number()?.to_string();
+    text.strip_suffix(".0").unwrap_or(&text).parse().ok()
 }
 
 fn has_type(name: &Value, value: &Value) -> bool {
@@ -86,7 +108,7 @@ fn has_type(name: &Value, value: &Value) -> bool {
         "object" => value.is_object(),
         "array" => value.is_array(),
         "string" => value.is_string(),
-        "integer" => value.is_u64() || value.is_i64(),
+        "integer" => whole(value).is_some(),
         "boolean" => value.is_boolean(),
         "null" => value.is_null(),
         other => panic!("this test does not know the type `{other}`"),
@@ -99,19 +121,9 @@ fn is_valid(value: &Value) -> bool {
 
 #[test]
 fn the_committed_schema_is_current() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/scenario.schema.json");
-    let committed = std::fs::read_to_string(path).unwrap_or_default();
-    let current = serde_json::to_string_pretty(&schema()).unwrap() + "\n";
-    let differing = committed.lines().zip(current.lines()).position(|(old, new)| old != new);
-    let line = differing.unwrap_or_else(|| committed.lines().count().min(current.lines().count()));
-    let at = |text: &str| text.lines().nth(line).unwrap_or("(the end)").to_owned();
-    assert!(
-        committed == current,
-        "scenarios/scenario.schema.json is out of date from line {}:\n- {}\n+ {}\nregenerate it: cargo run -- schema > \
-         scenarios/scenario.schema.json",
-        line + 1,
-        at(&committed),
-        at(&current)
+    assert_current(
+        "scenarios/scenario.schema.json",
+        &(serde_json::to_string_pretty(&schema()).unwrap() + "\n"),
     );
 }
 
@@ -147,7 +159,8 @@ fn everything_in_the_schema_has_a_description() {
 #[test]
 fn the_schema_and_the_reader_accept_the_same_scenarios() {
     let schema = schema();
-    let everything = Scenario::parse("everything.json", include_str!("malformed/everything.json")).unwrap();
+    let everything =
+        Scenario::parse("everything.json", include_str!("../../malformed/everything.json")).unwrap();
     let written: Value = serde_json::from_str(&everything.to_json()).unwrap();
     let with_steps = |steps: Value| json!({ "name": "x", "nodes": 5, "steps": steps });
     for good in [
@@ -222,4 +235,89 @@ fn the_schema_and_the_reader_accept_the_same_scenarios() {
         assert!(!matches_schema(&schema, &bad, &schema), "the schema accepts {bad}");
         assert!(!is_valid(&bad), "the reader accepts {bad}");
     }
+}
+
+/// Returns other ways to write a value, and other values.
+fn variations(value: &Value) -> Vec<String> {
+    let mut all = ["null", "true", "0", "{}", "[]", "\"\""].map(String::from).to_vec();
+    all.push(format!("[{value}]"));
+    match value {
+        Value::Number(number) => {
+            all.extend(
+                ["N.0", "N.5", "-N", "\"N\"", "\"node N\"", "1N0000000000"]
+                    .map(|form| form.replace('N', &number.to_string())),
+            );
+        }
+        Value::Bool(truth) => all.push(format!("\"{truth}\"")),
+        Value::String(text) => {
+            let unit = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(0);
+            let forms =
+                [format!("{} {}", &text[..unit], &text[unit..]), text.to_uppercase(), text.replace('_', "-")];
+            all.extend(
+                forms
+                    .into_iter()
+                    .chain([format!("+{text}"), format!("{text}{{round}}")])
+                    .map(|text| json!(text).to_string()),
+            );
+        }
+        Value::Array(items) => all.extend(items.first().map(Value::to_string)),
+        Value::Null | Value::Object(_) => {}
+    }
+    all
+}
+
+/// Returns a text with the regular spellings, and asserts that each was found where it is reported.
+fn regular(text: &str) -> String {
+    let mut lines: Vec<String> = text.lines().map(String::from).collect();
+    for Spelling { line, column, found, regular } in Scenario::irregular_spellings(text).into_iter().rev() {
+        let line = &mut lines[line - 1];
+        let start = line.char_indices().nth(column - 1).expect("the column is in the line").0;
+        let end = (start + found.len()).min(line.len());
+        assert_eq!(line[start..end], found);
+        line.replace_range(start..end, &regular);
+    }
+    lines.join("\n")
+}
+
+#[test]
+fn the_schema_and_the_reader_agree_on_every_field_in_every_spelling() {
+    let (schema, mut respelt, mut disagreements) = (schema(), 0, Vec::new());
+    let accepts = |text: &str| matches_schema(&schema, &serde_json::from_str(text).expect(text), &schema);
+    for site in sites() {
+        for variation in variations(site.value()) {
+            let text = site.with(&variation).replace('\n', " ");
+            let regular = regular(&text);
+            respelt += usize::from(regular != text);
+            // Only the reader finds contradictions, such as a node that does not exist.
+            let disagreement = match document::<Scenario>(&regular) {
+                Ok(scenario) if scenario.check().is_ok() && !accepts(&regular) => {
+                    "the schema refuses it".to_owned()
+                }
+                Err(error) if accepts(&text) => error,
+                _ => continue,
+            };
+            disagreements.push(format!("{} = {variation}: {disagreement}", site.pointer));
+        }
+    }
+    assert!(disagreements.is_empty() && respelt > 300, "{respelt} respelt\n{}", disagreements.join("\n"));
+}
+
+#[test]
+fn validate_shows_the_regular_spellings() {
+    let path = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("irregular.json");
+    let file = r#"{ "name": "x", "nodes": 4.0, "down": "3",
+  "steps": [{ "dropPending": {} }, { "sleep": "9 ms" }] }"#;
+    std::fs::write(&path, file).unwrap();
+    let output = program().arg("validate").arg(&path).output().unwrap();
+    assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
+    assert_eq!(
+        text(&output.stdout).lines().skip(1).map(str::trim).collect::<Vec<_>>(),
+        [
+            "the regular spellings, which the JSON schema accepts:",
+            "line 1, column 25: write 4 instead of 4.0",
+            "line 1, column 38: write [3] instead of \"3\"",
+            "line 2, column 15: write \"drop_pending\" instead of \"dropPending\"",
+            "line 2, column 47: write \"9ms\" instead of \"9 ms\"",
+        ]
+    );
 }
