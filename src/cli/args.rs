@@ -284,11 +284,16 @@ pub(crate) struct Shrink {
 
 #[derive(Args, Debug)]
 pub(crate) struct Explain {
-    /// Capsule, or scenario or seed that fails
-    #[arg(value_name = "CAPSULE|SCENARIO|SEED")]
+    /// Capsule; folder, for its newest capsule; scenario; or seed, which is shrunk first
+    #[arg(value_name = "CAPSULE|FOLDER|SCENARIO|SEED", default_value = Explain::FOLDER)]
     pub(crate) file: PathBuf,
     #[command(flatten)]
     pub(crate) run: SubjectArgs,
+}
+
+impl Explain {
+    /// The folder into which `fuzz` writes capsules by default.
+    pub(crate) const FOLDER: &str = ".seaworthy";
 }
 
 #[derive(Args, Debug)]

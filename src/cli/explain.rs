@@ -1,76 +1,145 @@
-//! `seaworthy explain`: a failure in words, with the broken rule and the point of no return.
+//! `seaworthy explain`: one failing run in words, with the finding last.
 
 use crate::capsule::Capsule;
 use crate::cli::args::Explain;
-use crate::cli::capsules::{is_reproduced, length};
-use crate::cli::output::Output;
+use crate::cli::capsules::is_reproduced;
+use crate::cli::output::{Output, counted, shown};
 use crate::cli::play::{print_result, record};
-use crate::cli::subject::{Subject, no_violation};
-use crate::cli::{Exit, Failure};
-use crate::execute::{Limits, Unavailable};
-use crate::point_of_no_return::point_of_no_return;
+use crate::cli::subject::{Subject, no_violation, seed_in};
+use crate::cli::{Exit, Failure, files, shrink};
+use crate::execute::{Outcome, Unavailable};
+use crate::point_of_no_return::{
+    PointOfNoReturn, is_by_hand, point_of_no_return, point_of_no_return_by_hand, quick_point_of_no_return,
+};
+use crate::report::title;
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
-use crate::view::{self, Kept};
+use crate::view::ExplainOptions;
+use std::path::{Path, PathBuf};
 
 pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failure> {
-    let path = &args.file;
+    let is_folder = args.file.is_dir() || args.file == Path::new(Explain::FOLDER);
+    let path = &if is_folder { newest(&args.file)? } else { args.file.clone() };
     let unknown = |error: Unavailable| Failure::file(path, error);
-    let Subject { scenario, seed, limits, capsule, .. } = args.run.open(path, output)?;
-    let is_exact = capsule.as_ref().map_or(Ok(true), |capsule| is_reproduced(path, capsule))?;
-    let (outcome, kept) = record(&scenario, seed, limits).map_err(unknown)?;
-    let violation = outcome.violation();
-    if violation.is_none() && capsule.is_none() {
-        return Err(Failure::file(path, format!("nothing to explain: {}", no_violation(path, seed))));
+    let subject = args.run.open(path, output)?;
+    if let Some(capsule) = &subject.capsule {
+        is_reproduced(path, capsule)?;
     }
-    let shrunk = capsule
-        .as_ref()
-        .filter(|_| !args.run.whole)
-        .and_then(|capsule| Some((capsule, capsule.story.as_ref()?)));
-    let mut heading =
-        Vec::from_iter(violation.map(|violation| format!("{}.", escaped(&violation.headline()))));
-    heading.extend(scenario.implementation.iter().map(|node| format!("Recorded with {}.", escaped(node))));
-    heading.push(match shrunk {
-        Some((capsule, reproduction)) => {
-            format!("The minimal reproduction has {}:", length(capsule, reproduction))
+    let shrunk = if seed_in(path).is_some() && !args.run.whole {
+        shrunk(&subject, output).map_err(unknown)?
+    } else {
+        None
+    };
+    let has_reproduction = subject.capsule.as_ref().is_some_and(|capsule| capsule.story.is_some());
+    let is_minimal = shrunk.is_some() || has_reproduction && !args.run.whole;
+    let scenario =
+        shrunk.unwrap_or_else(|| Scenario { seed: Seed(subject.seed), ..subject.scenario.clone() });
+    let (outcome, kept) = record(&scenario, scenario.seed.0, subject.limits).map_err(unknown)?;
+    let violation = match (outcome.violation(), &subject.capsule) {
+        (found, Some(capsule)) if found.is_none_or(|found| !capsule.is_same_failure(found)) => {
+            return Err(other_failure(path, capsule, &subject));
         }
-        None => format!("The run of {} with seed {}:", escaped(&scenario.name), Seed(seed)),
-    });
-    print_result(&heading.join("\n"), violation.is_some(), output)?;
-    output.lines(&kept.records().narrative(violation))?;
-    if capsule.as_ref().is_some_and(|capsule| violation.is_none_or(|found| !capsule.is_same_failure(found))) {
-        let message = "this is no longer the failure of the capsule; `replay` shows what changed";
-        return Err(Failure::new(Exit::NotReproduced, message));
-    }
-    if shrunk.is_none() && kept.records().is_long() {
-        output.info("`shrink` with the same arguments looks for a shorter run that fails in this way");
-    }
-    match shrunk {
-        _ if !is_exact => output.info("no point of no return: the seed gives another run in this build"),
-        None => likelihood(&scenario, seed, limits, &kept, "", output)?,
-        // A minimal reproduction has no randomness to redraw.
-        Some((Capsule { scenario, seed, .. }, _)) => {
-            let (_, kept) = record(scenario, seed.0, limits).map_err(unknown)?;
-            let heading = "In the original run, before shrinking (`--whole` lists its events):\n";
-            likelihood(scenario, seed.0, limits, &kept, heading, output)?;
+        (None, _) => {
+            return Err(Failure::file(
+                path,
+                format!("nothing to explain: {}", no_violation(path, subject.seed)),
+            ));
         }
+        (Some(violation), _) => violation,
+    };
+    let point = point(&scenario, &outcome, &subject, output).map_err(unknown)?;
+    let options = ExplainOptions { is_minimal, is_verbose: output.verbose, point: point.as_ref() };
+    let explanation = kept.records().explanation(Some(violation), options);
+
+    if is_folder {
+        output.line(&format!("capsule: {} (the newest)", shown(path)))?;
     }
+    let nodes = counted(scenario.nodes, "node");
+    output.line(&if is_minimal {
+        let node =
+            scenario.implementation.as_ref().map(|node| format!(" of {}", escaped(node))).unwrap_or_default();
+        format!("The minimal reproduction, on {nodes}{node} (--whole shows the original run):")
+    } else {
+        format!("The run of {} with seed {}, on {nodes}:", escaped(&title(&scenario)), scenario.seed)
+    })?;
+    output.line(&explanation.events)?;
+    print_result(&explanation.finding, true, output)?;
+    let step = subject.replay.scenario.as_ref().filter(|_| !is_minimal);
+    if let Some(location) = step.and_then(|file| files::location(file, &scenario, violation)) {
+        output.line(&format!("The step is at {location}."))?;
+    }
+    let is_own_seed = subject.replay.scenario.is_some() && subject.seed == subject.scenario.seed.0;
+    let command = |verb| subject.replay.command(verb, (!is_own_seed).then_some(subject.seed));
+    // The debugger must show the run that was explained, and the reproduction of a seed has no file yet.
+    output.next(&match &subject.capsule {
+        None if is_minimal => command("shrink") + " --output reproduction.json",
+        Some(_) if !has_reproduction => command("shrink"),
+        Some(_) if args.run.whole => command("debug") + " --whole",
+        _ => command("debug"),
+    })?;
     Ok(Exit::Clean)
 }
 
-fn likelihood(
+/// Returns the capsule of a folder that was written last.
+fn newest(folder: &Path) -> Result<PathBuf, Failure> {
+    let entries = match std::fs::read_dir(folder) {
+        Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
+        Err(error) => return Err(Failure::file(folder, error)),
+    };
+    let dated = |path: PathBuf| {
+        let file = path
+            .metadata()
+            .ok()
+            .filter(|file| file.is_file() && path.extension().is_some_and(|it| it == "json"))?;
+        Some((file.modified().ok()?, path))
+    };
+    let mut files: Vec<_> = entries.into_iter().filter_map(dated).collect();
+    files.sort();
+    let is_capsule = |path: &PathBuf| files::read_text(path).is_ok_and(|text| Capsule::is_meant_by(&text));
+    let none = "there is no capsule in this folder\n`fuzz` writes capsules; `explain` also takes a scenario or a seed";
+    files.into_iter().rev().map(|(_, path)| path).find(is_capsule).ok_or_else(|| Failure::file(folder, none))
+}
+
+/// Returns the minimal reproduction of a run, if it fails and can be shrunk.
+fn shrunk(subject: &Subject, output: &mut Output) -> Result<Option<Scenario>, Unavailable> {
+    let Some(mut capsule) = Capsule::of(&subject.scenario, &subject.run()?, subject.limits)? else {
+        return Ok(None);
+    };
+    shrink::with_progress(&mut capsule, output)?;
+    Ok(capsule.story.map(|reproduction| reproduction.scenario))
+}
+
+fn other_failure(path: &Path, capsule: &Capsule, subject: &Subject) -> Failure {
+    let why = capsule.version_note().map(|note| format!(": {note}")).unwrap_or_default();
+    let replay = subject.replay.command("replay", None);
+    let message = format!("this is no longer the failure of the capsule{why}\n  try: {replay}");
+    Failure { exit: Exit::NotReproduced, ..Failure::file(path, message) }
+}
+
+/// Finds the point of no return of the run that is explained. Only `--verbose` waits for a long search.
+fn point(
     scenario: &Scenario,
-    seed: u64,
-    limits: Limits,
-    kept: &Kept,
-    heading: &str,
+    outcome: &Outcome,
+    Subject { limits, .. }: &Subject,
     output: &mut Output,
-) -> Result<(), Failure> {
-    output.info("searching for the point of no return; this may take some seconds");
-    match point_of_no_return(scenario, seed, limits)? {
-        Some(found) => output
-            .line(&format!("\n{heading}{}", view::course(scenario.nodes, &kept.lines, &found).trim_end()))?,
-        None => output.info("no point of no return: the run is too long to search"),
+) -> Result<Option<PointOfNoReturn>, Unavailable> {
+    if let Some(found) = point_of_no_return_by_hand(scenario, *limits)? {
+        return Ok(Some(found));
     }
-    Ok(())
+    if !output.verbose {
+        // For a cluster that is stuck, the obstacles say more.
+        let is_stuck = outcome.violation().is_some_and(|violation| violation.property.needs_live_end());
+        return if is_stuck || is_by_hand(scenario) {
+            Ok(None)
+        } else {
+            quick_point_of_no_return(scenario, outcome, *limits)
+        };
+    }
+    output.info("searching for the point of no return; this may take some seconds");
+    let found = point_of_no_return(scenario, scenario.seed.0, *limits)?;
+    if found.is_none() {
+        output.info("no point of no return: the run is too long to search");
+    }
+    Ok(found)
 }

@@ -31,7 +31,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("replay", "0x2a --scenario mine.json", "repeat a run"),
     ("replay", "bug.json --html bug.html", "draw a capsule"),
     ("replay", ".seaworthy", "check all capsules"),
-    ("explain", "bug.json", "explain a capsule"),
+    ("explain", "", "explain the newest capsule"),
     ("shrink", "mine.json --output small.json", "shrink a failed scenario"),
     ("debug", "bug.json", "step through a capsule"),
     ("show", "bug.json --format mermaid", "draw a diagram for an issue"),

@@ -33,7 +33,7 @@ pub(crate) struct SubjectArgs {
     /// Digest that the run must have, from its replay line
     #[arg(long)]
     digest: Option<Fingerprint>,
-    /// Take the original run of a capsule, not its minimal reproduction (`shrink` always does)
+    /// Take the original run, not its minimal reproduction (`shrink` always does)
     #[arg(long)]
     pub(crate) whole: bool,
     #[command(flatten)]
@@ -115,8 +115,8 @@ impl SubjectArgs {
             }
             None => self.read(argument, &nodes, output)?,
         };
-        if self.whole && subject.capsule.is_none() {
-            return usage("--whole needs a capsule");
+        if self.whole && subject.capsule.is_none() && seed_in(argument).is_none() {
+            return usage("--whole needs a capsule or a seed");
         }
         if self.digest.is_some() && subject.capsule.is_some() {
             return usage("--digest needs a scenario or a seed: a capsule has its own digests");

@@ -33,12 +33,28 @@ pub(crate) fn wrapped(text: &str, width: usize) -> String {
         let mut options = Options::new(width).break_words(false).word_splitter(WordSplitter::NoHyphenation);
         let words = line.trim_start_matches(' ');
         let first = &line[..line.len() - words.len()];
+        options.word_separator = WordSeparator::Custom(words_with_numbers);
         if first.is_empty() && fields(line).all(|field| display_width(&field) + indent.len() <= width) {
             options.word_separator = WordSeparator::Custom(fields);
         }
         textwrap::fill(words, options.initial_indent(first).subsequent_indent(&indent))
     };
     text.split('\n').map(wrap).collect::<Vec<_>>().join("\n")
+}
+
+/// Splits a line between words, but keeps a number with its noun: "node 1".
+fn words_with_numbers(line: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
+    let is_break = move |at: &usize| match line[*at..].chars().next() {
+        None | Some(' ') => false,
+        Some(next) => !next.is_ascii_digit() || !line[..at - 1].ends_with(char::is_alphabetic),
+    };
+    let breaks = line.match_indices(' ').map(|(at, _)| at + 1).filter(is_break);
+    let mut start = 0;
+    Box::new(
+        breaks
+            .chain([line.len()])
+            .map(move |end| Word::from(&line[core::mem::replace(&mut start, end)..end])),
+    )
 }
 
 /// Splits a line after semicolons and double spaces: the best places to break it.
@@ -63,6 +79,14 @@ mod tests {
         assert_eq!(
             wrapped(text, 40),
             "  raft    heartbeat 50ms, election\n          timeout 150ms..300ms\nshort"
+        );
+    }
+
+    #[test]
+    fn a_number_stays_with_its_noun() {
+        assert_eq!(
+            wrapped("it sends a vote to node 12, 3 or 4", 23),
+            "it sends a vote to\n  node 12, 3 or 4"
         );
     }
 

@@ -74,10 +74,8 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     for part in [
         "   1. ",
         "Broken rule of no_truncation_below_commit: A node never removes",
-        "receives heartbeat t1 from",
-        "Likelihood of the failure over time",
-        " of 24",
-        "Point of no return: ",
+        "receives a heartbeat (term 1) from",
+        "\nnext: ",
     ] {
         assert!(explained.contains(part), "{part} is not in {explained}");
     }
@@ -88,8 +86,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     other["scenario"]["steps"] = serde_json::json!([]);
     let changed = path.parent().expect("the file has a parent").with_file_name("whole_other.json");
     std::fs::write(&changed, other.to_string()).expect("the directory is writable");
-    let explained = expect(&["explain", as_text(&changed)], 0, "Violation at ");
-    assert!(!explained.contains("Likelihood"), "{explained}");
+    expect(&["explain", as_text(&changed)], 0, "The minimal reproduction");
     let before = std::fs::read_to_string(&path).expect("the file exists");
     let saved = path.with_file_name("minimal.json");
     expect(&["shrink", capsule, "--output", as_text(&saved)], 0, ", shrunk from ");
@@ -440,27 +437,27 @@ fn reproductions_of_capsules_from_a_pipe_are_printed() {
 #[test]
 fn explanations_begin_with_the_initial_disks() {
     let (path, _) = saved_capsule("disks", "pre_vote_not_refused");
-    let printed = expect(&["explain", as_text(&path)], 0, "searching for the point of no return");
+    let printed = expect(&["explain", as_text(&path)], 0, "Violation at ");
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let first: Vec<String> =
         printed.lines().skip(2).take_while(|line| !line.contains("end: heal")).map(words).collect();
-    let expected =
-        ["1. 0.000ms node 0 starts in term 1 with a log up to 1.", "2. 0.000ms node 1 starts in term 3."];
+    let expected = [
+        "1. 0.000ms node 0 starts in term 1 with a log up to index 1.",
+        "2. 0.000ms node 1 starts in term 3.",
+    ];
     assert_eq!(first, expected);
 }
 
-/// The point of no return needs the original run, and a thousand branches of it.
+/// The point of no return needs a thousand branches of the run.
 #[cfg(feature = "mutations")]
 #[test]
 fn explain_says_why_it_has_no_point_of_no_return() {
     let (path, _) = find_capsule("when", "vote_not_persisted", &["--no-shrink"]);
-    expect(&["explain", as_text(&path)], 0, "searching for the point of no return");
+    expect(&["explain", as_text(&path), "-v"], 0, "searching for the point of no return");
     let mut capsule: Value =
         serde_json::from_str(&std::fs::read_to_string(&path).expect("the file exists")).expect("JSON");
     capsule["digest"] = "0123456789abcdef".into();
     std::fs::write(&path, capsule.to_string()).expect("the file can be written");
-    let printed = expect(&["explain", as_text(&path)], 0, "the seed gives another run in this build");
-    assert!(!printed.contains("Point of no return"), "{printed}");
     expect(&["shrink", as_text(&path)], 0, "the run differs from the one in the capsule");
     let directory = path.parent().expect("the file has a parent");
     let scenario = directory.join("long.json");
@@ -473,7 +470,7 @@ fn explain_says_why_it_has_no_point_of_no_return() {
         "expectation",
     );
     let capsule = out.lines().find_map(|line| line.strip_prefix("capsule: ")).expect("there is one");
-    expect(&["explain", capsule], 0, "the run is too long to search");
+    expect(&["explain", capsule, "-v"], 0, "the run is too long to search");
 }
 
 #[cfg(feature = "mutations")]

@@ -12,6 +12,8 @@ mod documentation;
 mod drills;
 mod example_scenarios;
 #[cfg(feature = "mutations")]
+mod explaining;
+#[cfg(feature = "mutations")]
 mod explore;
 mod exported;
 #[cfg(feature = "mutations")]

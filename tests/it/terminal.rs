@@ -77,7 +77,11 @@ fn every_command_respects_the_width_and_leaves_json_alone() {
     for command in with_json.iter().chain(&others) {
         let (code, out, err) = call(&format!("{command} --width 50"));
         assert!(code != 2 && !out.is_empty(), "{command}: {err}");
-        for line in out.lines().chain(err.lines()).filter(|line| !line.starts_with("replay: ")) {
+        for line in out
+            .lines()
+            .chain(err.lines())
+            .filter(|line| !line.starts_with("replay: ") && !line.starts_with("next: "))
+        {
             assert!(line.chars().count() <= 50 || !line.trim().contains(' '), "{command}: {line}");
         }
     }
@@ -211,7 +215,7 @@ fn a_file_for_another_command_names_that_command() {
 }
 
 #[test]
-fn a_stuck_cluster_is_explained_by_its_cause_and_one_round() {
+fn a_stuck_cluster_is_explained_by_its_cause_and_its_loop() {
     for (bug, cause) in [
         ("equal_log_refused", "the last time although its term, its vote and its log allow it"),
         ("rejections_ignored", "lacks entries, but gets only heartbeats"),
@@ -230,7 +234,10 @@ fn a_stuck_cluster_is_explained_by_its_cause_and_one_round() {
         };
         let text = explain();
         let (_, why) = text.split_once("Why the cluster is stuck").unwrap_or_else(|| panic!("{text}"));
-        assert!(text.lines().count() < 60 && text.contains("One round:") && why.contains(cause), "{text}");
+        assert!(
+            text.lines().count() < 60 && text.contains("repeats itself") && why.contains(cause),
+            "{text}"
+        );
         assert_eq!(explain(), text);
     }
 }

@@ -98,20 +98,6 @@ impl Layout {
     }
 }
 
-/// Returns an instant in milliseconds.
-pub(super) fn time(at: VirtualTime, digits: usize) -> String {
-    let (whole, rest) = (at.nanos() / 1_000_000, at.nanos() % 1_000_000);
-    if digits == 3 { format!("+{whole}.{:03}ms", rest / 1_000) } else { format!("+{whole}.{rest:06}ms") }
-}
-
-/// Returns an instant for a sentence: "158ms", or "12.345s" from ten seconds on.
-pub(super) fn rounded(at: VirtualTime) -> String {
-    match at.nanos() / 1_000_000 {
-        millis @ ..10_000 => format!("{millis}ms"),
-        millis => format!("{}.{:03}s", millis / 1_000, millis % 1_000),
-    }
-}
-
 /// Wraps phrases like [`seaworthy_text::wrap`], but keeps each number in the line of the word before it: "node 1", "term 2".
 pub(super) fn wrap(phrases: &[String], width: usize) -> Vec<String> {
     const NO_BREAK: char = '\u{a0}';

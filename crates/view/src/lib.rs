@@ -62,7 +62,7 @@ pub use keeper::{Keeper, Kept};
 pub use likelihood::{Moment, PointOfNoReturn, course, since};
 pub use marks::needs_no_caption;
 pub use mermaid::mermaid;
-pub use narration::{Narrator, narrative, sentence};
+pub use narration::{ExplainOptions, Explanation, Narrator, narrative, sentence};
 pub use notes::configuration;
 pub use page::state_of;
 pub use page::{About, page, state};

@@ -1,8 +1,8 @@
 //! The likelihood of a failure over time, as text.
 
-use crate::layout::rounded;
 use crate::narration::{aligned, sentence};
 use seaworthy_checker::record::Record;
+use seaworthy_text::time;
 use sim_core::Stamp;
 
 /// A moment of a run, and how many branches from there fail.
@@ -28,6 +28,11 @@ pub struct PointOfNoReturn {
 }
 
 impl PointOfNoReturn {
+    /// Returns the moments before and after the point of no return, unless their difference may be an accident of the sample.
+    pub(crate) fn clear_step(&self) -> Option<(Moment, Moment)> {
+        self.before.zip(self.since).filter(|_| self.doubt().is_empty())
+    }
+
     /// Returns a warning if the point of no return may be an accident of the sample.
     fn doubt(&self) -> &'static str {
         match self.before {
@@ -70,7 +75,7 @@ pub fn course(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) ->
             let said = said.map_or_else(String::new, |said| format!(" ({said})"));
             format!(
                 "Point of no return: {}{said}. After it {of} of {of} branches fail, before it {} of {}.{}",
-                rounded(after.at),
+                time(after.at.nanos()),
                 before.failed,
                 before.of,
                 point.doubt()
@@ -96,7 +101,7 @@ pub fn since(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) -> 
     };
     let text = format!(
         "Point of no return (at {}{said}): from here on {failed} of {of} branches fail; {before}.{}",
-        rounded(after.at),
+        time(after.at.nanos()),
         point.doubt()
     );
     Some((after.number, text))

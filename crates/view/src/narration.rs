@@ -1,35 +1,58 @@
 //! A run in sentences: one per event, and the violation at the end.
 //!
-//! Made for minimal reproductions. It folds heartbeats, shows a loop once, and leaves out the middle of a run that is still long.
+//! `sentences.rs` words the events and `brief.rs` shortens them. `decisive.rs` finds those that are always listed, and
+//! `listing.rs` fills the rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck.
 
+mod brief;
+mod decisive;
+mod listing;
 mod loops;
 mod obstacles;
 mod sentences;
 mod votes;
 
-use crate::describe::{Words, many};
-use crate::layout::{rounded, time};
+use crate::describe::Words;
+use crate::likelihood::{PointOfNoReturn, course};
 use crate::records::Records;
+use decisive::Counted;
+use listing::{Listing, rows};
 use loops::Loop;
 use seaworthy_checker::record::{BEGINNINGS, Hash64, MessageFacts, Record};
 use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_text::escaped;
+use seaworthy_text::{escaped, time};
 use sentences::{Sentence, describe, sentences};
 use sim_core::{Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
-/// How many lines of a long run are shown from its beginning, and from its end.
-const FIRST_LINES: usize = 25;
-const LAST_LINES: usize = 55;
+/// The rows of 80 columns that an explanation fills: a screen of 60, without a heading and a next command.
+const ROWS: usize = 54;
 
-/// The most events that are listed as exceptions from a loop.
-const OTHERS_MAX: usize = 12;
+/// The same for a verbose explanation.
+const ROWS_VERBOSE: usize = 5_000;
 
-/// The fewest heartbeats and acknowledgements in a row that are folded. A minimal reproduction may depend on a few.
-const ROUTINE_MIN: usize = 8;
+/// What an explanation holds besides the violation and the events that lead to it.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ExplainOptions<'a> {
+    /// Whether the run is a minimal reproduction. It needs all its events, so they are listed even if they overflow a screen.
+    pub is_minimal: bool,
+    /// Whether to list thousands of events, and to chart the likelihood of the failure.
+    pub is_verbose: bool,
+    /// The likelihood of the failure in this run.
+    pub point: Option<&'a PointOfNoReturn>,
+}
+
+/// A run in sentences. Each part ends with a line break, unless it is empty.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Explanation {
+    /// The events, one on each line, and what a cluster that was waited for has come to.
+    pub events: String,
+    /// The headline of the violation, its details and the broken rule.
+    pub finding: String,
+}
 
 /// Returns the records of a run with `nodes` nodes, up to the first violation, as sentences on one line each; then the
-/// violation, its cause if it is known, and the broken rule.
+/// violation, its cause if it is known, and the broken rule. Of a long run it has the events that matter most.
 #[must_use]
 pub fn narrative(nodes: u16, lines: &[(Stamp, Record)], violation: Option<&Violation>) -> String {
     Records::whole(nodes, lines).narrative(violation)
@@ -39,106 +62,79 @@ impl Records<'_> {
     /// See [`narrative`].
     #[must_use]
     pub fn narrative(self, violation: Option<&Violation>) -> String {
-        let last = violation.map_or(u64::MAX, |violation| violation.record);
-        let (words, mut sentences) = sentences(self, last);
+        let Explanation { events, finding } = self.explanation(violation, ExplainOptions::default());
+        events + &finding
+    }
+
+    /// Returns the parts of a [`narrative`].
+    #[must_use]
+    pub fn explanation(self, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Explanation {
+        let (words, mut sentences) =
+            sentences(self, violation.map_or(u64::MAX, |violation| violation.record));
+        let counted = violation.and_then(|violation| Counted::of(self, violation));
+        for record in violation.iter().flat_map(|found| decisive::records(self, found, counted.as_ref())) {
+            let after = sentences.partition_point(|sentence| sentence.number <= record);
+            sentences[..after].last_mut().into_iter().for_each(Sentence::decide);
+        }
+        let point = options.point.and_then(PointOfNoReturn::clear_step).and_then(|(before, since)| {
+            let after = sentences.partition_point(|sentence| sentence.number <= since.after.number);
+            // That the last event makes the failure certain is no news.
+            let is_news = after < sentences.len();
+            let sentence = sentences[..after].last_mut().filter(|it| is_news && !it.head.is_empty())?;
+            sentence.decide();
+            Some((sentence.number, before, since))
+        });
         sentences.retain(Sentence::is_shown);
-        let waited = violation
-            .filter(|found| found.property.needs_live_end() || found.property == Property::Expectation);
+
+        let waited =
+            violation.filter(|it| it.property.needs_live_end() || it.property == Property::Expectation);
         let repeated = waited.and_then(|violation| Loop::find(&sentences, violation.at));
-        let before = repeated.as_ref().map_or(sentences.len(), |repeated| repeated.round[0]);
-        let mut lines = Vec::new();
-        if self.dropped().number > 0 {
-            lines.push(Line::Text(format!("      … records 1 to {} …", self.dropped().number)));
-        }
-        lines.extend(folded(&sentences[..before]));
-        if let Some(Loop { round, later, others, .. }) = &repeated {
-            lines.push(Line::Text("From here on, the cluster repeats itself. One round:".to_string()));
-            lines.extend(round.iter().copied().map(Line::Event));
-            let alike = many((later - others.len()) as u64, "more event");
-            let rest = if others.is_empty() {
-                String::new()
-            } else {
-                format!(", and {}", many(others.len() as u64, "other"))
-            };
-            lines.push(Line::Text(format!("      … {alike} like these or heartbeats{rest} …")));
-            lines.extend(others.iter().filter(|_| others.len() <= OTHERS_MAX).copied().map(Line::Event));
-        }
-        let mut text = spelled(&words, &sentences, lines);
-        if let Some(violation) = waited {
-            text.extend(obstacles::describe(self, violation, repeated.map(|repeated| repeated.second_half)));
-        }
-        text.extend(
-            violation.map_or_else(|| vec!["No violation.".to_string()], |found| conclusion(self, found)),
-        );
-        text.push(String::new());
-        text.join("\n")
-    }
-}
-
-/// A line of the list of events.
-enum Line {
-    /// The sentence at this index.
-    Event(usize),
-    Text(String),
-}
-
-/// Returns the lines for sentences, without long series of heartbeats and without the middle of a long run.
-fn folded(sentences: &[Sentence]) -> Vec<Line> {
-    // Each line with the index of its first sentence.
-    let mut lines: Vec<(usize, Line)> = Vec::new();
-    let mut index = 0;
-    for series in sentences.chunk_by(|one, next| one.is_routine && next.is_routine) {
-        let end = index + series.len();
-        if series.len() >= ROUTINE_MIN {
-            // The last event of a run is shown in any case.
-            let count = series.len() - usize::from(end == sentences.len());
-            lines.push((
-                index,
-                Line::Text(format!("      … {count} events: heartbeats and acknowledgements …")),
+        let since = repeated.as_ref().map(|repeated| repeated.second_half);
+        let mut below =
+            waited.map(|violation| obstacles::describe(self, violation, since)).unwrap_or_default();
+        if let Some(point) = options.point.filter(|_| options.is_verbose) {
+            below.extend(course(self.nodes, self.lines, point).lines().map(ToString::to_string));
+        } else if let Some((record, before, since)) = point {
+            below.push(format!(
+                "Point of no return: event {}. From there, {} of {} random continuations fail; before it, {} of {}.",
+                sentences.partition_point(|sentence| sentence.number <= record),
+                since.failed,
+                since.of,
+                before.failed,
+                before.of
             ));
-            index += count;
         }
-        lines.extend((index..end).map(|index| (index, Line::Event(index))));
-        index = end;
+        let finding = match violation {
+            Some(violation) => finding(self, violation, counted.map(|counted| counted.describe(&words))),
+            None => vec!["No violation.".to_string()],
+        };
+        let used: usize = below.iter().chain(&finding).map(|line| rows(line, 0, 4)).sum();
+        let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
+        let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref() };
+        let events = listing.lines(self.dropped(), room, options.is_minimal);
+        let text = |lines: Vec<String>| lines.into_iter().map(|line| line + "\n").collect();
+        Explanation { events: text([events, below].concat()), finding: text(finding) }
     }
-    if lines.len() > FIRST_LINES + LAST_LINES + 1 {
-        let middle = FIRST_LINES..lines.len() - LAST_LINES;
-        let (first, next) = (lines[middle.start].0, lines[middle.end].0);
-        lines.splice(middle, [(first, Line::Text(format!("      … {} more events …", next - first)))]);
-    }
-    lines.into_iter().map(|(_, line)| line).collect()
 }
 
-fn spelled(words: &Words, sentences: &[Sentence], lines: Vec<Line>) -> Vec<String> {
-    let at =
-        |line: &Line| if let Line::Event(index) = line { sentences[*index].at } else { VirtualTime::ZERO };
-    let times = aligned(lines.iter().map(at));
-    let spell = |(line, at)| match line {
-        Line::Event(index) => format!("{:>4}. {at}  {}.", index + 1, sentences[index].spell(words)),
-        Line::Text(text) => text,
-    };
-    lines.into_iter().zip(times).map(spell).collect()
-}
-
-fn conclusion(run: Records<'_>, violation: &Violation) -> Vec<String> {
-    let (at, details) = (rounded(violation.at), run.details(violation));
+fn finding(run: Records<'_>, violation: &Violation, counted: Option<String>) -> Vec<String> {
+    let (at, details) = (time(violation.at.nanos()), run.details(violation));
     let mut text: Vec<String> =
         details.trim_end().lines().map(|line| format!("  {}", escaped(line.trim_start()))).collect();
     match text.as_mut_slice() {
         [line] => *line = format!("Violation at {at}: {}.", line.trim_start()),
         _ => text.insert(0, format!("Violation at {at}:")),
     }
+    text.insert(0, format!("{}.", escaped(&violation.headline())));
     text.extend(violation.cause.iter().map(|cause| format!("Cause: {}.", escaped(cause))));
+    text.extend(counted);
     text.push(format!("Broken rule of {}: {}", violation.property, violation.rule()));
     text
 }
 
-/// Returns times in milliseconds as texts of the same width. They have a fraction only if one of them needs it.
+/// Returns times as texts of the same width.
 pub(crate) fn aligned(times: impl Iterator<Item = VirtualTime>) -> Vec<String> {
-    let mut texts: Vec<String> = times.map(|at| time(at, 3).replace('+', "")).collect();
-    if texts.iter().all(|text| text.ends_with(".000ms")) {
-        texts.iter_mut().for_each(|text| *text = text.replace(".000", ""));
-    }
+    let texts: Vec<String> = times.map(|at| time(at.nanos())).collect();
     let width = texts.iter().map(String::len).max().unwrap_or_default();
     texts.iter().map(|text| format!("{text:>width$}")).collect()
 }

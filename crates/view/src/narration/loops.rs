@@ -18,12 +18,8 @@ const RARER_MAX: usize = 4;
 
 /// The events that repeat at the end of a run.
 pub(super) struct Loop {
-    /// The places of the sentences of one round; at least one.
+    /// The indexes of the sentences of one round; at least one.
     pub(super) round: Vec<usize>,
-    /// The number of sentences after the round.
-    pub(super) later: usize,
-    /// The places of those that are neither like one of the round nor routine.
-    pub(super) others: Vec<usize>,
     /// The first record of the second half of the wait.
     pub(super) second_half: u64,
 }
@@ -52,23 +48,19 @@ impl Loop {
         let starts = || (0..=half).filter(|at| missing.contains(&kinds[*at])).filter(is_in_loop);
         let first = starts().find(|at| wait[*at].cause == Cause::Timer).or_else(|| starts().next())?;
 
-        let (mut round, mut shown) = (Vec::new(), BTreeSet::new());
+        let mut round = Vec::new();
         for at in (first..wait.len()).filter(|at| is_idle || !wait[*at].is_routine).take(ROUND_MAX) {
             round.push(start + at);
-            shown.insert(kinds[at]);
             missing.remove(&kinds[at]);
             if missing.is_empty() {
                 break;
             }
         }
-        let later = round.last()? + 1 - start..wait.len();
-        let is_other = |at: &usize| !wait[*at].is_routine && !shown.contains(&kinds[*at]);
-        let others = later.clone().filter(is_other).map(|at| start + at).collect();
-        Some(Self { round, later: later.len(), others, second_half: wait[half].number })
+        (!round.is_empty()).then(|| Self { round, second_half: wait[half].number })
     }
 }
 
-/// Returns the place of the last step before `end` that does not belong to the loop, as the steady writes of a drill do.
+/// Returns the index of the last step before `end` that does not belong to the loop, as the steady writes of a drill do.
 fn last_step(sentences: &[Sentence], end: VirtualTime) -> Option<usize> {
     let mut steps = (0..sentences.len())
         .rev()

@@ -3,18 +3,17 @@
 use super::votes::Votes;
 use crate::cluster::{Cluster, Reach};
 use crate::describe::many;
-use crate::layout::rounded;
 use crate::notes::configuration;
 use crate::records::Records;
 use seaworthy_checker::cluster_state::{ClusterState, NodeState};
 use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
-use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_text::escaped;
+use seaworthy_checker::violation::{Property, Violation, node_list};
+use seaworthy_text::{escaped, time};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
 /// The most nodes, and the most obstacles, that are listed.
-const LINES_MAX: usize = 9;
+const LINES_MAX: usize = 7;
 
 /// What a node has asked of another one, and how that one answered.
 #[derive(Default)]
@@ -23,6 +22,8 @@ struct Link {
     arrived: u64,
     /// Requests for votes and pre-votes that arrived.
     requests: u64,
+    /// How many of them were for pre-votes.
+    pre_votes: u64,
     grants: u64,
     refusals: u64,
     /// The reason of the last refusal.
@@ -66,9 +67,16 @@ pub(super) fn describe(run: Records<'_>, violation: &Violation, since: Option<u6
         return Vec::new();
     }
     let state = &votes.state;
-    let nodes = (0..run.nodes)
-        .zip(&state.nodes)
-        .map(|(id, node)| node_line(ProcessId(id), node, &cluster, run.nodes));
+    // Nodes in the same state share a line.
+    let mut groups: Vec<(String, Vec<ProcessId>)> = Vec::new();
+    for (id, node) in ProcessId::all(run.nodes).zip(&state.nodes) {
+        let line = node_line(id, node, &cluster, run.nodes);
+        match groups.iter_mut().find(|(other, _)| *other == line) {
+            Some((_, nodes)) => nodes.push(id),
+            None => groups.push((line, vec![id])),
+        }
+    }
+    let nodes = groups.iter().map(|(line, nodes)| format!("{}: {line}", node_list(nodes)));
     let mut text = listed("The nodes at the end:", nodes.collect());
     if let Some(began) = began {
         // A scenario may wait for anything, so its obstacle may be another one.
@@ -78,7 +86,7 @@ pub(super) fn describe(run: Records<'_>, violation: &Violation, since: Option<u6
             "What keeps failing"
         };
         text.extend(listed(
-            &format!("{what} (counted from {} on):", rounded(began)),
+            &format!("{what} (counted from {} on):", time(began.nanos())),
             traffic.obstacles(state),
         ));
     }
@@ -88,7 +96,7 @@ pub(super) fn describe(run: Records<'_>, violation: &Violation, since: Option<u6
 fn listed(heading: &str, mut lines: Vec<String>) -> Vec<String> {
     if lines.len() > LINES_MAX {
         let more = lines.drain(LINES_MAX - 1..).count();
-        lines.push(format!("and {more} more"));
+        lines.push(format!("and {more} more lines"));
     }
     let heading = (!lines.is_empty()).then(|| heading.to_string());
     heading.into_iter().chain(lines.iter().map(|line| format!("  {line}"))).collect()
@@ -96,16 +104,15 @@ fn listed(heading: &str, mut lines: Vec<String>) -> Vec<String> {
 
 fn node_line(id: ProcessId, node: &NodeState, cluster: &Cluster, nodes: u16) -> String {
     let mark = cluster.mark(id);
-    let mut line = format!("node {id}: {}", mark.standing.name());
+    let mut line = mark.standing.name().to_string();
     if node.up {
         let NodeState { term, commit, applied, .. } = node;
-        line += &format!(
-            " in term {term}, log up to {}, committed {commit}, applied {applied}",
-            node.log.last_index()
-        );
+        line += &format!(" in term {term}, last index {}, commit index {commit}", node.log.last_index());
+        if applied != commit {
+            line += &format!(", applied index {applied}");
+        }
         if *node.members != Members::voters(nodes) {
-            let none = if node.members.voters.is_empty() { "none" } else { "" };
-            line += &format!(", voters {none}{}", configuration(&node.members));
+            line += &format!(", with {}", configuration(&node.members));
         }
     }
     line + match mark.reach {
@@ -138,7 +145,10 @@ impl Traffic {
                 let link = self.links.entry((id.from, id.to)).or_default();
                 link.arrived += 1;
                 match facts {
-                    MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. } => link.requests += 1,
+                    MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. } => {
+                        link.requests += 1;
+                        link.pre_votes += u64::from(matches!(facts, MessageFacts::PreVote { .. }));
+                    }
                     MessageFacts::AppendEntries { entries, .. } => {
                         link.appends += 1;
                         link.with_entries += u64::from(*entries > 0);
@@ -210,19 +220,24 @@ impl Link {
     fn obstacles(&self, from: ProcessId, to: ProcessId, lacks_entries: bool) -> Vec<String> {
         let Self { sent, requests, refusals, appends, rejections, rejected, chunks, .. } = *self;
         let mut found = Vec::new();
+        let vote = match self.pre_votes {
+            0 => "vote",
+            all if all == requests => "pre-vote",
+            _ => "vote or pre-vote",
+        };
         if self.arrived == 0 && sent > 1 {
             found.push(format!("none of {sent} messages from node {from} reaches node {to}"));
         }
         if self.grants == 0 && refusals > 1 {
             let reason =
                 self.reason.as_ref().map(|reason| format!(", the last time {reason}")).unwrap_or_default();
-            found.push(format!("node {to} refuses {refusals} times to vote for node {from}{reason}"));
+            found.push(format!("node {to} refuses node {from} its {vote} {refusals} times{reason}"));
         } else if self.grants + refusals == 0 && requests > 1 {
-            found.push(format!("node {to} answers none of {requests} requests of node {from} for a vote"));
+            found.push(format!("node {to} answers none of {requests} requests of node {from} for a {vote}"));
         }
         if self.acknowledgements == 0 && rejections > 1 {
             found.push(format!(
-                "node {to} rejects {rejections} AppendEntries of node {from} and accepts none (last at index {rejected})"
+                "node {to} rejects {rejections} AppendEntries of node {from} and accepts none (last at prevLogIndex {rejected})"
             ));
         } else if self.acknowledgements + rejections == 0 && appends > 1 {
             found.push(format!("node {to} answers none of {appends} AppendEntries of node {from}"));

@@ -1,8 +1,9 @@
 //! Turns records into sentences, one for each event.
 
+use super::brief::Brief;
 use super::votes::Votes;
 use crate::describe::{Words, timer_name};
-use crate::marks::needs_no_caption;
+use crate::marks::{is_check, needs_no_caption};
 use crate::phrase::{self, Phrase};
 use crate::records::Records;
 use core::mem::{Discriminant, discriminant};
@@ -69,21 +70,67 @@ pub(super) struct Sentence {
     pub(super) shapes: Vec<Shape>,
     /// Whether it is a heartbeat or an acknowledgement that changes nothing.
     pub(super) is_routine: bool,
+    /// Whether the head is a step, so that the phrases need the name of the actor.
+    pub(super) names_actor: bool,
+    /// What stands between two phrases.
+    pub(super) separator: &'static str,
+    pub(super) weight: Weight,
 }
 
-/// Reads all records up to this one.
+/// How much an event says about a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Weight {
+    /// It only passes messages on.
+    Slight,
+    /// It changes a log, a role or a call.
+    Some,
+    /// It is a step, a fault, a new leader or a loss of entries.
+    Great,
+    /// The violation is about it.
+    Decisive,
+}
+
+impl Weight {
+    fn of(record: &Record) -> Self {
+        match record {
+            Record::Marked { text } if is_check(text) => Self::Some,
+            Record::Noted { note, .. } => match note {
+                Note::Role { role: Role::Leader, .. }
+                | Note::Truncate { .. }
+                | Note::Installed(_)
+                | Note::Recovered { .. }
+                | Note::Members { index: 0, .. } => Self::Great,
+                Note::Term { .. } | Note::Vote { .. } | Note::Apply { .. } => Self::Slight,
+                _ => Self::Some,
+            },
+            Record::Sent { .. }
+            | Record::Delivered { .. }
+            | Record::TimerFired { .. }
+            | Record::WriteDurable { .. } => Self::Slight,
+            _ => Self::Great,
+        }
+    }
+}
+
+/// Describes all records up to this one briefly.
 pub(super) fn sentences(run: Records<'_>, last: u64) -> (Words, Vec<Sentence>) {
     let mut words = run.words(false, false);
-    let (mut sentences, mut votes) = (Vec::new(), Votes::new(run));
+    let (mut sentences, mut votes, mut brief) = (Vec::new(), Votes::new(run), Brief::new(run.nodes));
     for (stamp, record) in run.lines.iter().filter(|(stamp, _)| stamp.number <= last) {
         words.learn(record);
-        describe(&words, *stamp, record, votes.observe(*stamp, record), &mut sentences);
+        brief.describe(&words, *stamp, record, votes.observe(*stamp, record), &mut sentences);
     }
     (words, sentences)
 }
 
 impl Sentence {
-    fn new(stamp: Stamp, record: &Record, head: String, actor: Option<ProcessId>, stands: bool) -> Self {
+    pub(super) fn new(
+        stamp: Stamp,
+        record: &Record,
+        head: String,
+        actor: Option<ProcessId>,
+        stands: bool,
+    ) -> Self {
         let cause = match record {
             Record::Marked { .. } => Cause::Step,
             Record::TimerFired { .. } => Cause::Timer,
@@ -101,6 +148,16 @@ impl Sentence {
             cause,
             shapes: vec![Shape::of(record)],
             is_routine: is_routine(record),
+            names_actor: false,
+            separator: ", ",
+            weight: Weight::of(record),
+        }
+    }
+
+    /// Marks the event as one that is always listed.
+    pub(super) fn decide(&mut self) {
+        if !self.head.is_empty() {
+            (self.weight, self.stands, self.is_routine) = (Weight::Decisive, true, false);
         }
     }
 
@@ -110,8 +167,12 @@ impl Sentence {
 
     pub(super) fn spell(&self, words: &Words) -> String {
         let phrases: Vec<String> = self.phrases.iter().map(|phrase| phrase.spell(words)).collect();
-        let rest = if phrases.is_empty() { String::new() } else { format!(": {}", phrases.join(", ")) };
-        format!("{}{rest}", self.head)
+        let phrases = phrases.join(self.separator);
+        match self.actor.filter(|_| self.names_actor) {
+            _ if phrases.is_empty() => self.head.clone(),
+            Some(actor) => format!("{}: {} {phrases}", self.head, words.name(actor)),
+            None => format!("{}: {phrases}", self.head),
+        }
     }
 }
 
@@ -134,8 +195,8 @@ pub(super) fn describe(
         Record::Booted { process, life: 1 } => {
             begin(format!("{} starts", name(process)), Some(*process), true)
         }
-        Record::Booted { process, life } => {
-            begin(format!("{} restarts (life {life})", name(process)), Some(*process), true);
+        Record::Booted { process, .. } => {
+            begin(format!("{} restarts", name(process)), Some(*process), true);
         }
         Record::Crashed { process, .. } => begin(format!("{} crashes", name(process)), None, true),
         Record::Panicked { process, report, .. } => {
@@ -186,17 +247,23 @@ pub(super) fn describe(
 /// Describes the initial content of a node's disk, if any.
 fn begins_with(process: ProcessId, note: &Note) -> Option<String> {
     let Note::Recovered { term, vote, last_index, snapshot, .. } = note else { return None };
-    let up_to = snapshot.as_ref().map(|snapshot| format!("a snapshot up to {}", snapshot.index));
+    let up_to = snapshot.as_ref().map(|snapshot| format!("a snapshot up to index {}", snapshot.index));
     let covered = snapshot.as_ref().map_or(0, |snapshot| snapshot.index);
-    let log = (*last_index > covered).then(|| format!("a log up to {last_index}"));
-    let vote = vote.map(|vote| format!("its vote for {vote}"));
+    let log = (*last_index > covered).then(|| format!("a log up to index {last_index}"));
+    let vote = vote.map(|vote| format!("a vote for node {vote}"));
     let held: Vec<String> = [up_to, log, vote].into_iter().flatten().collect();
     let with = if held.is_empty() { String::new() } else { format!(" with {}", held.join(", ")) };
     (*term > 0 || !held.is_empty()).then(|| format!("node {process} starts in term {term}{with}"))
 }
 
 /// Adds an action of a process to the sentence of its event, or starts a sentence if a step caused it.
-fn add(words: &Words, sentences: &mut Vec<Sentence>, stamp: Stamp, record: &Record, phrase: Phrase) {
+pub(super) fn add(
+    words: &Words,
+    sentences: &mut Vec<Sentence>,
+    stamp: Stamp,
+    record: &Record,
+    phrase: Phrase,
+) {
     let actor = record.process();
     if !sentences.last().is_some_and(|last| last.at == stamp.at && last.actor == actor) {
         let head = actor.map(|actor| words.name(actor)).unwrap_or_default();
@@ -204,6 +271,7 @@ fn add(words: &Words, sentences: &mut Vec<Sentence>, stamp: Stamp, record: &Reco
     }
     let sentence = sentences.last_mut().expect("the event has a sentence");
     sentence.is_routine &= is_routine(record);
+    sentence.weight = sentence.weight.max(Weight::of(record));
     let shape = Shape::of(record);
     if !sentence.shapes.contains(&shape) {
         sentence.shapes.push(shape);

@@ -103,7 +103,7 @@ impl Votes {
                 format!("because its log ends in term {}, and the candidate's in term {}", own.0, last.0)
             }
             None if own > last => {
-                format!("because its log ends at index {}, and the candidate's at {}", own.1, last.1)
+                format!("because its log ends at index {}, and the candidate's at index {}", own.1, last.1)
             }
             None => {
                 // Leases, priorities and bugs all look like this, so only state what may matter.

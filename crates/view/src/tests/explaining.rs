@@ -12,7 +12,7 @@ fn ask(trace: &mut Trace, facts: MessageFacts) {
 fn refuse(trace: &mut Trace, term: u64) -> String {
     trace.send(0, 2, MessageFacts::RequestVoteResponse { term, granted: false });
     let text = crate::narrative(3, &trace.lines, None);
-    let (_, reason) = text.rsplit_once(&format!("a refusal to vote (t{term}) to 2")).unwrap();
+    let (_, reason) = text.rsplit_once(&format!("a refusal to vote (term {term}) to node 2")).unwrap();
     reason.lines().next().unwrap().trim_matches([' ', '.']).to_string()
 }
 
@@ -37,7 +37,7 @@ fn a_refusal_names_the_rule_that_forbids_the_vote_or_says_that_none_does() {
         (2, 2, 2, "because it is already in term 3"),
         (3, 2, 2, "because it has voted for node 1 in this term"),
         (4, 9, 1, "because its log ends in term 2, and the candidate's in term 1"),
-        (4, 1, 2, "because its log ends at index 2, and the candidate's at 1"),
+        (4, 1, 2, "because its log ends at index 2, and the candidate's at index 1"),
         (4, 2, 2, "although its term, its vote and its log allow it"),
         (4, 1, 3, "although its term, its vote and its log allow it"),
     ] {

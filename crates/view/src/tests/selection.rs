@@ -225,7 +225,7 @@ fn long_quiet_runs_take_few_lines() {
 }
 
 #[test]
-fn of_a_long_run_the_middle_is_left_out_of_the_sentences() {
+fn of_a_long_run_the_sentences_fit_a_screen_and_say_what_they_leave_out() {
     let narrated = |marks: u64| {
         let mut trace = Trace::new(3);
         for number in 1..=marks {
@@ -233,10 +233,12 @@ fn of_a_long_run_the_middle_is_left_out_of_the_sentences() {
         }
         crate::narrative(3, &trace.lines, None)
     };
-    let (whole, cut) = (narrated(80), narrated(1_000));
-    assert!(!whole.contains('…') && whole.lines().count() == 81, "{whole}");
-    assert_eq!(cut.lines().count(), 82, "{cut}");
-    assert!(line(&cut, " 25. ").ends_with("note 25."), "{cut}");
-    assert_eq!(cut.lines().nth(25), Some("      … 920 more events …"));
-    assert!(cut.lines().nth(26).is_some_and(|next| next.starts_with(" 946. ") && next.contains("note 946")));
+    let (whole, cut) = (narrated(50), narrated(1_000));
+    assert!(!whole.contains("skip") && whole.lines().count() == 51, "{whole}");
+    assert_eq!(cut.lines().count(), 54, "{cut}");
+    assert_eq!(cut.lines().next(), Some("These are 52 of 1000 events; the numbers skip the others."));
+    assert!(
+        line(&cut, " 949. ").ends_with("note 949.") && line(&cut, " 1000. ").ends_with("note 1000."),
+        "{cut}"
+    );
 }

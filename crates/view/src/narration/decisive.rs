@@ -1,0 +1,198 @@
+//! Finds the records that a violation is about. An explanation lists their events, however long the run is.
+
+use crate::describe::Words;
+use crate::marks::{END, is_check};
+use crate::records::Records;
+use seaworthy_checker::record::wording::{Fields, joined};
+use seaworthy_checker::record::{BEGINNINGS, MessageFacts, Note, Record, Role};
+use seaworthy_checker::violation::{Facts, Property, Violation};
+use serde_json::Value;
+use sim_core::{MessageId, ProcessId, Stamp};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The nodes, terms, indexes and reads that the facts of a violation name.
+struct Named {
+    nodes: BTreeSet<u64>,
+    terms: BTreeSet<u64>,
+    indexes: BTreeSet<u64>,
+    reads: BTreeSet<u64>,
+}
+
+impl Named {
+    /// Goes by the names of the fields, which files store and which thus stay. One name may have two meanings; then a few
+    /// events too many are listed.
+    fn by(violation: &Violation) -> Self {
+        let facts = serde_json::to_value(&violation.facts).unwrap_or(Value::Null);
+        let numbers = |fields: &[&str]| fields.iter().filter_map(|field| facts[field].as_u64()).collect();
+        let mut nodes: BTreeSet<u64> = numbers(&["to", "other", "first", "second", "candidate"]);
+        nodes.extend(violation.node.map(|node| u64::from(node.0)));
+        Self {
+            nodes,
+            terms: numbers(&["term", "entry_term", "committed_in"]),
+            indexes: numbers(&[
+                "index",
+                "differs_at",
+                "pending",
+                "latest",
+                "committed",
+                "first",
+                "durable",
+                "base",
+            ]),
+            reads: numbers(&["read"]),
+        }
+    }
+}
+
+/// Returns the numbers of the decisive records.
+pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&Counted>) -> BTreeSet<u64> {
+    let (named, calls) = (Named::by(violation), violation.conflicting_calls());
+    let is_about_votes = matches!(violation.property, Property::ElectionSafety | Property::DurableVote);
+    let is_named = |process: ProcessId| named.nodes.contains(&process.0.into());
+    let mut found = BTreeSet::new();
+    // The first and the last record of each kind, by a name and two numbers.
+    let (mut first, mut last) = (BTreeMap::new(), BTreeMap::new());
+    let (mut open_calls, mut cause) = (BTreeSet::new(), None);
+    for (Stamp { number, .. }, record) in up_to(run, violation) {
+        let node = record.process().map_or(0, |process| u64::from(process.0));
+        let mut keep_first = |key: (&'static str, u64, u64)| _ = first.entry(key).or_insert(*number);
+        let mut keep_last = |key: (&'static str, u64, u64)| _ = last.insert(key, *number);
+        if BEGINNINGS.contains(&record.kind()) {
+            cause = if let Record::Delivered { id, .. } = record { Some(*id) } else { None };
+        }
+        match record {
+            Record::Marked { text } if text.starts_with(END) => keep_first(("end", 0, 0)),
+            Record::Marked { text } if !is_check(text) => keep_last(("step", 0, 0)),
+            Record::Panicked { .. } => keep_last(("stop", node, 0)),
+            Record::Crashed { process, .. } if is_named(*process) => keep_last(("crash", node, 0)),
+            Record::Booted { process, life: 2.. } if is_named(*process) => keep_last(("restart", node, 0)),
+            Record::Noted { process, note } => match note {
+                Note::StorageFailed { .. } | Note::StorageCorrupt { .. } | Note::InvalidSnapshot { .. } => {
+                    keep_last(("stop", node, 0));
+                }
+                Note::Role { role: Role::Leader, term } => {
+                    keep_last(if named.terms.contains(term) {
+                        ("term", node, *term)
+                    } else {
+                        ("leader", 0, 0)
+                    });
+                    if is_named(*process) {
+                        keep_last(("leads", node, 0));
+                    }
+                }
+                Note::Vote { term, candidate } if is_about_votes && named.terms.contains(term) => {
+                    keep_first(("vote", node, candidate.0.into()));
+                }
+                Note::Append { index, term, .. } if named.indexes.contains(index) => {
+                    keep_first(("entry", *index, *term));
+                    if is_named(*process) {
+                        keep_last(("append", node, *index));
+                    }
+                }
+                Note::Commit { index } => {
+                    named.indexes.range(..=index).for_each(|it| keep_first(("commit", *it, 0)))
+                }
+                Note::Call(call) if calls.contains(number) => {
+                    found.insert(*number);
+                    open_calls.insert(call.client);
+                }
+                Note::Return(back) if open_calls.remove(&back.client) => _ = found.insert(*number),
+                _ if !is_named(*process) => {}
+                Note::Truncate { .. } => keep_last(("truncate", node, 0)),
+                Note::Installed(_) => keep_last(("install", node, 0)),
+                Note::Snapshot(facts) if named.indexes.contains(&facts.index) => {
+                    keep_last(("snapshot", node, 0))
+                }
+                Note::Members { index: 1.., .. } => keep_last(("members", node, 0)),
+                Note::ReadAsked { read, .. } if named.reads.contains(read) => keep_last(("read", node, 0)),
+                _ => {}
+            },
+            _ => {}
+        }
+    }
+    // These properties are found after the event that breaks them.
+    let is_late = matches!(violation.property, Property::Linearizability | Property::Expectation);
+    let mut messages = BTreeSet::new();
+    if !is_late && !violation.property.needs_live_end() {
+        found.insert(violation.record);
+        messages.extend(cause.map(MessageId::original));
+    }
+    for (number, id, _) in counted.iter().flat_map(|counted| &counted.messages) {
+        found.insert(*number);
+        messages.insert(id.original());
+    }
+    let sends = up_to(run, violation)
+        .filter(|(_, it)| matches!(it, Record::Sent { id, .. } if messages.contains(id)));
+    found.extend(sends.map(|(stamp, _)| stamp.number).chain(first.into_values()).chain(last.into_values()));
+    found
+}
+
+fn up_to<'a>(run: Records<'a>, violation: &Violation) -> core::slice::Iter<'a, (Stamp, Record)> {
+    run.lines[..run.lines.partition_point(|(stamp, _)| stamp.number <= violation.record)].iter()
+}
+
+/// The votes that a new leader had to count, or the acknowledgements for a commit.
+pub(super) struct Counted {
+    node: ProcessId,
+    /// The committed index; `None` for an election.
+    index: Option<u64>,
+    /// The last delivery from each sender, with its record.
+    messages: Vec<(u64, MessageId, MessageFacts)>,
+}
+
+impl Counted {
+    /// Returns `None` if the violation is not about a quorum, or if the records do not show what the node has received.
+    pub(super) fn of(run: Records<'_>, violation: &Violation) -> Option<Self> {
+        let (role, index) = match violation.facts.as_deref()? {
+            Facts::TooFewVotes { .. } | Facts::TwoLeaders { .. } => (Role::Candidate, None),
+            Facts::CommitOfOlderTerm { index, .. } | Facts::CommitWithoutQuorum { index, .. } => {
+                (Role::Leader, Some(*index))
+            }
+            _ => return None,
+        };
+        let node = violation.node?;
+        let counts = |facts: &MessageFacts| match *facts {
+            MessageFacts::RequestVoteResponse { granted, .. }
+            | MessageFacts::PreVoteResponse { granted, .. } => granted && index.is_none(),
+            MessageFacts::AppendEntriesAccepted { match_index: up_to, .. }
+            | MessageFacts::InstallSnapshotResponse { index: up_to, installed: true, .. } => {
+                index.is_some_and(|index| up_to >= index)
+            }
+            _ => false,
+        };
+        up_to(run, violation).find(|(_, record)| matches!(record, Record::Delivered { .. }))?;
+        let mut last = BTreeMap::new();
+        for (stamp, record) in up_to(run, violation).rev() {
+            match record {
+                Record::Delivered { id, facts } if id.to == node && counts(facts) => {
+                    last.entry(id.from).or_insert((stamp.number, *id, *facts));
+                }
+                Record::Noted { process, note: Note::Role { role: new, .. } }
+                    if (*process, *new) == (node, role) =>
+                {
+                    return Some(Self { node, index, messages: last.into_values().collect() });
+                }
+                _ => {}
+            }
+        }
+        None
+    }
+
+    pub(super) fn describe(&self, words: &Words) -> String {
+        let mut senders: BTreeMap<String, Vec<ProcessId>> = BTreeMap::new();
+        for (_, id, facts) in &self.messages {
+            senders.entry(facts.noun(Fields::Few)).or_default().push(id.from);
+        }
+        let each: Vec<String> =
+            senders.iter().map(|(what, from)| format!("{what} from {}", words.names(from))).collect();
+        let (role, none) = match self.index {
+            Some(index) => ("leader", format!("no acknowledgement that covers index {index}")),
+            None => ("candidate", "no vote".to_string()),
+        };
+        format!(
+            "As {role}, node {} had received {}.",
+            self.node,
+            if each.is_empty() { none } else { joined(&each) }
+        )
+    }
+}

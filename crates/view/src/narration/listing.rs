@@ -1,0 +1,115 @@
+//! Chooses the events that fit a screen, and numbers them.
+
+use super::aligned;
+use super::loops::Loop;
+use super::sentences::{Sentence, Weight};
+use crate::describe::Words;
+use crate::marks::END;
+use core::cmp::Reverse;
+use seaworthy_text::{time, width};
+use sim_core::Stamp;
+use std::collections::BTreeMap;
+
+/// The width for which rows are counted.
+const COLUMNS: usize = 80;
+
+/// How many of the last events weigh as much as a fault.
+const LAST_EVENTS: usize = 4;
+
+/// How many events of a loop are always listed.
+const ROUND_MIN: usize = 3;
+
+/// The fewest heartbeats and acknowledgements in a row that are left out even if there is room.
+const ROUTINE_MIN: usize = 8;
+
+/// A minimal reproduction with more events than this has random ones that it does not need.
+const MINIMAL_MAX: usize = 80;
+
+/// The events of a run.
+pub(super) struct Listing<'a> {
+    pub(super) words: &'a Words,
+    pub(super) sentences: &'a [Sentence],
+    pub(super) repeated: Option<&'a Loop>,
+}
+
+impl Listing<'_> {
+    /// Returns the decisive events, and as many others as fit into `room` rows. `dropped` is the last record before them all.
+    pub(super) fn lines(&self, dropped: Stamp, room: usize, is_minimal: bool) -> Vec<String> {
+        let count = self.sentences.len();
+        let digits = count.to_string().len().max(3) + 1;
+        let indent = digits + 4 + self.sentences.last().map_or(0, |last| time(last.at.nanos()).len());
+        // Lines about what is left out, and about a loop.
+        let mut room =
+            room.saturating_sub(1 + usize::from(dropped.number > 0) + usize::from(self.repeated.is_some()));
+        let mut chosen = BTreeMap::new();
+        for (weight, index) in self.by_weight(is_minimal) {
+            let text = format!("{}.", self.sentences[index].spell(self.words));
+            let needed = rows(&text, indent, indent);
+            if weight < Weight::Decisive && needed > room {
+                break;
+            }
+            room = room.saturating_sub(needed);
+            chosen.insert(index, text);
+        }
+        let mut lines = Vec::new();
+        if dropped.number > 0 {
+            lines.push(format!("The events up to {} were not kept.", time(dropped.at.nanos())));
+        }
+        if chosen.len() < count {
+            lines.push(format!("These are {} of {count} events; the numbers skip the others.", chosen.len()));
+        }
+        let times = aligned(chosen.keys().map(|index| self.sentences[*index].at));
+        let digits = chosen.keys().next_back().map_or(0, |last| (last + 1).to_string().len()).max(3) + 1;
+        for ((index, text), at) in chosen.into_iter().zip(times) {
+            if self.repeated.is_some_and(|repeated| repeated.round[0] == index) {
+                lines.push("From here on, the cluster repeats itself, with events like these:".to_string());
+            }
+            lines.push(format!("{:>digits$}. {at}  {text}", index + 1));
+        }
+        lines
+    }
+
+    /// Returns the indexes of the events that may be listed: the heaviest first, and of those the latest.
+    fn by_weight(&self, is_minimal: bool) -> Vec<(Weight, usize)> {
+        let mut weights: Vec<Option<Weight>> = Vec::new();
+        for series in self.sentences.chunk_by(|one, next| one.is_routine && next.is_routine) {
+            weights.extend(series.iter().map(|it| Some(it.weight).filter(|_| series.len() < ROUTINE_MIN)));
+        }
+        let raise = |weight: &mut Option<Weight>, to: Weight| *weight = (*weight).max(Some(to));
+        if let Some(Loop { round, .. }) = self.repeated {
+            // The loop stands for what follows it.
+            let later = weights[round[0]..].iter_mut();
+            later.for_each(|weight| *weight = weight.filter(|weight| *weight == Weight::Decisive));
+            for (number, index) in round.iter().enumerate() {
+                raise(&mut weights[*index], if number < ROUND_MIN { Weight::Decisive } else { Weight::Some });
+            }
+        } else {
+            weights.iter_mut().rev().take(LAST_EVENTS).for_each(|weight| raise(weight, Weight::Great));
+        }
+        let steps = self.sentences.iter().take_while(|sentence| !sentence.head.starts_with(END)).count();
+        if is_minimal && steps <= MINIMAL_MAX {
+            weights[..steps].fill(Some(Weight::Decisive));
+        }
+        let mut order: Vec<(Weight, usize)> =
+            weights.into_iter().enumerate().filter_map(|(index, weight)| Some((weight?, index))).collect();
+        order.sort_by_key(|entry| Reverse(*entry));
+        order
+    }
+}
+
+/// Returns the rows that a text takes if it starts in column `first`, and its further rows in column `indent`.
+pub(super) fn rows(text: &str, first: usize, indent: usize) -> usize {
+    let (mut rows, mut used) = (1, first);
+    // A number stays with the word before it.
+    let words: Vec<&str> = text.split(' ').collect();
+    for group in words.chunk_by(|noun, next| {
+        noun.ends_with(char::is_alphabetic) && next.starts_with(|c: char| c.is_ascii_digit())
+    }) {
+        let word = width(&group.join(" "));
+        if used + word > COLUMNS {
+            (rows, used) = (rows + 1, indent);
+        }
+        used += word + 1;
+    }
+    rows
+}
