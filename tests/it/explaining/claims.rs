@@ -340,9 +340,9 @@ impl Truth<'_> {
         let (subject, messages) = line.split_once(", ")?.1.strip_suffix('.')?.split_once(" had received ")?;
         let node = *self.processes(subject)?.first()?;
         let role = if line.starts_with("As leader") { Role::Leader } else { Role::Candidate };
-        let begins = |record: &Record| {
-            matches!(record, Record::Noted { process, note: Note::Role { role: new, .. } }
-                        if (*process, *new) == (node, role))
+        let begins = |record: &Record| match record {
+            Record::Noted { process, note: Note::Role { role: new, .. } } => (*process, *new) == (node, role),
+            _ => false,
         };
         let since = self.lines.iter().rev().map(|(_, record)| record).take_while(|record| !begins(record));
         let received: Vec<(ProcessId, MessageFacts)> = since

@@ -235,7 +235,7 @@ mod tests {
                 (3, linear::Action::Get, read)
             ]
         );
-        let key = linear::Value::from(5);
+        let key = linear::Value::from("k5");
         assert!(history.iter().all(|operation| operation.key == key));
         let (stamp, _) = run.history.last().unwrap();
         assert_eq!(history[2].end, Some(linear::Moment { number: stamp.number, at: stamp.at }));

@@ -409,7 +409,10 @@ mod tests {
         );
         // After a restart, the node has confirmed no index.
         let violation = run.restart(0).send(0, 1, answer).breaks_only(MessageSanity);
-        assert_eq!(violation.what, "0 sent ReadIndexResponse of term 2 to 1, but does not lead that term");
+        assert_eq!(
+            violation.what,
+            "node 0 sent ReadIndexResponse of term 2 to node 1, but does not lead that term"
+        );
     }
 
     #[test]

@@ -141,6 +141,14 @@ impl Brief {
                     (new.number, new.cause) = (step.number, Cause::Step);
                 }
             }
+            // The step says the same as the call.
+            Record::Noted { note: Note::Call(_), .. } => {
+                if let Some(step) =
+                    sentences.pop_if(|step| is_bare_step(step) && step.head.contains(" calls "))
+                {
+                    (new.number, new.cause, new.weight) = (step.number, Cause::Step, step.weight);
+                }
+            }
             Record::Noted { .. } | Record::Sent { .. } if new.actor.is_some() => {
                 if let Some(step) = sentences.last_mut().filter(|step| is_bare_step(step)) {
                     (step.actor, step.names_actor, step.phrases) = (new.actor, true, new.phrases);

@@ -79,6 +79,12 @@ pub(super) fn describe(run: Records<'_>, violation: &Violation, since: Option<u6
     let nodes = groups.iter().map(|(line, nodes)| format!("{}: {line}", node_list(nodes)));
     let mut text = listed("The nodes at the end:", nodes.collect());
     if let Some(began) = began {
+        if violation.property == Property::Convergence {
+            // The liveness check cuts off the nodes that it does not heal.
+            let is_healed =
+                |node: &ProcessId| node.0 >= run.nodes || cluster.mark(*node).reach != Reach::Isolated;
+            traffic.links.retain(|(from, to), _| is_healed(from) && is_healed(to));
+        }
         // A scenario may wait for anything, so its obstacle may be another one.
         let what = if violation.property == Property::Convergence {
             "Why the cluster is stuck"
