@@ -19,8 +19,8 @@ use std::path::{Path, PathBuf};
 /// The arguments of `debug`.
 #[derive(Args, Debug)]
 #[command(after_help = "\
-Type `help` for the commands (see `seaworthy manual debugger`), or pipe them in, one per line. The exit code is 0; 2 if a piped command \
-failed; 3 if a file could not be read or written.")]
+Type `help` for the commands (see `seaworthy manual debugger`), or pipe them in, one per line. The exit code is 0; \
+2 if a piped command failed; 3 if a file could not be read or written.")]
 pub(crate) struct Debug {
     /// Scenario, seed, or capsule: its minimal reproduction if it has one
     #[arg(value_name = "SCENARIO|CAPSULE|SEED")]

@@ -259,7 +259,7 @@ impl Play<'_> {
         rows_below: usize,
         output: &mut Output,
     ) -> Result<(), Failure> {
-        let violation = outcome.violation().map(|violation| violation.record);
+        let violation = outcome.violation().map(crate::view::record_to_mark);
         let around = self.around.zip(violation).filter(|_| self.view != View::Auto);
         let window = match around {
             Some((around, at)) => Some(at.saturating_sub(around)..=at + around),

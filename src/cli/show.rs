@@ -12,7 +12,7 @@ use crate::cli::play::{KEPT_MAX, Play, focus, print_table};
 use crate::cli::subject::{SubjectArgs, seed_in};
 use crate::cli::{Exit, Failure, embedded, pages};
 use crate::cluster_state::ClusterState;
-use crate::view::{About, ChromeWriter, Detail, Heading, Keeper, TableOptions, state_of};
+use crate::view::{About, ChromeWriter, Detail, Heading, Keeper, TableOptions, record_to_mark, state_of};
 use clap::{Args, ValueEnum};
 use core::ops::RangeInclusive;
 use held::Held;
@@ -191,7 +191,8 @@ fn draw(
             let failed = failed || !violations.is_empty();
             let heading = Heading { name, verdict, failed, seed, digest, ended: trace.last().at };
             let window = window.or_else(|| focus(args.view, trace.last().number, violation, output));
-            let options = output.table_options(args.view, window, violation);
+            let marked = violations.first().map(record_to_mark).or(violation);
+            let options = output.table_options(args.view, window, marked);
             if args.view == View::Auto && options.window.is_none() {
                 // No verdict follows, so the overview needs the heading.
                 let options = TableOptions { detail: Detail::Essentials, ..options };

@@ -129,8 +129,9 @@ impl Debugger {
             Some(found) => {
                 // An event is named by its first record, which is where `continue` stops.
                 let event = recording.index_of(found.record).map(|_| recording.event_of(found.record));
-                let record = event.map_or(found.record, |event| recording.head(event).number);
-                format!("{} violated at #{record}, {}", found.property, time(found.at.nanos()))
+                let head = event.map(|event| recording.head(event));
+                let (record, at) = head.map_or((found.record, found.at), |head| (head.number, head.at));
+                format!("{} violated at #{record}, {}", found.property, time(at.nanos()))
             }
             None => format!("no violation in {} records, {}", outcome.records, time(outcome.at.nanos())),
         }

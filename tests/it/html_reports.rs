@@ -117,9 +117,16 @@ fn reports_that_cannot_be_written_are_refused() {
     assert_eq!(output.status.code(), Some(3));
     assert!(output.stdout.is_empty(), "the path is checked before the run");
     assert!(text(&output.stderr).contains("such.html: "), "{}", text(&output.stderr));
+}
+
+#[cfg(feature = "mutations")]
+#[test]
+fn the_replay_of_a_capsule_writes_a_report() {
+    let page = empty_directory("replayed").join("capsule.html");
     let capsule = "tests/capsules/commit_legality-7361a9772ec721a2.json";
-    let output = seaworthy(&["replay", capsule, "--html", "x.html"]);
-    assert_eq!(output.status.code(), Some(2));
+    let output = seaworthy(&["replay", capsule, "--html", as_text(&page)]);
+    assert_eq!(output.status.code(), Some(1), "{}", text(&output.stderr));
+    assert!(std::fs::read_to_string(page).unwrap().contains("commit_legality"));
 }
 
 #[test]

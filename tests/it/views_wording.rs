@@ -7,7 +7,7 @@ use seaworthy::fuzz::{LIMITS, draw, run_seed};
 use seaworthy::record::Record;
 use seaworthy::scenario::Scenario;
 use seaworthy::text::width;
-use seaworthy::view::{About, Detail, Heading, Records, TableOptions};
+use seaworthy::view::{About, Detail, Heading, Records, TableOptions, record_to_mark};
 use sim_core::Stamp;
 use std::path::Path;
 
@@ -30,7 +30,7 @@ impl Played {
     }
 
     fn options(&self, width: usize, detail: Detail) -> TableOptions {
-        let violation = self.outcome.violation().map(|violation| violation.record);
+        let violation = self.outcome.violation().map(record_to_mark);
         TableOptions { width, color: false, ascii: false, detail, window: None, violation }
     }
 
@@ -214,4 +214,20 @@ fn every_view_of_a_trace_shows_the_keys_of_the_user() {
             "{view}"
         );
     }
+}
+
+#[cfg(feature = "mutations")]
+#[test]
+fn a_history_that_is_not_linearizable_names_its_key_and_blames_no_event() {
+    let stale = r#""mutation": "read_before_applied", "raft": { "noop_on_election": true }, "steps": [LED,
+        { "call": { "op": { "put": { "key": "door", "value": "open" } } } }, { "sleep": "100ms" }, { "hold_applies": "f" },
+        { "call": { "op": { "put": { "key": "door", "value": "shut" } } } },
+        { "call": { "op": { "get": "door" }, "kind": "follower", "to": "f" } }]"#;
+    let run = Played::of(scenario(stale), 1, Limits::default());
+    let violation = run.outcome.violation().unwrap();
+    assert_eq!(violation.property.name(), "linearizability");
+    assert!(violation.details().contains("\"door\""), "{}", violation.details());
+    let drawn = run.records().overview(&run.options(120, Detail::Folded), 40);
+    assert!(drawn.contains("passed: ") && drawn.contains(">>> the check of the whole run"), "{drawn}");
+    assert!(drawn.contains(r#"get "door" from a follower reads "open""#), "{drawn}");
 }

@@ -261,6 +261,8 @@ impl Words {
             },
             Record::Noted { process, note } => return self.note(*process, note),
             Record::Declared { note } => return self.note(ProcessId(0), note),
+            // Next to the caption of its step, a fault would read like a second step.
+            Record::Injected { fault } if self.full => format!("injected: {}", self.fault(fault)),
             Record::Injected { fault } => self.fault(fault),
             Record::Marked { text } => inert(text, self.ascii),
             Record::WriteFailed { write, error, .. } => format!("fails write {}: {error}", write.0),

@@ -67,7 +67,7 @@ pub use notes::configuration;
 pub use page::state_of;
 pub use page::{About, page, state};
 pub use past::Past;
-pub use records::Records;
+pub use records::{Records, record_to_mark};
 pub use shiviz::shiviz;
 pub use svg::svg;
 pub use table_writer::style_of;
@@ -122,7 +122,7 @@ pub struct TableOptions {
     pub detail: Detail,
     /// Shows only records with these numbers. Roles and terms are those of the whole run.
     pub window: Option<RangeInclusive<u64>>,
-    /// The number of the record to point at.
+    /// The number of the record to point at: see [`record_to_mark`].
     pub violation: Option<u64>,
 }
 

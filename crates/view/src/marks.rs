@@ -11,6 +11,11 @@ pub(crate) fn is_check(step: &str) -> bool {
     ["waited until ", "checked that ", "check for "].iter().any(|words| step.starts_with(words))
 }
 
+/// Returns whether a mark reports a fault that Raft need not survive, or a waived property that broke.
+pub(crate) fn is_waiver(text: &str) -> bool {
+    text.starts_with("outside the fault model: ") || text.starts_with("waived: ")
+}
+
 /// Returns whether the effects of a step already describe it, or whether it only holds messages or timers.
 pub fn needs_no_caption(step: &str) -> bool {
     let starts = ["deliver ", "tick ", "hold timers ", "hold the link", "hold pending "];

@@ -5,8 +5,15 @@ use crate::describe::Words;
 use crate::past::Past;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
 use seaworthy_checker::record::{Directive, Note, Record};
-use seaworthy_checker::violation::Violation;
+use seaworthy_checker::violation::{Property, Violation};
 use sim_core::{ProcessId, Stamp, VirtualTime};
+
+/// Returns the record at which views mark a violation. Linearizability is checked after the last event, which is not to blame, so
+/// its violation is marked at the end of the run.
+#[must_use]
+pub fn record_to_mark(violation: &Violation) -> u64 {
+    violation.record.saturating_add((violation.property == Property::Linearizability).into())
+}
 
 /// The records of a run, or some adjacent ones and the state before them. Each view is a method.
 #[derive(Clone, Copy, Debug)]
@@ -53,14 +60,17 @@ impl<'a> Records<'a> {
     /// Returns the record that shows a violation which was found at `record`. That is the same one, unless a step has failed:
     /// such a step has no record before it fails, and its failure is the next one.
     pub(crate) fn showing(&self, record: u64) -> u64 {
-        if let [.., (mark, Record::Marked { .. }), (_, end)] = self.lines
-            && let Some(Directive::End { failure: Some(failure) }) = Directive::of(end)
-            && failure.record == record
-            && mark.number == record.saturating_add(1)
-        {
-            return mark.number;
+        match self.lines {
+            [.., (mark, Record::Marked { .. }), (_, end)]
+                if mark.number == record.saturating_add(1)
+                    && matches!(Directive::of(end), Some(Directive::End { failure: Some(it) }) if it.record == record) =>
+            {
+                mark.number
+            }
+            // Old traces have no record for their end.
+            [.., (last, _)] if last.number.checked_add(1) == Some(record) => last.number,
+            _ => record,
         }
-        record
     }
 
     /// Returns the details of a violation, with the names that clients have in all views.

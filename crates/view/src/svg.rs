@@ -9,7 +9,7 @@ use crate::cluster::{Cluster, Mark, Reach, Standing};
 use crate::describe::Words;
 use crate::events::last_of;
 use crate::phrase;
-use crate::records::Records;
+use crate::records::{Records, record_to_mark};
 use rows::{Row, rows};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
 use seaworthy_text::{inert, time, wrap};
@@ -229,7 +229,8 @@ impl<'a> Picture<'a> {
         let middle = top + LINE / 2 + 1;
         // The words need what the event itself reports.
         (first..=last).for_each(|index| self.record(index, middle + 3));
-        let is_wrong = about.violations.first().is_some_and(|it| self.run.showing(it.record) <= end.number);
+        let is_wrong =
+            about.violations.first().is_some_and(|it| self.run.showing(record_to_mark(it)) <= end.number);
         let time = time(begin.at.nanos());
         let _ = writeln!(self.texts, "<text class=\"soft\" x=\"8\" y=\"{}\">{time}</text>", top + LINE - 4);
         let mut drawn = BTreeSet::new();

@@ -157,7 +157,9 @@ impl Linearizability {
                     .iter()
                     .map(|id| self.history.operations()[id.0].call.number)
                     .collect();
-                Facts::NotLinearizable { operations: explanation.render(&self.history), calls, applied }
+                // Without a key of its own, the explanation names the key in each row.
+                let operations = linear::Explanation { key: None, ..explanation }.render(&self.history);
+                Facts::NotLinearizable { operations, calls, applied }
             }
             Verdict::Undecided { .. } if violations.is_waived(Property::Linearizability) => return,
             Verdict::Undecided { steps, .. } => Facts::Undecided { steps, applied },

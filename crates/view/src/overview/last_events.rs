@@ -17,7 +17,7 @@ pub(super) fn add(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words)
     let is_recovery = matches!(record, Record::Noted { note: Note::Recovered { .. }, .. });
     let own = rows.pop_if(|row| row.position == position && !is_recovery);
     let text = match record {
-        Record::Declared { .. } => "the checks at the end of the run find a violation".to_string(),
+        Record::Declared { .. } => "the check of the whole run finds a violation".to_string(),
         Record::Sent { id, facts, .. } => {
             format!("{} sends {} to {}", words.name(id.from), words.object(facts), words.name(id.to))
         }
@@ -26,7 +26,7 @@ pub(super) fn add(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words)
     // A failed step, or a check of the whole run, does not follow from the last events.
     if record.process().is_some() {
         let (events, _) = last_of(lines, EVENTS, |_| true);
-        let notes: Vec<Vec<usize>> = events.iter().map(|event| notes(event, lines)).collect();
+        let notes: Vec<Vec<usize>> = events.iter().map(|event| notes(event, rows, lines)).collect();
         rows.retain(|row| !notes.iter().flatten().any(|at| *at == row.position));
         rows.extend(
             events.iter().zip(&notes).filter_map(|(event, notes)| describe(event, notes, lines, words)),
@@ -38,7 +38,7 @@ pub(super) fn add(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words)
 }
 
 /// Returns the notes of an event that its row names, without the violation. An election and a start have their own rows.
-fn notes(event: &Event, lines: &[(Stamp, Record)]) -> Vec<usize> {
+fn notes(event: &Event, rows: &[Row], lines: &[(Stamp, Record)]) -> Vec<usize> {
     let note = |at: &usize| if let Record::Noted { note, .. } = &lines[*at].1 { Some(note) } else { None };
     let mut notes: Vec<usize> = event.notes.iter().copied().filter(|at| at + 1 < lines.len()).collect();
     if event
@@ -48,6 +48,14 @@ fn notes(event: &Event, lines: &[(Stamp, Record)]) -> Vec<usize> {
         .any(|note| matches!(note, Note::Role { .. } | Note::Recovered { .. }))
     {
         notes.clear();
+    }
+    // A leader that steps down does so because of the message, so the row of the message says it.
+    if let Some((head, last)) = event.head.zip(notes.last().copied()) {
+        notes.extend(
+            rows.iter().map(|row| row.position).filter(|at| (head..last).contains(at) && note(at).is_some()),
+        );
+        notes.sort_unstable();
+        notes.dedup();
     }
     // The lanes show the term, and a node applies what it commits.
     let commits = notes.iter().filter_map(note).any(|note| matches!(note, Note::Commit { .. }));

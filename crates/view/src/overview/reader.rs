@@ -5,11 +5,11 @@ use super::row::{CRASHES, RESTARTS, Rank, Row, What, few};
 use crate::cluster::{Cluster, Standing};
 use crate::describe::Words;
 use crate::faults::verb;
-use crate::marks::{END, LIVE, is_check, needs_no_caption};
+use crate::marks::{END, LIVE, is_check, is_waiver, needs_no_caption};
 use crate::notes::configuration;
 use crate::records::Records;
 use seaworthy_checker::cluster_state::ClusterState;
-use seaworthy_checker::record::{Directive, Members, MessageFacts, Note, Record, Role};
+use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
 use seaworthy_text::inert;
 use sim_core::{Fault, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,11 +42,14 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
     if let Some((start, passed)) = rows.iter().position(is_start).zip(rows.iter().position(is_passed))
         && start < passed
     {
-        // What the checks at the end do matters only if they fail.
-        if violation.is_none_or(|position| matches!(lines[position].1, Record::Declared { .. })) {
-            rows.truncate(passed + 1);
-        }
-        rows.drain(start + 1..passed);
+        // What the checks at the end do matters only if they fail. A waiver matters in any case.
+        let has_failed =
+            violation.is_some_and(|position| !matches!(lines[position].1, Record::Declared { .. }));
+        let (start, passed) = (rows[start].position, rows[passed].position);
+        rows.retain(|Row { position, .. }| {
+            let is_waiver = matches!(&lines[*position].1, Record::Marked { text } if is_waiver(text));
+            *position <= start || *position == passed || *position > passed && has_failed || is_waiver
+        });
     }
     if let Some(position) = violation {
         last_events::add(&mut rows, &lines[..=position], &words);
@@ -156,8 +159,8 @@ impl Reader<'_> {
     fn step(&mut self, position: usize, text: &str) -> Option<(Rank, What)> {
         self.delivered = None;
         let at = self.lines[position].0.at;
-        let is_of_step =
-            |(stamp, record): &&(Stamp, Record)| stamp.at == at && !matches!(record, Record::Marked { .. });
+        let is_next_step = |record: &Record| matches!(record, Record::Marked { text } if !is_waiver(text));
+        let is_of_step = |(stamp, record): &&(Stamp, Record)| stamp.at == at && !is_next_step(record);
         let records = self.lines[position + 1..].iter().take_while(is_of_step);
         self.described = position + 1 + records.clone().count();
         let starts_election = records.clone().any(|(_, record)| {
@@ -186,12 +189,7 @@ impl Reader<'_> {
         } else if is_check(text) {
             (Rank::Check, text.to_string())
         } else {
-            // A fault outside of the fault model is marked between its step and its record.
-            let is_waiver = self.lines[position + 1..]
-                .iter()
-                .take(2)
-                .any(|(_, record)| matches!(Directive::of(record), Some(Directive::Waiver { .. })));
-            let is_fault = is_waiver || faults.any(|fault| !is_scheduling(fault));
+            let is_fault = is_waiver(text) || faults.any(|fault| !is_scheduling(fault));
             (if is_fault { Rank::Major } else { Rank::Step }, text.to_string())
         };
         Some((rank, What::Text(inert(&text, self.words.ascii))))
