@@ -112,8 +112,8 @@ mod tests {
             assert_eq!(clock[host.as_str()], *count);
         }
         let index = |what: &str| events.iter().position(|(event, ..)| event.contains(what)).expect(what);
-        let asked = &events[index("-> 0 RequestVote")].2;
-        let heard = &events[index("<- 1 RequestVote")].2;
+        let asked = &events[index("-> node 0: RequestVote")].2;
+        let heard = &events[index("<- node 1: RequestVote")].2;
         assert!(asked.iter().all(|(host, count)| heard.get(host).is_some_and(|known| known >= count)));
         let led = &events[index("becomes leader")].2;
         assert!(heard.iter().all(|(host, count)| led.get(host).is_some_and(|known| known >= count)));
@@ -145,7 +145,7 @@ mod tests {
         let events = read(&shiviz(2, &trace.lines, None));
         let heard: Vec<u64> = events
             .iter()
-            .filter(|(what, ..)| what.contains("<- 1"))
+            .filter(|(what, ..)| what.contains("<- node 1"))
             .map(|(.., clock)| clock["node1"])
             .collect();
         assert_eq!(heard, [3, 3]);
