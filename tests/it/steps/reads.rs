@@ -47,7 +47,7 @@ fn every_kind_of_read_is_served_by_the_right_nodes() {
 fn unexpected_outcomes_of_reads_are_reported() {
     let read = |read: &str| format!("\"steps\": [LED, {{ \"read\": {{ {read} }} }}]");
     fails(&read(r#""kind": "local", "expect": "refused""#), "was served at index 0");
-    fails(&read(r#""kind": "local", "at_least_index": 7"#), "expected at least 7");
+    fails(&read(r#""kind": "local", "at_least_index": 7"#), "expected at least index 7");
     fails(&read(r#""at": "f", "kind": "read_index", "bind": "who""#), "no node served the read");
     fails(&read(r#""at": "crashed", "kind": "local", "expect": "served""#), "no node matches");
 }
