@@ -239,7 +239,9 @@ fn a_hang_is_shrunk_with_one_traceback_and_its_capsule_holds_no_command() {
     for file in [capsule, "results"] {
         assert!(mock.read(file).contains("mock@1") && !mock.read(file).contains("node.sh"));
     }
-    assert!(mock.run(&format!("explain {capsule} --node-timeout 310ms"), 0).1.contains("too long to search"));
+    let explain = |options: &str| mock.run(&format!("explain {capsule} -v --node-timeout 310ms{options}"), 0);
+    assert!(explain("").0.contains("No point of no return: some branches pass"));
+    assert!(explain(" --whole").1.contains("too long to search"));
     assert!(mock.read("pids").lines().count() < 60);
     let alone = interruptible_program().current_dir(&mock.0).args(["replay", capsule]).output();
     assert!(streams(alone, 3).1.contains("give its --node-command"));

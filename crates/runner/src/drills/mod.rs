@@ -64,7 +64,7 @@ impl Runner<'_> {
     pub(crate) fn skip_drills(&mut self, drills: &[Drill], why: &str) {
         for drill in drills.iter().flat_map(Drill::expanded) {
             let text = format!("the drill `{drill}` was skipped: {why}");
-            self.annotate(&text);
+            self.annotate(format_args!("service check `{drill}` is skipped: {why}"));
             if !self.skipped_drills.contains(&text) {
                 self.skipped_drills.push(text);
             }
