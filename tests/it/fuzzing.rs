@@ -93,24 +93,30 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
     let outcome = play(&scenario);
     let violation = outcome.violation().expect("the run fails");
     assert_eq!(violation.property, Property::SnapshotConsistency);
-    assert_eq!(violation.what, "2 received a snapshot that no state machine wrote");
+    assert_eq!(violation.what, "node 2 received a snapshot that no state machine wrote");
     assert!(violation.at < outcome.at, "the violation has the time of the snapshot");
     assert_eq!(play(&scenario), outcome);
     assert_eq!(play(&Scenario { mutation: None, ..scenario.clone() }).violation(), None);
     // A lost disk excuses only what happens after it.
     let wiped_at = |index: usize| {
-        let wipe =
-            [r#"{ "crash": 1 }"#, r#"{ "wipe": 1 }"#].map(|step| document(step).expect("it is a step"));
+        let wipe = [r#"{ "crash": 1 }"#, r#"{ "wipe": 1 }"#, r#"{ "restart": 1 }"#]
+            .map(|step| document(step).expect("it is a step"));
         let mut wiped = scenario.clone();
         wiped.steps.splice(index..index, wipe);
         play(&wiped)
     };
     let reconnect =
         scenario.steps.iter().position(|step| step.verb() == "reconnect").expect("node 2 returns");
-    assert_eq!(wiped_at(reconnect).violation(), None);
+    let early = wiped_at(reconnect);
+    assert!(
+        early.violation().is_none() && early.tolerated.iter().any(|found| found.facts == violation.facts),
+        "{early:?}"
+    );
     let late = wiped_at(scenario.steps.len());
     assert_eq!(late.violation(), Some(violation));
     let report = seaworthy::report::text(&scenario, &late, "");
-    let not_checked = report.lines().find(|line| line.contains("not checked")).expect("the disk was wiped");
-    assert!(not_checked.contains("durability") && !not_checked.contains("snapshot_consistency"), "{report}");
+    assert!(
+        report.contains("was wiped: durability, linearizability and 21 more"),
+        "the violated one is left out: {report}"
+    );
 }

@@ -43,8 +43,15 @@ fn the_trace_of_every_example_scenario_gives_its_verdict() {
         let run = Run::new(scenario).limits(Limits { events_max: EVENTS_MAX });
         let outcome = run.observer(&mut records).run().unwrap();
         let records = through_a_file(scenario.nodes, &records);
-        let result = |judge: Judge| (judge.verdict(), judge.waivers().to_vec(), judge.service_counts());
-        let expected = (outcome.violations, outcome.voided, outcome.service_checks);
+        let result = |judge: Judge| {
+            let waived = (judge.waivers().to_vec(), judge.tolerated().to_vec(), judge.lost_entry());
+            (judge.verdict(), waived, judge.service_counts())
+        };
+        let expected = (
+            outcome.violations,
+            (outcome.voided, outcome.tolerated, outcome.lost_entry),
+            outcome.service_checks,
+        );
         assert_eq!(result(judged(scenario.nodes, &records)), expected, "{}", path.display());
         for directive in records.iter().filter_map(|(_, record)| name(record)).collect::<BTreeSet<_>>() {
             let others = records.iter().filter(|(_, record)| name(record).as_ref() != Some(&directive));
@@ -53,7 +60,7 @@ fn the_trace_of_every_example_scenario_gives_its_verdict() {
             }
         }
     }
-    for directive in ["rules", "initial_disk", "waiver", "damage", "checked", "end"] {
+    for directive in ["rules", "initial_disk", "waiver", "damage", "data_loss", "checked", "end"] {
         assert!(needed.contains(directive), "no example needs `{directive}`, only {needed:?}");
     }
 }

@@ -65,7 +65,10 @@ pub struct Warnings {
 /// Returns the names of a few properties, or of the first ones and the number of the rest.
 #[must_use]
 pub fn some_names(properties: impl IntoIterator<Item = Property>) -> String {
-    let names: Vec<&str> = BTreeSet::from_iter(properties).into_iter().map(Property::name).collect();
+    // These two matter most to users.
+    let is_minor = |property| !matches!(property, Property::Durability | Property::Linearizability);
+    let sorted: BTreeSet<_> = properties.into_iter().map(|property| (is_minor(property), property)).collect();
+    let names: Vec<&str> = sorted.into_iter().map(|(_, property)| property.name()).collect();
     match names.len() {
         0..=NAMED_MAX => names.join(", "),
         count => format!("{} and {} more", names[..NAMED_MAX - 1].join(", "), count + 1 - NAMED_MAX),
@@ -87,16 +90,12 @@ impl Warnings {
         let mut lines = Vec::new();
         if let Some(lost) = outcome.lost_entry {
             lines.push(format!(
-                "warning: {}, {EXCUSE} (index {} is gone)",
+                "warning: {}, {EXCUSE} (entries from index {} on are gone)",
                 loss(lost.was_acknowledged),
                 lost.index
             ));
         } else if let Some(first) = outcome.tolerated.first() {
-            lines.push(format!(
-                "warning: {} was broken, {EXCUSE}: {}",
-                first.property,
-                first.first_line().trim_end_matches(':')
-            ));
+            lines.push(format!("warning: {} was broken, {EXCUSE}: {}", first.property, first.headline()));
         }
         for (_, because) in &outcome.causes {
             // A property can be violated before it is waived.
@@ -123,6 +122,14 @@ impl Warnings {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
+    }
+
+    /// Returns the sums of one run.
+    #[must_use]
+    pub fn of(outcome: &Outcome) -> Self {
+        let mut sums = Self::default();
+        sums.add(outcome);
+        sums
     }
 
     /// Adds a run.
@@ -169,6 +176,12 @@ impl Warnings {
         self.lost_write.or(self.lost_entry).or(self.with_breach)
     }
 
+    /// Returns whether something went wrong, and not only a property was waived. Then even a quiet report has the warnings.
+    #[must_use]
+    pub fn is_urgent(&self) -> bool {
+        self.worst().or(self.node_stayed_down).is_some()
+    }
+
     /// Returns the worst warning in a few words.
     #[must_use]
     pub fn brief(&self) -> Option<String> {
@@ -181,8 +194,10 @@ impl Warnings {
         let loss = self.lost_entry.map(|_| format!("warning: {}", loss(self.lost_write.is_some())));
         let breach = self.with_breach.map(|_| "warning: a waived property was broken".to_string());
         let stop = self.node_stayed_down.map(|_| "a node never started again".to_string());
-        let parts: Vec<String> =
-            [loss.or(breach).or(self.with_waiver.map(|_| waiver)), stop].into_iter().flatten().collect();
+        let parts: Vec<String> = [loss.or(breach).or_else(|| self.with_waiver.map(|_| waiver)), stop]
+            .into_iter()
+            .flatten()
+            .collect();
         (!parts.is_empty()).then(|| parts.join("; "))
     }
 

@@ -85,6 +85,18 @@ impl Runner<'_> {
         }
     }
 
+    /// Tells the oracles what a node is about to find, if its disk may be back at a state that they have forgotten.
+    pub(super) fn declare_contents(&mut self, node: ProcessId) {
+        let (kind, has_lied) =
+            (&self.kinds[node], self.damages.losses.get(&node) == Some(&Cause::LyingFsync));
+        let damaged = self.damages.of(node);
+        if (has_lied || (!damaged.is_empty() && kind.may_overlook(&damaged)))
+            && let Some(disk) = kind.contents(&|file| self.sim.file(node, file))
+        {
+            self.direct(Directive::Contents { node, disk });
+        }
+    }
+
     fn note_loss(&mut self, node: ProcessId, cause: Cause) {
         self.damages.losses.insert(node, cause);
         self.direct(Directive::DataLoss { node, is_wiped: cause == Cause::WipedDisk });

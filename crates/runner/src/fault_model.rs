@@ -114,6 +114,7 @@ impl Runner<'_> {
     /// relies on that data. Until then the node is only down, which Raft must survive.
     pub(super) fn waive_for_restart(&mut self, node: ProcessId) {
         self.follow_disks();
+        self.declare_contents(node);
         let has_late_promises = self.damages.late_promises.remove(&node);
         let Some(cause) = self.damages.losses.remove(&node) else { return };
         if !has_late_promises
@@ -129,7 +130,16 @@ impl Runner<'_> {
         self.waive(self.needs_disks(), cause, because);
     }
 
-    /// Remembers if a node that is about to be added is down and still has promises in flight. The leader takes them for new ones.
+    /// Waives `durability` at the end of a run if wiped disks held the only copies of a committed entry.
+    pub(super) fn waive_for_missing_entries(&mut self) {
+        if !self.is_waived(Property::Durability) && self.sim.observer().judge.missing_entry().is_some() {
+            let because = "every disk that held a committed entry was wiped".to_string();
+            self.waive(self.waivable(&[Property::Durability]), Cause::WipedDisk, because);
+        }
+    }
+
+    /// Remembers if a node that is about to be added is down and still has promises in flight. The leader takes them for new
+    /// ones.
     pub(super) fn note_late_promises(&mut self, node: ProcessId) {
         if !self.sim.is_up(node) && self.has_promises_in_flight(node) {
             self.damages.late_promises.insert(node);

@@ -8,7 +8,7 @@ use crate::adapter::{Durable, NodeConfig, ProcessConfig};
 use crate::{Cluster, Unavailable};
 use core::ops::Index;
 use seaworthy_checker::external::EventKind;
-use seaworthy_checker::record::Members;
+use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Declaration, Difference, Feature};
 use seaworthy_scenario::File;
@@ -47,6 +47,11 @@ pub(crate) trait NodeKind: Send + Sync {
     /// Returns what a node would start with from these files, or `None` if it would refuse to start. `initial` is its
     /// configuration if they hold none.
     fn recover(&self, files: Files<'_>, initial: Members) -> Option<Recovered>;
+
+    /// Returns the log and the snapshot in these files, if they can be read. The checks need them after a loss of data.
+    fn contents(&self, _: Files<'_>) -> Option<InitialDisk> {
+        None
+    }
 }
 
 /// What a node would start with.

@@ -79,7 +79,7 @@ pub struct Outcome {
     pub causes: Vec<(Cause, String)>,
     /// The first violation of each waived property after its waiver. None of them changes the verdict.
     pub tolerated: Vec<Violation>,
-    /// The first committed entry that was lost after a disk had lost durable data.
+    /// The first committed entry that was lost after a fault outside the model.
     pub lost_entry: Option<LostEntry>,
     /// The nodes that refused to start from their disks and never started again, each with its error.
     pub refusals: Vec<(ProcessId, String)>,

@@ -178,14 +178,14 @@ impl<'s> Runner<'s> {
 impl Runner<'_> {
     /// Runs the scenario. Returns the outcome and the log of steps, which is empty unless there is a log.
     pub(crate) fn run(mut self) -> (Outcome, Vec<Done>) {
-        let played = self.play();
-        let failure = match self.tolerate(played) {
+        let failure = match self.play() {
             Err(Halt::Failed(violation)) => {
                 self.annotate(format_args!("{}: {}", violation.property, violation.what));
                 Some(violation)
             }
             Ok(()) | Err(Halt::Found | Halt::Stopped) => None,
         };
+        self.waive_for_missing_entries();
         self.direct(Directive::End { failure });
         let done = self.log.take().map(|log| log.done).unwrap_or_default();
         (self.outcome(), done)
@@ -210,6 +210,13 @@ impl Runner<'_> {
 
     /// Executes all steps and the end of the scenario.
     pub(crate) fn play(&mut self) -> Result<(), Halt> {
+        let played = self.play_to_the_end();
+        self.tolerate(played)?;
+        // This happened before any waiver.
+        self.sim.observer().judge.invalid_snapshot().map_or(Ok(()), |violation| Err(Halt::Failed(violation)))
+    }
+
+    fn play_to_the_end(&mut self) -> Result<(), Halt> {
         self.boot()?;
         let scenario = self.scenario;
         match self.all(&scenario.steps, "steps") {
@@ -230,8 +237,7 @@ impl Runner<'_> {
             self.skip_drills(&rest, "it needs the liveness check, and disks that kept their data");
         }
         self.path = StepPath::named("end");
-        self.finish_calls()?;
-        self.sim.observer().judge.invalid_snapshot().map_or(Ok(()), |violation| Err(Halt::Failed(violation)))
+        self.finish_calls()
     }
 
     /// Executes a list of steps.

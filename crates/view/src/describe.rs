@@ -232,7 +232,8 @@ impl Words {
             Record::Resumed { .. } => "resumes".to_string(),
             Record::Panicked { report, .. } => {
                 let (message, place) = (inert(&report.message, self.ascii), inert(&report.place, self.ascii));
-                format!("panics: {message} (at {place})")
+                // For a child process, the place is "on the event …".
+                format!("panics: {message} ({}{place})", if place.starts_with("on ") { "" } else { "at " })
             }
             Record::Sent { id, facts, .. } => {
                 let after = format!(": {}", self.facts(facts));

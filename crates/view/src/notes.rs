@@ -169,6 +169,7 @@ fn describe(directive: &Directive) -> String {
             format!("the disk of node {node} is damaged in a way that it may not notice")
         }
         Directive::DataLoss { node, .. } => format!("the disk of node {node} has lost durable data"),
+        Directive::Contents { node, .. } => format!("the checks read the disk of node {node}"),
         Directive::Replaced { node } => {
             format!("node {node} has left the cluster, and restarts as a new node")
         }

@@ -4,18 +4,22 @@ use crate::support::bulk;
 use proptest::prelude::*;
 use seaworthy::fuzz::{LIMITS, Warnings, draw, run_seed};
 use seaworthy::parallel::{Flow, in_order};
-use seaworthy::record::{Hash64, MessageFacts, Note, Record};
+use seaworthy::record::{Directive, Hash64, MessageFacts, Note, Record};
 use seaworthy::scenario::{Seed, Step, Target};
 use seaworthy::{Outcome, Run, Scenario, Verdict};
 use sim_core::{Interest, Observer, RandomStream, RecordKind, Stamp};
 use std::collections::BTreeMap;
 
-/// Faults of node `N`. At each semicolon, the steps of the scenario go on.
-const FAULTS: [&str; 7] = [
+/// Faults of node `N`; `M` is another node. At each semicolon, the steps of the scenario go on.
+const FAULTS: [&str; 8] = [
+    r#"{ "tick": { "nodes": M, "timer": "election" } }; { "isolate": M }; { "sleep": "1s" },
+       { "change": { "to": "all", "changes": "-N" } };
+       { "crash": N }, { "wipe": N }, { "restart": N }, "heal", { "cut": { "from": "all but [M, N]", "to": [M, N] } }"#,
     r#"{ "crash": N }; { "crash": N }, { "wipe": N }; { "restart": N }"#,
     r#"{ "lie_about_fsync": N }; { "reboot": N }"#,
     r#"{ "lie_about_fsync": N }; { "crash": N }; { "lie_about_fsync": { "nodes": N, "on": false } }, { "restart": N }"#,
-    r#"{ "misdirect_write": { "nodes": N, "file": "log", "at": 1000000 } }, { "misdirect_write": { "nodes": N, "file": "tail", "at": 1000000 } }; { "reboot": N }"#,
+    r#"{ "misdirect_write": { "nodes": N, "file": "log", "at": 1000000 } },
+       { "misdirect_write": { "nodes": N, "file": "tail", "at": 1000000 } }; { "reboot": N }"#,
     r#"{ "set_clock": { "nodes": N, "drift": "-30%" } }, { "isolate": N }; { "reboot": N }"#,
     r#"{ "crash": N }; { "change": { "to": "all", "changes": "-N" } }; { "crash": N }, { "wipe": N }, { "restart": N };
        { "change": { "to": "all", "changes": "learner +N" } }; { "change": { "to": "all", "changes": "+N" } }"#,
@@ -27,7 +31,11 @@ const FAULTS: [&str; 7] = [
 fn with_faults(seed: u64) -> Scenario {
     let (mut scenario, mut draws) = (draw(seed), RandomStream::new(seed, "waivers", 0));
     for _ in 0..draws.between(1, 3) {
-        let fault = draws.pick(&FAULTS).replace('N', &draws.below(scenario.nodes.into()).to_string());
+        let (node, count) = (draws.below(scenario.nodes.into()), u64::from(scenario.nodes));
+        let fault = draws
+            .pick(&FAULTS)
+            .replace('N', &node.to_string())
+            .replace('M', &((node + 1) % count).to_string());
         let mut at = draws.index(scenario.steps.len() + 1);
         for part in fault.split(';') {
             let pause = format!(r#"{{ "sleep": "{}ms" }}"#, draws.pick(&[1, 20, 400]));
@@ -64,6 +72,7 @@ impl Observer<MessageFacts, Note> for Applied {
 }
 
 #[test]
+#[expect(clippy::print_stdout, reason = "`--nocapture` shows what the runs have covered")]
 fn the_correct_node_is_never_accused_and_every_lost_entry_is_reported() {
     let work = |index: u64| {
         let (seed, mut applied) = (run_seed(40, index), Applied::default());
@@ -143,6 +152,9 @@ proptest! {
         let mut records = Vec::new();
         let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).observer(&mut records).run().unwrap();
         let has_lost = records.iter().any(|(_, record)| matches!(record, Record::Crashed { synced_lost: 1.., .. }));
-        prop_assert_eq!((outcome.verdict, !outcome.voided.is_empty()), (Verdict::Passed, has_lost), "{:?}", outcome.violations);
+        // The chain may have removed the node.
+        let is_replaced = records.iter().any(|(_, record)| matches!(Directive::of(record), Some(Directive::Replaced { .. })));
+        let result = (outcome.verdict, is_replaced || !outcome.voided.is_empty());
+        prop_assert_eq!(result, (Verdict::Passed, has_lost), "{:?}", outcome.violations);
     }
 }

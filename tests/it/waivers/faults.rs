@@ -38,6 +38,35 @@ fn a_wiped_node_that_stays_down_waives_nothing() {
 }
 
 #[test]
+fn wiping_every_copy_of_an_entry_loses_it_even_if_no_node_restarts() {
+    let steps = r#""steps": [LED, { "propose": "x" }, { "sleep": "100ms" }, { "crash": "all" }, { "wipe": "all" }],
+        "end": { "stop": "nothing is left" }"#;
+    let outcome = passes(steps);
+    assert_eq!(outcome.lost_entry.map(|lost| (lost.index, lost.was_acknowledged)), Some((1, false)));
+    assert_eq!((outcome.voided.len(), outcome.tolerated[0].property), (1, Property::Durability));
+    let strict = play(&scenario(&format!(r#""check_anyway": ["durability"], {steps}"#)));
+    assert_eq!(strict.violation().map(|found| found.property), Some(Property::Durability));
+}
+
+/// The old leader replaces its uncommitted entries, but its disk only pretends to, so they are back after the crash.
+#[test]
+fn the_checks_follow_a_node_that_restarts_with_entries_that_it_had_replaced() {
+    let outcome = passes(
+        r#""raft": { "noop_on_election": true }, "steps": [LED, { "isolate": "l" },
+        { "repeat": { "times": 4, "steps": [{ "propose": { "to": "l", "command": "old{round}" } }] } }, { "sleep": "1s" },
+        { "lie_about_fsync": "l" }, "heal", { "until": { "that": "synced" } }, { "reboot": "l" },
+        { "assert": { "last_index": { "of": "l", "equals": 5 } } }, { "reboot": ["f", "g"] },
+        { "sleep": "2s" }, { "assert": "synced" }]"#,
+    );
+    assert!(outcome.causes.len() == 1 && outcome.lost_entry.is_none(), "{:?}", outcome.causes);
+    assert!(
+        outcome.tolerated.iter().all(|found| found.property == Property::Durability),
+        "{:?}",
+        outcome.tolerated
+    );
+}
+
+#[test]
 fn checks_count_only_until_their_waiver() {
     let counts = |time: &str| {
         let steps = format!(

@@ -1,9 +1,9 @@
 //! Every form of report names waivers, lost writes, and nodes that never started again.
 
-use crate::support::{program, text};
+use crate::support::{directory_with, printed};
 use serde_json::Value;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// A write reaches the leader and one follower. That follower loses its disk, and elects a leader with the third node.
 const LOST: &str = r#"{ "name": "lost", "nodes": 3, "raft": { "noop_on_election": true }, "steps": [
@@ -14,35 +14,11 @@ const LOST: &str = r#"{ "name": "lost", "nodes": 3, "raft": { "noop_on_election"
     { "call": { "op": { "get": "colour" } } }] }"#;
 
 const DOWN: &str = r#"{ "name": "down", "nodes": 3, "steps": [{ "until": { "that": "single_leader" } }, { "propose": "x" },
-    { "sleep": "200ms" }, { "snapshot": 1 }, { "sleep": "50ms" }, { "rot": { "nodes": 1, "file": "snapshot" } }, { "reboot": 1 }] }"#;
+    { "sleep": "200ms" }, { "snapshot": 1 }, { "sleep": "50ms" },
+    { "rot": { "nodes": 1, "file": "snapshot" } }, { "reboot": 1 }] }"#;
 
 fn directory(name: &str) -> PathBuf {
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("waivers").join(name);
-    let _ = fs::remove_dir_all(&directory);
-    fs::create_dir_all(&directory).expect("a directory can be made");
-    for (name, scenario) in [("lost.json", LOST), ("down.json", DOWN)] {
-        fs::write(directory.join(name), scenario).expect("it can be written");
-    }
-    directory
-}
-
-/// Runs a command that must end with `code`, and returns what it printed, or else the file `out`.
-#[track_caller]
-fn printed(directory: &Path, command: &str, code: i32) -> String {
-    let output =
-        program().current_dir(directory).args(command.split(' ')).output().expect("the program starts");
-    assert_eq!(
-        output.status.code(),
-        Some(code),
-        "{command}: {}{}",
-        text(&output.stdout),
-        text(&output.stderr)
-    );
-    if command.ends_with(" out") {
-        fs::read_to_string(directory.join("out")).expect("it was written")
-    } else {
-        text(&output.stdout)
-    }
+    directory_with(&format!("waivers/{name}"), &[("lost.json", LOST), ("down.json", DOWN)])
 }
 
 #[test]
@@ -57,6 +33,9 @@ fn every_form_of_report_has_the_warnings() {
         "run FILE --seeds 0..3 --format json",
         "run FILE --seeds 0..3 --junit out",
         "replay 0 --scenario FILE",
+        "run FILE --quiet",
+        "fuzz FILE --runs 3 --seed 1 --quiet",
+        "show FILE",
         "show FILE --format html",
         "fuzz FILE --runs 3 --seed 1 --results FILE.ndjson",
         "fuzz FILE --runs 3 --seed 1 --format json",
@@ -71,7 +50,10 @@ fn every_form_of_report_has_the_warnings() {
     ];
     for (file, phrases) in [("lost.json", &lost[..]), ("down.json", &["never started again"])] {
         for form in forms {
-            let report = printed(&directory, &form.replace("FILE", file), 0);
+            let mut report = printed(&directory, &form.replace("FILE", file), 0);
+            if form.ends_with(" out") {
+                report = fs::read_to_string(directory.join("out")).unwrap();
+            }
             phrases.iter().for_each(|phrase| {
                 assert!(report.contains(phrase), "{form}, {file}: no `{phrase}` in {report}")
             });

@@ -271,12 +271,14 @@ impl NodeState {
     }
 
     /// Takes the state that the node has just found for that of its disk, which has lost data. Returns whether the entries of
-    /// its log are known: they are if the log is a prefix of the one that was durable.
-    pub(crate) fn accept_found(&mut self, (last_index, last_hash): (u64, Hash64)) -> bool {
+    /// its log are known: they are if it is the log in `contents`, or a prefix of the one that was durable.
+    pub(crate) fn accept_found(&mut self, last: (u64, Hash64), contents: Option<LogState>) -> bool {
         let covered = self.snapshot.as_ref().map_or(0, |facts| facts.index);
-        let is_same = (self.log.last_index(), self.log.last_prefix()) == (last_index, last_hash);
-        if !is_same {
-            self.log.end_at(last_index, last_hash);
+        let is_found = |log: &LogState| (log.last_index(), log.last_prefix()) == last;
+        match contents.filter(is_found) {
+            Some(log) => self.log = log,
+            None if is_found(&self.log) => {}
+            None => self.log.end_at(last.0, last.1),
         }
         let (log, snapshot) = (self.log.clone(), self.snapshot.clone());
         self.durable = DiskState { term: self.term, vote: self.vote, log, snapshot };

@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn executing_a_retry_again_is_a_violation() {
         let violation = retried().apply_doing(0, [Effect::Done; 3]).breaks_only(ExactlyOnce);
-        assert!(violation.what.starts_with("node 0 executed command"), "{}", violation.what);
+        assert!(violation.what.starts_with("node 0 executed the command at"), "{}", violation.what);
         assert!(
             violation.what.ends_with("index 3, which had already taken effect at index 1"),
             "{}",
@@ -133,7 +133,7 @@ mod tests {
         let run = retried().apply_doing(0, [Effect::Done, Effect::Done, Effect::Repeated]);
         let run = run.apply_doing(1, [Effect::Done, Effect::Done]).holds();
         let violation = run.apply_doing(1, [Effect::Ignored]).breaks_only(ExactlyOnce);
-        assert!(violation.what.starts_with("node 1 treated command"), "{}", violation.what);
+        assert!(violation.what.starts_with("node 1 treated the command at"), "{}", violation.what);
         assert!(
             violation.what.contains("at index 3 as an expired command, but it was a retry"),
             "{}",
@@ -159,7 +159,7 @@ mod tests {
         let run = compacted(2).follows(2, 2).append(2, 2, "a").append(2, 2, "b").commit(2, 2);
         let run = run.apply_doing(2, [Effect::Ignored]).keeps(ExactlyOnce);
         let violation = run.apply_doing(2, [Effect::Repeated]).breaks(ExactlyOnce);
-        assert!(violation.what.starts_with("node 2 treated command"), "{}", violation.what);
+        assert!(violation.what.starts_with("node 2 treated the command at"), "{}", violation.what);
         assert!(
             violation.what.contains("at index 2 as a retry, but it was no client command"),
             "{}",

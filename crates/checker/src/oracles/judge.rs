@@ -287,7 +287,7 @@ impl Judge {
     fn commit(&mut self, stamp: Stamp, record: &Record, (process, note): (ProcessId, &Note)) {
         show!(self, stamp, record, BeforeCommit);
         self.cluster.noted(process, note);
-        if self.losses.has_happened {
+        if self.losses.has_left_the_model {
             self.look_for_replaced_entries(stamp, process);
         }
         if let Some(node) = self.cluster.node(process) {

@@ -125,7 +125,7 @@ mod tests {
         let violation = serves(asks(one_committed(), 1, 7), 1, 7, 0).breaks_only(ReadSafety);
         assert_eq!(
             violation.what,
-            "node 1 served read 7 at index 0, but index 1 was committed before the read began"
+            "node 1 served a read at index 0, but index 1 was committed before the read began"
         );
     }
 

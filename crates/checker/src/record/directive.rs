@@ -45,6 +45,13 @@ pub enum Directive {
         /// Whether the disk has lost everything.
         is_wiped: bool,
     },
+    /// A node is about to start from a disk that may have lost data.
+    Contents {
+        /// The node.
+        node: ProcessId,
+        /// What the disk holds.
+        disk: InitialDisk,
+    },
     /// The cluster no longer relies on what a node has promised, so it restarts as a new node.
     Replaced {
         /// The node.
@@ -108,7 +115,7 @@ pub struct NodeRules {
     pub send_limits: Option<SendLimits>,
 }
 
-/// The contents of a disk when a run begins.
+/// The contents of a disk before its node starts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InitialDisk {
     /// The term.
@@ -172,8 +179,10 @@ impl Encode for Directive {
                 digest.pair(0, nodes.len() as u64);
                 nodes.iter().for_each(|rules| rules.encode(digest));
             }
-            Self::InitialDisk { node, disk: InitialDisk { term, vote, snapshot, log } } => {
-                digest.pair(1 | u64::from(node.0) << 8 | some(*vote) << 24, *term);
+            Self::InitialDisk { node, disk } | Self::Contents { node, disk } => {
+                let InitialDisk { term, vote, snapshot, log } = disk;
+                let tag = if matches!(self, Self::Contents { .. }) { 11 } else { 1 };
+                digest.pair(tag | u64::from(node.0) << 8 | some(*vote) << 24, *term);
                 digest.pair(u64::from(snapshot.is_some()), log.len() as u64);
                 snapshot.iter().for_each(|facts| facts.encode(digest));
                 log.iter().for_each(|(term, command)| digest.pair(*term, command.0));

@@ -60,7 +60,7 @@ impl Quorum {
 
     /// Returns "only on nodes 0 and 1 (2 of 5 voters)".
     pub(super) fn as_disks(&self) -> String {
-        format!("{}on {}", if self.nodes.is_empty() { "" } else { "only " }, self.describe())
+        if self.nodes.is_empty() { "on no node".to_string() } else { format!("only on {}", self.describe()) }
     }
 }
 

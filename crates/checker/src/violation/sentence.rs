@@ -183,14 +183,14 @@ impl Facts {
             DiskCompactedBeyondSnapshot { base, snapshot } =>
                 format!("the disk of {node} holds a log compacted up to index {base}, but {}", snapshot_at(*snapshot)),
 
-            ExecutedTwice { command, index, first } =>
-                format!("{node} executed command {command} at index {index}, which had already taken effect at index {first}"),
-            EffectsDiffer { command, index, effect, first } => format!(
-                "{node} treated command {command} at index {index} as {}, but it was {} when it was first applied",
+            ExecutedTwice { command: _, index, first } =>
+                format!("{node} executed the command at index {index}, which had already taken effect at index {first}"),
+            EffectsDiffer { command: _, index, effect, first } => format!(
+                "{node} treated the command at index {index} as {}, but it was {} when it was first applied",
                 treated(*effect), treated(*first)),
 
-            StaleRead { read, index, committed } => format!(
-                "{node} served read {read} at index {index}, but index {committed} was committed before the read began"),
+            StaleRead { read: _, index, committed } => format!(
+                "{node} served a read at index {index}, but index {committed} was committed before the read began"),
 
             CannotStart { error } => format!("{node} does not start from its disk, which is undamaged: {error}"),
             DroppedAfterRestart { index } =>

@@ -1,13 +1,14 @@
 //! The kinds of node that run inside our server: they share its files, its log format and its state machine.
 
-use super::recovered::{recover_configurations, recover_state};
+use super::recovered::{contents, recover_configurations, recover_state};
 use super::{
     Configuration, Durable, Entry, EntryKind, LOG, LogIndex, NodeConfig, NodeProcess, ProcessConfig,
     SNAPSHOT, TAIL,
 };
 use crate::kind::{Files, NodeKind, Recovered, RunningNode};
+use raft_node::wal::Wal;
 use seaworthy_checker::external::EventKind;
-use seaworthy_checker::record::Members;
+use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Builtin, Declaration, Difference, Guest, GuestSettings};
 use seaworthy_scenario::File;
@@ -90,6 +91,10 @@ impl NodeKind for InServer {
         }
         let configuration = (found.members_index, found.members.unwrap_or(initial));
         Some(Recovered { configuration, unapplied: Vec::new(), last: found.last })
+    }
+
+    fn contents(&self, files: Files<'_>) -> Option<InitialDisk> {
+        contents(&Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0).ok()?.durable)
     }
 }
 

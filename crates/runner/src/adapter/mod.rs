@@ -22,6 +22,7 @@ pub use client::{ClientConfig, ClientProcess};
 pub(crate) use kind::InServer;
 pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
+pub(crate) use recovered::contents;
 pub use recovered::{RecoveredState, recover_state};
 pub use request::{Reading, Request};
 pub use service::{ServiceOptions, bytes as snapshot_bytes, facts as snapshot_facts};

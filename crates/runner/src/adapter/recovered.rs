@@ -5,7 +5,7 @@
 use super::{notes, service};
 use raft_node::wal::{Recovered, Wal};
 use raft_node::{Configuration, Durable, EntryKind};
-use seaworthy_checker::record::Members;
+use seaworthy_checker::record::{InitialDisk, Members};
 
 /// The state that a node recovers from its disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +58,15 @@ pub(super) fn recover_configurations(
         snapshot.map_or((0, initial), |snapshot| (snapshot.index.0, notes::members(&snapshot.membership)));
     let later = changes(&durable, first.0).map(|(index, membership)| (index, notes::members(membership)));
     [first].into_iter().chain(later).collect()
+}
+
+/// Converts the contents of a disk to the type that the checks use. Returns `None` if its snapshot is invalid.
+pub(crate) fn contents(disk: &Durable) -> Option<InitialDisk> {
+    let snapshot = disk.snapshot.as_deref().map(service::facts).transpose().ok()?;
+    let covered = snapshot.as_ref().map_or(0, |facts| facts.index);
+    let entries = (disk.base.0.0 + 1..).zip(&disk.log).filter(|(index, _)| *index > covered);
+    let log = entries.map(|(_, entry)| (entry.term.0, notes::command_hash(entry))).collect();
+    Some(InitialDisk { term: disk.hard.term.0, vote: disk.hard.vote.map(notes::process), snapshot, log })
 }
 
 /// Returns the configurations in the log after an index.

@@ -2,16 +2,18 @@
 
 use crate::Cluster;
 use crate::adapter::{
-    self, Durable, Entry, EntryKind, HardState, LogIndex, Payload, Snapshot, Term, node_id,
+    self, Durable, Entry, EntryKind, HardState, LogIndex, Payload, Snapshot, Term, contents, node_id,
 };
 use crate::build::{first_membership, machine_options};
 use crate::kind::NodeKind;
 use seaworthy_checker::cluster_state::DiskState;
-use seaworthy_checker::record::{Directive, Hash64, InitialDisk};
+use seaworthy_checker::record::{Directive, Hash64};
 use seaworthy_kv::Machine;
 use seaworthy_scenario::{DiskOptions, InitialEntry, InitialSnapshot, InitialState, Keep, NodeKey, Scenario};
 use sim_core::{CrashKeeps, CrashMode, DiskQuality, Fault, Latency, ProcessId, RandomStream, Span};
 use std::sync::Arc;
+
+const JUST_WRITTEN: &str = "the snapshot was just written";
 
 pub(super) fn set_up(
     sim: &mut Cluster<'_>,
@@ -31,7 +33,7 @@ pub(super) fn set_up(
     }
     if let Some(initial) = scenario.initial.get(&NodeKey(node.0)) {
         let disk = durable(scenario, node, initial);
-        sim.declare(Directive::InitialDisk { node, disk: contents(&disk) }.into());
+        sim.declare(Directive::InitialDisk { node, disk: contents(&disk).expect(JUST_WRITTEN) }.into());
         let salt = RandomStream::new(seed, "salt", u64::from(node.0)).below(1 << 32);
         let salt = u32::try_from(salt).expect("it is below its bound");
         for (file, bytes) in kind.files_with(&disk, salt) {
@@ -44,7 +46,7 @@ pub(super) fn set_up(
 pub fn beginnings(scenario: &Scenario) -> impl Iterator<Item = (ProcessId, DiskState)> {
     scenario.initial.iter().map(|(key, initial)| {
         let node = ProcessId(key.0);
-        (node, DiskState::from(&contents(&durable(scenario, node, initial))))
+        (node, DiskState::from(&contents(&durable(scenario, node, initial)).expect(JUST_WRITTEN)))
     })
 }
 
@@ -70,17 +72,6 @@ pub(crate) const fn kept(keep: Keep) -> CrashKeeps {
         Keep::Lose => CrashKeeps::Nothing,
         Keep::Prefix => CrashKeeps::Prefix,
         Keep::Any => CrashKeeps::Any,
-    }
-}
-
-/// Converts the contents of a disk to the type that the checks use.
-fn contents(disk: &Durable) -> InitialDisk {
-    let facts = |snapshot| adapter::snapshot_facts(snapshot).expect("the snapshot was just written");
-    InitialDisk {
-        term: disk.hard.term.0,
-        vote: disk.hard.vote.map(|vote| ProcessId(vote.0)),
-        snapshot: disk.snapshot.as_deref().map(facts),
-        log: disk.log.iter().map(|entry| (entry.term.0, adapter::command_hash(entry))).collect(),
     }
 }
 

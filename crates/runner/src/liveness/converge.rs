@@ -176,9 +176,10 @@ impl Runner<'_> {
                 continue;
             }
             self.stop_removed(core, &leadership, &mut stopped)?;
+            let all = if refused.is_empty() { "all nodes" } else { "all nodes that could start" };
             if !is_calm {
                 self.annotate(format_args!(
-                    "live: node {} leads term {}, all nodes agree",
+                    "live: node {} leads term {}, {all} agree",
                     leadership.leader, leadership.term
                 ));
                 return Ok(());
@@ -186,7 +187,7 @@ impl Runner<'_> {
             let until = since.after(long);
             if self.lasts_until(&leadership, until)? && self.become_quiet(&leadership, rest, rested)? {
                 self.annotate(format_args!(
-                    "live: node {} leads term {}, all nodes agree and are quiet",
+                    "live: node {} leads term {}, {all} agree and are quiet",
                     leadership.leader, leadership.term
                 ));
                 return Ok(());

@@ -51,7 +51,8 @@ impl FromStr for Key {
     fn from_str(text: &str) -> Result<Self, String> {
         if !crate::round::is_plain(text) || text.is_empty() || text.len() > Self::LENGTH_MAX {
             return Err(format!(
-                "`{text}` is not a key: expected 1 to {} lower-case letters, digits and `_`",
+                "`{}` is not a key: expected 1 to {} lower-case letters, digits and `_`",
+                seaworthy_text::escaped(&seaworthy_text::short(text)),
                 Self::LENGTH_MAX
             ));
         }

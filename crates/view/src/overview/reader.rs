@@ -180,9 +180,8 @@ impl Reader<'_> {
             (Rank::Major, format!("passed: {}", rest.trim_end_matches(" and are quiet")))
         } else if needs_no_caption(text)
             || faults.clone().any(|fault| has_sentence(fault) && is_caption_of(fault))
+            || (text.starts_with("start an election ") && starts_election)
         {
-            return None;
-        } else if text.starts_with("start an election ") && starts_election {
             return None;
         } else if let Some(failure) = text.strip_prefix("expectation: ") {
             (Rank::Major, failure.to_string())

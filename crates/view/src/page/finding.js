@@ -4,7 +4,7 @@ const asSentence = (text) => text.replace(/^[a-z](?=[a-z]* )/, (letter) => lette
 function headline() {
   if (data.violations.length > 0) return data.violations[0].headline;
   if (data.verdict === "CUT OFF") return "The trace ends before the run does";
-  return data.failed ? "The run did not end as expected" : "No property was violated";
+  return data.failed ? "The violation that the scenario demands did not happen" : "No property was violated";
 }
 
 function drawFinding() {

@@ -3,12 +3,13 @@
 use super::Judge;
 use crate::cluster_state::{Finding, LogState};
 use crate::record::{Cause, Hash64};
-use crate::violation::Property;
+use crate::violation::{Facts, Property, Quorum};
 use sim_core::{ProcessId, Stamp};
 use std::collections::BTreeMap;
 
 /// The properties whose oracles read single entries of a log, and not only its hash.
-const NEEDS_ENTRIES: [Property; 6] = [
+const NEEDS_ENTRIES: [Property; 7] = [
+    Property::LeaderAppendOnly,
     Property::LogMatching,
     Property::StateMachineSafety,
     Property::ConfigSafety,
@@ -29,10 +30,12 @@ pub struct LostEntry {
 /// What is wrong with the disks.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct Losses {
-    /// Whether a disk has lost durable data in this run.
-    pub(super) has_happened: bool,
+    /// Whether a node has restarted without durable data that the cluster relied on.
+    pub(super) has_left_the_model: bool,
     /// The nodes whose disks have lost data since they last ran, and whether they have lost everything.
     pub(super) lost_disks: BTreeMap<ProcessId, bool>,
+    /// The logs on the disks of nodes that are about to start, where those may have lost data.
+    pub(super) contents: BTreeMap<ProcessId, LogState>,
     /// The nodes whose disks are damaged in a way that they may not detect.
     damaged_disks: BTreeMap<ProcessId, UndetectableDamage>,
     /// Those that lost data because of it, since [`Judge::take_data_losses`] was last called.
@@ -97,13 +100,8 @@ impl Judge {
         !self.losses.unreported.is_empty()
     }
 
-    /// Returns whether a disk has lost durable data in this run.
-    #[must_use]
-    pub const fn has_lost_data(&self) -> bool {
-        self.losses.has_happened
-    }
-
-    /// Returns the first committed entry that was lost after that. One that no node has any more shows only at the end of the run.
+    /// Returns the first committed entry that was lost after a fault outside the model. One that no node has any more shows only
+    /// at the end of the run.
     #[must_use]
     pub const fn lost_entry(&self) -> Option<LostEntry> {
         self.losses.lost_entry
@@ -119,7 +117,6 @@ impl Judge {
     }
 
     pub(super) fn lose_data(&mut self, node: ProcessId, is_wiped: bool) {
-        self.losses.has_happened = true;
         *self.losses.lost_disks.entry(node).or_default() |= is_wiped;
         self.oracles.durability.set_incomplete(node, true);
     }
@@ -129,13 +126,13 @@ impl Judge {
     #[cold]
     pub(super) fn accept_loss(&mut self, node: ProcessId, last: (u64, Hash64)) {
         let Some(found) = self.cluster.node(node).map(|state| state.found) else { return };
+        let contents = self.losses.contents.remove(&node);
         self.losses.refusals.remove(&node);
         self.oracles.durability.set_incomplete(node, false);
         let mut is_expected = self.losses.lost_disks.remove(&node).is_some();
         if let Some(damage) = self.losses.damaged_disks.get(&node).cloned() {
             if found == Finding::Older && !is_expected {
                 is_expected = true;
-                self.losses.has_happened = true;
                 self.losses.unreported.push(node);
                 let because = format!("both copies of durable data on the disk of node {node} were damaged");
                 self.waive(&damage.waived, Cause::DoubleDamage, &because);
@@ -148,7 +145,7 @@ impl Judge {
             return;
         }
         self.oracles.monotonic_durable_term.forget(node);
-        if !self.cluster.nodes[node.index()].accept_found(last) {
+        if !self.cluster.nodes[node.index()].accept_found(last, contents) {
             let because = format!("the checks do not know the entries that node {node} restarted with");
             self.waive(&NEEDS_ENTRIES, Cause::MissingReports, &because);
             NEEDS_ENTRIES.into_iter().for_each(|property| self.disable(property));
@@ -168,23 +165,38 @@ impl Judge {
         }
     }
 
-    /// Notices if no node has the last committed entry, in memory or on a disk that it can start from.
-    pub(super) fn look_for_missing_entries(&mut self, stamp: Stamp) {
-        let Losses { has_happened: true, lost_entry: None, lost_disks, refusals, .. } = &self.losses else {
-            return;
-        };
-        let end = self.committed.last_index();
-        let held = |log: &LogState| self.committed.first_difference(log, end).map_or(end, |index| index - 1);
-        let is_readable =
-            |node: &ProcessId| lost_disks.get(node) != Some(&true) && !refusals.contains_key(node);
-        let nodes =
-            self.cluster.those(|_| true).filter(is_readable).map(|node| &self.cluster.nodes[node.index()]);
-        let logs = nodes.flat_map(|node| [&node.log, &node.durable.log]);
-        let kept =
-            logs.map(|log| if self.committed.agrees(log, end) { end } else { held(log) }).max().unwrap_or(0);
-        if kept < end {
-            self.note_lost(stamp, kept + 1);
+    /// Returns the first committed index that no node has any more, if lost disks are to blame for that.
+    #[must_use]
+    pub fn missing_entry(&self) -> Option<u64> {
+        let Losses { has_left_the_model, lost_disks, refusals, .. } = &self.losses;
+        if !has_left_the_model && lost_disks.is_empty() {
+            return None;
         }
+        let end = self.committed.last_index();
+        let length = |log: &LogState| match self.committed.agrees(log, end) {
+            true => end,
+            false => self.committed.first_difference(log, end).map_or(0, |index| index - 1),
+        };
+        // The cluster state still has what a wiped disk held, until its node restarts.
+        let kept = |on_wiped_disks: bool| {
+            let counts = |node: &ProcessId| {
+                (lost_disks.get(node) == Some(&true)) == on_wiped_disks && !refusals.contains_key(node)
+            };
+            let nodes =
+                self.cluster.those(|_| true).filter(counts).map(|node| &self.cluster.nodes[node.index()]);
+            nodes.flat_map(|node| [&node.log, &node.durable.log]).map(length).max().unwrap_or(0)
+        };
+        let left = kept(false);
+        (left < end && (*has_left_the_model || left < kept(true))).then_some(left + 1)
+    }
+
+    /// Reports a committed entry that no node has at the end of a run.
+    pub(super) fn look_for_missing_entries(&mut self, stamp: Stamp) {
+        let Some(index) = self.missing_entry().filter(|_| self.losses.lost_entry.is_none()) else { return };
+        self.note_lost(stamp, index);
+        let disks = Quorum::of(self.committed.committed_under(), |_| false);
+        self.violations
+            .add(Property::Durability, stamp, None, || Facts::CommittedNotOnQuorum { index, disks });
     }
 
     fn note_lost(&mut self, stamp: Stamp, index: u64) {

@@ -1,6 +1,7 @@
 //! Follows the directives of a run, and gives its verdict.
 
 use super::{FlowControl, Judge};
+use crate::cluster_state::DiskState;
 use crate::external::EventKind;
 use crate::oracles::Reports;
 use crate::record::{Cause, Damage, Directive, NodeRules};
@@ -30,6 +31,9 @@ impl Judge {
             Directive::InitialDisk { node, disk } if exists(node) => self.begin_with(*node, disk.into()),
             Directive::Damage { node, damage } if exists(node) => self.set_damage(*node, damage),
             Directive::DataLoss { node, is_wiped } if exists(node) => self.lose_data(*node, *is_wiped),
+            Directive::Contents { node, disk } => {
+                drop(self.losses.contents.insert(*node, DiskState::from(disk).log))
+            }
             Directive::Replaced { node } if exists(node) => self.oracles.durable_vote.forget(*node),
             Directive::InitialDisk { .. }
             | Directive::Damage { .. }
@@ -74,6 +78,8 @@ impl Judge {
     }
 
     pub(super) fn waive(&mut self, properties: &[Property], cause: Cause, because: &str) {
+        self.losses.has_left_the_model |=
+            matches!(cause, Cause::WipedDisk | Cause::LyingFsync | Cause::DoubleDamage);
         let before = self.findings.waivers.len();
         for property in properties {
             if !self.is_waived(*property) {

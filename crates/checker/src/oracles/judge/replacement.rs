@@ -7,10 +7,13 @@
 //!    configurations count only its new promises.
 //! 2. The earlier configurations in which it votes have no quorum of nodes that lack this removal. Every other node refuses a
 //!    candidate or a leader that lacks it. This matters because a node with an empty disk starts in the first configuration.
+//! 3. No node that lacks the removal is a leader or a candidate. It may hold votes and acknowledgements that others gave before
+//!    they learned of the removal, so one more could complete its quorum.
 //!
 //! Source: Raft thesis §3.8, "Persisted state and server restarts", and §4.1.
 
 use super::Judge;
+use crate::record::Role;
 use sim_core::ProcessId;
 
 impl Judge {
@@ -20,10 +23,10 @@ impl Judge {
     pub fn has_released(&self, node: ProcessId) -> bool {
         let committed = &self.committed;
         let all = || committed.configurations();
-        let removals = all().filter(|(index, members)| {
+        let mut removals = all().filter(|(index, members)| {
             !members.contains(node) && committed.members_at((*index).max(committed.base())) == Some(*members)
         });
-        let Some((removal, _)) = removals.last() else { return false };
+        let Some((removal, _)) = removals.next_back() else { return false };
         let stopped = self.losses.configuration_at_stop.get(&node).copied().unwrap_or(0);
         if all().any(|(index, members)| removal < index && index <= stopped && members.contains(node)) {
             return false;
@@ -39,6 +42,16 @@ impl Judge {
                 is_lost || state.members_index < removal || !committed.agrees(&state.durable.log, settled)
             })
         };
+        // A node that is down may resume its role when it starts.
+        let may_count = |other: &ProcessId| {
+            let state = &self.cluster.nodes[other.index()];
+            let may_resume =
+                state.durable.vote == Some(*other) && !self.losses.lost_disks.contains_key(other);
+            if state.up { matches!(state.role, Role::Leader | Role::Candidate) } else { may_resume }
+        };
+        if self.cluster.those(|_| true).filter(may_count).any(|other| other != node && lacks_removal(other)) {
+            return false;
+        }
         !all().any(|(index, members)| {
             index <= removal.max(stopped) && members.is_voter(node) && members.is_quorum(lacks_removal)
         })
