@@ -90,10 +90,10 @@ const ROWS: &[Row] = &[
         typed: "",
     },
     Row {
-        command: "regress",
+        command: "replay DIR",
         unit: "capsules",
         usual: 10,
-        arguments: |inputs, size| Ok(words(&["regress"], inputs.capsules(size)?)),
+        arguments: |inputs, size| Ok(words(&["replay"], inputs.capsules(size)?)),
         typed: "",
     },
     Row {
@@ -142,10 +142,10 @@ const ROWS: &[Row] = &[
         typed: "",
     },
     Row {
-        command: "judge",
+        command: "check-events",
         unit: "events",
         usual: 10_000,
-        arguments: |inputs, size| Ok(words(&["judge"], inputs.events(size)?)),
+        arguments: |inputs, size| Ok(words(&["check-events"], inputs.events(size)?)),
         typed: "",
     },
     Row {

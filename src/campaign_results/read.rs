@@ -37,7 +37,7 @@ impl ResultsError {
 enum Line {
     Campaign(Campaign),
     Bound(Option<u64>),
-    Chunk(Chunk),
+    Chunk(Box<Chunk>),
 }
 
 impl Line {
@@ -52,7 +52,7 @@ impl Chunk {
     /// Returns the chunk as a line of the file.
     #[must_use]
     pub fn line(&self) -> String {
-        Line::Chunk(self.clone()).text()
+        Line::Chunk(Box::new(self.clone())).text()
     }
 
     /// Returns whether the numbers can be true.
@@ -153,7 +153,7 @@ impl Reader {
                     let what = format!("the numbers of chunk {} are inconsistent{advice}", chunk.number);
                     return Err(wrong(what));
                 }
-                results.add(chunk).map_err(|error| wrong(error.to_string()))?;
+                results.add(*chunk).map_err(|error| wrong(error.to_string()))?;
             }
         }
         Ok(())

@@ -117,6 +117,8 @@ fn a_capsule_that_has_only_texts_is_reproduced() {
     json["violation"].as_object_mut().expect("an object").remove("facts").expect("it has facts");
     let old = "durable_vote: # gave its vote in term # to # before it was durable (its disk held no vote in that term)";
     json["signature"] = old.into();
+    json["violation"]["what"] =
+        "1 gave its vote in term 1 to 0 before it was durable (its disk held no vote in that term)".into();
     let read = Capsule::parse(&json.to_string()).expect("the old signature is that of the old text");
     assert_eq!(read.signature, capsule().signature);
     assert_eq!(answer(&read), Answer::Reproduced);

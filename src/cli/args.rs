@@ -194,7 +194,7 @@ const ONE_SEED: &str = "For a seed";
 #[derive(Args, Debug)]
 pub(crate) struct Replay {
     /// Seed of a run; or a capsule; or several capsules or directories of them, as a regression suite: fixed bugs must stay
-    /// fixed, and injected bugs must still fail
+    /// fixed, and injected bugs must still fail. Name a suite by its directory: a glob may match only one capsule
     #[arg(required = true, value_name = "SEED|CAPSULE|DIR")]
     pub(crate) what: Vec<SeedOrCapsule>,
     /// Output format

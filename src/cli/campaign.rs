@@ -1,23 +1,24 @@
 //! The report of a campaign as text and JSON. [`junit`] writes the reports for build servers.
 
+mod kind;
+
+pub(crate) use kind::Kind;
+
 use crate::SIM_VERSION;
-use crate::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
+use crate::campaign_results::{Campaign, CampaignResults, Group};
 use crate::cli::args::{Format, Overrides, ReportOptions};
-use crate::cli::capsules::{self, Saved};
 use crate::cli::nodes::{self, Nodes};
-use crate::cli::output::{Output, counted, shown};
-use crate::cli::play::{print_result, verdict};
+use crate::cli::output::{Output, counted};
+use crate::cli::play::print_result;
 use crate::cli::run::program;
-use crate::cli::subject::replay_of;
 use crate::cli::sweep::{all_as, look_at_warning};
-use crate::cli::{Exit, Failure, interrupt, junit};
-use crate::execute::{self, Limits, Outcome};
-use crate::fingerprint::Fingerprint;
+use crate::cli::{Exit, Failure, junit};
+use crate::execute::{self, Limits};
 use crate::fuzz::{CANARY, LIMITS, States, Strategy, draw_by, some_names};
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::text::escaped;
-use crate::violation::{Signature, Violation};
+use kind::{print_saved, replay, save};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -107,143 +108,6 @@ pub(crate) struct Context<'a> {
     pub(crate) nodes: &'a Nodes,
 }
 
-/// A kind of failure with its shortest run.
-pub(crate) struct Kind<'a> {
-    pub(crate) group: &'a Group<'a>,
-    /// The run; none for results of another `sim_version`, where the seed gives another run.
-    replayed: Option<Replayed>,
-    replay: Replay,
-    /// The command that replays it.
-    pub(crate) line: String,
-    pub(crate) saved: Option<Saved>,
-}
-
-struct Replayed {
-    scenario: Scenario,
-    limits: Limits,
-    outcome: Outcome,
-}
-
-impl Replayed {
-    /// Removes the injected bug if another node fails in the same way without it, and returns whether it did. A regression suite expects a
-    /// capsule with an injected bug to fail, so that capsule would hide a real bug.
-    fn drop_needless_bug(&mut self) -> bool {
-        let signature = |outcome: &Outcome| outcome.violation().map(Violation::signature);
-        if self.scenario.implementation.is_none()
-            || self.scenario.mutation.is_none()
-            || self.outcome.violation().is_none()
-        {
-            return false;
-        }
-        let plain = Scenario { mutation: None, ..self.scenario.clone() };
-        match execute::Run::new(&plain).seed(self.outcome.seed).limits(self.limits).run() {
-            Ok(outcome) if signature(&outcome) == signature(&self.outcome) => {
-                (self.scenario, self.outcome) = (plain, outcome);
-                true
-            }
-            _ => false,
-        }
-    }
-}
-
-impl<'a> Kind<'a> {
-    /// Returns a kind of failure as the results describe it, without a replay.
-    fn recorded(group: &'a Group<'a>, replay: &Replay) -> Self {
-        let line = replay.line(group.shortest.seed.0, &group.shortest.digest);
-        Self { group, replayed: None, replay: replay.clone(), line, saved: None }
-    }
-
-    /// Returns the violations of the run, if it was replayed.
-    pub(crate) fn violations(&self) -> &[Violation] {
-        self.replayed.as_ref().map_or(&[], |run| &run.outcome.violations)
-    }
-
-    /// Returns what is wrong in the run, in one line.
-    pub(crate) fn what(&self) -> String {
-        match self.violations().first() {
-            Some(violation) => format!("{}: {}", violation.property, violation.details()),
-            None => {
-                self.signature().unwrap_or("the scenario demands a violation, but there was none").to_string()
-            }
-        }
-    }
-
-    /// Returns the property and the message without numbers and names; none if an expected violation is missing.
-    fn signature(&self) -> Option<&str> {
-        self.group.shortest.signature.as_ref().map(Signature::as_str)
-    }
-
-    /// Returns the failure as text.
-    fn text(&self, version: u32, output: &Output) -> String {
-        match &self.replayed {
-            Some(run) => verdict(&run.scenario, &self.replay, &run.outcome, &[], output),
-            None => {
-                let FailedRun { seed, record, .. } = self.group.shortest;
-                let note = format!(
-                    "this command needs the program that found the failure, with sim_version {version}"
-                );
-                format!(
-                    "FAIL {}\n  seed {seed}, record {record}\n  {note}\nreplay: {}",
-                    self.what(),
-                    self.line
-                )
-            }
-        }
-    }
-
-    /// Returns the command that explains the failure, if this program can replay it.
-    fn explain(&self) -> Option<String> {
-        let run = self.replayed.as_ref().filter(|run| run.outcome.violation().is_some())?;
-        let capsule = self.saved.as_ref().and_then(|saved| saved.path.as_deref());
-        Some(
-            capsule.map_or_else(|| self.replay.clone(), replay_of).command("explain", Some(run.outcome.seed)),
-        )
-    }
-
-    /// Returns the failure as JSON. What only a replay could show is null.
-    fn json(&self, campaign: &Campaign) -> Value {
-        let mut run = match &self.replayed {
-            Some(run) => report::run_json(&run.scenario, &run.outcome, &self.line),
-            None => {
-                let found = self.group.shortest;
-                let scenario = campaign.scenario.as_ref();
-                let violation = found.property.map(|property| {
-                    let what = self.signature().and_then(|signature| signature.split_once(": "));
-                    json!({
-                        "property": property,
-                        "record": found.record,
-                        "at": null,
-                        "node": null,
-                        "what": what.map(|(_, what)| what),
-                        "cause": null,
-                    })
-                });
-                json!({
-                    "name": scenario.map_or_else(|| format!("fuzz_{}", campaign.strategy), |scenario| scenario.name.clone()),
-                    "implementation": campaign.implementation,
-                    "seed": found.seed,
-                    "verdict": "FAIL",
-                    "expected": scenario.map_or(Expect::Pass, |scenario| scenario.expect),
-                    "violations": violation.into_iter().collect::<Vec<_>>(),
-                    "voided": [],
-                    "ended_ns": null,
-                    "liveness_excused": null,
-                    "records": found.digest.checkpoints.as_ref().map(|(records, _)| records),
-                    "digest": format!("{:016x}", found.digest.digest),
-                    "events": null,
-                    "messages_sent": null,
-                    "messages_delivered": null,
-                    "replay": self.line,
-                })
-            }
-        };
-        let saved = self.saved.as_ref();
-        let capsule = saved.map(|Saved { capsule, path, .. }| capsules::about(path.as_deref(), capsule));
-        run["capsule"] = capsule.unwrap_or_default();
-        run
-    }
-}
-
 /// Reports the results of a campaign.
 pub(crate) fn print_report(
     results: &CampaignResults,
@@ -331,75 +195,6 @@ fn replay_command(campaign: &Campaign, context: &Context<'_>) -> Replay {
     }
 }
 
-fn replay<'a>(
-    campaign: &Campaign,
-    context: &Context<'_>,
-    group: &'a Group<'a>,
-    output: &mut Output,
-) -> Result<Kind<'a>, Failure> {
-    let found = group.shortest;
-    let mut replay = replay_command(campaign, context);
-    if campaign.sim_version != SIM_VERSION {
-        return Ok(Kind::recorded(group, &replay));
-    }
-    let (scenario, limits) = scenario_of(campaign, context.strategy, found.seed.0);
-    let outcome = execute::Run::new(&scenario).seed(found.seed.0).limits(limits).run();
-    let Some(outcome) = interrupt::unless_abandoned(outcome)? else {
-        return Ok(Kind::recorded(group, &replay));
-    };
-    if let Err(divergence) = found.digest.check(&outcome) {
-        let mut what = format!("run {} is not reproduced: {divergence}", found.run + 1);
-        if let Some(node) = &scenario.implementation {
-            what += &format!(
-                "\n  {node} has changed since that run (seed {}), or is not deterministic",
-                found.seed
-            );
-            what += &format!("\n  {DETERMINISM}");
-        }
-        return Err(Failure::new(Exit::NotReproduced, what));
-    }
-    let mut run = Replayed { scenario, limits, outcome };
-    if campaign.scenario.as_ref().is_none_or(|file| file.mutation.is_none()) && run.drop_needless_bug() {
-        output.warn(
-            "warning: this run fails in the same way without the injected bug: the failure is the node's own",
-        );
-        replay.mutation = None;
-    }
-    let line = replay.line(found.seed.0, &Fingerprint::of(&run.outcome));
-    Ok(Kind { group, replayed: Some(run), replay, line, saved: None })
-}
-
-/// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that can take minutes.
-fn save(args: &ReportOptions, one: &Kind<'_>, output: &mut Output) -> Result<Option<Saved>, Failure> {
-    let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(None) };
-    let shrinks = !args.no_shrink && !interrupt::is_requested();
-    Ok(capsules::save(&args.capsules, &run.scenario, &run.outcome, run.limits, shrinks, output)?)
-}
-
-fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
-    let all = &one.group.all;
-    if all.len() > 1 {
-        let seeds: Vec<String> = all.iter().take(SEEDS_SHOWN).map(|found| found.seed.to_string()).collect();
-        let more = if all.len() > SEEDS_SHOWN { ", …" } else { "" };
-        output.line(&format!("{} runs fail in this way: seeds {}{more}", all.len(), seeds.join(", ")))?;
-    }
-    if let Some(Saved { capsule, path, page }) = &one.saved {
-        if let Some(path) = path {
-            output.line(&format!("capsule: {}", shown(path)))?;
-        }
-        if let Some(page) = page {
-            output.line(&format!("HTML report: {}", shown(page)))?;
-        }
-        if let Some(reproduction) = &capsule.story {
-            output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
-            if path.is_none() {
-                output.raw(reproduction.scenario.to_text().as_bytes())?;
-            }
-        }
-    }
-    Ok(())
-}
-
 /// Returns missing runs as "5 to 9, 12".
 pub(crate) fn ranges(holes: &[(u64, u64)]) -> String {
     let one = |(first, last): &(u64, u64)| {
@@ -412,26 +207,37 @@ pub(crate) fn ranges(holes: &[(u64, u64)]) -> String {
 fn print_pass(results: &CampaignResults, context: &Context<'_>, output: &mut Output) -> std::io::Result<()> {
     let (campaign, tally, lost) = (results.campaign(), results.tally(), nodes::warning());
     print_missing(results, output);
-    if results.runs() == 0 || (output.quiet && tally.warnings.worst().is_none() && lost.is_none()) {
+    if results.runs() == 0 {
+        let is_interrupted = matches!(context.extent, Extent::Interrupted);
+        return if is_interrupted { output.line("INTERRUPTED before a run had ended") } else { Ok(()) };
+    }
+    // Random scenarios damage disks on purpose, so a node that stays down is no news.
+    let is_urgent =
+        tally.warnings.worst().is_some() || (campaign.scenario.is_some() && tally.warnings.is_urgent());
+    if output.quiet && !is_urgent && lost.is_none() {
         return Ok(());
     }
     if output.verbose {
         output.line(&format!("in the {}:\n{}", counted(tally.runs, "run"), tally.text()))?;
     }
-    let what = all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect));
+    let what =
+        all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect), &tally.warnings);
     let runs = escaped(&report::on_node(&counted(tally.runs, "run"), campaign.implementation.as_deref()));
     output.line(&format!("{} {runs}, {} events, {what}", context.extent.verdict(), tally.events))?;
     let unchecked = Some(some_names(tally.never_checked())).filter(|names| !names.is_empty());
     let unchecked = unchecked.map(|names| format!("no run had anything to check for {names}"));
+    let excused = campaign.scenario.as_ref().filter(|_| tally.excused > 0);
+    let excused = excused.map(|_| {
+        format!("liveness was not checked in {}: no quorum was left", counted(tally.excused, "run"))
+    });
     let states = context.states.map(|States { reached, dangerous }| {
         format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
     });
-    for note in tally.warnings.lines().into_iter().chain(lost).chain(unchecked).chain(states) {
+    for note in tally.warnings.lines().into_iter().chain(lost).chain(excused).chain(unchecked).chain(states) {
         output.line(&format!("  {note}"))?;
     }
     let replay = replay_command(campaign, context);
-    // Random scenarios leave the fault model on purpose, so their warnings need no closer look.
-    let next = look_at_warning(&tally.warnings, &replay).filter(|_| context.scenario.is_some());
+    let next = look_at_warning(&tally.warnings, &replay);
     let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
     let can_run = campaign.scenario.is_some() == context.scenario.is_some();
     if can_run && matches!(context.extent, Extent::Complete) { output.next(&next) } else { Ok(()) }

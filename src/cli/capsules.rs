@@ -86,7 +86,7 @@ pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> S
     let Scenario { nodes, steps, .. } = &reproduction.scenario;
     let doubt = if reproduction.one_minimal { "" } else { "; a shorter one may exist" };
     let (nodes, steps) = (counted(*nodes, "node"), counted(steps.len(), "step"));
-    format!("{steps} on {nodes}, shrunk from a run of {}{doubt}", counted(capsule.size.events(), "event"))
+    format!("{steps} on {nodes}, shrunk from a run of {}{doubt}", counted(capsule.violation.record, "record"))
 }
 
 /// Returns a capsule as JSON, with its whole reproduction if it has no file.

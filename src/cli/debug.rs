@@ -80,7 +80,12 @@ impl Session<'_> {
                 let path = Path::new(&path);
                 match capsule::replace(path, &text) {
                     Ok(()) => {
-                        self.output.line(&format!("saved; run it with `seaworthy run {}`", shown(path)))?;
+                        let is_report = line.trim_start().starts_with("report");
+                        let advice = format!("run it with `seaworthy run {}`", shown(path));
+                        self.output.line(&format!(
+                            "saved; {}",
+                            if is_report { "open it in a browser" } else { &advice }
+                        ))?;
                         return Ok(Answer::Done);
                     }
                     Err(error) => format!("{}: {error}", shown(path)),

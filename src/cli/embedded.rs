@@ -82,6 +82,9 @@ pub(crate) fn manual(page: Option<&str>, output: &mut Output) -> Result<Exit, Fa
             format!("the manual has no page `{}`{similar}", escaped(page)),
         ));
     };
-    output.raw(text.as_bytes())?;
+    let link = |text: String, (name, _): &(&str, _)| {
+        text.replace(&format!("]({name}.md"), &format!("](seaworthy manual {name}"))
+    };
+    output.raw(PAGES.iter().fold((*text).to_string(), link).as_bytes())?;
     Ok(Exit::Clean)
 }

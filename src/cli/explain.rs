@@ -8,10 +8,11 @@ use crate::cli::play::{print_result, record};
 use crate::cli::subject::{Subject, no_violation, seed_in};
 use crate::cli::{Exit, Failure, files, shrink};
 use crate::execute::{Outcome, Unavailable};
+use crate::fuzz::some_names;
 use crate::point_of_no_return::{
     PointOfNoReturn, is_by_hand, point_of_no_return, point_of_no_return_by_hand, quick_point_of_no_return,
 };
-use crate::report::title;
+use crate::report::{Replay, title};
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
 use crate::view::ExplainOptions;
@@ -38,6 +39,15 @@ pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failu
     let violation = match (outcome.violation(), &subject.capsule) {
         (found, Some(capsule)) if found.is_none_or(|found| !capsule.is_same_failure(found)) => {
             return Err(other_failure(path, capsule, &subject));
+        }
+        (None, _) if !outcome.tolerated.is_empty() => {
+            let strict = Replay { check_anyway: true, ..subject.replay.clone() }
+                .command("explain", Some(subject.seed));
+            let broken = some_names(outcome.tolerated.iter().map(|found| found.property));
+            return Err(Failure::file(
+                path,
+                format!("the run passes, and breaks only what is waived: {broken}\ntry: {strict}"),
+            ));
         }
         (None, _) => {
             return Err(Failure::file(

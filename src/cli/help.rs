@@ -15,7 +15,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
 /// The examples of the program, and of each command: its arguments, and what it does.
 const EXAMPLES: &[(&str, &str, &str)] = &[
     ("", "init", "write a first scenario"),
-    ("", "run example:figure_8_overwritten", "run an example"),
+    ("", "run example:figure_8", "run an example"),
     ("", "fuzz --mutation commit_not_capped", "find an injected bug"),
     ("init", "", "write scenarios/first.jsonc"),
     ("init", "--proptest", "write the package raft-tests"),
@@ -85,9 +85,9 @@ pub(crate) fn command() -> Command {
             });
         }
     }
-    // Every command lists the global options, and `man` lists the environment.
-    template += "{after-help}";
-    let more = "`seaworthy COMMAND --help` lists the options of a command.";
+    // Every command lists the global options.
+    template = format!("{}{{after-help}}", template.trim_end());
+    let more = "`seaworthy COMMAND --help` lists options, and `--version` prints the version.";
     command.help_template(template).after_help(format!(
         "{}\n\n{more}\n{ENVIRONMENT}\n\n{}",
         examples(""),
@@ -121,6 +121,10 @@ mod tests {
             command()
                 .try_get_matches_from(line.split_whitespace())
                 .unwrap_or_else(|error| panic!("{line}: {error}"));
+            for example in line.split(' ').filter(|word| word.starts_with("example:")) {
+                let files = crate::cli::files::find(&[example.into()]).unwrap();
+                assert!(crate::cli::files::read_text(&files[0]).is_ok(), "{line}");
+            }
         }
     }
 

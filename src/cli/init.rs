@@ -12,7 +12,7 @@ pub(crate) struct Init {
     /// Directory for the files [default: scenarios; with --proptest, raft-tests]
     #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
-    /// Copy this example in place of the first scenario, such as example:figure_8_overwritten
+    /// Copy this example in place of the first scenario, such as example:figure_8
     #[arg(long, value_name = "EXAMPLE", conflicts_with = "proptest")]
     from: Option<String>,
     /// Write a Cargo package with a property test in place of a scenario
@@ -35,6 +35,7 @@ edition = "2024"
 
 [dev-dependencies]
 proptest = "1"
+# To share this package, name a version or a git repository here that others can reach too.
 {}
 
 # The simulator is many times faster when it is optimized.

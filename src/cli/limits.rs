@@ -19,7 +19,7 @@ pub fn rows() -> Vec<(&'static str, String)> {
     let count = |count: usize| grouped(count as u64);
     vec![
         (
-            "`run`, `fuzz`, `check`, `debug`, `list`",
+            "`run`, `fuzz`, `validate`, `debug`, `list`",
             format!(
                 "a scenario file of {}, {} nodes, {} clients in a workload, {} steps after `repeat` is unrolled",
                 bytes(SIZE_MAX as u64),
@@ -40,7 +40,7 @@ pub fn rows() -> Vec<(&'static str, String)> {
             format!("the last {} records of a run, up to its failure; a trace holds all", count(KEPT_MAX)),
         ),
         ("`debug`", format!("{} records at a time; `goto` loads others", count(RECORDS_MAX))),
-        ("`replay`, `explain`, `shrink`, `regress`", format!("a capsule of {}", bytes(CAPSULE_MAX))),
+        ("`replay`, `explain`, `shrink`", format!("a capsule of {}", bytes(CAPSULE_MAX))),
         (
             "`show`, `diff`",
             format!("a line of {}; no limit on the trace", bytes(show::reader::LINE_MAX as u64)),
@@ -54,7 +54,7 @@ pub fn rows() -> Vec<(&'static str, String)> {
             ),
         ),
         (
-            "`judge`",
+            "`check-events`",
             format!(
                 "{} nodes, and a line of {}; no limit on the file",
                 number(ProcessId::COUNT_MAX.into()),

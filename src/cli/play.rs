@@ -290,7 +290,7 @@ impl Play<'_> {
     ) -> Result<(), Failure> {
         let Played { outcome, kept } = played;
         let (is_wrong, lost) = (!outcome.verdict.as_expected(), nodes::warning());
-        let has_warning = lost.is_some() || outcome.lost_entry.is_some() || !outcome.tolerated.is_empty();
+        let has_warning = lost.is_some() || Warnings::of(outcome).is_urgent();
         if self.format != Format::Text || (output.quiet && !is_wrong && !has_warning) {
             return Ok(());
         }

@@ -64,7 +64,7 @@ fn check_all(args: &Suite<'_>, junit: &mut junit::Report, output: &mut Output) -
         );
         exits.push(exit);
         rows.push(row);
-        let verdict = if exit == Exit::Clean { "PASS" } else { "FAIL" };
+        let verdict = if exit == Exit::Clean { "ok  " } else { "FAIL" };
         if args.format == Format::Text && (exit != Exit::Clean || !output.quiet) {
             output.line(&format!("{verdict} {what}"))?;
         }

@@ -84,7 +84,10 @@ fn replay_seed(seed: u64, args: &Args, output: &mut Output) -> Result<Exit, Fail
         }
         Some(false) => (None, None),
         // Nothing tells the seed of a campaign from that of a run.
-        None if outcome.verdict.as_expected() => {
+        None if outcome.verdict.as_expected()
+            && outcome.violation().is_none()
+            && outcome.tolerated.is_empty() =>
+        {
             let note = format!(
                 "this was one run; if {} is a campaign seed, the next command repeats that campaign",
                 Seed(seed)

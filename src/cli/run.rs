@@ -118,15 +118,17 @@ fn run_one(
         if !is_brief {
             play.print(&played, &[], next_command(subject, &played.outcome).filter(|_| !is_list), output)?;
         }
-        totals.documents.push(report::run_json(
-            &subject.scenario,
-            &played.outcome,
-            &play.line(&played.outcome),
-        ));
+        if args.format == Format::Json {
+            totals.documents.push(report::run_json(
+                &subject.scenario,
+                &played.outcome,
+                &play.line(&played.outcome),
+            ));
+        }
         sweep.add(played.outcome);
     }
     if args.format == Format::Text && is_brief {
-        if !output.quiet || !sweep.has_passed() || sweep.warnings.worst().is_some() {
+        if !output.quiet || !sweep.has_passed() || sweep.warnings.is_urgent() {
             print_result(&sweep.row(), !sweep.has_passed(), output)?;
         }
         let first = sweep.failures.first().filter(|_| totals.verdicts.len() < SHOWN_MAX);

@@ -12,6 +12,7 @@ use crate::cli::play::{KEPT_MAX, Play, focus, print_table};
 use crate::cli::subject::{SubjectArgs, seed_in};
 use crate::cli::{Exit, Failure, embedded, pages};
 use crate::cluster_state::ClusterState;
+use crate::text::escaped;
 use crate::view::{About, ChromeWriter, Detail, Heading, Keeper, TableOptions, record_to_mark, state_of};
 use clap::{Args, ValueEnum};
 use core::ops::RangeInclusive;
@@ -187,7 +188,7 @@ fn draw(
         ShowFormat::Logs => records.logs(&about()),
         ShowFormat::Html => return Ok(output.stream(|out| records.page(&about(), out))?),
         _ => {
-            let About { name, verdict, failed, seed, digest, violations, .. } = about();
+            let About { name, verdict, failed, seed, digest, violations, warnings, .. } = about();
             let failed = failed || !violations.is_empty();
             let heading = Heading { name, verdict, failed, seed, digest, ended: trace.last().at };
             let window = window.or_else(|| focus(args.view, trace.last().number, violation, output));
@@ -196,9 +197,13 @@ fn draw(
             if args.view == View::Auto && options.window.is_none() {
                 // No verdict follows, so the overview needs the heading.
                 let options = TableOptions { detail: Detail::Essentials, ..options };
-                return Ok(output.raw(records.table(&heading, &options).as_bytes())?);
+                output.raw(records.table(&heading, &options).as_bytes())?;
+            } else {
+                print_table(records, &heading, args.view, options, 0, output)?;
             }
-            return Ok(print_table(records, &heading, args.view, options, 0, output)?);
+            return Ok(warnings
+                .iter()
+                .try_for_each(|warning| output.line(&format!("  {}", escaped(warning))))?);
         }
     };
     Ok(output.raw(drawn.as_bytes())?)

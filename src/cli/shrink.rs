@@ -3,10 +3,13 @@
 use crate::capsule::{self, Answer, Capsule, MinimalReproduction};
 use crate::cli::args::Shrink;
 use crate::cli::capsules::{length, was_edited, write_page};
+use crate::cli::nodes::connection;
 use crate::cli::output::{Output, counted, shown};
+use crate::cli::run::program;
 use crate::cli::subject::{Subject, no_violation};
 use crate::cli::{Exit, Failure};
 use crate::execute::{self, Unavailable};
+use crate::report::Replay;
 use crate::scenario::{Expect, Scenario};
 use crate::shrink::Progress;
 use crate::view::printable;
@@ -112,6 +115,9 @@ fn print_reproduction(
         return Err(failure);
     }
     output.info(&format!("minimal reproduction written to {}", shown(path)));
+    let node = connection().to_vec();
+    let saved = Replay { program: program(), scenario: Some(path.clone()), node, ..Replay::default() };
+    output.info(&format!("next: {}", saved.command("explain", None)));
     Ok(())
 }
 

@@ -24,8 +24,9 @@ pub(crate) const SHOWN_MAX: usize = 5;
 const NOTHING: &str = "nothing";
 
 /// Returns the result of runs that all passed.
-pub(crate) fn all_as(expect: Expect) -> String {
+pub(crate) fn all_as(expect: Expect, warnings: &Warnings) -> String {
     match expect {
+        Expect::Pass if warnings.with_breach.is_some() => "none failed".to_string(),
         Expect::Pass => "no violation".to_string(),
         Expect::Violation(property) => format!("each with the demanded violation of {property}"),
     }
@@ -133,7 +134,9 @@ impl<'a> Sweep<'a> {
         match (self.has_passed(), runs, scenario.expect) {
             (true, 1, Expect::Pass) => format!("PASS {name}"),
             (true, 1, Expect::Violation(property)) => format!("PASS {name}  demands {property}"),
-            (true, _, expect) => format!("PASS {name}  {}, {}", counted(runs, "seed"), all_as(expect)),
+            (true, _, expect) => {
+                format!("PASS {name}  {}, {}", counted(runs, "seed"), all_as(expect, &self.warnings))
+            }
             (false, 1, _) => format!("FAIL {name}  {failures}"),
             (false, ..) => format!("FAIL {name}  {} of {runs} seeds failed: {failures}", self.failed()),
         }
@@ -148,7 +151,7 @@ impl<'a> Sweep<'a> {
     pub(crate) fn print(&self, is_last: bool, output: &mut Output) -> std::io::Result<()> {
         let Subject { scenario, replay, .. } = self.subject;
         let lost = nodes::warning().filter(|_| is_last);
-        if output.quiet && self.has_passed() && self.warnings.worst().is_none() && lost.is_none() {
+        if output.quiet && self.has_passed() && !self.warnings.is_urgent() && lost.is_none() {
             return Ok(());
         }
         // One run for each property is enough to begin with.

@@ -12,10 +12,22 @@ pub(crate) fn with_ascii_signs(text: &str) -> String {
         if is_whole(line) {
             line.to_string()
         } else {
-            line.replace('…', "...").replace('→', "->").replace('§', "section ")
+            line.replace('…', "...").replace('→', "->").replace('§', "section ").chars().map(frame).collect()
         }
     };
     text.split_inclusive('\n').map(spell).collect()
+}
+
+/// Returns the ASCII for a character of the frame around an error in a file.
+const fn frame(c: char) -> char {
+    match c {
+        '│' | '┃' | '‡' | '┆' => '|',
+        '╭' | '╰' | '├' | '┬' | '┯' | '┏' | '┗' => '+',
+        '─' | '╴' => '-',
+        '━' | '┛' | '╿' => '^',
+        '▸' => '>',
+        c => c,
+    }
 }
 
 fn is_whole(line: &str) -> bool {

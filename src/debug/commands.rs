@@ -35,15 +35,12 @@ impl Debugger {
         let rest = rest.trim();
         let answer = match verb {
             "quit" | "q" | "exit" => return Reply::Quit,
-            "save" => match rest {
-                "" => Err("expected a file name".to_string()),
-                path => {
-                    return Reply::Save {
-                        path: path.to_string(),
-                        text: self.run().recording.saved().to_text(),
-                    };
-                }
-            },
+            "save" | "report" if rest.is_empty() => Err("expected a file name".to_string()),
+            "save" | "report" => {
+                let recording = &self.run().recording;
+                let text = if verb == "save" { recording.saved().to_text() } else { recording.report() };
+                return Reply::Save { path: rest.to_string(), text };
+            }
             verb => self.answer(verb, rest),
         };
         match answer {
@@ -125,6 +122,7 @@ impl Debugger {
             "list" | "l" => return Ok(inspector.around(parse::count(rest, SHOWN)?)),
             "table" => return Ok(inspector.lanes()),
             "records" => return Ok(inspector.records()),
+            "explain" => return Ok(recording.kept().narrative(recording.outcome.violation())),
             "why" => return Ok(inspector.causes()),
             "state" => {
                 let after = recording.records(event).last().map(|(stamp, _)| *stamp);

@@ -17,6 +17,7 @@ SHOW   where, nodes, node N, log N [COUNT], disk N, link N N, timers
        queue [COUNT]        pending messages, timers and writes
        list [COUNT], table  events around this one                          (l)
        why, records, state  the causes, the records, all nodes as JSON
+       explain, report FILE this run in sentences, or as an HTML report
 WHAT   lose [RECORD]        run again without this message
 IF     delay [RECORD] TIME  run again with this latency
        crash 2, heal, …     run again with this step here
@@ -27,10 +28,10 @@ quit   or Ctrl-D ends the session. Enter repeats a move. `help` shows this.
 ";
 
 /// All commands.
-pub const COMMANDS: [&str; 33] = [
+pub const COMMANDS: [&str; 35] = [
     "step", "back", "next", "prev", "goto", "break", "breaks", "delete", "continue", "reverse", "where",
     "nodes", "node", "log", "disk", "timers", "link", "queue", "list", "table", "records", "why", "state",
-    "lose", "delay", "do", "runs", "switch", "diff", "save", "help", "quit", "exit",
+    "lose", "delay", "do", "runs", "switch", "diff", "save", "explain", "report", "help", "quit", "exit",
 ];
 
 /// The steps that work as commands. All other steps need `do`.

@@ -247,6 +247,14 @@ impl Recording {
         &self.kept.lines
     }
 
+    /// Returns the HTML report of the records that are kept.
+    pub(super) fn report(&self) -> String {
+        let (about, mut page) =
+            (crate::report::about(&self.scenario, &self.outcome, String::new(), None), Vec::new());
+        self.kept().page(&about, &mut page).expect("memory can be written");
+        String::from_utf8(page).expect("a report is UTF-8")
+    }
+
     /// Returns the kept records for views.
     pub(super) fn kept(&self) -> Records<'_> {
         self.kept.records()

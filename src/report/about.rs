@@ -42,7 +42,9 @@ pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Opti
 #[must_use]
 pub fn verdict(word: &str, property: Option<Property>) -> String {
     match property {
-        Some(property) if word == "PASS" => format!("PASS: violates {property}, as the scenario demands"),
+        Some(property) if word == "PASS" => {
+            format!("BUG FOUND: violates {property}, as the scenario demands")
+        }
         Some(property) => format!("{word} {property}"),
         None => word.to_string(),
     }

@@ -1,6 +1,6 @@
 //! The verdict of a run as text.
 
-use super::title;
+use super::{on_node, title};
 use crate::execute::{Outcome, Verdict};
 use crate::fuzz::{Strategy, Warnings};
 use crate::scenario::{Scenario, Seed};
@@ -16,7 +16,12 @@ pub fn text(scenario: &Scenario, outcome: &Outcome, replay: &str) -> String {
 /// Returns the verdict, and below it what is wrong and what a pass does not show. `location` is the file and the line of the
 /// step that failed.
 pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Option<&str>) -> Vec<String> {
-    let (name, seed, end) = (escaped(&title(scenario)), Seed(outcome.seed), time(outcome.at.nanos()));
+    let name = if is_drawn(scenario) {
+        on_node("a random scenario", scenario.implementation.as_deref())
+    } else {
+        title(scenario)
+    };
+    let (name, seed, end) = (escaped(&name), Seed(outcome.seed), time(outcome.at.nanos()));
     let ended = |word: &str| format!("{word} {name}  seed {seed}  ended at {end}");
     let mut lines = match (outcome.verdict, outcome.violation()) {
         (Verdict::Passed, _) | (Verdict::Failed, None) => vec![ended(outcome.verdict.word())],
@@ -36,10 +41,17 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Op
     let mut notes = Warnings::of_run(outcome);
     notes.extend(outcome.excused.iter().map(|why| format!("liveness was not checked: {why}")));
     if outcome.verdict == Verdict::Passed {
-        notes.extend(outcome.caveats(scenario));
+        // The user has not written the options of a random scenario.
+        let unwritten = if is_drawn(scenario) { scenario.unused() } else { Vec::new() };
+        notes.extend(outcome.caveats(scenario).into_iter().filter(|caveat| !unwritten.contains(caveat)));
     }
     lines.extend(notes.iter().map(|note| format!("  {}", clipped(note))));
     lines
+}
+
+/// Returns whether the search has drawn a scenario. Its name then only says how.
+fn is_drawn(scenario: &Scenario) -> bool {
+    scenario.name.strip_prefix("fuzz_").is_some_and(|name| name.parse::<Strategy>().is_ok())
 }
 
 fn failure(
@@ -49,15 +61,16 @@ fn failure(
     location: Option<&str>,
 ) -> Vec<String> {
     let Violation { property, record, at, cause, .. } = violation;
-    // The name of a random scenario only says how it was drawn.
-    let is_drawn = scenario.name.strip_prefix("fuzz_").is_some_and(|name| name.parse::<Strategy>().is_ok());
-    let subject = match &scenario.implementation {
-        _ if !is_drawn => format!("  in {}", title(scenario)),
-        Some(node) => format!("  on {node}"),
-        None => String::new(),
+    let (node, seed) = (scenario.implementation.as_deref(), Seed(outcome.seed));
+    let subject = match node {
+        // Its seed is not the one that the search printed.
+        _ if scenario.name == format!("shrunk_{property}") => on_node("in the minimal reproduction", node),
+        _ if !is_drawn(scenario) => format!("in {}  seed {seed}", title(scenario)),
+        Some(node) => format!("on {node}  seed {seed}"),
+        None => format!("seed {seed}"),
     };
-    let (subject, seed, at) = (escaped(&subject), Seed(outcome.seed), time(at.nanos()));
-    let mut lines = vec![format!("FAIL {property}{subject}  seed {seed}  at {at}, record {record}")];
+    let mut lines =
+        vec![format!("FAIL {property}  {}  at {}, record {record}", escaped(&subject), time(at.nanos()))];
     lines.extend(finding(violation));
     lines.extend(location.map(|location| format!("  the step is at {location}")));
     lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
@@ -70,14 +83,15 @@ fn failure(
 }
 
 /// The most lines of a violation's text in a report.
-const DETAILS_MAX: usize = 5;
+const DETAILS_MAX: usize = 9;
 
 /// Returns what is wrong as indented lines: the headline if it says more, and the details.
 pub(crate) fn finding(violation: &Violation) -> Vec<String> {
     let (headline, details) = (violation.headline(), violation.details());
     let mut lines: Vec<&str> = details.lines().map(str::trim_start).collect();
     if lines.len() > DETAILS_MAX {
-        lines.splice(DETAILS_MAX - 2..lines.len() - 1, ["(`explain` prints all lines)"]);
+        // Of a history, the last calls are those that contradict the others.
+        lines.splice(2..lines.len() + 3 - DETAILS_MAX, ["(`explain` prints all lines)"]);
     }
     let letters = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
     let says_more = lines.first().is_some_and(|first| letters(first) != letters(&headline));

@@ -48,7 +48,9 @@ fn part(card: &Scorecard, shown: &[usize], columns: usize, ascii: bool) -> (Vec<
                             contender.label
                         ));
                     }
-                    let first = card.contenders[0].figures(situation).map_or(figures.cells(), Figures::cells);
+                    let first = card.contenders[0]
+                        .figures(situation)
+                        .map_or_else(|_| figures.cells(), Figures::cells);
                     let mut first = first.into_iter();
                     let mark = |cell: Cell| {
                         if first.next().is_some_and(|first| cell.differs_from(first)) { "*" } else { "" }

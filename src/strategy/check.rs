@@ -58,6 +58,10 @@ fn failure(scenario: &Scenario, outcome: &Outcome, folder: &Path, capsule: &Caps
             );
         }
     };
+    // A test runs in the directory of its package, and the user may be in another one.
+    let path = std::path::absolute(&path).unwrap_or(path);
+    let replay =
+        Replay { program: program(scenario).to_string(), capsule: Some(path.clone()), ..Replay::default() };
     let path = path.display();
     let summary = capsule.story.as_ref().map_or_else(
         || format!("capsule: {path}"),
@@ -69,7 +73,7 @@ fn failure(scenario: &Scenario, outcome: &Outcome, folder: &Path, capsule: &Caps
             )
         },
     );
-    format!("{}\n{summary}", text(scenario, outcome, &format!("{} replay {path}", program(scenario))))
+    format!("{}\n{summary}", text(scenario, outcome, &replay.command("replay", None)))
 }
 
 /// Returns the program that can replay a scenario. Another node exists only in a program that passes it to `seaworthy::main`.

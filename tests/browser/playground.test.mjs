@@ -261,7 +261,7 @@ test("a run that never ends can be stopped, and the page still works", { skip },
 
 test("an injected bug can be removed and put back, and a search finds a failing seed", { skip }, async () => {
   const { page, seen } = await open(BUG);
-  assert.match(await status(page), /^BUG FOUND: violates commit_legality, as expected/);
+  assert.match(await status(page), /^BUG FOUND: violates commit_legality, as the scenario demands/);
   assert.match(await page.textContent("#injected"), /These servers have a bug on purpose: /);
   const original = await page.inputValue("#text");
   await startRun(page, () => page.click("#toggle-bug"));
@@ -400,7 +400,7 @@ test("the playground can be used with the keyboard and on a small screen", { ski
 
 test("a panic is reported as a panic and ends only its run", { skip }, async () => {
   const { page, seen } = await open("scenario=mutations/far_commit_panics");
-  assert.match(await status(page), /^BUG FOUND: violates no_panic, as expected .* in a browser a panic ends the run/);
+  assert.match(await status(page), /^BUG FOUND: violates no_panic, as the scenario demands .* in a browser a panic ends the run/);
   const inner = await frame(page);
   assert.match(await inner.textContent("#wrong"), /Panicked at .*\.rs:\d+/);
   await startRun(page, () => page.click("#lessons button"));

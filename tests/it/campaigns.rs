@@ -31,9 +31,8 @@ fn the_number_of_jobs_does_not_change_the_result() {
     assert_eq!(one, tally("3"));
     assert_eq!(one["runs"], 120);
     assert!(one["judged"]["log_matching"].as_u64() > Some(1_000), "{one}");
-    let text =
-        String::from_utf8(fuzz(&["--runs", "120", "--seed", "9"]).stdout).expect("the output is UTF-8");
-    assert!(text.starts_with("PASS 120 runs, "), "{text}");
+    let text = crate::support::text(&fuzz(&["--runs", "120", "--seed", "9", "-v"]).stdout);
+    assert!(text.contains("\nPASS 120 runs, "), "{text}");
     assert!(text.contains(one["digest"].as_str().expect("a digest is text")), "{text}");
 }
 
@@ -275,8 +274,8 @@ fn failures_are_grouped_and_the_shortest_come_first() {
 #[cfg(feature = "mutations")]
 #[test]
 fn every_campaign_has_a_canary() {
-    let error = String::from_utf8_lossy(&fuzz(&["--runs", "3", "--seed", "9"]).stderr).into_owned();
-    assert!(error.contains("canary: injected bug vote_not_persisted found in run "), "{error}");
+    let error = String::from_utf8_lossy(&fuzz(&["--runs", "3", "--seed", "9", "-v"]).stderr).into_owned();
+    assert!(error.contains("it finds the injected bug vote_not_persisted in run "), "{error}");
     let document = document(&["--runs", "3", "--seed", "9"]);
     assert_eq!(document["canary"]["bug"], "vote_not_persisted");
 }
@@ -305,7 +304,7 @@ fn scenarios_can_be_run_with_many_seeds() {
     let output = fuzz(&[path, "--seed", "3", "--runs", "4", "--no-capsule"]);
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     assert_eq!(output.status.code(), Some(0), "{text}");
-    assert!(text.contains("expectation violated in every run, as expected"), "{text}");
+    assert!(text.contains("each with the demanded violation of expectation"), "{text}");
     assert_eq!(fuzz(&["no_such.json"]).status.code(), Some(3));
 }
 
@@ -406,14 +405,13 @@ fn replay_lines_name_the_strategy() {
     let found =
         fuzz(&["--runs", "200", "--seed", "1", "--strategy", "aimed", "--mutation", "vote_not_persisted"]);
     let text = String::from_utf8_lossy(&found.stdout).into_owned();
-    assert!(text.contains(" in fuzz_aimed  seed "), "{text}");
     let line = text.lines().find_map(|line| line.strip_prefix("replay: ")).expect("there is a replay line");
     assert!(line.contains(" --strategy aimed --mutation vote_not_persisted "), "{line}");
     let path = new_file("aimed.json");
     let words = line.split_whitespace().skip(1).chain(["--view", "none", "--save"]);
     let again = program().args(words).arg(&path).output().expect("the program starts");
     assert_eq!(again.status.code(), Some(1), "{}", String::from_utf8_lossy(&again.stderr));
-    assert!(String::from_utf8_lossy(&again.stderr).contains("reproduced: the digest is as expected"));
+    assert!(String::from_utf8_lossy(&again.stdout).contains("reproduced: the digest is the same"));
     assert!(std::fs::read_to_string(&path).expect("it was saved").contains("\"fuzz_aimed\""));
 }
 

@@ -95,7 +95,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
         before,
         "a shrunk capsule does not change"
     );
-    expect(&["run", as_text(&saved)], 1, "shrunk_no_truncation_below_commit");
+    expect(&["run", as_text(&saved)], 1, "FAIL no_truncation_below_commit  in the minimal reproduction");
     assert_eq!(
         std::fs::read_to_string(&saved).expect("the file exists"),
         expect(&["shrink", capsule], 0, "shrunk in "),
@@ -103,7 +103,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     );
     std::fs::remove_file(&saved).expect("the file exists");
     let suite = as_text(path.parent().expect("the file has a parent"));
-    expect(&["regress", suite], 0, "1 capsule checked, 0 unexpected results");
+    expect(&["regress", suite], 0, "1 capsule passed");
     let document: Value =
         serde_json::from_str(&expect(&["regress", suite, "--format", "json"], 0, "reproduced"))
             .expect("JSON");
@@ -126,11 +126,11 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
     // As if it were a real bug, which this build has fixed.
     capsule["scenario"].as_object_mut().expect("an object").remove("mutation");
     write("fixed.json", &capsule);
-    expect(&["regress", as_text(suite)], 0, "2 capsules checked, 0 unexpected results");
+    expect(&["regress", as_text(suite)], 0, "2 capsules passed");
     expect(&["replay", as_text(&suite.join("fixed.json"))], 5, "not reproduced");
     capsule["sim_version"] = 1.into();
     write("fixed.json", &capsule);
-    expect(&["regress", as_text(suite)], 0, "ok   ");
+    expect(&["regress", as_text(suite)], 0, "fixed.json  fixed\n");
     expect(
         &["replay", as_text(&suite.join("fixed.json"))],
         0,
@@ -141,13 +141,9 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
     capsule["digest"] = Value::from(whole.split("\"digest\": \"").nth(1).expect("a digest")[..1].repeat(16));
     write("other.json", &capsule);
     expect(&["replay", as_text(&suite.join("other.json"))], 5, "not reproduced");
-    expect(&["regress", as_text(suite)], 5, "3 capsules checked, 1 unexpected result");
+    expect(&["regress", as_text(suite)], 5, "1 of 3 capsules failed");
     write("nonsense.json", &Value::from("x"));
-    let out = expect(
-        &["regress", as_text(suite)],
-        3,
-        "3 capsules checked, 1 unexpected result; 1 could not be checked",
-    );
+    let out = expect(&["regress", as_text(suite)], 3, "2 of 4 capsules failed\n  1 could not be read or run");
     assert_eq!(out.matches("FAIL ").count(), 2, "{out}");
     assert!(out.contains("invalid capsule"), "{out}");
 }
@@ -158,7 +154,7 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
 fn committed_capsules_still_fail_also_as_capsules_of_another_version() {
     use seaworthy::capsule::{Answer, Capsule};
     let suite = crate::support::root().join("tests/capsules");
-    expect(&["regress", "tests/capsules"], 0, "0 unexpected results");
+    expect(&["replay", "tests/capsules"], 0, " capsules passed");
     let mut paths: Vec<PathBuf> = std::fs::read_dir(suite)
         .expect("it is in the repository")
         .map(|entry| entry.expect("it can be read").path())
@@ -225,9 +221,9 @@ fn invalid_arguments_of_capsule_commands_are_explained() {
     expect(&["explain", scenario], 3, "nothing to explain");
     expect(&["regress", scenario], 3, "this is a scenario");
     expect(&["replay", "./Cargo.toml"], 3, "invalid capsule: ");
-    expect(&["replay", "nonsense"], 2, "for a capsule, give its path, such as ./failure.json");
+    expect(&["replay", "nonsense"], 2, "no capsule or directory has this name");
     expect(&["replay", "5", "--nearly"], 2, "--approximate needs a capsule");
-    expect(&["replay", "./x.json", "--digest", "0000000000000000"], 2, "need a seed, not a capsule");
+    expect(&["replay", "./x.json", "--digest", "0000000000000000"], 2, "need a seed: a capsule has its own");
     expect(&["regress", "crates/view"], 4, "no capsules in crates/view (*.json");
     expect(&["regress"], 2, "required");
     if cfg!(target_os = "linux") {
@@ -271,7 +267,7 @@ fn capsules_with_the_wrong_property_are_not_reproduced() {
     capsule["signature"] = "no_panic: panicked: oh (here)".into();
     std::fs::write(&path, capsule.to_string()).expect("the file can be written");
     expect(&["replay", as_text(&path)], 5, "violates something other than the capsule says");
-    expect(&["regress", as_text(&path)], 5, "1 capsule checked, 1 unexpected result");
+    expect(&["regress", as_text(&path)], 5, "1 of 1 capsule failed");
     expect(&["explain", as_text(&path)], 5, "violates something other than the capsule says");
 }
 
@@ -294,7 +290,7 @@ fn capsules_with_edited_fields_are_not_reproduced() {
         edit(&mut capsule);
         std::fs::write(&path, capsule.to_string()).expect("the file can be written");
         expect(&["replay", as_text(&path)], 5, &format!("`{field}` in the capsule does not match it"));
-        expect(&["regress", as_text(&path)], 5, "1 unexpected result");
+        expect(&["regress", as_text(&path)], 5, "1 of 1 capsule failed");
         let explained =
             expect(&["explain", as_text(&path)], 5, &format!("`{field}` in the capsule does not match it"));
         assert_eq!(explained, "");
@@ -493,5 +489,5 @@ fn capsules_with_deeply_nested_steps_can_be_read() {
         1,
         "capsule: ",
     );
-    expect(&["regress", as_text(&capsules)], 0, "0 unexpected results");
+    expect(&["regress", as_text(&capsules)], 0, "1 capsule passed");
 }

@@ -25,8 +25,8 @@ fn expect(arguments: &[&str], code: i32, expected: &str) {
 }
 
 #[test]
-fn runs_print_the_options_the_table_the_verdict_and_a_replay_line() {
-    let output = seaworthy(&["run", SCENARIO, "--seed", "7"]);
+fn verbose_runs_print_the_options_the_table_the_verdict_and_a_replay_line() {
+    let output = seaworthy(&["run", SCENARIO, "--seed", "7", "-v"]);
     assert_eq!(output.status.code(), Some(0));
     let (out, error) = (text(&output.stdout), text(&output.stderr));
     assert!(error.starts_with("leader_disconnect_reconnect_5  seed 0x7\n"), "{error}");
@@ -34,20 +34,21 @@ fn runs_print_the_options_the_table_the_verdict_and_a_replay_line() {
         assert!(error.contains(option), "{option} is not in {error}");
     }
     assert!(out.contains("PASS leader_disconnect_reconnect_5"), "{out}");
-    assert!(out.contains("isolate"), "the table has the steps: {out}");
+    assert!(out.contains("is cut off"), "the overview has the faults: {out}");
     assert!(!out.contains('\x1b'), "no colours in a pipe");
     let line = out.lines().find(|line| line.starts_with("replay: ")).expect("a replay line");
     let words: Vec<&str> = line.split_whitespace().skip(2).collect();
     let again = seaworthy(&words);
     assert_eq!(again.status.code(), Some(0), "{}", text(&again.stderr));
-    assert!(text(&again.stderr).contains("reproduced"));
+    assert!(text(&again.stdout).contains("  reproduced"));
 }
 
 #[test]
 fn replays_with_another_digest_end_with_5_and_the_first_difference() {
-    let output = seaworthy(&["run", SCENARIO, "--view", "none"]);
+    let output = seaworthy(&["run", SCENARIO, "--view", "none", "-v"]);
     let out = text(&output.stdout);
-    let digest = out.split("--digest ").nth(1).expect("a digest").trim().to_string();
+    let digest =
+        out.split("--digest ").nth(1).and_then(|rest| rest.lines().next()).expect("a digest").to_string();
     // Another digest, and another last checkpoint.
     let flipped = |digit: &str| if digit == "0" { "1" } else { "0" };
     let (first, last) = (&digest[..1], &digest[digest.len() - 1..]);
@@ -164,8 +165,7 @@ fn violations_end_with_1_and_a_short_report() {
     for part in [
         "FAIL expectation",
         "0xabc",
-        "t=1.000s",
-        "record #",
+        "at 1000.000ms, record ",
         "steps[1]",
         "leads term",
         "replay: ",
@@ -220,7 +220,10 @@ fn traces_do_not_change_the_run_and_show_the_same_table() {
     let plain = seaworthy(&["run", SCENARIO]);
     assert_eq!(traced.stdout, plain.stdout);
     let shown = text(&seaworthy(&["show", path]).stdout);
-    assert!(text(&plain.stdout).starts_with(&shown), "the table of the trace is the same");
+    assert!(
+        text(&plain.stdout).starts_with(shown.split_once('\n').expect("it has a heading").1),
+        "the table of the trace is the same"
+    );
     let formats = ["mermaid", "shiviz", "chrome", "json"].map(|format| {
         let output = seaworthy(&["show", path, "--format", format]);
         assert_eq!(output.status.code(), Some(0), "{format}: {}", text(&output.stderr));
@@ -231,7 +234,7 @@ fn traces_do_not_change_the_run_and_show_the_same_table() {
         );
         text(&output.stdout)
     });
-    assert!(formats[0].starts_with("sequenceDiagram\n    participant n0\n"), "{}", formats[0]);
+    assert!(formats[0].starts_with("sequenceDiagram\n    participant n0 as node 0\n"), "{}", formats[0]);
     assert_eq!(formats[1].lines().count() % 2, 0);
     let [chrome, json] =
         [2, 3].map(|index: usize| serde_json::from_str::<Value>(&formats[index]).expect("one JSON document"));

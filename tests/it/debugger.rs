@@ -186,3 +186,26 @@ fn the_documentation_shows_the_real_output() {
         rest = rest_after(rest, line).unwrap_or_else(|| panic!("`{line}` is not in {rest}\n\nof {printed}"));
     }
 }
+
+#[test]
+fn the_debugger_explains_its_run_and_writes_its_report() {
+    let scenario =
+        r#"{ "name": "hasty", "nodes": 3, "steps": [{ "sleep": "1s" }, { "assert": "no_leader" }] }"#;
+    let directory = crate::support::directory_with(
+        "debugger/report",
+        &[("hasty.json", scenario), ("in", "explain\nreport run.html\n")],
+    );
+    let input = std::fs::File::open(directory.join("in")).unwrap();
+    let output =
+        program().current_dir(&directory).args(["debug", "hasty.json"]).stdin(input).output().unwrap();
+    let printed = text(&output.stdout);
+    assert!(
+        printed.contains("becomes leader in term 1") && printed.contains("open it in a browser"),
+        "{printed}"
+    );
+    assert!(
+        std::fs::read_to_string(directory.join("run.html"))
+            .unwrap()
+            .contains(r#""verdict":"FAIL expectation""#)
+    );
+}

@@ -192,7 +192,7 @@ fn every_command_in_the_documentation_is_valid() {
             let words = parts.flat_map(|(index, part)| part.split(move |c| c == ' ' && index % 2 == 0));
             let words = words.filter(|word| !["", "…"].contains(word));
             // Replace placeholders by values, and remove the brackets around optional arguments.
-            let words = words.map(|word| match word.trim_matches(['[', ']', '.']) {
+            let words = words.map(|word| match word.trim_start_matches('[').trim_end_matches([']', '.']) {
                 "SEED" | "STEPS" | "$SLURM_ARRAY_TASK_ID" | "$night" => "7",
                 "CAPSULE" => "capsule.json",
                 // Take the first alternative.

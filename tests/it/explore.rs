@@ -52,7 +52,7 @@ fn assert_documented(command: &str, printed: &str) {
 #[test]
 fn figure_8_is_found_from_the_state_before_the_second_election() {
     let here = directory("figure_8");
-    let command = format!("{FIGURE_8} --mutation prior_term_commit_by_counting --save found.json");
+    let command = format!("{FIGURE_8} --mutation prior_term_commit_by_counting --output found.json");
     let printed = seaworthy(&here, &command, 1);
     assert_documented(&command, &printed);
     let replay =
@@ -110,7 +110,7 @@ fn a_moment_that_the_run_does_not_reach_is_refused() {
     for moment in ["--at-mark other", "--at-step 6", "--at-time 61ms"] {
         assert!(seaworthy(&here, &format!("explore small.json {moment}"), 2).contains("do not reach"));
     }
-    assert!(seaworthy(&here, "explore small.json --save small.json", 2).contains("must not name an input"));
+    assert!(seaworthy(&here, "explore small.json --output small.json", 2).contains("must not name an input"));
 }
 
 #[cfg(unix)]
@@ -121,7 +121,7 @@ fn a_node_that_cannot_be_copied_or_hashed_is_searched_too() {
     }
     let here = directory("python");
     let mut command = program();
-    command.arg("explore").arg(here.join("small.json")).arg("--save").arg(here.join("found.json"));
+    command.arg("explore").arg(here.join("small.json")).arg("--output").arg(here.join("found.json"));
     command.args([
         "--node-command",
         "python3 examples/python/raft.py",
@@ -166,7 +166,7 @@ fn an_invalid_snapshot_is_found_although_its_node_only_stops() {
     std::fs::copy(root().join("scenarios/mutations/parts_in_any_order.json"), here.join("chunks.json"))
         .unwrap();
     let command =
-        "explore chunks.json --at-step 11 --depth 6 --interventions 1 --vary duplicates --save found.json";
+        "explore chunks.json --at-step 11 --depth 6 --interventions 1 --vary duplicates --output found.json";
     let printed = seaworthy(&here, command, 1);
     assert!(printed.contains("FAIL snapshot_consistency"), "{printed}");
     // The run goes on after such a violation, but its later moments are no start states.

@@ -85,7 +85,9 @@ fn a_property_passes_only_if_it_was_checked_and_not_waived() {
                     "{command}: {name}.{property}"
                 );
             }
-            assert_eq!(report.contains("waived: the disk of node 0 was wiped"), name == "wiped");
+            let cause =
+                if command.starts_with("run") { "the disk of node 0 was wiped" } else { "a wiped disk" };
+            assert_eq!(report.contains(&format!("waived: {cause}")), name == "wiped");
         }
     }
 }

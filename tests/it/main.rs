@@ -24,6 +24,7 @@ mod guide;
 mod hostile_text;
 mod html_reports;
 mod imported;
+mod installed;
 #[cfg(unix)]
 mod interruptions;
 mod judge;
@@ -47,6 +48,7 @@ mod scenario_semantics;
 mod score;
 #[cfg(feature = "mutations")]
 mod scoreboard;
+mod short_output;
 mod show_invalid_traces;
 #[cfg(feature = "mutations")]
 mod shrinking;
@@ -58,7 +60,7 @@ mod terminal;
 mod text_files;
 mod tidy;
 mod trace_verdicts;
-#[cfg(feature = "mutations")]
+#[cfg(all(unix, feature = "mutations"))]
 mod tutorial;
 mod views;
 mod views_wording;

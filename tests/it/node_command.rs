@@ -160,12 +160,12 @@ fn a_broken_answer_is_a_finding_for_its_seed_and_the_campaign_goes_on() {
         failed_seeds.push(report["failures"][0]["seeds"].as_array().unwrap().clone());
         let line = report["runs"][0]["replay"].as_str().unwrap();
         assert!(line.contains("--node mock@1 --node-command 'sh node.sh' --node-timeout "), "{line}");
-        let (out, errors) = streams(Command::new("sh").current_dir(&mock.0).args(["-c", line]).output(), 1);
+        let (out, _) = streams(Command::new("sh").current_dir(&mock.0).args(["-c", line]).output(), 1);
         assert!(
-            out.contains(&format!("1 panicked: {finding}")) && out.contains("(on the event campaign)"),
+            out.contains(&format!("node 1 panicked: {finding}")) && out.contains("(on the event campaign)"),
             "{out}"
         );
-        assert!(errors.lines().any(|line| line.starts_with("reproduced")), "{errors}");
+        assert!(out.contains("\n  reproduced"), "{out}");
         mock.assert_no_process_is_left();
     }
     failed_seeds.dedup();
@@ -224,7 +224,43 @@ fn a_loss_that_does_not_repeat_is_a_warning_and_every_node_is_rebuilt() {
     let events: Vec<_> =
         events.map(|event| format!("{} {}", event["slot"], event["event"].as_str().unwrap())).collect();
     assert_eq!(events[..4], ["1 start", "1 campaign", "0 start", "0 campaign"]);
-    assert_eq!(disturbed, mock.run("run scenario.json --node-timeout 60s", 0).0);
+    let warning = "  warning: the node's process was lost 1 time: the program exited with code 1\n";
+    assert!(disturbed.contains(warning), "{disturbed}");
+    assert_eq!(disturbed.replace(warning, ""), mock.run("run scenario.json --node-timeout 60s", 0).0);
+}
+
+#[test]
+fn every_form_of_report_counts_the_lost_processes() {
+    for form in ["run", "run --seeds 0..2", "fuzz --runs 2"] {
+        let mock = Mock::new("counted", "[ -e died ] || { : >died; exit 1; }", CAMPAIGN);
+        let run = |options: &str| {
+            let _ = fs::remove_file(mock.0.join("died"));
+            mock.run(&format!("{form} scenario.json --jobs 1 --node-timeout 60s {options}"), 0).0
+        };
+        let json: Value = serde_json::from_str(&run("--format json --junit report.xml")).unwrap();
+        assert_eq!(json["lost_processes"]["the program exited with code 1"], 1, "{form}");
+        let mut reports = vec![run("--quiet"), mock.read("report.xml")];
+        if form == "run" {
+            reports.push([run("--html page.html"), mock.read("page.html")][1].clone());
+        }
+        assert!(
+            reports.iter().all(|report| report.contains("process was lost 1 time")),
+            "{form}: {reports:?}"
+        );
+    }
+}
+
+#[test]
+fn a_replay_that_differs_says_whether_the_node_is_not_deterministic() {
+    let timer = r#"echo >>count; n=$(($(wc -l <count) * 1000000000))
+        printf '{"actions":[{"set_timer":{"timer":"election","min_ns":%s,"max_ns":%s}}]}\n' $n $n; continue"#;
+    for (on_campaign, why) in
+        [(timer, "mock@1 is not deterministic: seed 0x0"), (":", "the scenario file, the node, the build")]
+    {
+        let replay = "replay 0 --scenario scenario.json --digest 0123456789abcdef --node-timeout 60s";
+        let (_, errors) = Mock::new("clock", on_campaign, CAMPAIGN).run(replay, 5);
+        assert!(errors.contains(why), "{errors}");
+    }
 }
 
 #[test]
@@ -244,7 +280,7 @@ fn a_hang_is_shrunk_with_one_traceback_and_its_capsule_holds_no_command() {
     assert!(explain(" --whole").1.contains("too long to search"));
     assert!(mock.read("pids").lines().count() < 60);
     let alone = interruptible_program().current_dir(&mock.0).args(["replay", capsule]).output();
-    assert!(streams(alone, 3).1.contains("give its --node-command"));
+    assert!(streams(alone, 3).1.contains("add the --node-command"));
 }
 
 #[test]
@@ -359,15 +395,11 @@ fn regress_replays_each_capsule_on_its_own_node() {
         1,
     );
     let regress = "regress kept --node-timeout 60s";
-    assert!(mock.run(regress, 1).1.contains("2 capsules checked, 1 unexpected result"));
+    assert!(mock.run(regress, 1).0.contains("1 of 2 capsules failed"));
     fs::write(mock.0.join("fixed"), "").unwrap();
-    assert!(mock.run(regress, 0).1.contains("2 capsules checked, 0 unexpected results"));
+    assert!(mock.run(regress, 0).0.contains("2 capsules passed"));
     assert!(
         mock.run(&format!("{regress} --node mock"), 3).0.contains("with the node builtin, not with mock")
     );
-    assert!(
-        alone("regress kept", 3)
-            .1
-            .contains("1 capsule checked, 0 unexpected results; 1 could not be checked")
-    );
+    assert!(alone("regress kept", 3).0.contains("1 of 2 capsules failed\n  1 could not be read or run"));
 }

@@ -23,7 +23,7 @@ fn directory(name: &str) -> PathBuf {
 }
 
 /// Every option that names an output, after a command that would run.
-const OUTPUTS: [&str; 12] = [
+const OUTPUTS: [&str; 13] = [
     "run scenario.json --junit",
     "run scenario.json --trace",
     "run scenario.json --html",
@@ -33,19 +33,29 @@ const OUTPUTS: [&str; 12] = [
     "merge results.ndjson --output",
     "replay 1 --scenario scenario.json --trace",
     "replay 1 --scenario scenario.json --html",
+    "shrink scenario.json --output",
     "shrink scenario.json --save",
     "diff trace.ndjson trace.ndjson --html",
-    "judge trace.ndjson --trace",
+    "check-events trace.ndjson --trace",
 ];
 
-/// `replay --save` draws a scenario, and has no input.
-const MORE: [&str; 2] = ["import log --out", "replay 1 --save"];
+/// These have no scenario or trace as their input.
+const MORE: [&str; 3] = ["import log --output", "replay 1 --output", "replay scenario.json --junit"];
 
 #[test]
 fn every_option_that_names_an_output_is_tested_here() {
-    for name in
-        ["run", "fuzz", "merge", "replay", "shrink", "diff", "judge", "import", "check-history", "show"]
-    {
+    for name in [
+        "run",
+        "fuzz",
+        "merge",
+        "replay",
+        "shrink",
+        "diff",
+        "check-events",
+        "import",
+        "check-history",
+        "show",
+    ] {
         let help = program().args([name, "--help"]).output().expect("the program starts");
         let help = text(&help.stdout);
         // `--option <FILE>`, and what it does, in the rest of the line or in the next one.

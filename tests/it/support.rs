@@ -89,6 +89,37 @@ pub(crate) fn interruptible_program() -> Command {
     cleaned(command)
 }
 
+/// Returns a shell that runs a script, with the program in its path.
+#[cfg(all(unix, feature = "mutations"))]
+pub(crate) fn shell(script: &str) -> Command {
+    let directory = Path::new(env!("CARGO_BIN_EXE_seaworthy")).parent().expect("a program is in a directory");
+    let mut command = Command::new("sh");
+    command.arg("-c").arg(format!("PATH='{}':$PATH\n{script}", directory.display()));
+    cleaned(command)
+}
+
+/// Runs the program in a directory, with arguments that contain no spaces. It must end with `code`. Returns its standard output,
+/// and then its standard error.
+#[track_caller]
+pub(crate) fn printed(directory: &Path, arguments: &str, code: i32) -> String {
+    let output =
+        program().current_dir(directory).args(arguments.split(' ')).output().expect("the program starts");
+    let printed = text(&output.stdout) + &text(&output.stderr);
+    assert_eq!(output.status.code(), Some(code), "{arguments}: {printed}");
+    printed
+}
+
+/// Returns a new directory with these files.
+pub(crate) fn directory_with(name: &str, files: &[(&str, &str)]) -> PathBuf {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    let _ = std::fs::remove_dir_all(&directory);
+    std::fs::create_dir_all(&directory).expect("a directory can be made");
+    for (name, text) in files {
+        std::fs::write(directory.join(name), text).expect("a file can be written");
+    }
+    directory
+}
+
 fn cleaned(mut command: Command) -> Command {
     let colours = ["NO_COLOR", "CLICOLOR_FORCE", "SEAWORTHY_COLOR"];
     let others = ["SEAWORTHY_QUIET", "SEAWORTHY_VIEW", "SEAWORTHY_JOBS", "SEAWORTHY_FORMAT"];

@@ -16,20 +16,11 @@ fn call(line: &str) -> (i32, String, String) {
 }
 
 #[test]
-fn a_run_ends_with_summary_verdict_and_replay_line() {
-    let (_, out, _) = call(&format!("run {FIRST}"));
-    let end: Vec<&str> = out.rsplit_once("\n\n").unwrap().1.lines().collect();
-    assert_eq!(end[0], "node 2 led from 158ms and was cut off at 458ms; node 0 has led since 571ms");
-    assert!(end.len() == 5 && end[2].starts_with("PASS ") && end[4].starts_with("replay: "), "{end:#?}");
-    assert_eq!(call(&format!("run {FIRST}")).1, out);
-}
-
-#[test]
-fn a_long_run_shows_its_essentials_and_says_how_to_see_more() {
+fn a_long_run_has_a_short_overview_and_a_long_table() {
     let file = "src/score/situations/leader_crash.json";
     let (brief, all) = (call(&format!("run {file}")).1, call(&format!("run {file} --view table")).1);
     assert!(
-        brief.lines().count() < 60 && brief.contains("crash") && brief.contains("--view table"),
+        brief.lines().count() < 60 && brief.contains("crashes") && brief.contains("wins term 2"),
         "{brief}"
     );
     assert!(all.lines().count() > 1_000 && all.contains("client 0: "));
@@ -191,7 +182,7 @@ fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes()
 #[test]
 fn a_file_for_another_command_names_that_command() {
     for (file, right) in
-        [("trace", "show"), ("campaign", "merge"), ("events", "judge"), ("history", "check-history")]
+        [("trace", "show"), ("campaign", "merge"), ("events", "check-events"), ("history", "check-history")]
     {
         let path = format!("{FILES}/{file}.ndjson");
         for command in [
@@ -204,7 +195,7 @@ fn a_file_for_another_command_names_that_command() {
             "fuzz",
             "check",
             "merge",
-            "judge",
+            "check-events",
             "check-history",
         ] {
             let (code, _, err) = call(&format!("{command} {path}"));

@@ -1,50 +1,134 @@
-//! Runs the commands on pages of the documentation, and looks for the lines below each command in its output.
+//! Runs the commands on pages of the documentation in a shell, and compares their output with the lines below them.
 
-use crate::support::{assert_current, program, rest_after, root, text};
+use crate::support::{assert_current, bulk, directory_with, rest_after, root, shell, text};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-/// A command with its exit code and output, in which `…` stands for any text. It may end with `> FILE`.
-/// Lines that start with the prompt of the debugger are also its input.
-struct Example {
-    command: String,
+/// The columns and the rows of a screen.
+const SCREEN: (usize, usize) = (80, 60);
+
+/// A command with its exit code and output, in which `…` stands for any text. Lines that start with the prompt of the debugger
+/// are also its input.
+struct Example<'a> {
+    /// The line of the command, without its prompt.
+    line: &'a str,
     code: i32,
-    lines: Vec<String>,
+    lines: Vec<&'a str>,
 }
 
-fn examples(page: &str) -> Vec<Example> {
-    let mut examples: Vec<Example> = Vec::new();
+fn examples(page: &str) -> Vec<Example<'_>> {
+    let mut examples: Vec<Example<'_>> = Vec::new();
     for block in page.split("```console\n").skip(1) {
-        let block = block.split("```").next().expect("the block has text");
-        for line in block.lines() {
-            if let Some(command) = line.strip_prefix("$ seaworthy ") {
-                let (command, code) = command.split_once('#').unwrap_or((command, "exit 0"));
-                let code = code.trim().strip_prefix("exit ").and_then(|code| code.parse().ok());
-                let code = code.expect("the comment is an exit code");
-                examples.push(Example { command: command.trim().to_string(), code, lines: Vec::new() });
+        for line in block.lines().take_while(|line| *line != "```") {
+            if let Some(line) = line.strip_prefix("$ ") {
+                let code = line.split_once("# exit ").map_or(Ok(0), |(_, code)| code.parse());
+                examples.push(Example {
+                    line,
+                    code: code.expect("the comment is an exit code"),
+                    lines: Vec::new(),
+                });
             } else {
-                examples.last_mut().expect("a command comes first").lines.push(line.to_string());
+                examples.last_mut().expect("a command comes first").lines.push(line);
             }
         }
     }
     examples
 }
 
-#[test]
-fn the_tutorial_shows_the_real_output() {
-    let page = std::fs::read_to_string(root().join("docs/tutorial.md")).expect("the file exists");
-    let directory = empty_directory("tutorial");
-    let (_, scenario) = page.split_once("```json\n").expect("there is a scenario");
-    let scenario = scenario.split("```").next().expect("the block has text");
-    std::fs::write(directory.join("mine.json"), scenario).expect("the file can be written");
-    std::fs::write(directory.join("typo.json"), scenario.replace("\"isolate\"", "\"isolte\""))
-        .expect("the file can be written");
-    std::fs::write(directory.join("wrong.json"), scenario.replace(r#""second", "on""#, r#""first", "on""#))
-        .expect("the file can be written");
-    assert!(examples(&page).len() >= 6, "the commands are not found");
-    run_examples(&page, &directory);
+impl Example<'_> {
+    /// Runs the command after the shell code `setup`, and returns both outputs in their order.
+    fn run(&self, setup: &str, directory: &Path) -> String {
+        let mut shell = shell(&format!("exec 2>&1\n{setup}\n{}", self.line));
+        shell.current_dir(directory).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut child = shell.spawn().expect("the shell starts");
+        for input in self.lines.iter().filter_map(|line| line.strip_prefix("(debug) ")) {
+            // If the program exits early, its output says why.
+            let _ = writeln!(child.stdin.as_mut().expect("standard input is piped"), "{input}");
+        }
+        let output = child.wait_with_output().expect("the shell exits");
+        let printed = text(&output.stdout);
+        assert_eq!(output.status.code(), Some(self.code), "{}: {printed}", self.line);
+        printed.split_inclusive('\n').filter(|line| !line.starts_with("this is a debug build")).collect()
+    }
+
+    fn assert_shown(&self, printed: &str) {
+        self.lines.iter().fold(printed, |rest, line| {
+            rest_after(rest, line).unwrap_or_else(|| panic!("{}: `{line}` is not in {printed}", self.line))
+        });
+    }
 }
+
+#[track_caller]
+fn assert_fits_a_screen(printed: &str) {
+    let rows: usize = printed.lines().map(|line| line.chars().count().div_ceil(SCREEN.0).max(1)).sum();
+    assert!(rows < SCREEN.1, "{rows} rows: {printed}");
+}
+
+/// Returns the commands that an output offers.
+fn offers<'a>(lines: impl Iterator<Item = &'a str>) -> impl Iterator<Item = &'a str> {
+    lines.filter_map(|line| line.strip_prefix("replay: ").or_else(|| line.strip_prefix("next: ")))
+}
+
+/// The page has the whole output of each command. To regenerate it, and the commands that it copies: SEAWORTHY_BLESS=1.
+#[test]
+fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_a_screen() {
+    let mut page = std::fs::read_to_string(root().join("docs/tutorial.md")).unwrap();
+    let directory = directory_with("tutorial", &[]);
+    let width = format!("seaworthy() {{ command seaworthy \"$@\" --width {}; }}", SCREEN.0);
+    let count = examples(&page).len();
+    assert!(count >= 10, "the commands are not found");
+    for index in 0..count {
+        let old = page.clone();
+        let example = examples(&old).swap_remove(index);
+        if example.line.contains("cargo test") {
+            // This compiles the library again, which takes minutes. Its seeds are random, so the page has only parts.
+            if bulk(false, true) {
+                let target = format!(
+                    "export CARGO_TARGET_DIR='{}/tutorial-target' RUST_BACKTRACE=0",
+                    env!("CARGO_TARGET_TMPDIR")
+                );
+                let printed = example.run(&target, &directory);
+                example.assert_shown(&printed);
+                assert_fits_a_screen(&printed[printed.find("running 1 test").unwrap()..]);
+            }
+            continue;
+        }
+        let printed = example.run(&width, &directory);
+        assert_fits_a_screen(&printed);
+        let start = example.line.as_ptr().addr() - old.as_ptr().addr() + example.line.len() + 1;
+        let end = start + example.lines.iter().map(|line| line.len() + 1).sum::<usize>();
+        let mut rest = old[end..].to_string();
+        for (before, now) in offers(example.lines.iter().copied()).zip(offers(printed.lines())) {
+            rest = rest.replace(&format!("$ {before}"), &format!("$ {now}"));
+        }
+        page = format!("{}{printed}{rest}", &old[..start]);
+    }
+    assert_current("docs/tutorial.md", &page);
+}
+
+/// To regenerate it: SEAWORTHY_BLESS=1.
+#[test]
+fn the_first_screen_of_the_readme_has_the_whole_output_of_its_first_command() {
+    let page = std::fs::read_to_string(root().join("README.md")).unwrap();
+    let arguments = page.lines().find_map(|line| line.strip_prefix("cargo run --release -- ")).unwrap();
+    let directory = directory_with("readme", &[]);
+    let setup = format!(
+        "mkdir -p target/release; ln -s \"$(command -v seaworthy)\" target/release; ln -s '{}/scenarios' .",
+        root().display()
+    );
+    let line = format!("target/release/seaworthy {arguments} --width {}", SCREEN.0);
+    let printed = Example { line: &line, code: 0, lines: Vec::new() }.run(&setup, &directory);
+    let (before, rest) = page.split_once("```text\n").unwrap();
+    let screen = format!("{before}```text\n{printed}```");
+    assert!(screen.lines().count() <= SCREEN.1, "{screen}");
+    assert_current("README.md", &(screen + rest.split_once("```").unwrap().1));
+}
+
+/// The test that `init --proptest` writes.
+#[expect(clippy::disallowed_methods, reason = "a user's test may read the environment")]
+#[path = "../../src/cli/init/first_test.rs"]
+mod first_test;
 
 #[test]
 fn the_page_about_capsules_shows_the_real_output() {
@@ -58,7 +142,7 @@ fn the_page_about_capsules_shows_the_real_output() {
 fn the_page_about_figure_8_shows_the_real_output_and_picture() {
     let read = |path: PathBuf| std::fs::read_to_string(path).expect("the file exists");
     let (page, scenario) = (read(root().join("docs/figure-8.md")), "docs/figure_8.json");
-    let directory = empty_directory("figure_8_page");
+    let directory = directory_with("figure_8_page", &[]);
     std::fs::create_dir(directory.join("docs")).expect("the directory can be created");
     std::fs::copy(root().join(scenario), directory.join(scenario)).expect("the file can be copied");
     run_examples(&page, &directory);
@@ -77,47 +161,6 @@ fn the_page_about_figure_8_shows_the_real_output_and_picture() {
     assert!(read(directory.join("bug.html")).contains("by counting replicas"));
 }
 
-fn empty_directory(name: &str) -> PathBuf {
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    let _ = std::fs::remove_dir_all(&directory);
-    std::fs::create_dir_all(&directory).expect("the directory can be created");
-    directory
-}
-
-/// Expands `FOLDER/*.json` as a shell does: the names of capsules contain digests, which change.
-fn expand(argument: &str, directory: &Path) -> Vec<String> {
-    let Some(parent) = argument.strip_suffix("/*.json") else { return vec![argument.to_string()] };
-    let entries = std::fs::read_dir(directory.join(parent)).expect("the directory can be read");
-    let names = entries.map(|entry| entry.expect("the directory can be read").file_name());
-    let names = names.map(|name| name.into_string().expect("names are UTF-8"));
-    names.filter(|name| name.ends_with(".json")).map(|name| format!("{parent}/{name}")).collect()
-}
-
 fn run_examples(page: &str, directory: &Path) {
-    for Example { command, code, lines } in examples(page) {
-        let (words, file) =
-            command.split_once(" > ").map_or((&*command, None), |(words, file)| (words, Some(file)));
-        let mut program = program();
-        program
-            .args(words.split(' ').flat_map(|argument| expand(argument, directory)))
-            .current_dir(directory);
-        program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = program.spawn().expect("the program starts");
-        for input in lines.iter().filter_map(|line| line.strip_prefix("(debug) ")) {
-            // If the program exits early, its output says why.
-            let _ = writeln!(child.stdin.as_mut().expect("standard input is piped"), "{input}");
-        }
-        let mut output = child.wait_with_output().expect("the program exits");
-        if let Some(file) = file {
-            std::fs::write(directory.join(file), std::mem::take(&mut output.stdout))
-                .expect("the file can be written");
-        }
-        let printed = format!("{}{}", text(&output.stdout), text(&output.stderr));
-        assert_eq!(output.status.code(), Some(code), "{command}: {printed}");
-        let mut rest = printed.as_str();
-        for line in &lines {
-            rest =
-                rest_after(rest, line).unwrap_or_else(|| panic!("{command}: `{line}` is not in {printed}"));
-        }
-    }
+    examples(page).iter().for_each(|example| example.assert_shown(&example.run("", directory)));
 }

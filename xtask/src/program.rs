@@ -60,10 +60,10 @@ impl<'a> Program<'a> {
         Ok(ran)
     }
 
-    /// Runs a command whose results must all be as expected.
+    /// Runs a command that must pass.
     pub(crate) fn passes(&self, arguments: &str) -> Result<Ran> {
         let ran = self.run(arguments)?;
-        ran.check(ran.code == Some(0), "a result is not as expected")?;
+        ran.check(ran.code == Some(0), "expected a pass")?;
         Ok(ran)
     }
 
@@ -76,8 +76,8 @@ impl<'a> Program<'a> {
 
     /// Checks that the output is the same in a new process with another number of threads.
     pub(crate) fn repeats(&self, arguments: &str) -> Result<Ran> {
-        let first = self.run(&format!("{arguments} --jobs 1"))?;
-        let second = self.run(&format!("{arguments} --jobs 3"))?;
+        let first = self.run(&format!("{arguments} -v --jobs 1"))?;
+        let second = self.run(&format!("{arguments} -v --jobs 3"))?;
         first.prints("digest")?;
         same(&first.stdout, &second.stdout).with_context(|| format!("not deterministic: {arguments}"))?;
         self.job.say(format!("the same with 1 and 3 threads: {arguments}"));

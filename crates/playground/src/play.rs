@@ -101,8 +101,7 @@ pub(crate) fn after_panic(question: &str, message: &str) -> String {
     let expected = scenario.expect == Expect::Violation(Property::NoPanic);
     let message = message.split_whitespace().collect::<Vec<_>>().join(" ");
     let about = About {
-        verdict: if expected { "BUG FOUND: violates no_panic, as expected" } else { "FAIL no_panic" }
-            .to_string(),
+        verdict: seaworthy::report::verdict(if expected { "PASS" } else { "FAIL" }, Some(Property::NoPanic)),
         failed: !expected,
         seed: Seed(seed).to_string(),
         replay: format!("seaworthy run {} --seed {}", input.file, Seed(seed)),

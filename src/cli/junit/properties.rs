@@ -1,4 +1,5 @@
-//! One test for each property of a scenario. It passes only if a run that passed has checked the property, and not every such run waived it.
+//! One test for each property of a scenario. It passes only if a run that passed has checked the property, and not every such run
+//! waived it.
 
 use super::{Finding, failed, passed, skipped};
 use crate::cli::output::counted;

@@ -11,9 +11,10 @@ fn listed(text: &str) -> impl Iterator<Item = &str> {
     text.lines().filter(|line| !line.is_empty() && !line.starts_with('#'))
 }
 
-/// Returns the scenarios that fail in the output of `run --seeds`, and whose names begin no line of `known`.
+/// Returns the scenarios that fail in the output of `run` for several, and whose names begin no line of `known`.
 fn unexplained<'a>(output: &'a str, known: &str) -> Vec<&'a str> {
-    let failures = output.lines().filter(|line| line.contains(" failed: "));
+    // The list of scenarios ends at the first empty line.
+    let failures = output.lines().take_while(|line| !line.is_empty());
     let names = failures.filter_map(|line| line.strip_prefix("FAIL ")?.split(' ').next());
     names.filter(|name| listed(known).all(|line| line.split(' ').next() != Some(name))).collect()
 }
@@ -108,8 +109,7 @@ mod tests {
 
     #[test]
     fn a_failing_scenario_needs_a_line_with_its_whole_name() {
-        let output =
-            "FAIL a on x@1  1 of 2 seeds failed: 0x0\nFAIL ab on x@1  1 of 2 seeds failed: 0x1\nPASS c\n";
+        let output = "FAIL a on x@1  no_panic\nFAIL ab on x@1  no_panic\nPASS c\n\nFAIL no_panic  in a\n";
         assert_eq!(unexplained(output, "# a comment\nab  the reason\n"), ["a"]);
     }
 

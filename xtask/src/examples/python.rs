@@ -38,13 +38,12 @@ pub(crate) fn check(job: &Job) -> Result<()> {
 }
 
 fn the_bug_is_found_and_shrunk(faulty: &Program) -> Result<()> {
-    let found = faulty.fails("fuzz --seed 1 --runs 200 --jobs 1 --capsules $TMP/capsules")?;
-    let size = found.after("minimal reproduction: ")?.split_once(" messages");
-    let is_short =
-        size.is_some_and(|(messages, _)| messages.parse().is_ok_and(|messages: u32| messages < 20));
-    found.check(is_short, "the bug is not shrunk to fewer than 20 messages")?;
+    let found = faulty.fails("fuzz --seed 1 --runs 200 --jobs 1 --capsules $TMP/capsules --format json")?;
+    let messages = found.json()?["runs"][0]["capsule"]["story"]["size"]["deliveries"].as_u64();
+    found
+        .check(messages.is_some_and(|count| count < 20), "the bug is not shrunk to fewer than 20 messages")?;
     let capsule = faulty.capsule_in("capsules")?;
-    faulty.run(&format!("replay {capsule}"))?.after("reproduced")?;
+    faulty.run(&format!("replay {capsule}"))?.after("  reproduced")?;
     let debugged = faulty.attempt(&format!("debug {capsule}"), "step 8\nback 3\nstep 2\n")?;
     debugged.check(debugged.code == Some(0), "the debugger fails")
 }

@@ -27,26 +27,27 @@ fn the_bug_is_found_and_reproduced(program: &Program) -> Result<()> {
     let found = program.fails("fuzz --node small-with-bug --seed 1 --runs 1000 --capsules $TMP/capsules")?;
     found
         .check(found.after("FAIL commit_legality ")?.contains(NODE), "the failure does not name the node")?;
-    program.run(&found.replay_arguments()?)?.after("reproduced")?;
+    program.run(&found.replay_arguments()?)?.after("  reproduced")?;
 
     let capsule = program.capsule_in("capsules")?;
-    program.run(&format!("replay {capsule}"))?.after("reproduced")?;
+    program.run(&format!("replay {capsule}"))?.after("  reproduced")?;
     let report = program.job.temporary(capsule.trim_start_matches("$TMP/")).with_extension("html");
     ensure!(read(report)?.contains(NODE), "the HTML report does not name the node");
     program.passes(&format!("explain {capsule}"))?;
     let debugged = program.attempt(&format!("debug {capsule}"), "step 5\nback 2\nqueue\n")?;
     debugged.check(debugged.code == Some(0), "the debugger fails")?;
 
-    // The minimal reproduction expects the violation, which the correct node does not have.
-    program.passes(&format!("shrink {capsule} --save $TMP/bug.json"))?;
-    program.passes("run $TMP/bug.json")?;
-    program.fails("run $TMP/bug.json --node small").map(drop)
+    program.passes(&format!("shrink {capsule} --output $TMP/bug.json"))?;
+    program.fails("run $TMP/bug.json")?.after("FAIL commit_legality ")?;
+    // The steps of the reproduction may be impossible on the correct node, but it breaks no rule.
+    let correct = program.run("run $TMP/bug.json --node small")?;
+    correct.check(correct.lines("FAIL commit_legality ").count() == 0, "the correct node has the bug too")
 }
 
 fn an_injected_bug_is_not_blamed(program: &Program) -> Result<()> {
     let options = "--seed 1 --runs 1000 --capsules $TMP/own --no-shrink --mutation tamper_vote_forgotten";
     program.fails(&format!("fuzz --node small-with-bug {options}"))?.prints("the node's own")?;
-    program.fails("regress $TMP/own").map(drop)
+    program.fails("replay $TMP/own").map(drop)
 }
 
 fn results_belong_to_one_node(program: &Program) -> Result<()> {

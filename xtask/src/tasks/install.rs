@@ -11,8 +11,8 @@ use anyhow::{Context, Result, ensure};
 use std::process::Command;
 
 const COMPLETE_AN_OPTION: &str = r#". ~/.local/share/bash-completion/completions/seaworthy
-COMP_WORDS=(seaworthy regress --ju) COMP_CWORD=2
-_seaworthy seaworthy --ju regress
+COMP_WORDS=(seaworthy replay --ju) COMP_CWORD=2
+_seaworthy seaworthy --ju replay
 echo "${COMPREPLY[*]}""#;
 
 /// Returns the lines in the `sh` blocks of a page.

@@ -42,7 +42,7 @@ fn build_and_run(job: &Job, name: &str, dependency: &str) -> Result<()> {
     job.run(without_optimisation(&mut job.command("cargo", "build --quiet")).current_dir(&directory))?;
 
     let outside = Program::new(job, &builds::side_target("outside").join("debug").join(name));
-    let arguments = "run scenarios/leader_disconnect_reconnect_5.json --seeds 0..2";
+    let arguments = "run scenarios/leader_disconnect_reconnect_5.json --seeds 0..2 -v";
     outside.passes(arguments)?.prints("PASS")?;
     let ours = Program::new(job, &builds::sized(job)?.program).passes(arguments)?;
     same(&ours.stdout, &outside.with_node("builtin").passes(arguments)?.stdout)?;

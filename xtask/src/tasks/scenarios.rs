@@ -9,10 +9,7 @@ pub(crate) fn many_seeds(job: &Job) -> Result<()> {
     let seeds = job.size.pick([2, 100, 1_000]);
     let ran = Program::new(job, &builds::sized(job)?.program)
         .passes(&format!("run scenarios --seeds 0..{seeds}"))?;
-    job.say(format!(
-        "{} scenarios pass with {seeds} seeds, the others fail as expected",
-        ran.lines("PASS").count()
-    ));
+    job.say(format!("{} scenarios pass with {seeds} seeds", ran.lines("PASS").count()));
     Ok(())
 }
 
@@ -21,10 +18,10 @@ pub(crate) fn determinism(job: &Job) -> Result<()> {
     let program = Program::new(job, &builds::sized(job)?.program);
     let arguments = format!("run scenarios --seeds 0..{}", job.size.pick([1, 30, 100]));
     let optimised = program.repeats(&arguments)?;
-    let debug = Program::new(job, &builds::debug(job)?.program).passes(&arguments)?;
+    let debug = Program::new(job, &builds::debug(job)?.program).passes(&format!("{arguments} -v"))?;
     same(&optimised.stdout, &debug.stdout).context("the debug build gives other digests")?;
     job.say("the debug build gives the same digests");
     let runs = job.size.pick([100, 10_000, 100_000]);
-    let campaign = program.repeats(&format!("--quiet fuzz --seed 2 --runs {runs} --format json"))?;
+    let campaign = program.repeats(&format!("fuzz --seed 2 --runs {runs} --format json"))?;
     campaign.check(campaign.code == Some(0), "the correct node fails")
 }

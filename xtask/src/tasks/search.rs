@@ -10,7 +10,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     let programs = [builds::sized(job)?, builds::debug(job)?].map(|build| Program::new(job, &build.program));
     let listed = programs[0].passes("mutations")?;
     let bugs: Vec<&str> =
-        listed.stdout.lines().filter_map(|line| Some(line.split_once("  (breaks ")?.0)).collect();
+        listed.stdout.lines().filter_map(|line| Some(line.split_once(" breaks ")?.0.trim())).collect();
     ensure!(bugs.len() >= 76, "only {} injected bugs are listed", bugs.len());
 
     // One bug for each processor: shrinking and replaying use only one.
@@ -25,7 +25,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
 
     for program in &programs {
         for directory in ["$TMP/capsules", "tests/capsules"] {
-            let ran = program.passes(&format!("regress {directory}"))?;
+            let ran = program.passes(&format!("replay {directory}"))?;
             job.say(format!("{} capsules replay: {directory}", ran.lines("ok").count()));
         }
     }

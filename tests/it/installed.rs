@@ -1,0 +1,102 @@
+//! The program needs no checkout: it contains the examples and the manual, and `init` writes a first scenario.
+
+use crate::support::{directory_with, example_scenarios, printed, root};
+use crate::tidy::texts;
+use serde_json::Value;
+use std::fs;
+
+#[test]
+fn every_example_is_inside_the_program_and_gives_the_same_run_as_its_file() {
+    let empty = directory_with("installed/examples", &[]);
+    let listed: Value = serde_json::from_str(&printed(&empty, "list --format json", 0)).unwrap();
+    let names: Vec<&str> =
+        listed["scenarios"].as_array().unwrap().iter().map(|row| row["name"].as_str().unwrap()).collect();
+    assert_eq!(names, example_scenarios().iter().map(|(_, scenario)| &scenario.name).collect::<Vec<_>>());
+    let digest = |directory, file: &str| {
+        let document: Value =
+            serde_json::from_str(&printed(directory, &format!("run {file} --format json"), 0)).unwrap();
+        document["runs"][0]["digest"].as_str().unwrap().to_string()
+    };
+    for name in ["example:disk/wiped", "example:wiped", "example:disk/wiped.json"] {
+        assert_eq!(digest(&empty, name), digest(root(), "scenarios/disk/wiped.json"));
+    }
+    for command in [
+        "run example:end",
+        "validate example:all",
+        "show example:wiped",
+        "fuzz example:wiped --runs 2",
+        "debug example:wiped",
+    ] {
+        printed(&empty, command, 0);
+    }
+}
+
+#[test]
+fn a_missing_scenario_is_never_replaced_by_an_example_but_the_error_names_it() {
+    let empty = directory_with("installed/missing", &[]);
+    for (arguments, advice) in [
+        ("run scenarios", " init` writes a first scenario"),
+        ("run scenarios/disk/wiped.json", "contains it, as example:disk/wiped"),
+        ("run example:disk/wipd", "disk/wiped"),
+        ("fuzz example:disk", "a group of examples"),
+    ] {
+        let error = printed(&empty, arguments, 3);
+        assert!(error.contains(advice), "{error}");
+    }
+}
+
+#[test]
+fn init_writes_a_scenario_that_passes_with_its_schema_and_replaces_nothing() {
+    let directory = directory_with("installed/init", &[]);
+    assert!(printed(&directory, "init", 0).ends_with(" run scenarios/first.jsonc\n"));
+    printed(&directory, "init --from example:disk/wiped", 0);
+    assert!(printed(&directory, "run scenarios --seeds 0..30", 0).contains("2 scenarios passed"));
+    let read = |name: &str| fs::read_to_string(directory.join("scenarios").join(name)).unwrap();
+    assert_eq!(
+        serde_json::from_str::<Value>(&read("scenario.schema.json")).unwrap(),
+        seaworthy::scenario::schema()
+    );
+    assert!(
+        ["first.jsonc", "wiped.jsonc"]
+            .iter()
+            .all(|name| read(name).contains(r#""$schema": "scenario.schema.json""#))
+    );
+    fs::write(directory.join("scenarios/first.jsonc"), "mine").unwrap();
+    assert!(printed(&directory, "init", 3).contains("exists already"));
+    assert_eq!(read("first.jsonc"), "mine");
+}
+
+#[test]
+fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
+    let empty = directory_with("installed/manual", &[]);
+    let page = printed(&empty, "manual checks", 0);
+    assert!(
+        page.starts_with("# What a pass means\n") && page.contains("](seaworthy manual service#drills)"),
+        "{page}"
+    );
+    assert!(printed(&empty, "manual cheks", 2).contains("checks"));
+    let index = printed(&empty, "manual", 0);
+    let is_product =
+        |path: &str| (path.starts_with("src/") || path.starts_with("crates/")) && !path.contains("test");
+    let mut count = 0;
+    for (path, source) in texts(&[".rs", ".jsonc"]).into_iter().filter(|(path, _)| is_product(path)) {
+        for rest in source.split("`seaworthy manual ").skip(1) {
+            let page = rest.split('`').next().unwrap();
+            assert!(
+                page == "PAGE" || index.lines().any(|line| line.starts_with(&format!("{page} "))),
+                "{path}: {page}"
+            );
+            count += 1;
+        }
+        let code = source
+            .split("#[cfg(test)]")
+            .next()
+            .unwrap()
+            .lines()
+            .filter(|line| !line.trim_start().starts_with(['/', '#']));
+        let named = code
+            .filter(|line| line.contains("docs/") && line.contains(".md") && !line.contains("include_str"));
+        assert_eq!(named.filter(|_| path != "src/cli/embedded.rs").collect::<Vec<_>>(), [""; 0], "{path}");
+    }
+    assert!(count >= 5, "only {count} references are found");
+}

@@ -1,0 +1,103 @@
+//! The default output is short, and ends with the verdict, the replay line and the next command.
+
+use crate::support::{bulk, can_run, directory_with, example_scenarios, printed, root};
+
+/// Returns the rows that a text takes on a screen.
+fn rows(text: &str, width: usize) -> usize {
+    let lines = text.lines().filter(|line| !line.starts_with("this is a debug build"));
+    lines.map(|line| line.chars().count().div_ceil(width).max(1)).sum()
+}
+
+#[test]
+fn one_scenario_takes_at_most_60_rows_at_any_width() {
+    let all = example_scenarios();
+    let some = all.iter().filter(|(_, scenario)| can_run(scenario)).step_by(bulk(11, 1));
+    for ((path, _), width) in some.zip([40, 80, 120, 300].into_iter().cycle()) {
+        let text = printed(root(), &format!("run scenarios/{} --width {width}", path.display()), 0);
+        assert!(rows(&text, width) <= 60 && !text.contains("as expected"), "{text}");
+        let last: Vec<_> = text.lines().rev().take(2).map(|line| line.split(' ').next().unwrap()).collect();
+        assert_eq!(last, ["next:", "replay:"], "{text}");
+    }
+}
+
+const HASTY: &str = r#"{ "name": "hasty", "nodes": 3, "steps": [
+    { "sleep": "1ms" },
+    { "repeat": { "times": 2, "steps": [
+        { "assert": "single_leader" }] } }] }"#;
+
+#[test]
+fn a_directory_has_one_line_for_each_scenario_then_its_failures_and_a_summary() {
+    let calm = r#"{ "name": "calm", "nodes": 3 }"#;
+    let directory =
+        directory_with("short_output/list", &[("a.json", calm), ("b.json", HASTY), ("c.json", calm)]);
+    assert_eq!(printed(&directory, "run a.json c.json", 0), "PASS calm\nPASS calm\n\n2 scenarios passed\n");
+    let text = printed(&directory, "run .", 1);
+    assert!(
+        text.starts_with("PASS calm\nFAIL hasty  expectation\nPASS calm\n\nFAIL expectation  in hasty"),
+        "{text}"
+    );
+    let (before, next) = text.trim_end().rsplit_once('\n').unwrap();
+    assert!(before.ends_with("\n1 of 3 scenarios failed") && next.ends_with(" explain ./b.json"), "{text}");
+}
+
+#[test]
+fn a_failed_step_is_named_by_file_and_line() {
+    let directory = directory_with("short_output/line", &[("hasty.json", &HASTY.replace('\n', "\r\n"))]);
+    for command in [
+        "run hasty.json",
+        "run hasty.json --seeds 0..2",
+        "replay 1 --scenario hasty.json",
+        "fuzz hasty.json --no-capsule",
+    ] {
+        assert!(printed(&directory, command, 1).contains("\n  the step is at hasty.json:4\n"), "{command}");
+    }
+}
+
+#[test]
+fn a_campaign_that_passes_takes_at_most_12_rows_and_has_its_statistics_with_verbose() {
+    let directory = directory_with("short_output/fuzz", &[]);
+    let text = printed(&directory, &format!("fuzz --seed 1 --runs {} --width 80", bulk(500, 50_000)), 0);
+    assert!(rows(&text, 80) <= 12 && text.contains("campaign seed 0x1\n"), "{text}");
+    assert!(rows(&printed(&directory, "fuzz example:wiped --runs 5 --width 80", 0), 80) <= 12);
+    let verbose = printed(&directory, "fuzz --seed 1 --runs 10 -v", 0);
+    assert!(verbose.contains("digest of all runs") && !text.contains("digest"), "{verbose}");
+}
+
+#[test]
+fn the_replay_of_a_campaign_seed_says_how_to_repeat_the_campaign() {
+    let text = printed(root(), "replay 0x1 --strategy race --view none", 0);
+    assert!(
+        text.contains("is a campaign seed") && text.ends_with(" fuzz --strategy race --seed 0x1\n"),
+        "{text}"
+    );
+}
+
+#[test]
+fn one_command_replays_a_seed_a_capsule_and_a_directory_with_one_verdict() {
+    let directory = directory_with("short_output/replay", &[("hasty.json", HASTY)]);
+    let found = printed(&directory, "fuzz hasty.json --capsules found", 1);
+    let capsule = found.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
+    let text = printed(
+        &directory,
+        &format!("replay {capsule} --html page.html --trace t.ndjson --output small.json"),
+        1,
+    );
+    assert!(text.contains("\nFAIL expectation") && text.contains("  reproduced"), "{text}");
+    for page in ["page.html", &capsule.replace(".json", ".html")] {
+        let page = std::fs::read_to_string(directory.join(page)).unwrap();
+        assert!(page.contains(r#""verdict":"FAIL expectation""#) && !page.contains("as expected"));
+    }
+    for command in
+        ["run small.json", "replay found", "regress found", &format!("replay {capsule} --junit r.xml")]
+    {
+        assert!(printed(&directory, command, 1).contains("FAIL "), "{command}");
+    }
+    for command in [
+        "replay found --html page.html",
+        "replay 1 2",
+        "replay found --mutation commit_not_capped",
+        "replay 1 --junit r.xml",
+    ] {
+        printed(&directory, command, 2);
+    }
+}
