@@ -28,8 +28,8 @@ pub(crate) struct CheckHistory {
     /// `seaworthy manual history-format`
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
-    /// What the clients use: register (get, put, cas) or kv (keys with get, put, cas, append, delete)
-    #[arg(long, value_enum, default_value_t = ModelName::Kv, hide_possible_values = true)]
+    /// What the clients use: one register with get, put and cas, or keys that also have append and delete
+    #[arg(long, value_enum, default_value_t = ModelName::Kv)]
     pub(crate) model: ModelName,
     /// Initial value of the register or of every key [default: none]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]

@@ -1,6 +1,6 @@
 //! `seaworthy judge`: checks the events of any Raft implementation.
 
-use crate::cli::args::{Format, View};
+use crate::cli::args::{Format, VIEWS, View};
 use crate::cli::output::{Output, counted, source_name};
 use crate::cli::text_file::open_lines;
 use crate::cli::{Exit, Failure};
@@ -27,9 +27,7 @@ pub(crate) struct Judge {
     /// Write a trace for `show` and `diff`
     #[arg(long, value_name = "FILE")]
     pub(crate) trace: Option<PathBuf>,
-    /// What to draw around the violation: table (folds heartbeats), full (every record) or none
-    #[arg(long, value_enum, default_value_t = View::None, env = "SEAWORTHY_VIEW", hide_env = true)]
-    #[arg(hide_possible_values = true)]
+    #[arg(long, help = VIEWS, value_enum, default_value_t = View::None, env = "SEAWORTHY_VIEW", hide_env = true)]
     pub(crate) view: View,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]

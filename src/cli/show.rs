@@ -23,7 +23,7 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use tempfile::{NamedTempFile, TempPath};
 
-/// The formats of `show`. [`SHOW_FORMATS`] describes them.
+/// The formats of `show`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ShowFormat {
     Table,
@@ -38,21 +38,33 @@ pub(crate) enum ShowFormat {
     Timeline,
 }
 
-const SHOW_FORMATS: &str = "\
-Formats:
-  table     a lane for each node, and what happens; --view selects how much
-  timeline  the calls of clients on a time axis
-  html      report for a browser: messages, and the state of every node at every moment
-  svg       image of the last 120 events up to the violation
-  logs      image (SVG) of the logs of all nodes after each note, or at each change of leader
-  mermaid   sequence diagram for issues: the last 120 events up to the violation
-  shiviz    log with vector clocks, for ShiViz
-  chrome    trace events, for Chrome and Perfetto
-  json      all records as one document
-  state     the state of every node after the last selected record, as JSON";
+impl ShowFormat {
+    const fn about(self) -> &'static str {
+        match self {
+            Self::Table => "a lane for each node, and what happens; --view selects how much",
+            Self::Mermaid => "sequence diagram for issues: 120 events up to the violation",
+            Self::Shiviz => "log with vector clocks, for ShiViz",
+            Self::Chrome => "trace events, for Chrome and Perfetto",
+            Self::Json => "all records as one document",
+            Self::Html => "report for a browser: messages, and all nodes at every moment",
+            Self::State => "the state of every node after the last selected record, as JSON",
+            Self::Svg => "image of the last 120 events up to the violation",
+            Self::Logs => "image (SVG) of all logs after each note or change of leader",
+            Self::Timeline => "the calls of clients on a time axis",
+        }
+    }
+
+    /// Returns the list of all formats for the help.
+    fn help() -> String {
+        let row = |format: &Self| {
+            Some(format!("\n  {:<10}{}", format.to_possible_value()?.get_name(), format.about()))
+        };
+        Self::value_variants().iter().filter_map(row).fold("Formats:".to_string(), |text, row| text + &row)
+    }
+}
 
 #[derive(Args, Debug)]
-#[command(after_help = SHOW_FORMATS)]
+#[command(after_help = ShowFormat::help())]
 pub(crate) struct Show {
     /// Trace file, as `--trace` writes it; or scenario, capsule or seed to run
     #[arg(value_name = "TRACE|SCENARIO|CAPSULE|SEED")]

@@ -10,9 +10,11 @@ pub use crate::compat::in_report::*;
 pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
 pub use command::Replay;
+#[cfg(feature = "cli")]
 pub(crate) use command::quoted;
 pub use json::{SCHEMA_VERSION, document, run_json};
 pub use text::text;
+#[cfg(feature = "cli")]
 pub(crate) use text::{finding, verdict_lines};
 
 use crate::scenario::Scenario;

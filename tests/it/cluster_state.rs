@@ -1,10 +1,10 @@
 //! What the checker derives from records is the state that the nodes really have.
 
 use crate::support::root;
-use seaworthy::cluster_state::Finding;
 use seaworthy::execute::{Cluster, Inspector, Run};
 use seaworthy::fuzz::{LIMITS, Strategy, draw_by, run_seed};
 use seaworthy::scenario::{End, Scenario};
+use seaworthy::violation::Property;
 use sim_core::ProcessId;
 
 /// Compares each running node with the checker's state of it. Returns how many of them have restarted and have a compacted log.
@@ -13,8 +13,11 @@ fn compare(sim: &Cluster<'_>, nodes: u16, seed: u64) -> usize {
     let mut compacted = 0;
     for (id, view) in running {
         let state = &sim.observer().judge.cluster().nodes[id.index()];
+        // After a disk has lost data, the checker leaves out the entries that the snapshot of its node covers.
+        let has_lost_data = sim.observer().judge.is_waived(Property::Durability);
+        let base = if has_lost_data { state.log.base().min(view.base.0.0) } else { state.log.base() };
         assert_eq!(
-            (state.term, state.log.base(), state.log.last_index(), state.commit),
+            (state.term, base, state.log.last_index(), state.commit),
             (view.term.0, view.base.0.0, view.last_log_index.0, view.commit_index.0),
             "term, base, last index and commit index of node {id} at {} with seed {seed:#x}",
             sim.now(),
@@ -29,10 +32,6 @@ fn follow(scenario: &Scenario, seed: u64) -> bool {
     let mut compacted = 0;
     let after_each_event = Inspector::after(0, |inspection| {
         let sim = inspection.asking.sim;
-        // The checker does not know the entries that a node finds after its disk has lost data.
-        if sim.observer().judge.cluster().nodes.iter().any(|node| node.found != Finding::Expected) {
-            return None;
-        }
         compacted += compare(sim, scenario.nodes, seed);
         Some(sim.records() + 1)
     });

@@ -82,10 +82,10 @@ fn tools_work_without_clones(node: &Program) -> Result<()> {
         "fuzz --seed 1 --runs 100 --jobs 1 --mutation tamper_vote_before_write --capsules $TMP/capsules",
     )?;
     found.prints(", shrunk from a run of ")?;
-    node.run(&format!("explain {}", node.capsule_in("capsules")?))?.after("Point of no return")?;
+    node.run(&format!("explain -v {}", node.capsule_in("capsules")?))?.after("Point of no return")?;
     let arguments = format!("debug {FINDINGS}/lease_read_after_follower_restart.json");
     let debugged = node.attempt(&arguments, "continue\nback 20\ncontinue\n")?;
-    let reached = debugged.stdout.lines().filter(|line| line.contains(" read_safety: 0 ")).count();
+    let reached = debugged.stdout.lines().filter(|line| line.contains(" read_safety: node 0 ")).count();
     debugged.check(
         matches!(debugged.code, Some(0 | 1)) && reached == 2,
         "the debugger does not reach the violation twice",
