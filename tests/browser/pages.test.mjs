@@ -112,6 +112,14 @@ test("no label covers another", { skip }, async () => {
   await page.close();
 });
 
+test("a pass that has lost a committed entry says so above the diagram", { skip }, async () => {
+  const { page, seen } = await open(run("lost", "scenarios/disk/wiped.json").page);
+  assert.equal(await page.textContent("#headline"), "The run passed, with warnings");
+  assert.match(await page.textContent(".warning"), /^Warning: a committed entry was lost/);
+  assertQuiet(seen);
+  await page.close();
+});
+
 test("a violation that was expected is announced in red", { skip }, async () => {
   const { page: path } = run("red", "docs/figure_8_story.json");
   const { page, seen } = await open(path);

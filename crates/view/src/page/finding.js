@@ -4,7 +4,8 @@ const asSentence = (text) => text.replace(/^[a-z](?=[a-z]* )/, (letter) => lette
 function headline() {
   if (data.violations.length > 0) return data.violations[0].headline;
   if (data.verdict === "CUT OFF") return "The trace ends before the run does";
-  return data.failed ? "The violation that the scenario demands did not happen" : "No property was violated";
+  if (data.failed) return "The violation that the scenario demands did not happen";
+  return data.warnings.length > 0 ? "The run passed, with warnings" : "No property was violated";
 }
 
 function drawFinding() {
@@ -16,7 +17,8 @@ function drawFinding() {
   // A failed step breaks no rule of Raft.
   const finding = ({ property, what, rule }) => (property === "expectation" ? what.split("\n")[0] : `Rule: ${rule}`);
   byId("summary").textContent = violation ? finding(violation) : data.shows;
-  byId("summary").after(...data.warnings.map((text) => element("p", { class: "warning" }, asSentence(text))));
+  const warning = (text) => element("p", { class: "warning" }, `${text[0].toUpperCase()}${text.slice(1)}.`);
+  byId("summary").after(...data.warnings.filter((text) => text !== "").map(warning));
   // The playground has its own verdict, and a lesson must not give its end away.
   byId("finding").classList.toggle("unseen", isEmbedded && (!violation || chapters.length > 0));
   byId("wrong").hidden = !violation;
