@@ -197,6 +197,8 @@ pub enum Refusal {
     NoSnapshot,
     /// The state machine lags too far behind; see [`crate::Options::unapplied_entries_max`].
     TooMuchUnapplied,
+    /// The node cannot take the request now, for a reason that has no name here. The built-in node never says this.
+    Busy,
 }
 
 /// Why a read will not be served.

@@ -182,6 +182,11 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.disks[process.index()].quality
     }
 
+    /// Makes a link `fifo` and free of duplicates for the rest of the run, whatever its quality is set to. It is not recorded.
+    pub fn keep_order(&mut self, from: ProcessId, to: ProcessId) {
+        self.world.network.link_mut(from, to).keep_order();
+    }
+
     /// Changes a disk's latencies without recording it, unlike [`Fault::SetDisk`](crate::Fault::SetDisk).
     pub fn set_disk_quality(&mut self, process: ProcessId, quality: DiskQuality) {
         self.world.disks[process.index()].quality = quality;

@@ -1,7 +1,7 @@
 //! The network: properties of links, and pins that fix what happens to certain messages.
 
 use crate::ordinals::Ordinals;
-use crate::{LinkQuality, MessageId, ProcessId, Span, VirtualTime};
+use crate::{LinkQuality, MessageId, ProcessId, Ratio, Span, VirtualTime};
 use std::collections::{BTreeMap, VecDeque};
 
 /// A link in one direction.
@@ -10,6 +10,10 @@ pub(crate) struct Link {
     /// Where its message numbers begin in `Network::ordinals`.
     first_ordinal: u32,
     pub(crate) quality: LinkQuality,
+    /// Whether it is `fifo` and does not duplicate, whatever its quality is set to.
+    keeps_order: bool,
+    /// The highest [position](crate::Process::position) that it has delivered.
+    pub(crate) delivered: u64,
     cut: bool,
     /// Whether it carries messages, considering all kinds of cuts.
     pub(crate) open: bool,
@@ -26,6 +30,16 @@ pub(crate) struct Link {
 }
 
 impl Link {
+    pub(crate) fn set_quality(&mut self, quality: LinkQuality) {
+        let ordered = LinkQuality { fifo: true, duplicate: Ratio::ZERO, ..quality };
+        self.quality = if self.keeps_order { ordered } else { quality };
+    }
+
+    pub(crate) fn keep_order(&mut self) {
+        self.keeps_order = true;
+        self.set_quality(self.quality);
+    }
+
     /// Starts a new stream, given the current number of records.
     pub(crate) fn begin_stream(&mut self, records: u64) {
         self.stream = records;
@@ -113,6 +127,8 @@ impl Network {
     pub(crate) fn new((count, bystanders): (u16, u16), kinds: usize, quality: LinkQuality) -> Self {
         let link = |_| Link {
             quality,
+            keeps_order: false,
+            delivered: 0,
             cut: false,
             open: true,
             held: false,

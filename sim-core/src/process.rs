@@ -49,6 +49,14 @@ pub trait Process: Clone + Debug + Sized {
     /// Returns what observers and the digest see of a message.
     fn facts(message: &Self::Message) -> Self::Facts;
 
+    /// Returns the position of a message among those on its link, for a transport that never reorders or duplicates. The link drops
+    /// a message unless its position is above all that it has delivered. The default is 0: the message has no position.
+    #[inline(always)]
+    fn position(message: &Self::Message) -> u64 {
+        let _ = message;
+        0
+    }
+
     /// Starts the process from the files on its disk. `life` counts its starts, from 1.
     fn boot(
         id: ProcessId,

@@ -22,6 +22,8 @@ pub enum DropReason {
     Overflow,
     /// It arrived corrupted, and the receiver's checksum detected it.
     Corrupt,
+    /// Its link had delivered it before, or a later message ([`Process::position`](crate::Process::position)).
+    Overtaken,
 }
 
 /// Something that happened in a run.

@@ -172,6 +172,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 let Scheduled::Message { id, message, .. } = world.take(slot) else {
                     unreachable!("the entry is a message")
                 };
+                let position = P::position(&message);
+                if position != 0 && !world.passes(&mut self.observer, id, position) {
+                    return true;
+                }
                 world.stats.delivered += 1;
                 // Computing the facts can panic, and this is the receiver's code.
                 world.acting = Some(to);

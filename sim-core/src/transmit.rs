@@ -212,6 +212,19 @@ impl<P: Process> World<P> {
         self.schedule_at(due, (id, message, condition), lower(block.1))
     }
 
+    /// Returns whether a message with this [position](Process::position) may be delivered, and drops it otherwise.
+    #[inline(never)]
+    pub(crate) fn passes(&mut self, observer: DynObserver<'_, P>, id: MessageId, position: u64) -> bool {
+        let link = self.network.link_mut(id.from, id.to);
+        let is_next = position > link.delivered;
+        if is_next {
+            link.delivered = position;
+        } else {
+            self.drop_message(observer, id, DropReason::Overtaken);
+        }
+        is_next
+    }
+
     pub(crate) fn drop_message(&mut self, observer: DynObserver<'_, P>, id: MessageId, reason: DropReason) {
         self.stats.dropped += 1;
         self.emit(observer, Record::Dropped { id, reason });

@@ -6,7 +6,7 @@
 use crate::swarm::{self, Features, MS, faults, interventions, leads_again, work};
 use crate::timeline::Timeline;
 use crate::{random_node, stream_for};
-use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_checker::record::STANDARD_KINDS;
 use seaworthy_scenario::{Fate, MessageKind, MessagePin, Pin, Scenario, Target};
 use sim_core::{Latency, RandomStream, Ratio};
 
@@ -56,7 +56,7 @@ fn pin(stream: &mut RandomStream, scenario: &Scenario) -> MessagePin {
         _ if nodes < 2 => (Target::All, Target::All),
         _ => (Target::node(from), Target::node((from + other) % nodes)),
     };
-    let any = u8::try_from(stream.index(MESSAGE_KINDS.len())).unwrap_or(0);
+    let any = u8::try_from(stream.index(STANDARD_KINDS)).unwrap_or(0);
     let kind = if stream.below(4) > 0 { *stream.pick(&DECISIVE) } else { any };
     let kind = MessageKind::from_index(kind).expect("it is a place in the list of kinds");
     let (shortest, longest) = scenario.raft.election_timeout;

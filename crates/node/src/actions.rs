@@ -39,6 +39,10 @@ pub enum Action<M> {
     RefuseRead(ReadId),
     /// [`Host::report`].
     Report(Report),
+    /// [`Host::set_entry_fields`].
+    SetEntryFields(LogIndex, Payload),
+    /// [`Host::refuse_proposal`].
+    RefuseProposal(Payload, Refusal),
 }
 
 impl<M> Action<M> {
@@ -61,6 +65,8 @@ impl<M> Action<M> {
             Self::ServeRead(id, index) => host.serve_read(id, index),
             Self::RefuseRead(id) => host.refuse_read(id),
             Self::Report(report) => host.report(&report),
+            Self::SetEntryFields(index, bytes) => host.set_entry_fields(index, bytes.as_slice()),
+            Self::RefuseProposal(command, reason) => host.refuse_proposal(&command, reason),
         }
     }
 }
@@ -101,6 +107,10 @@ macro_rules! record_calls {
             $actions.list.push(Action::SetMetadata(Payload::new(bytes)));
         }
 
+        fn set_entry_fields(&mut $this, index: LogIndex, bytes: &[u8]) {
+            $actions.list.push(Action::SetEntryFields(index, Payload::new(bytes)));
+        }
+
         fn set_timer(&mut $this, timer: Timer, range: TimeoutRange) {
             $actions.list.push(Action::SetTimer(timer, range));
         }
@@ -131,6 +141,10 @@ macro_rules! record_calls {
 
         fn refuse(&mut $this, reason: Refusal) {
             $actions.list.push(Action::Refuse(reason));
+        }
+
+        fn refuse_proposal(&mut $this, command: &Payload, reason: Refusal) {
+            $actions.list.push(Action::RefuseProposal(command.clone(), reason));
         }
 
         fn forward(&mut $this, to: NodeId) {

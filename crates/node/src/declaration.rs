@@ -1,8 +1,8 @@
-//! What an implementation says about itself: its name, its features, and how it differs from the Raft paper.
+//! What an implementation says about itself: its name, its features and conventions, and how it differs from the Raft paper.
 
 use crate::{BUILTIN, Transition};
 #[cfg(doc)]
-use crate::{Event, Options};
+use crate::{Event, Host, Options, Start};
 use core::fmt;
 use core::str::FromStr;
 use seaworthy_text::diagnostics::did_you_mean;
@@ -144,7 +144,29 @@ table! {
     }
 }
 
-/// The name, version, features and differences of an implementation.
+table! {
+    /// A way in which a node works, and to which the host adapts. Checks, scenarios and reports stay the same.
+    Convention "convention" {
+        /// [`Host::persist`] acts as if it blocked: the host holds the node's later actions and all its events until the write
+        /// is durable. The node gets no [`Event::Durable`].
+        BlockingStorage "blocking_storage" "blocking storage";
+        /// The node counts [`Event::Tick`]s as [`Start::ticks`] says. The host runs the election and heartbeat timers, and turns
+        /// them and [`Event::Campaign`] into ticks.
+        Ticks "ticks" "ticks";
+        /// Ids start at 1 in all that the node gets and does. Its node 1 is node 0 in scenarios and reports.
+        IdsFromOne "ids_from_one" "ids from 1";
+        /// The node's log begins with an entry of term 0 that holds the founding configuration. The host supplies it at every
+        /// start, until it is compacted. The node's index 2 is index 1 in scenarios and reports.
+        FoundingEntry "founding_entry" "a founding entry";
+        /// Messages arrive in order and at most once, as over TCP. A loss breaks the connection: see [`Event::Reconnected`].
+        OrderedTransport "ordered_transport" "an ordered transport";
+        /// The node need not answer a proposal or a change. It counts as accepted once the node, as the leader, has it in its
+        /// log. [`Host::refuse_proposal`] refuses a proposal later.
+        LateAnswers "late_answers" "late answers";
+    }
+}
+
+/// The name, version, features, conventions and differences of an implementation.
 ///
 /// ```
 /// use seaworthy_node::{Declaration, Difference, Feature};
@@ -159,6 +181,7 @@ pub struct Declaration {
     name: String,
     version: String,
     features: Vec<Feature>,
+    conventions: Vec<Convention>,
     differences: Vec<Difference>,
 }
 
@@ -188,13 +211,21 @@ impl Declaration {
                 ));
             }
         }
-        Ok(Self { name: name.into(), version: version.into(), features: Vec::new(), differences: Vec::new() })
+        let (features, conventions, differences) = Default::default();
+        Ok(Self { name: name.into(), version: version.into(), features, conventions, differences })
     }
 
     /// Adds features.
     #[must_use]
     pub fn with_features(mut self, features: impl IntoIterator<Item = Feature>) -> Self {
         self.features.extend(features);
+        self
+    }
+
+    /// Adds conventions.
+    #[must_use]
+    pub fn with_conventions(mut self, conventions: impl IntoIterator<Item = Convention>) -> Self {
+        self.conventions.extend(conventions);
         self
     }
 
@@ -253,6 +284,12 @@ impl Declaration {
     #[must_use]
     pub fn has(&self, feature: Feature) -> bool {
         self.features.contains(&feature)
+    }
+
+    /// Returns whether the node follows a convention.
+    #[must_use]
+    pub fn follows(&self, convention: Convention) -> bool {
+        self.conventions.contains(&convention)
     }
 
     /// Returns whether the node differs in this way.

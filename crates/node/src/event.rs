@@ -5,14 +5,15 @@ use crate::{
     TimeoutRange, Timer,
 };
 #[cfg(doc)]
-use crate::{Feature, Host, Write};
+use crate::{Convention, Feature, Host, Write};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Everything that a node knows when it starts.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Start {
-    /// The id of this node. Nodes are numbered from 0.
+    /// The id of this node. Nodes are numbered from 0, except with [`Convention::IdsFromOne`].
     pub id: NodeId,
     /// The configuration that the cluster was founded with, before the first log entry. A node that joins later is not in it.
     /// The snapshot and the log may hold later ones.
@@ -23,6 +24,8 @@ pub struct Start {
     pub durable: Durable,
     /// The bytes of [`Host::set_metadata`] on the disk; empty if there are none.
     pub metadata: Vec<u8>,
+    /// The bytes of [`Host::set_entry_fields`] for the entries of the log that have some.
+    pub entry_fields: BTreeMap<LogIndex, Payload>,
     /// A seed for the node's own randomness. It differs for each node and each start.
     pub seed: u64,
 }
@@ -31,7 +34,15 @@ impl Start {
     /// Returns the first start of a node, with an empty disk.
     #[must_use]
     pub fn new(id: NodeId, configuration: Configuration, options: Options) -> Self {
-        Self { id, configuration, options, durable: Durable::default(), metadata: Vec::new(), seed: 0 }
+        let (durable, metadata, entry_fields) = Default::default();
+        Self { id, configuration, options, durable, metadata, entry_fields, seed: 0 }
+    }
+
+    /// Returns the timeouts for a node with [`Convention::Ticks`].
+    #[must_use]
+    pub fn ticks(&self) -> Ticks {
+        let tick_ns = self.options.heartbeat_ns.max(1);
+        Ticks { tick_ns, heartbeat: 1, election: (self.options.election_timeout_ns.0 / tick_ns).max(2) }
     }
 
     /// Returns the range for [`Timer::Election`].
@@ -48,7 +59,19 @@ impl Start {
     }
 }
 
-/// Something that happens to a node. An event that names a [`Feature`] comes only if the node declares it.
+/// The timeouts of a node that counts ticks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Ticks {
+    /// The time that one tick stands for, in nanoseconds.
+    pub tick_ns: u64,
+    /// The ticks between two heartbeats.
+    pub heartbeat: u64,
+    /// The shortest election timeout. The node may use up to four times as many ticks, and best uses at least one more.
+    pub election: u64,
+}
+
+/// Something that happens to a node. An event that names a [`Feature`] or a [`Convention`] comes only if the node declares it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Event<M> {
@@ -106,6 +129,11 @@ pub enum Event<M> {
     ForgetLeader,
     /// The transport could not reach a node ([`Feature::ReportUnreachable`]).
     Unreachable(NodeId),
+    /// One tick has passed ([`Convention::Ticks`]).
+    Tick,
+    /// The connection to a node broke, and there is a new one ([`Convention::OrderedTransport`]): messages in either direction
+    /// were lost, or that node has restarted. Comes right before the first message from it that shows this.
+    Reconnected(NodeId),
 }
 
 impl<M> Event<M> {
@@ -126,6 +154,8 @@ impl<M> Event<M> {
             Self::SendSnapshot { to } => Event::SendSnapshot { to },
             Self::ForgetLeader => Event::ForgetLeader,
             Self::Unreachable(node) => Event::Unreachable(node),
+            Self::Tick => Event::Tick,
+            Self::Reconnected(node) => Event::Reconnected(node),
         }
     }
 }

@@ -1,11 +1,11 @@
 //! What a node can do.
 
-use crate::{
-    Entry, LocalTime, LogIndex, NodeId, PersistId, ReadId, Refusal, Report, Snapshot, Term, TimeoutRange,
-    Timer, Write,
-};
 #[cfg(doc)]
-use crate::{Event, Start};
+use crate::{Convention, Event, Start};
+use crate::{
+    Entry, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Snapshot, Term,
+    TimeoutRange, Timer, Write,
+};
 use std::sync::Arc;
 
 /// The server around a node. `M` is the type of the node's messages.
@@ -13,7 +13,8 @@ use std::sync::Arc;
 /// Calls take effect in their order. One that cannot be carried out, such as a write that leaves a gap in the log, counts as a
 /// panic of the node, with a message that says what is wrong.
 ///
-/// [`Host::accept`], [`Host::refuse`] and [`Host::forward`] answer the event that is being handled, so they cannot wait.
+/// [`Host::accept`], [`Host::refuse`] and [`Host::forward`] answer the event that is being handled. A node that cannot answer
+/// at once declares [`Convention::LateAnswers`].
 pub trait Host<M> {
     /// Returns what the node's clock shows, in nanoseconds. It stands still during an event. Faults make it drift, and jump in
     /// both directions.
@@ -39,6 +40,12 @@ pub trait Host<M> {
     /// Adds bytes to the next write, for durable state that [`Write`] has no field for, such as a commit index. They replace
     /// earlier ones, and come back in [`Start::metadata`].
     fn set_metadata(&mut self, bytes: &[u8]);
+
+    /// Adds the node's own fields of an entry, such as an id, to the next write, which must hold that entry. They last as long as
+    /// the entry, and come back in [`Start::entry_fields`]. Keep them short: every write stores those of the whole log.
+    fn set_entry_fields(&mut self, index: LogIndex, bytes: &[u8]) {
+        let _ = (index, bytes);
+    }
 
     /// Starts a timer with a delay that the host draws from the range. Replaces a running timer.
     ///
@@ -69,6 +76,11 @@ pub trait Host<M> {
     /// Answers the current request: it has no effect, now or later.
     fn refuse(&mut self, reason: Refusal);
 
+    /// Refuses a proposal that an earlier event brought ([`Convention::LateAnswers`]).
+    fn refuse_proposal(&mut self, command: &Payload, reason: Refusal) {
+        let _ = (command, reason);
+    }
+
     /// Answers the current proposal: the node sent it on to the leader.
     fn forward(&mut self, to: NodeId);
 
@@ -80,17 +92,17 @@ pub trait Host<M> {
 
     /// Reports a change of the node's state in memory. Repeating a term, vote, role, commit index or configuration is harmless.
     ///
-    /// A node must report each [role](Report::Role), and each [configuration](Report::Membership) other than the one of its
-    /// snapshot or the founding one. The host infers the rest:
+    /// A node must report each [role](Report::Role). The host infers the rest:
     ///
     /// | state | inferred from | report it yourself if |
     /// |---|---|---|
     /// | term and vote | [`Write::hard`] | the node acts on them before it persists them |
     /// | log | [`Write::log`], until the node reports a change of it | the node commits entries before it persists them |
     /// | commit index | [`Host::apply`], until the node reports one | the node commits entries before it applies them |
+    /// | configuration | the latest one in the log, until the node reports one | the node may use another one |
     /// | snapshot, compaction | [`Write::snapshot`], [`Write::compact`] | never |
     ///
-    /// A node with [`ConfigurationOnApply`](crate::Difference::ConfigurationOnApply) must report its commits: only it knows
-    /// which configuration they were made under.
+    /// A node with [`ConfigurationOnApply`](crate::Difference::ConfigurationOnApply) must report its configurations and
+    /// commits: only it knows which configuration they were made under.
     fn report(&mut self, report: &Report);
 }

@@ -92,18 +92,24 @@ pub struct Envelope {
     pub facts: MessageFacts,
     /// The result of [`Node::size`].
     pub bytes: u32,
+    /// On an ordered transport, a number that rises with each message on the link; otherwise 0.
+    pub position: u64,
+    /// On an ordered transport, how often the sender has missed messages from the receiver.
+    pub(crate) gaps: u32,
     message: Arc<dyn Any + Send + Sync>,
 }
 
 impl Envelope {
-    fn seal<N: Node>(message: N::Message) -> Self {
-        Self { facts: N::describe(&message), bytes: N::size(&message), message: Arc::new(message) }
+    pub(crate) fn seal<N: Node>(message: N::Message) -> Self {
+        let (facts, bytes) = (N::describe(&message), N::size(&message));
+        Self { facts, bytes, position: 0, gaps: 0, message: Arc::new(message) }
     }
 
     fn with_term<N: Node>(self, term: Term) -> Self {
+        let (position, gaps) = (self.position, self.gaps);
         let mut message = self.open::<N>();
         N::set_term(&mut message, term);
-        Self::seal::<N>(message)
+        Self { position, gaps, ..Self::seal::<N>(message) }
     }
 
     fn open<N: Node>(self) -> N::Message {

@@ -52,7 +52,7 @@
 //! | [`Node`] | the trait that you implement, and its rules |
 //! | [`Start`], [`Event`] | what goes in |
 //! | [`Host`] | what a node can do |
-//! | [`Declaration`] | name, version, the [`Feature`]s that a node has, and its [`Difference`]s from the Raft paper |
+//! | [`Declaration`] | name, version, a node's [`Feature`]s, its [`Convention`]s, and its [`Difference`]s from the Raft paper |
 //! | [`Implementation`] | a node type with its declaration, ready to run |
 //! | [`Tampering`] | bugs to inject around your node, to see that the search finds them |
 //! | [`Actions`] | a host that only records, for unit tests and for async code |
@@ -70,8 +70,8 @@ mod tampering;
 
 pub use actions::{Action, Actions};
 pub use builtin::BUILTIN;
-pub use declaration::{Declaration, Difference, Feature};
-pub use event::{Event, Start};
+pub use declaration::{Convention, Declaration, Difference, Feature};
+pub use event::{Event, Start, Ticks};
 pub use host::Host;
 pub use implementation::Implementation;
 pub use node::Node;

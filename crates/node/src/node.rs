@@ -12,7 +12,7 @@ use core::fmt::Debug;
 ///   the order of actions.
 /// - **Keep all state in the node.** A crash drops it, and [`Node::start`] makes a new one from the disk.
 /// - **Wait for the disk.** [`Host::persist`] only begins a write. Hold back every message that promises something until
-///   [`Event::Durable`] arrives.
+///   [`Event::Durable`] arrives, or declare [`BlockingStorage`](crate::Convention::BlockingStorage).
 /// - **Act in the order in which things happen.** The checks run after every action: report that you lead before you send as
 ///   the leader, and persist or report an entry before you commit it.
 ///
@@ -35,7 +35,9 @@ pub trait Node: Send + Sized + 'static {
 
     /// Describes a message in the terms of the Raft paper, for checks, views and scenario steps that select messages.
     ///
-    /// A heartbeat without a log position is an `AppendEntries` with `prev_index` 0, and its response has `match_index` 0.
+    /// A heartbeat without a log position is an `AppendEntries` with `prev_index` 0, and its response has `match_index` 0. If a
+    /// request or response for a vote, entries or a snapshot has no term, give 0: the host fills in the sender's.
+    /// [`MessageFacts::other`] describes a kind that the paper lacks.
     fn describe(message: &Self::Message) -> MessageFacts;
 
     /// Returns the size of a message on the wire in bytes, for scenarios that count traffic. The default is 64.

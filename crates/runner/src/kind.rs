@@ -75,6 +75,9 @@ pub(crate) trait RunningNode {
     /// Returns whether its state machine is held.
     fn is_held(&self) -> bool;
 
+    /// Returns whether it waits for a write, and takes no request until then.
+    fn is_blocked(&self) -> bool;
+
     /// Returns the number of reads that it has neither served nor refused.
     fn waiting_reads(&self) -> usize;
 

@@ -321,6 +321,7 @@ const fn why(reason: DropReason) -> &'static str {
         DropReason::Down => "receiver down",
         DropReason::Ordered => "by a step",
         DropReason::Corrupt => "corrupted",
+        DropReason::Overtaken => "out of order",
         DropReason::Overflow => "receiver full",
     }
 }

@@ -115,6 +115,7 @@ const fn refusal(why: Refusal) -> &'static str {
         Refusal::Transferring => "it is transferring leadership",
         Refusal::TooMuchUncommitted => "too much is uncommitted",
         Refusal::TooMuchUnapplied => "too much is unapplied",
+        Refusal::Busy => "it is busy",
         Refusal::ChangePending => "another change is pending",
         Refusal::NoCommitInTerm => "it has committed nothing in its term",
         Refusal::BadChange => "the change is not possible",

@@ -54,7 +54,7 @@ pub(crate) fn is_shown(record: &Record, letter: Letter, before: Mark) -> bool {
             | MessageFacts::TimeoutNow { .. }
             | MessageFacts::ReadIndex { .. }
             | MessageFacts::ReadIndexResponse { .. } => true,
-            MessageFacts::AppendEntries { .. } => letter == Letter::Shown,
+            MessageFacts::AppendEntries { .. } | MessageFacts::Other { .. } => letter == Letter::Shown,
             // Notes report the commits that follow from an acceptance.
             _ => false,
         },

@@ -61,7 +61,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Fault::SetQuality { from, to, quality } => {
                 let records = self.world.records;
                 let link = self.world.network.link_mut(*from, *to);
-                link.quality = *quality;
+                link.set_quality(*quality);
                 link.begin_stream(records);
             }
             Fault::Crash { process } => {

@@ -1,6 +1,7 @@
 //! Other Raft implementations behind the trait: the small Raft of `docs/your-raft.md`, and the built-in node as a guest.
 
 mod command_line;
+mod conventions;
 mod fitting;
 mod invalid_actions;
 mod mixed;

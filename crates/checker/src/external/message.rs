@@ -106,6 +106,7 @@ pub(super) fn write(facts: &MessageFacts, line: &mut Map<String, Value>) {
         | MessageFacts::ReadIndex { .. }
         | MessageFacts::ReadIndexResponse { .. }
         | MessageFacts::Forward { .. }
+        | MessageFacts::Other { .. }
         | MessageFacts::ClientRequest { .. }
         | MessageFacts::ClientReply { .. } => json!({}),
     };

@@ -161,6 +161,7 @@ impl Oracle for DurableVote {
                 | MessageFacts::ReadIndex { .. }
                 | MessageFacts::ReadIndexResponse { .. }
                 | MessageFacts::Forward { .. }
+                | MessageFacts::Other { .. }
                 | MessageFacts::ClientRequest { .. }
                 | MessageFacts::ClientReply { .. } => return,
             },

@@ -163,6 +163,7 @@ impl MessageSanity {
                 | MessageFacts::ReadIndex { .. }
                 | MessageFacts::ReadIndexResponse { index: None, .. }
                 | MessageFacts::Forward { .. }
+                | MessageFacts::Other { .. }
                 | MessageFacts::ClientRequest { .. }
                 | MessageFacts::ClientReply { .. } => true,
             }
@@ -219,6 +220,7 @@ const fn binds(facts: &MessageFacts) -> bool {
         | MessageFacts::ReadIndex { .. }
         | MessageFacts::ReadIndexResponse { index: None, .. }
         | MessageFacts::Forward { .. }
+        | MessageFacts::Other { .. }
         | MessageFacts::ClientRequest { .. }
         | MessageFacts::ClientReply { .. } => false,
         MessageFacts::RequestVote { .. }

@@ -1,5 +1,6 @@
 //! The facts about a message that records and the digest contain.
 
+use super::KindName;
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId};
 
@@ -141,6 +142,13 @@ pub enum MessageFacts {
         /// The answer.
         reply: Reply,
     },
+    /// A message of a kind that only its implementation knows. See [`MessageFacts::other`].
+    Other {
+        /// The name of the kind, for views.
+        kind: KindName,
+        /// The sender's term; 0 if the message has none.
+        term: u64,
+    },
 }
 
 /// A node's answer to a client.
@@ -173,9 +181,19 @@ pub const MESSAGE_KINDS: &[&str] = &[
     "Forward",
     "ClientRequest",
     "ClientReply",
+    "Other",
 ];
 
+/// The number of kinds in [`MESSAGE_KINDS`] before `Other`.
+pub const STANDARD_KINDS: usize = 14;
+
 impl MessageFacts {
+    /// Describes a message of the node's own kind. Views show its name, and no check reads it. `term` is 0 if it has none.
+    #[must_use]
+    pub fn other(kind: &str, term: u64) -> Self {
+        Self::Other { kind: KindName::new(kind), term }
+    }
+
     /// Returns the kind, an index into [`MESSAGE_KINDS`].
     #[must_use]
     pub const fn kind(&self) -> u8 {
@@ -194,6 +212,7 @@ impl MessageFacts {
             Self::Forward { .. } => 11,
             Self::ClientRequest { .. } => 12,
             Self::ClientReply { .. } => 13,
+            Self::Other { .. } => 14,
         }
     }
 
@@ -213,7 +232,8 @@ impl MessageFacts {
             | Self::TimeoutNow { term }
             | Self::ReadIndex { term, .. }
             | Self::ReadIndexResponse { term, .. }
-            | Self::Forward { term, .. } => term,
+            | Self::Forward { term, .. }
+            | Self::Other { term, .. } => term,
             Self::ClientRequest { .. } | Self::ClientReply { .. } => 0,
         }
     }
@@ -276,6 +296,10 @@ impl MessageFacts {
             }
             Self::Forward { term, bytes } => digest.pair(12 | u64::from(bytes) << 8, term),
             Self::ClientRequest { number, read } => digest.pair(13 | u64::from(read) << 8, number),
+            Self::Other { kind, term } => {
+                digest.pair(15, term);
+                digest.text(kind.as_str());
+            }
             Self::ClientReply { number, reply } => {
                 digest.pair(14, number);
                 match reply {

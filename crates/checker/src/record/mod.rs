@@ -6,6 +6,7 @@
 mod client;
 mod directive;
 mod facts;
+mod kind_name;
 mod members;
 mod note;
 pub mod timers;
@@ -13,7 +14,8 @@ pub mod wording;
 
 pub use client::{Action, Bytes, Call, Outcome, ReadKind, Return};
 pub use directive::{Cause, Damage, Directive, InitialDisk, NodeRules};
-pub use facts::{MESSAGE_KINDS, MessageFacts, Reply};
+pub use facts::{MESSAGE_KINDS, MessageFacts, Reply, STANDARD_KINDS};
+pub use kind_name::KindName;
 pub use members::Members;
 pub use note::{Effect, Note, Refusal, SnapshotFacts};
 

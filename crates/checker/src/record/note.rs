@@ -262,6 +262,8 @@ pub enum Refusal {
     Impossible,
     /// Too much is waiting to be applied.
     TooMuchUnapplied,
+    /// The node cannot take the request now, for another reason.
+    Busy,
 }
 
 impl Encode for SnapshotFacts {

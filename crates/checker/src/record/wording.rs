@@ -54,6 +54,7 @@ pub fn named_kind(kind: u8) -> String {
     match MESSAGE_KINDS.get(usize::from(kind)).copied().unwrap_or("message") {
         "ClientRequest" => "request".to_string(),
         "ClientReply" => "reply".to_string(),
+        "Other" => "message".to_string(),
         "Forward" => "forwarded command".to_string(),
         name => {
             name.strip_suffix("Response").map_or_else(|| name.to_string(), |to| format!("answer to {to}"))
@@ -96,6 +97,8 @@ impl MessageFacts {
             Self::ClientReply { number, reply } => {
                 return format!("answers request {number} ({})", replied(reply));
             }
+            Self::Other { kind, term: 0 } => return kind.as_str().to_string(),
+            Self::Other { kind, .. } => kind.as_str().to_string(),
             _ => named_kind(self.kind()),
         };
         format!("{what} ({})", self.fields(fields))

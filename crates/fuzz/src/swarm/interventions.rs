@@ -4,7 +4,7 @@
 use super::{MS, work};
 use crate::random_node;
 use crate::timeline::Timeline;
-use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_checker::record::STANDARD_KINDS;
 use seaworthy_scenario::{
     ClientSet, Compact, Deliver, DropAfter, Held, HeldLinks, Hold, HowMany, Jump, MessageKind, Nodes,
     Pending, Pin, Propose, Read, ReadKind, ReportUnreachable, Scenario, SetClock, Step, Target, Tick,
@@ -19,7 +19,7 @@ pub(crate) fn messages(timeline: &mut Timeline, stream: &mut RandomStream, nodes
         let until = at.plus(MS(stream.between(10, 400)));
         let from = random_node(stream, nodes);
         let to = (from + 1 + random_node(stream, nodes.max(2) - 1)) % nodes;
-        let kind = u8::try_from(stream.index(MESSAGE_KINDS.len())).unwrap_or(0);
+        let kind = u8::try_from(stream.index(STANDARD_KINDS)).unwrap_or(0);
         let kind = if stream.coin() { None } else { MessageKind::from_index(kind) };
         let end =
             |stream: &mut RandomStream, node| if stream.coin() { None } else { Some(Target::node(node)) };

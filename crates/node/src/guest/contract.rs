@@ -9,6 +9,16 @@ use crate::{
 /// The most starts of a timer in a row with a delay far below the heartbeat interval. Such a run would seem to hang.
 const SHORT_DELAYS_MAX: u32 = 100;
 
+/// Ends the messages that ids from 1 cause.
+const IDS_HINT: &str = " (if its ids start at 1, declare the convention `ids_from_one`)";
+
+/// Stops a node for an action that cannot be carried out. `what` continues the sentence "the node …".
+#[cold]
+#[track_caller]
+pub(super) fn invalid(what: &str) -> ! {
+    panic!("invalid action: the node {what}");
+}
+
 /// What the checks must remember.
 #[derive(Clone, Debug)]
 pub(super) struct Contract {
@@ -43,7 +53,7 @@ impl Contract {
     #[inline]
     pub(super) fn check(&mut self, action: &Action<Envelope>, writes: &Writes) -> Result<(), String> {
         match action {
-            Action::Send(to, _) if *to == self.id => Err("sends a message to itself".into()),
+            Action::Send(to, _) if *to == self.id => Err(format!("sends a message to itself{IDS_HINT}")),
             Action::Send(
                 _,
                 Envelope {
@@ -53,6 +63,7 @@ impl Contract {
             Action::Send(node, _)
             | Action::Forward(node)
             | Action::Refuse(Refusal::NotLeader { leader: Some(node) })
+            | Action::RefuseProposal(_, Refusal::NotLeader { leader: Some(node) })
             | Action::Report(Report::Vote { candidate: node, .. }) => self.check_node(*node),
             Action::Report(Report::Membership { membership, .. }) => self.check_members(membership),
             Action::Persist(write) => self.check_write(write, writes),
@@ -103,7 +114,8 @@ impl Contract {
         if node.0 < self.nodes {
             return Ok(());
         }
-        Err(format!("names node {node}, but the nodes are numbered 0 to {}", self.nodes - 1))
+        let hint = if node.0 == self.nodes { IDS_HINT } else { "" };
+        Err(format!("names node {node}, but the nodes are numbered 0 to {}{hint}", self.nodes - 1))
     }
 
     fn check_members(&self, configuration: &Configuration) -> Result<(), String> {

@@ -2,11 +2,12 @@
 //!
 //! [`Host::report`] states what a node must report. [`seaworthy_checker::inference`] derives the rest.
 
-use super::contract::Contract;
+use super::contract::{Contract, invalid};
+use super::metadata::Metadata;
 use super::writes::Writes;
 use crate::{
-    Action, Configuration, Entries, Entry, Envelope, HardState, Host, LogIndex, LogWrite, NodeId, Payload,
-    Report, Role, Snapshot, Start, Term, Write,
+    Action, Configuration, Entries, Entry, EntryKind, Envelope, HardState, Host, LogIndex, LogWrite,
+    MessageFacts, NodeId, Report, Role, Snapshot, Start, Term, Write,
 };
 use seaworthy_checker::inference::{Evidence, Inferred, Known, LogSource, ProcessId, Rules};
 use std::collections::BTreeMap;
@@ -23,9 +24,12 @@ pub(super) struct Inference {
     contract: Contract,
     role: (Role, Term),
     configuration: Option<(LogIndex, Arc<Configuration>)>,
-    /// The metadata for the next write.
-    metadata: Option<Payload>,
+    /// The configuration before the first entry, as far as this node is concerned.
+    founders: Arc<Configuration>,
+    metadata: Metadata,
     configuration_on_apply: bool,
+    /// Whether the configuration follows from the log: until the node reports one.
+    infers_configuration: bool,
     /// What is still inferred: the log and the commit index only until the node first reports them.
     rules: Rules,
     /// The commit index that the node itself reported last.
@@ -33,8 +37,9 @@ pub(super) struct Inference {
 }
 
 impl Inference {
-    pub(super) fn new(start: &Start, nodes: u16, configuration_on_apply: bool) -> Self {
+    pub(super) fn new(start: &Start, metadata: Metadata, nodes: u16, configuration_on_apply: bool) -> Self {
         let writes = Writes::new(start.durable.clone());
+        let is_founder = start.configuration.contains(start.id);
         Self {
             hard: start.durable.hard,
             commit: writes.snapshot_index(),
@@ -43,11 +48,18 @@ impl Inference {
             unwritten: BTreeMap::new(),
             role: (Role::Follower, start.durable.hard.term),
             configuration: None,
-            metadata: None,
+            founders: if is_founder { Arc::new(start.configuration.clone()) } else { Arc::default() },
+            metadata,
             configuration_on_apply,
+            infers_configuration: !configuration_on_apply,
             rules: Rules { terms: true, log: LogSource::Store, commits: true, ..Rules::default() },
             reported_commit: None,
         }
+    }
+
+    /// Returns an entry of the log that the node has reported or written.
+    pub(super) fn entry(&self, index: LogIndex) -> Option<&Entry> {
+        self.unwritten.get(&index).or_else(|| self.writes.entry(index))
     }
 
     pub(super) fn leads(&self) -> bool {
@@ -55,25 +67,13 @@ impl Inference {
     }
 
     /// Reports the configuration that a node starts with, unless its first `actions` do.
-    pub(super) fn begin(
-        &mut self,
-        start: &Start,
-        actions: &[Action<Envelope>],
-        host: &mut impl Host<Envelope>,
-    ) {
-        let reports =
-            actions.iter().any(|action| matches!(action, Action::Report(Report::Membership { .. })));
-        if reports && !self.configuration_on_apply {
-            return;
+    pub(super) fn begin(&mut self, actions: &[Action<Envelope>], host: &mut impl Host<Envelope>) {
+        let reports = |action: &Action<Envelope>| matches!(action, Action::Report(Report::Membership { .. }));
+        if self.configuration_on_apply {
+            self.report(&self.configuration_before(LogIndex::ZERO), host);
+        } else if !actions.iter().any(reports) {
+            self.report(&self.configuration_before(self.writes.state.last_index().next()), host);
         }
-        let (index, membership) = match &start.durable.snapshot {
-            Some(snapshot) => (snapshot.index, Arc::clone(&snapshot.membership)),
-            None if start.configuration.contains(start.id) => {
-                (LogIndex::ZERO, Arc::new(start.configuration.clone()))
-            }
-            None => (LogIndex::ZERO, Arc::default()),
-        };
-        self.report(&Report::Membership { index, membership }, host);
     }
 
     /// Passes on all actions, and empties the list.
@@ -85,12 +85,20 @@ impl Inference {
         let mut actions = actions.drain(..);
         while let Some(action) = actions.next() {
             if let Err(what) = self.contract.check(&action, &self.writes) {
-                panic!("invalid action: the node {what}");
+                invalid(&what);
             }
             match action {
-                Action::Report(report) => self.report(&report, host),
+                Action::Send(to, mut message) => {
+                    fill_in_term(&mut message.facts, self.hard.term);
+                    host.send(to, message);
+                }
+                Action::Report(report) => {
+                    self.infers_configuration &= !matches!(report, Report::Membership { .. });
+                    self.report(&report, host);
+                }
                 Action::Persist(write) => self.persist(write, host),
-                Action::SetMetadata(bytes) => self.metadata = Some(bytes),
+                Action::SetMetadata(bytes) => self.metadata.set_own(bytes),
+                Action::SetEntryFields(index, bytes) => self.metadata.set_fields(index, bytes),
                 Action::Install(snapshot) => self.install(&snapshot, host),
                 Action::Apply(index, entry) => {
                     // Looking ahead for every entry of a batch would take quadratic time.
@@ -152,7 +160,39 @@ impl Inference {
         };
         if is_news {
             host.report(report);
+            self.follow_log(report, host);
         }
+    }
+
+    /// Reports the configuration that a change of the log implies.
+    fn follow_log(&mut self, change: &Report, host: &mut impl Host<Envelope>) {
+        let implied = match change {
+            _ if !self.infers_configuration => None,
+            Report::Appended { first, entries } => {
+                let indexed = (first.0..).map(LogIndex).zip(entries.as_slice());
+                indexed.filter_map(|(index, entry)| membership(index, entry)).last()
+            }
+            Report::Truncated { from }
+                if self.configuration.as_ref().is_some_and(|(index, _)| index >= from) =>
+            {
+                Some(self.configuration_before(*from))
+            }
+            _ => None,
+        };
+        if let Some(report) = implied {
+            self.report(&report, host);
+        }
+    }
+
+    /// Returns the report of the latest configuration before an index.
+    fn configuration_before(&self, end: LogIndex) -> Report {
+        let snapshot = self.writes.state.snapshot.as_ref();
+        let index = self.writes.snapshot_index();
+        let mut later = (index.next().0..end.0).rev().map(LogIndex);
+        later.find_map(|index| membership(index, self.entry(index)?)).unwrap_or_else(|| {
+            let membership = snapshot.map_or(&self.founders, |snapshot| &snapshot.membership);
+            Report::Membership { index, membership: Arc::clone(membership) }
+        })
     }
 
     /// Returns the index of the latest snapshot.
@@ -193,6 +233,7 @@ impl Inference {
                 Inferred::Compact { base } => Report::Compacted { base: LogIndex(base) },
             };
             host.report(&report);
+            self.follow_log(&report, host);
         }
     }
 
@@ -229,8 +270,8 @@ impl Inference {
             let (from, count) = (log.first.advanced_by(same).0, (log.entries.len() - same) as u64);
             self.infer(Evidence::Stored { from, count }, Some(log), host);
         }
-        if let Some(bytes) = self.metadata.take() {
-            host.set_metadata(bytes.as_slice());
+        if let Some(bytes) = self.metadata.pack(&write) {
+            host.set_metadata(&bytes);
         }
         if write.compact <= self.writes.state.base.0 {
             write.compact = LogIndex::ZERO;
@@ -246,6 +287,27 @@ impl Inference {
         let writes = &self.writes;
         self.unwritten
             .retain(|index, entry| *index > writes.state.base.0 && writes.entry(*index) != Some(entry));
+    }
+}
+
+/// Returns the report of the configuration in an entry, if it holds one.
+fn membership(index: LogIndex, entry: &Entry) -> Option<Report> {
+    let EntryKind::Change(membership) = &entry.kind else { return None };
+    Some(Report::Membership { index, membership: Arc::clone(membership) })
+}
+
+/// Gives the sender's term to a message without one, if the paper has a term in its kind.
+fn fill_in_term(facts: &mut MessageFacts, current: Term) {
+    if let MessageFacts::RequestVote { term: term @ 0, .. }
+    | MessageFacts::RequestVoteResponse { term: term @ 0, .. }
+    | MessageFacts::AppendEntries { term: term @ 0, .. }
+    | MessageFacts::AppendEntriesAccepted { term: term @ 0, .. }
+    | MessageFacts::AppendEntriesRefused { term: term @ 0, .. }
+    | MessageFacts::InstallSnapshot { term: term @ 0, .. }
+    | MessageFacts::InstallSnapshotResponse { term: term @ 0, .. }
+    | MessageFacts::TimeoutNow { term: term @ 0 } = facts
+    {
+        *term = current.0;
     }
 }
 

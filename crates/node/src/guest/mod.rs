@@ -1,11 +1,14 @@
 //! Runs any implementation as one node type, and keeps the promises that the traits make to it.
 //!
-//! A guest gets only the events that it declared, and learns of durable writes in order. Its actions pass the injected bug
-//! (`tampering.rs`), are validated (`contract.rs`), and get the reports that it left out (`inference.rs`).
+//! A guest gets only the events that it declared, and learns of durable writes in order. Its actions are adapted to its
+//! conventions (`conventions/`), pass the injected bug (`tampering.rs`), are validated (`contract.rs`), and get the reports that
+//! it left out (`inference.rs`).
 
 mod contract;
+mod conventions;
 mod inference;
 mod instance;
+mod metadata;
 #[cfg(test)]
 mod tests;
 mod writes;
@@ -15,8 +18,9 @@ use crate::{
     Actions, BadChange, Change, ChangeRequest, Difference, Entry, Envelope, Event, Feature, Host,
     Implementation, LogIndex, MessageFacts, Node, NodeId, PersistId, Refusal, Start, Tampering,
 };
+use conventions::Adapted;
 use inference::Inference;
-use instance::Instance;
+use metadata::Metadata;
 
 /// Which implementation a guest runs, and how.
 #[derive(Clone, Debug)]
@@ -29,6 +33,8 @@ pub struct GuestSettings {
     pub tampering: Option<Tampering>,
     /// Whether the run may clone the node.
     pub may_be_cloned: bool,
+    /// How many times the node has started, from 1.
+    pub life: u32,
     /// Whether the log is being repaired. `Durable(0)` marks the end.
     pub is_repairing: bool,
 }
@@ -48,14 +54,20 @@ pub struct Guest {
 enum Phase {
     /// The server repairs its log. Like a real one, it starts Raft only afterwards.
     Repairing(Box<Start>),
-    Running(Instance),
+    Running(Box<Adapted>),
 }
 
 impl Guest {
     /// Returns an entry of the log that the node has reported or written.
     #[must_use]
     pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
-        self.inference.unwritten.get(&index).or_else(|| self.inference.writes.entry(index))
+        self.inference.entry(index)
+    }
+
+    /// Returns whether the node waits for a write, so that a request would wait too.
+    #[must_use]
+    pub fn is_blocked(&self) -> bool {
+        matches!(&self.phase, Phase::Running(node) if node.is_blocked())
     }
 
     fn launch(&mut self, host: &mut impl Host<Envelope>) {
@@ -64,15 +76,14 @@ impl Guest {
             tamperer.change_start(start);
         }
         self.actions.now = host.now();
-        let GuestSettings { implementation, may_be_cloned, .. } = &self.settings;
-        let instance = Instance::start(implementation, start, *may_be_cloned, &mut self.actions);
-        self.inference.begin(start, &self.actions.list, host);
-        self.phase = Phase::Running(instance);
+        let node = Adapted::start(&self.settings, start, &mut self.actions);
+        self.inference.begin(&self.actions.list, host);
+        self.phase = Phase::Running(Box::new(node));
         self.perform(host);
     }
 
     fn step(&mut self, event: Event<Envelope>, host: &mut impl Host<Envelope>) {
-        let Phase::Running(instance) = &mut self.phase else { return };
+        let Phase::Running(node) = &mut self.phase else { return };
         self.actions.now = host.now();
         let event = match &mut self.tamperer {
             Some(tamperer) => {
@@ -82,18 +93,26 @@ impl Guest {
             None => Some(event),
         };
         if let Some(event) = event {
-            instance.handle(event, &mut self.actions);
+            node.handle(event, &mut self.actions);
         }
         self.perform(host);
     }
 
+    /// Performs the actions, and lets the node go on with the events that waited. A panic then loses only the actions of its own
+    /// event.
     fn perform(&mut self, host: &mut impl Host<Envelope>) {
-        if let Some(tamperer) = &mut self.tamperer {
-            tamperer.change_actions(&mut self.actions.list);
-        }
-        self.inference.perform(&mut self.actions.list, host);
-        while let Some(write) = self.tamperer.as_ref().and_then(Tamperer::early_write) {
-            self.step(Event::Durable(write), host);
+        loop {
+            if let Some(tamperer) = &mut self.tamperer {
+                tamperer.change_actions(&mut self.actions.list);
+            }
+            self.inference.perform(&mut self.actions.list, host);
+            while let Some(write) = self.tamperer.as_ref().and_then(Tamperer::early_write) {
+                self.step(Event::Durable(write), host);
+            }
+            let Phase::Running(node) = &mut self.phase else { return };
+            if !node.advance(&mut self.actions) {
+                return;
+            }
         }
     }
 
@@ -110,6 +129,7 @@ impl Guest {
             | Event::Propose(_)
             | Event::Campaign
             | Event::Applied(_) => true,
+            Event::Tick | Event::Reconnected(_) => false,
             Event::Read { .. } => {
                 self.has(Feature::Reads) && (self.inference.leads() || self.has(Feature::FollowerReads))
             }
@@ -149,12 +169,14 @@ impl Node for Guest {
     fn start(settings: &GuestSettings, start: &Start, host: &mut impl Host<Envelope>) -> Self {
         let implementation = &settings.implementation;
         let on_apply = implementation.declaration().differs(Difference::ConfigurationOnApply);
+        let mut own = Box::new(start.clone());
+        let metadata = Metadata::unpack(&mut own);
         let mut guest = Self {
             settings: settings.clone(),
-            phase: Phase::Repairing(Box::new(start.clone())),
+            phase: Phase::Repairing(own),
             actions: Actions::default(),
             tamperer: settings.tampering.map(|bug| Tamperer::new(bug, implementation, start)),
-            inference: Inference::new(start, settings.nodes, on_apply),
+            inference: Inference::new(start, metadata, settings.nodes, on_apply),
         };
         if !settings.is_repairing {
             guest.launch(host);
@@ -180,7 +202,7 @@ impl Node for Guest {
     fn leader(&self) -> Option<NodeId> {
         match &self.phase {
             Phase::Repairing(_) => None,
-            Phase::Running(instance) => instance.leader().inspect(|leader| {
+            Phase::Running(node) => node.leader().inspect(|leader| {
                 let last = self.settings.nodes - 1;
                 assert!(
                     leader.0 <= last,

@@ -51,8 +51,14 @@ impl Rig {
         let (seen, mut host) = (Seen::default(), Actions::default());
         let implementation =
             Implementation::new::<Puppet>(Declaration::new("puppet", "1"), (script, seen.clone()));
-        let settings =
-            GuestSettings { implementation, nodes: 3, tampering: None, may_be_cloned: true, is_repairing };
+        let settings = GuestSettings {
+            implementation,
+            nodes: 3,
+            tampering: None,
+            may_be_cloned: true,
+            life: 1,
+            is_repairing,
+        };
         let guest = Guest::start(&settings, &Start::new(NodeId(0), three(), Options::default()), &mut host);
         Self { guest, host, seen }
     }

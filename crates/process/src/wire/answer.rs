@@ -1,9 +1,9 @@
 //! Reads answers, and turns their actions into calls of a host.
 
-use super::values::{Configuration, Entry, List, Snapshot, TimerName};
+use super::values::{Bytes, Configuration, Entry, List, Snapshot, TimerName};
 use super::{Message, excerpt, parse};
 use seaworthy_node::{
-    BadChange, HardState, Host, LogIndex, LogWrite, NodeId, ReadId, Refusal, Report, Role, Term,
+    BadChange, HardState, Host, LogIndex, LogWrite, NodeId, Payload, ReadId, Refusal, Report, Role, Term,
     TimeoutRange, Timer, Write,
 };
 use serde::Deserialize;
@@ -113,7 +113,10 @@ impl Action {
     fn perform(self, host: &mut impl Host<Message>) {
         match self {
             Self::Send { to, message } => host.send(NodeId(to), message),
-            Self::Persist(Persist { write, metadata }) => {
+            Self::Persist(Persist { write, metadata, entry_fields }) => {
+                for (index, fields) in entry_fields {
+                    host.set_entry_fields(index, fields.get().as_bytes());
+                }
                 if let Some(metadata) = metadata {
                     host.set_metadata(metadata.get().as_bytes());
                 }
@@ -128,7 +131,10 @@ impl Action {
             Self::Install { snapshot } => host.install(&snapshot.into()),
             Self::RequestSnapshot {} => host.request_snapshot(),
             Self::Accept { index, term } => host.accept(LogIndex(index), Term(term)),
-            Self::Refuse(reason) => host.refuse(reason.into()),
+            Self::Refuse(Refuse(reason, None)) => host.refuse(reason),
+            Self::Refuse(Refuse(reason, Some(command))) => {
+                host.refuse_proposal(&Payload::new(&command.0), reason)
+            }
             Self::Forward { to } => host.forward(NodeId(to)),
             Self::ServeRead { read, index } => host.serve_read(ReadId(read), LogIndex(index)),
             Self::RefuseRead { read } => host.refuse_read(ReadId(read)),
@@ -162,6 +168,7 @@ enum RoleName {
 #[serde(try_from = "PersistFields")]
 struct Persist {
     write: Write,
+    entry_fields: Vec<(LogIndex, Box<RawValue>)>,
     metadata: Option<Box<RawValue>>,
 }
 
@@ -181,32 +188,44 @@ impl TryFrom<PersistFields> for Persist {
     type Error = &'static str;
 
     fn try_from(fields: PersistFields) -> Result<Self, Self::Error> {
-        let PersistFields { term, vote, snapshot, first, entries, compact, metadata } = fields;
+        let PersistFields { term, vote, snapshot, first, mut entries, compact, metadata } = fields;
         if vote.is_some() && term.is_none() {
             return Err("`persist` has a `vote`, but no `term`");
         }
         if !entries.0.is_empty() && first.is_none() {
             return Err("`persist` has `entries`, but not the index of the `first` one");
         }
+        let indexed = (first.unwrap_or(0)..=u64::MAX).map(LogIndex).zip(&mut entries.0);
+        let entry_fields = indexed.filter_map(|(index, entry)| Some((index, entry.1.take()?))).collect();
         let write = Write {
             hard: term.map(|term| HardState { term: Term(term), vote: vote.map(NodeId) }),
             snapshot: snapshot.map(Into::into),
             log: first.map(|first| LogWrite { first: LogIndex(first), entries: entries.into() }),
             compact: LogIndex(compact.unwrap_or(0)),
         };
-        Ok(Self { write, metadata })
+        Ok(Self { write, entry_fields, metadata })
     }
 }
 
+/// A refusal, and the command if it is that of an earlier proposal.
 #[derive(Deserialize)]
-#[serde(
-    tag = "reason",
-    rename_all = "snake_case",
-    deny_unknown_fields,
-    expecting = "an object with a `reason`"
-)]
-enum Refuse {
-    NotLeader { leader: Option<u16> },
+#[serde(try_from = "RefuseFields")]
+struct Refuse(Refusal, Option<Bytes>);
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object with a `reason`")]
+struct RefuseFields {
+    reason: Reason,
+    leader: Option<u16>,
+    node: Option<u16>,
+    command: Option<Bytes>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Reason {
+    NotLeader,
+    Busy,
     Transferring,
     TooMuchUncommitted,
     TooMuchUnapplied,
@@ -216,27 +235,32 @@ enum Refuse {
     NotJoint,
     NoVoters,
     TooManyMembers,
-    NotAVoter { node: u16 },
-    NotAMember { node: u16 },
+    NotAVoter,
+    NotAMember,
     NoSnapshot,
 }
 
-impl From<Refuse> for Refusal {
-    fn from(reason: Refuse) -> Self {
-        match reason {
-            Refuse::NotLeader { leader } => Self::NotLeader { leader: leader.map(NodeId) },
-            Refuse::Transferring => Self::Transferring,
-            Refuse::TooMuchUncommitted => Self::TooMuchUncommitted,
-            Refuse::TooMuchUnapplied => Self::TooMuchUnapplied,
-            Refuse::ChangePending => Self::ChangePending,
-            Refuse::NoCommitInTerm => Self::NoCommitInTerm,
-            Refuse::Joint => Self::BadChange(BadChange::Joint),
-            Refuse::NotJoint => Self::BadChange(BadChange::NotJoint),
-            Refuse::NoVoters => Self::BadChange(BadChange::NoVoters),
-            Refuse::TooManyMembers => Self::BadChange(BadChange::TooMany),
-            Refuse::NotAVoter { node } => Self::NotAVoter(NodeId(node)),
-            Refuse::NotAMember { node } => Self::NotAMember(NodeId(node)),
-            Refuse::NoSnapshot => Self::NoSnapshot,
-        }
+impl TryFrom<RefuseFields> for Refuse {
+    type Error = &'static str;
+
+    fn try_from(RefuseFields { reason, leader, node, command }: RefuseFields) -> Result<Self, Self::Error> {
+        let node = node.map(NodeId).ok_or("this `reason` needs a `node`");
+        let reason = match reason {
+            Reason::NotLeader => Refusal::NotLeader { leader: leader.map(NodeId) },
+            Reason::Busy => Refusal::Busy,
+            Reason::Transferring => Refusal::Transferring,
+            Reason::TooMuchUncommitted => Refusal::TooMuchUncommitted,
+            Reason::TooMuchUnapplied => Refusal::TooMuchUnapplied,
+            Reason::ChangePending => Refusal::ChangePending,
+            Reason::NoCommitInTerm => Refusal::NoCommitInTerm,
+            Reason::Joint => Refusal::BadChange(BadChange::Joint),
+            Reason::NotJoint => Refusal::BadChange(BadChange::NotJoint),
+            Reason::NoVoters => Refusal::BadChange(BadChange::NoVoters),
+            Reason::TooManyMembers => Refusal::BadChange(BadChange::TooMany),
+            Reason::NotAVoter => Refusal::NotAVoter(node?),
+            Reason::NotAMember => Refusal::NotAMember(node?),
+            Reason::NoSnapshot => Refusal::NoSnapshot,
+        };
+        Ok(Self(reason, command))
     }
 }

@@ -2,7 +2,9 @@
 
 use super::Message;
 use super::values::{Bytes, Configuration, Entry, Snapshot, TimerName};
-use seaworthy_node::{Change, Event, LocalTime, Options, ReadMode, Start, Timer, Transition};
+use seaworthy_node::{
+    Change, Event, LocalTime, LogIndex, Options, ReadMode, Start, Ticks, Timer, Transition,
+};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -77,6 +79,10 @@ enum Fields<'a> {
     Unreachable {
         node: u16,
     },
+    Tick,
+    Reconnected {
+        node: u16,
+    },
 }
 
 fn line(now: LocalTime, event: Fields<'_>) -> String {
@@ -86,17 +92,21 @@ fn line(now: LocalTime, event: Fields<'_>) -> String {
 /// Returns the event `start` as a JSON object, without its slot.
 pub(crate) fn start(now: LocalTime, start: &Start) -> String {
     let durable = &start.durable;
+    let entry = |(index, entry): (u64, &seaworthy_node::Entry)| {
+        let fields = start.entry_fields.get(&LogIndex(index));
+        Entry(entry.clone(), fields.and_then(|bytes| serde_json::from_slice(bytes.as_slice()).ok()))
+    };
     let fields = Fields::Start {
         id: start.id.0,
         configuration: Configuration(Arc::new(start.configuration.clone())),
-        options: options(&start.options),
+        options: options(start),
         seed: start.seed & SEED_MASK,
         term: durable.hard.term.0,
         vote: durable.hard.vote.map(|node| node.0),
         snapshot: durable.snapshot.as_deref().map(Snapshot::from),
         base_index: durable.base.0.0,
         base_term: durable.base.1.0,
-        entries: durable.log.iter().cloned().map(Entry).collect(),
+        entries: (durable.base.0.next().0..).zip(&durable.log).map(entry).collect(),
         metadata: serde_json::from_slice(&start.metadata).ok(),
     };
     line(now, fields)
@@ -128,6 +138,8 @@ pub(crate) fn event(now: LocalTime, event: &Event<Message>) -> String {
         Event::SendSnapshot { to } => Fields::SendSnapshot { to: to.0 },
         Event::ForgetLeader => Fields::ForgetLeader,
         Event::Unreachable(node) => Fields::Unreachable { node: node.0 },
+        Event::Tick => Fields::Tick,
+        Event::Reconnected(node) => Fields::Reconnected { node: node.0 },
         other => unreachable!("the protocol has every event, but lacks {other:?}"),
     };
     line(now, fields)
@@ -142,12 +154,13 @@ fn change(change: &Change) -> Value {
     json!({ "node": node.0, "type": kind })
 }
 
-fn options(options: &Options) -> Value {
+fn options(start: &Start) -> Value {
+    let Ticks { tick_ns, heartbeat, election, .. } = start.ticks();
     macro_rules! object {
         ($($name:ident)+) => {{
             // A new option does not compile until it is listed.
-            let Options { $($name,)+ mutation: _ } = options;
-            json!({ $(stringify!($name): $name),+ })
+            let Options { $($name,)+ mutation: _ } = &start.options;
+            json!({ $(stringify!($name): $name,)+ "tick_ns": tick_ns, "heartbeat_ticks": heartbeat, "election_ticks": election })
         }};
     }
     object! {

@@ -26,6 +26,8 @@ struct Hello {
     #[serde(default)]
     features: List<String>,
     #[serde(default)]
+    conventions: List<String>,
+    #[serde(default)]
     differences: List<String>,
 }
 
@@ -52,6 +54,7 @@ impl Hello {
         }
         Ok(Declaration::try_new(&self.name, &self.version)?
             .with_features(named(&self.features)?)
+            .with_conventions(named(&self.conventions)?)
             .with_differences(named(&self.differences)?))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::reason;
 use super::values::List;
-use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_checker::record::{MESSAGE_KINDS, STANDARD_KINDS};
 use seaworthy_node::{MessageFacts, Term};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -73,7 +73,7 @@ impl<'a> Fields<'a> {
     }
 
     fn facts(&self) -> Result<MessageFacts, String> {
-        let (kind, term): (String, u64) = (self.required("type")?, self.required("term")?);
+        let (kind, term): (String, u64) = (self.required("type")?, self.or_default("term")?);
         Ok(match kind.as_str() {
             "RequestVote" => MessageFacts::RequestVote {
                 term,
@@ -129,10 +129,17 @@ impl<'a> Fields<'a> {
                 index: self.optional("index")?,
             },
             "Forward" => MessageFacts::Forward { term, bytes: self.or_default("bytes")? },
-            _ => {
-                let kinds: Vec<_> =
-                    MESSAGE_KINDS.iter().copied().filter(|kind| !kind.starts_with("Client")).collect();
-                return Err(format!("unknown message type `{kind}`, expected one of {}", kinds.join(", ")));
+            own => {
+                // As a kind of the node's own, a misspelled one would escape the checks.
+                let letters = |name: &str| {
+                    name.replace(['_', '-', ' '], "").to_lowercase().replace("reply", "response")
+                };
+                let mut known =
+                    MESSAGE_KINDS[..STANDARD_KINDS].iter().filter(|kind| !kind.starts_with("Client"));
+                if let Some(known) = known.find(|known| letters(known) == letters(own)) {
+                    return Err(format!("the message has the type `{own}`: write `{known}`"));
+                }
+                MessageFacts::other(own, term)
             }
         })
     }

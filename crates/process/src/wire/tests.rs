@@ -153,7 +153,8 @@ fn an_invalid_action_gets_its_reason() {
         (r#"{"apply":{"index":1,"entry":{"term":1,"command":"","configuration":{}}}}"#, "not both"),
         (r#"{"configuration":{"index":1,"configuration":{"voters":[1,1]}}}"#, "invalid configuration"),
         (&send("7"), "must be a JSON object"),
-        (&send(r#"{"type":"ClientReply","term":1}"#), "unknown message type `ClientReply`"),
+        (&send(r#"{"type":"append_entries_reply"}"#), "write `AppendEntriesResponse`"),
+        (r#"{"refuse":{"reason":"not_a_voter"}}"#, "needs a `node`"),
         (&send(r#"{"type":"RequestVoteResponse","term":1}"#), "lacks the field `vote_granted`"),
         (&send(r#"{"type":"TimeoutNow","term":"1"}"#), "`term` of the message: expected a whole number"),
         (

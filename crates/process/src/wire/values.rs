@@ -4,6 +4,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use seaworthy_node::{self as node, EntryKind, LogIndex, NodeId, Payload, Term};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::value::RawValue;
 use std::sync::Arc;
 
 /// An array. `null` is an empty one, because Go writes a nil slice in that way.
@@ -77,10 +78,10 @@ impl TryFrom<Sets> for Configuration {
     }
 }
 
-/// An entry of the log.
+/// An entry of the log, and the node's own fields of it.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(try_from = "EntryFields", into = "EntryFields")]
-pub(super) struct Entry(pub(super) node::Entry);
+pub(super) struct Entry(pub(super) node::Entry, pub(super) Option<Box<RawValue>>);
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "an entry")]
@@ -90,16 +91,18 @@ struct EntryFields {
     command: Option<Bytes>,
     #[serde(skip_serializing_if = "Option::is_none")]
     configuration: Option<Configuration>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fields: Option<Box<RawValue>>,
 }
 
 impl From<Entry> for EntryFields {
-    fn from(Entry(node::Entry { term, kind }): Entry) -> Self {
+    fn from(Entry(node::Entry { term, kind }, fields): Entry) -> Self {
         let (command, configuration) = match kind {
             EntryKind::Noop => (None, None),
             EntryKind::Command(command) => (Some(Bytes(command.as_slice().to_vec())), None),
             EntryKind::Change(configuration) => (None, Some(Configuration(configuration))),
         };
-        Self { term: term.0, command, configuration }
+        Self { term: term.0, command, configuration, fields }
     }
 }
 
@@ -113,7 +116,7 @@ impl TryFrom<EntryFields> for Entry {
             (None, Some(configuration)) => EntryKind::Change(configuration.0),
             (Some(_), Some(_)) => return Err("an entry has a `command` or a `configuration`, not both"),
         };
-        Ok(Self(node::Entry { term: Term(fields.term), kind }))
+        Ok(Self(node::Entry { term: Term(fields.term), kind }, fields.fields))
     }
 }
 

@@ -98,25 +98,33 @@ impl NodeKind for InServer {
     }
 }
 
-/// A node whose log can be read.
-trait HasLog {
+/// A node whose state can be read.
+trait Inspected {
     fn entry_at(&self, index: u64) -> Option<&Entry>;
+
+    fn blocks(&self) -> bool {
+        false
+    }
 }
 
-impl HasLog for Builtin {
+impl Inspected for Builtin {
     fn entry_at(&self, index: u64) -> Option<&Entry> {
         let view = self.raft().view();
         view.log.get(usize::try_from(index.checked_sub(view.base.0.0 + 1)?).ok()?)
     }
 }
 
-impl HasLog for Guest {
+impl Inspected for Guest {
     fn entry_at(&self, index: u64) -> Option<&Entry> {
         self.entry(LogIndex(index))
     }
+
+    fn blocks(&self) -> bool {
+        self.is_blocked()
+    }
 }
 
-impl<N: HasLog> RunningNode for NodeProcess<N> {
+impl<N: Inspected> RunningNode for NodeProcess<N> {
     fn store(&self) -> Option<&Machine> {
         Some(self.server.machine())
     }
@@ -127,6 +135,10 @@ impl<N: HasLog> RunningNode for NodeProcess<N> {
 
     fn is_held(&self) -> bool {
         self.server.service.is_held()
+    }
+
+    fn is_blocked(&self) -> bool {
+        self.node.blocks()
     }
 
     fn waiting_reads(&self) -> usize {

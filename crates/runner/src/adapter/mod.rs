@@ -163,6 +163,11 @@ impl Process for AnyProcess {
         facts::facts(message)
     }
 
+    #[inline(always)]
+    fn position(message: &Message) -> u64 {
+        if let Message::Guest(envelope) = message { envelope.position } else { 0 }
+    }
+
     fn boot(
         _: ProcessId,
         life: u32,
@@ -177,7 +182,7 @@ impl Process for AnyProcess {
             }
             ProcessConfig::Guest(guest) => {
                 let (config, settings) = &**guest;
-                let settings = |is_repairing| GuestSettings { is_repairing, ..settings.clone() };
+                let settings = |is_repairing| GuestSettings { life, is_repairing, ..settings.clone() };
                 NodeProcess::boot(life, config, settings, true, disk, fx)
                     .map(Box::new)
                     .map_or(Self::Refused, Self::Guest)

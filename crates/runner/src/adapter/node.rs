@@ -1,7 +1,7 @@
 //! A server with its Raft node, as a process of the simulator: turns what happens to the process into events of the node.
 
 use super::notes::{self, node_id};
-use super::server::{Server, ServerHost};
+use super::server::{Server, ServerHost, refused};
 use super::service::{Reader, ServiceOptions, answer_to};
 use super::{APPLY, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Reading, Request};
 use core::fmt::Write;
@@ -214,10 +214,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
                 let hash = Hash64::of_command(&bytes);
                 match self.propose(Payload::new(&bytes), hash, Some(text.as_str().into()), fx) {
                     None => self.server.service.wait(from, id, hash),
-                    Some(Refusal::NotLeader { leader }) => {
-                        self.answer(from, id, Answer::NotLeader { hint: leader.map(|node| node.0) }, fx);
-                    }
-                    Some(_) => self.answer(from, id, Answer::Unavailable, fx),
+                    Some(reason) => self.answer(from, id, refused(reason), fx),
                 }
             }
             Body::Read { key, by } => {

@@ -100,6 +100,7 @@ pub(super) fn refusal(reason: raft_node::Refusal) -> (Option<ProcessId>, Refusal
         raft_node::Refusal::Transferring => (None, Refusal::Transferring),
         raft_node::Refusal::TooMuchUncommitted => (None, Refusal::TooMuchUncommitted),
         raft_node::Refusal::TooMuchUnapplied => (None, Refusal::TooMuchUnapplied),
+        raft_node::Refusal::Busy => (None, Refusal::Busy),
         raft_node::Refusal::ChangePending => (None, Refusal::ChangePending),
         raft_node::Refusal::NoCommitInTerm => (None, Refusal::NoCommitInTerm),
         raft_node::Refusal::BadChange(_) => (None, Refusal::BadChange),

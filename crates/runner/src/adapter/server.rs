@@ -9,8 +9,8 @@ use super::{Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message};
 use seaworthy_checker::record::{Hash64, Note};
 use seaworthy_kv::{Answer, Machine};
 use seaworthy_node::{
-    Durable, Entry, Host, LocalTime, LogIndex, NodeId, PersistId, ReadId, Refusal, Report, Role, Snapshot,
-    Term, TimeoutRange, Timer, Write,
+    Durable, Entry, Host, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Role,
+    Snapshot, Term, TimeoutRange, Timer, Write,
 };
 use sim_core::{DiskView, Effects, Span, TimerId};
 use std::sync::Arc;
@@ -145,6 +145,14 @@ fn refuse(what: String, fx: &mut Effects<'_, AnyProcess>) -> Option<(Server, Dur
     None
 }
 
+/// Returns what a client is told about a refusal.
+pub(super) fn refused(reason: Refusal) -> Answer {
+    match reason {
+        Refusal::NotLeader { leader } => Answer::NotLeader { hint: leader.map(|node| node.0) },
+        _ => Answer::Unavailable,
+    }
+}
+
 const fn timer_id(timer: Timer) -> TimerId {
     match timer {
         Timer::Election => ELECTION,
@@ -247,6 +255,12 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
         self.server.refusal = Some(reason);
         let (leader, why) = notes::refusal(reason);
         notes::rare(self.fx, Note::Refused { leader, why });
+    }
+
+    fn refuse_proposal(&mut self, command: &Payload, reason: Refusal) {
+        let (leader, why) = notes::refusal(reason);
+        notes::rare(self.fx, Note::Refused { leader, why });
+        self.server.service.refuse(Hash64::of_command(command.as_slice()), &refused(reason), self.fx);
     }
 
     fn forward(&mut self, to: NodeId) {

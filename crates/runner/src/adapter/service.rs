@@ -176,6 +176,13 @@ impl Service {
         }
     }
 
+    /// Answers the client that waits for a command which the node has refused.
+    pub(super) fn refuse(&mut self, command: Hash64, answer: &Answer, fx: &mut Effects<'_, AnyProcess>) {
+        for Waiting { client, id, .. } in self.waiting.extract_if(.., |waiting| waiting.command == command) {
+            answer_to(client, Answered { id, answer: answer.clone(), index: 0 }, fx);
+        }
+    }
+
     /// Remembers to answer a client once `command` is applied. A client waits for one thing at a time: earlier ones were
     /// [forgotten](Self::forget) when the request arrived.
     pub(super) fn wait(&mut self, client: ProcessId, id: RequestId, command: Hash64) {

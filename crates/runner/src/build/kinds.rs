@@ -19,6 +19,7 @@ pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) ->
             nodes,
             tampering,
             may_be_cloned: false,
+            life: 1,
             is_repairing: false,
         }))
     };

@@ -23,7 +23,7 @@ use seaworthy_checker::cluster_state::Differences;
 use seaworthy_checker::oracles::{Judge, SendLimits};
 use seaworthy_checker::record::{Directive, NodeRules};
 use seaworthy_kv as kv;
-use seaworthy_node::{Difference, Feature};
+use seaworthy_node::{Convention, Difference, Feature};
 use seaworthy_scenario::{Fate, Pin, RaftOptions, Scenario, Target};
 use sim_core::{Fault, ProcessId, Settings, Simulation};
 
@@ -158,6 +158,9 @@ pub(crate) fn cluster<'w>(
     for node in ProcessId::all(scenario.nodes) {
         disks::set_up(&mut sim, scenario, node, &kinds[node], seed);
         clocks::set_up(&mut sim, scenario, node);
+        if kinds[node].declaration().follows(Convention::OrderedTransport) {
+            ProcessId::all(scenario.nodes).for_each(|to| sim.keep_order(node, to));
+        }
     }
     for rule in &scenario.network.links {
         for (from, to) in links(scenario, &clients, &rule.from, &rule.to) {

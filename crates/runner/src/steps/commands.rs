@@ -46,6 +46,9 @@ impl Runner<'_> {
             self.memory.padded.remove(command);
         }
         self.annotate(format_args!("propose {command:?} to node {node}"));
+        if propose.bind.is_some() {
+            self.await_unblocked(node, Answer::Accepted)?;
+        }
         let response = self.ask_leader(node, || Request::propose_as(&bytes, command), propose.expect)?;
         self.expect(node, format_args!("{command:?}"), response, propose.expect)?;
         Ok(response == Response::Replied(NodeReply::Accepted))

@@ -62,6 +62,7 @@ impl Runner<'_> {
         let nodes = self.annotate_step(step, &transfer.from, &format!(" to node {to}"))?;
         self.require_node(&transfer.from, &nodes, transfer.expect)?;
         for node in nodes {
+            self.await_unblocked(node, transfer.expect)?;
             let response = match self.ask(node, Request::Transfer { to }) {
                 Response::Silent => Response::Replied(NodeReply::Accepted),
                 response => response,

@@ -18,13 +18,14 @@ mod snapshots;
 pub(super) use reads::read_kind;
 
 use crate::adapter::Request;
+use crate::kind::{RunningNode, running};
 use crate::request_tracker::NodeReply;
 use crate::{Halt, Runner};
 use core::fmt;
 use seaworthy_checker::record::wording::named_processes;
 use seaworthy_checker::record::{Directive, Refusal};
 use seaworthy_checker::violation::{self, Facts};
-use seaworthy_node::Difference;
+use seaworthy_node::{Convention, Difference};
 use seaworthy_scenario::{Answer, Nodes, Step, Target};
 use sim_core::{Fault, ProcessId, Span};
 
@@ -126,7 +127,12 @@ impl Runner<'_> {
     ) -> Result<Response, Halt> {
         let began = self.sim.now();
         loop {
-            let response = self.ask(node, request());
+            self.await_unblocked(node, expected)?;
+            let mut response = self.ask(node, request());
+            if response == Response::Silent && self.kinds[node].declaration().follows(Convention::LateAnswers)
+            {
+                response = self.await_answer(node, expected)?;
+            }
             let retries = expected == Answer::Accepted
                 && response == Response::Replied(NodeReply::Refused(Refusal::NotLeader))
                 && self.kinds[node].declaration().differs(Difference::SlowStart)
@@ -137,6 +143,39 @@ impl Runner<'_> {
             }
             self.advance(Span::from_millis(1))?;
         }
+    }
+
+    /// Waits until a node with blocking storage takes requests, if its answer matters. Gives up after an election timeout.
+    fn await_unblocked(&mut self, node: ProcessId, expected: Answer) -> Result<(), Halt> {
+        let is_free = |run: &Self| !running(&run.sim, node).is_some_and(RunningNode::is_blocked);
+        if expected == Answer::Any { Ok(()) } else { self.await_at_most_a_timeout(node, is_free) }
+    }
+
+    /// Waits for the late answer of a leader, if it matters. A request that stays unanswered counts as refused.
+    fn await_answer(&mut self, node: ProcessId, expected: Answer) -> Result<Response, Halt> {
+        let reply = |run: &Self| run.sim.observer().requests.reply(node);
+        if expected != Answer::Any && self.evaluator().node(node).leads() {
+            self.await_at_most_a_timeout(node, |run| reply(run).is_some())?;
+        }
+        let implied =
+            expected.is_refusal().then(|| NodeReply::Refused(refusal(expected).unwrap_or(Refusal::Busy)));
+        Ok(reply(self).or(implied).map_or(Response::Silent, Response::Replied))
+    }
+
+    fn await_at_most_a_timeout(
+        &mut self,
+        node: ProcessId,
+        is_done: impl Fn(&Self) -> bool,
+    ) -> Result<(), Halt> {
+        if is_done(self) {
+            return Ok(());
+        }
+        let timeout = self.scenario.options_of(node.0).election_timeout.0;
+        let (end, pause) = (self.sim.now().after(timeout), Span::from_nanos(timeout.nanos().div_ceil(1000)));
+        while !is_done(self) && self.sim.now() < end {
+            self.advance(pause)?;
+        }
+        Ok(())
     }
 
     /// Sends a request to each node of a step. Fails if one of them is down.
@@ -209,6 +248,7 @@ const fn reason(why: Refusal) -> &'static str {
         Refusal::Transferring => "it is transferring its leadership",
         Refusal::TooMuchUncommitted => "too much is uncommitted",
         Refusal::TooMuchUnapplied => "too much is unapplied",
+        Refusal::Busy => "it is busy",
         Refusal::ChangePending => "another change is in progress",
         Refusal::NoCommitInTerm => "it has not committed an entry in its term",
         Refusal::BadChange => "the change is not possible",

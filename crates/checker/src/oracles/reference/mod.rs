@@ -436,6 +436,7 @@ impl Moment<'_> {
             | MessageFacts::ReadIndex { .. }
             | MessageFacts::ReadIndexResponse { index: None, .. }
             | MessageFacts::Forward { .. }
+            | MessageFacts::Other { .. }
             | MessageFacts::ClientRequest { .. }
             | MessageFacts::ClientReply { .. } => false,
         }

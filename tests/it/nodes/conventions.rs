@@ -1,0 +1,143 @@
+//! Conventions in whole runs: the built-in node, made to depend on each of them.
+
+use super::on;
+use crate::support::{bulk, play, scenario};
+use seaworthy::Run;
+use seaworthy::node::{
+    Action, Actions, Builtin, BuiltinSettings, Convention, Declaration, Event, Feature, Host, Implementation,
+    MessageFacts, Node, NodeId, Payload, PersistId, Refusal, Start, register,
+};
+use std::collections::BTreeMap;
+
+type Raft = <Builtin as Node>::Message;
+
+/// A message with its number on its link.
+#[derive(Clone, Debug)]
+struct Numbered(u64, Raft);
+
+/// The built-in node in a server that takes each write for durable, never accepts a proposal in words, refuses one only at its
+/// next event, and panics if a connection loses, repeats or reorders a message.
+struct Trusting {
+    node: Builtin,
+    actions: Actions<Raft>,
+    writes: PersistId,
+    sent: BTreeMap<NodeId, u64>,
+    received: BTreeMap<NodeId, u64>,
+    refused: Vec<(Payload, Refusal)>,
+}
+
+impl Trusting {
+    fn perform(&mut self, proposal: Option<&Payload>, host: &mut impl Host<Numbered>) {
+        while !self.actions.list.is_empty() {
+            for action in core::mem::take(&mut self.actions.list) {
+                match (action, proposal) {
+                    (Action::Send(to, message), _) => {
+                        host.send(
+                            to,
+                            Numbered(
+                                *self.sent.entry(to).and_modify(|count| *count += 1).or_default(),
+                                message,
+                            ),
+                        );
+                    }
+                    (Action::Persist(write), _) => {
+                        self.writes = host.persist(&write);
+                        self.node.handle(Event::Durable(self.writes), &mut self.actions);
+                    }
+                    (Action::Refuse(reason), Some(command)) => self.refused.push((command.clone(), reason)),
+                    (Action::Accept(..), _) => {}
+                    (Action::SetTimer(timer, range), _) => host.set_timer(timer, range),
+                    (Action::RearmTimer(timer), _) => host.rearm_timer(timer),
+                    (Action::CancelTimer(timer), _) => host.cancel_timer(timer),
+                    (Action::Apply(index, entry), _) => host.apply(index, &entry),
+                    (Action::Report(report), _) => host.report(&report),
+                    (other, _) => unreachable!("{other:?} needs a feature"),
+                }
+            }
+        }
+    }
+}
+
+impl Node for Trusting {
+    type Message = Numbered;
+    type Settings = ();
+
+    fn start((): &(), start: &Start, host: &mut impl Host<Numbered>) -> Self {
+        let mut actions = Actions::default();
+        let node = Builtin::start(&BuiltinSettings::default(), start, &mut actions);
+        let (sent, received, refused) = Default::default();
+        let mut started = Self { node, actions, writes: PersistId(0), sent, received, refused };
+        started.perform(None, host);
+        started
+    }
+
+    fn handle(&mut self, event: Event<Numbered>, host: &mut impl Host<Numbered>) {
+        self.refused.drain(..).for_each(|(command, reason)| host.refuse_proposal(&command, reason));
+        let proposal = if let Event::Propose(command) = &event { Some(command.clone()) } else { None };
+        match &event {
+            Event::Durable(_) => return,
+            Event::Reconnected(node) => _ = self.received.remove(node),
+            Event::Message { from, message: Numbered(number, _) } => {
+                let last = self.received.insert(*from, *number);
+                assert!(last.is_none_or(|last| last + 1 == *number), "a connection is out of order");
+            }
+            _ => {}
+        }
+        self.actions.now = host.now();
+        self.node.handle(event.map(|Numbered(_, message)| message), &mut self.actions);
+        self.perform(proposal.as_ref(), host);
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.node.leader()
+    }
+
+    fn describe(Numbered(_, message): &Numbered) -> MessageFacts {
+        Builtin::describe(message)
+    }
+}
+
+const NEEDED: [Convention; 3] =
+    [Convention::BlockingStorage, Convention::OrderedTransport, Convention::LateAnswers];
+
+/// Registers the node with all conventions that it needs but one, and returns its name.
+fn without(lacking: Option<Convention>) -> String {
+    let name = format!("trusting-{}", lacking.map_or("all", Convention::name));
+    let conventions = NEEDED.into_iter().filter(|convention| Some(*convention) != lacking);
+    let node =
+        Declaration::new(&name, "1").with_features([Feature::OptionalNoop]).with_conventions(conventions);
+    register(Implementation::new::<Trusting>(node, ()));
+    name
+}
+
+const ROUGH: &str = r#""network": { "latency": { "uniform": ["1ms", "40ms"] }, "loss": "5%", "duplicate": "10%" },
+    "workload": { "clients": 2, "operations": 10 },
+    "steps": [
+        { "until": { "that": "single_leader", "within": "30s" } },
+        { "propose": { "command": "a", "expect": "accepted" } }, { "propose": { "command": "b", "expect": "accepted" } },
+        { "hold": "all" }, { "sleep": "120ms" }, { "duplicate_pending": {} }, { "release": "all" }, { "provoke": { "length": 4 } }]"#;
+
+#[test]
+fn a_node_passes_only_with_the_conventions_that_it_relies_on() {
+    let failure = |lacking| Some(play(&on(&without(lacking), scenario(ROUGH))).violation()?.property.name());
+    assert_eq!(failure(None), None);
+    assert!(matches!(failure(Some(Convention::BlockingStorage)), Some("message_sanity" | "durable_vote")));
+    assert_eq!(failure(Some(Convention::OrderedTransport)), Some("no_panic"));
+    assert_eq!(failure(Some(Convention::LateAnswers)), Some("expectation"));
+}
+
+#[test]
+fn runs_with_conventions_pass_and_repeat() {
+    let scenario = on(&without(None), scenario(&ROUGH.replace(r#", "expect": "accepted""#, "")));
+    for seed in 0..bulk(10, 2_000) {
+        let [first, second] = [(); 2].map(|()| Run::new(&scenario).seed(seed).run().unwrap());
+        assert_eq!((first.violation(), first.digest), (None, second.digest), "seed {seed}");
+    }
+}
+
+#[test]
+fn a_late_refusal_sends_a_client_to_the_leader_before_its_timeout() {
+    let fields = r#""steps": [{ "campaign": 2 }, { "sleep": "200ms" },
+        { "call": { "op": { "put": { "key": "k", "value": "v" } }, "within": "150ms", "expect": "ok" } }]"#;
+    assert_eq!(play(&on(&without(None), scenario(fields))).violation(), None);
+}
