@@ -5,14 +5,14 @@ package main
 import (
 	"reflect"
 
-	"go.etcd.io/etcd/raft"
-	pb "go.etcd.io/etcd/raft/raftpb"
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
 )
 
 type internals struct {
 	electionElapsed, heartbeatElapsed *int
 	// What the next Ready will hold. The checks need it as soon as the library acts on it.
-	unstableEntries  *[]pb.Entry
+	unstableEntries  *[]*pb.Entry
 	unstableSnapshot **pb.Snapshot
 	// The library replaces a change by an empty entry until it has applied this index.
 	pendingConfIndex *uint64
@@ -22,7 +22,7 @@ func internalsOf(raw *raft.RawNode) internals {
 	return internals{
 		electionElapsed:  field[int](raw, "raft", "electionElapsed"),
 		heartbeatElapsed: field[int](raw, "raft", "heartbeatElapsed"),
-		unstableEntries:  field[[]pb.Entry](raw, "raft", "raftLog", "unstable", "entries"),
+		unstableEntries:  field[[]*pb.Entry](raw, "raft", "raftLog", "unstable", "entries"),
 		unstableSnapshot: field[*pb.Snapshot](raw, "raft", "raftLog", "unstable", "snapshot"),
 		pendingConfIndex: field[uint64](raw, "raft", "pendingConfIndex"),
 	}

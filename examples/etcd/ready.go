@@ -5,8 +5,9 @@
 package main
 
 import (
-	"go.etcd.io/etcd/raft"
-	pb "go.etcd.io/etcd/raft/raftpb"
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"seaworthy/node"
 )
 
 // batch is a Ready in progress.
@@ -17,105 +18,113 @@ type batch struct {
 	// Whether its messages and entries have left.
 	isReleased bool
 	// Its configuration changes that are not applied yet.
-	changes []pb.Entry
+	changes []*pb.Entry
 }
 
-// proceed does the next step of the loop. It returns false if the node must wait for an event.
-func (n *node) proceed() bool {
-	switch b := n.batch; {
+// work runs the loop until the node must wait for an event.
+func (s *server) work() {
+	for s.report(); s.proceed(); s.report() {
+	}
+}
+
+// proceed does the next step of the loop. It returns false if there is none.
+func (s *server) proceed() bool {
+	switch b := s.batch; {
 	case b == nil:
-		return n.begin()
-	case b.write > n.durable:
+		return s.begin()
+	case b.write > s.durable:
 		return false
 	case !b.isReleased:
-		n.release(b)
+		s.release(b)
 	case len(b.changes) == 0:
-		n.raw.Advance(b.Ready)
-		n.batch = nil
-	case b.changes[0].Index > n.applied:
+		s.raw.Advance(b.Ready)
+		s.batch = nil
+	case b.changes[0].GetIndex() > s.applied:
 		return false
 	default:
-		n.applyChange(b.changes[0])
+		s.applyChange(b.changes[0])
 		b.changes = b.changes[1:]
 	}
 	return true
 }
 
 // begin does what has waited for the end of a Ready, or begins the next one. It returns false if there is nothing to do.
-func (n *node) begin() bool {
+func (s *server) begin() bool {
+	hasSnapshot := *s.unstableSnapshot != nil
 	switch {
-	case n.compacted >= must(n.storage.FirstIndex()) && *n.unstableSnapshot == nil:
-		check(n.storage.Compact(n.compacted))
-	case len(n.delayed) > 0 && !n.mustDelay(n.delayed[0]):
-		n.receive(n.delayed[0])
-		n.delayed = n.delayed[1:]
-	case n.guardLeader():
-	case n.raw.HasReady():
-		n.batch = &batch{Ready: n.raw.Ready()}
-		n.save(n.batch)
+	case !hasSnapshot && s.compacted >= must(s.storage.FirstIndex()):
+		check(s.storage.Compact(s.compacted))
+	case !hasSnapshot && len(s.delayed) > 0:
+		s.receive(s.delayed[0])
+		s.delayed = s.delayed[1:]
+	case s.raw.HasReady():
+		s.batch = &batch{Ready: s.raw.Ready()}
+		s.save(s.batch)
 	default:
 		return false
 	}
 	return true
 }
 
-func (n *node) save(b *batch) {
+func (s *server) save(b *batch) {
 	for _, e := range b.CommittedEntries {
-		if e.Type != pb.EntryNormal {
+		if e.GetType() != pb.EntryNormal {
 			b.changes = append(b.changes, e)
 		}
 	}
-	write := object{"metadata": n.reported.Commit}
-	hasSnapshot := !raft.IsEmptySnap(b.Snapshot)
-	if !raft.IsEmptyHardState(b.HardState) {
-		if b.Term != n.storage.hard.Term || b.Vote != n.storage.hard.Vote {
-			write["term"], write["vote"] = b.Term, nodeID(b.Vote)
+	write := node.Write{Metadata: s.reported.GetCommit()}
+	if hard := s.storage.hard; !raft.IsEmptyHardState(b.HardState) {
+		if b.GetTerm() != hard.GetTerm() || b.GetVote() != hard.GetVote() {
+			write.Hard = &node.HardState{Term: b.GetTerm(), Vote: b.GetVote()}
 		}
-		n.storage.hard = b.HardState
+		s.storage.hard = b.HardState
 	}
-	if hasSnapshot {
-		write["snapshot"] = n.storage.snapshot
-		check(n.storage.ApplySnapshot(b.Snapshot))
+	if !raft.IsEmptySnap(b.Snapshot) {
+		write.Snapshot = s.storage.snapshot
+		check(s.storage.ApplySnapshot(b.Snapshot))
 	}
 	if len(b.Entries) > 0 {
-		write["first"], write["entries"] = b.Entries[0].Index, n.log.convert(b.Entries)
-		check(n.storage.Append(b.Entries))
+		write.First, write.Entries = b.Entries[0].GetIndex(), s.log.convert(b.Entries)
+		check(s.storage.Append(b.Entries))
 	}
 	// A new commit index alone goes with the next write, unless it decides which configuration the node restarts with.
-	if b.MustSync || hasSnapshot || len(b.changes) > 0 {
-		n.persist(write)
-		b.write = n.written
+	if b.MustSync || write.Snapshot != nil || len(b.changes) > 0 {
+		b.write = s.host.Persist(write)
+	}
+	// As in the etcd server, a leader sends while it writes.
+	if s.leads() {
+		s.send(b)
 	}
 }
 
-func (n *node) release(b *batch) {
+func (s *server) release(b *batch) {
 	b.isReleased = true
-	for _, m := range b.Messages {
-		n.send(m)
-	}
-	for i, e := range n.log.convert(b.CommittedEntries) {
-		n.act("apply", object{"index": b.CommittedEntries[i].Index, "entry": e})
+	s.send(b)
+	for i, e := range s.log.convert(b.CommittedEntries) {
+		s.host.Apply(b.CommittedEntries[i].GetIndex(), e)
 	}
 	for _, state := range b.ReadStates {
-		n.serve(state)
+		s.serve(state)
 	}
 }
 
-func (n *node) send(m pb.Message) {
-	if m.Type == pb.MsgSnap {
-		if c := decodeSnapshot(m.Snapshot).Configuration; !among(m.To, c.Voters, c.Outgoing, c.Learners) {
-			// The receiver joined later, and would ignore it. The etcd server always sends a new snapshot.
-			n.act("request_snapshot", object{})
-			n.raw.ReportSnapshot(m.To, raft.SnapshotFailure)
-			return
+func (s *server) send(b *batch) {
+	for _, m := range b.Messages {
+		if m.GetType() == pb.MsgSnap {
+			if !decodeSnapshot(m.Snapshot).Configuration.Contains(m.GetTo()) {
+				// The receiver joined later, and would ignore it. The etcd server always sends a new snapshot.
+				s.host.RequestSnapshot()
+				s.raw.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
+				continue
+			}
+			s.raw.ReportSnapshot(m.GetTo(), raft.SnapshotFinish)
 		}
-		n.raw.ReportSnapshot(m.To, raft.SnapshotFinish)
+		s.host.Send(m.GetTo(), encodeMessage(m))
 	}
-	n.act("send", object{"to": nodeID(m.To), "message": encodeMessage(m)})
+	b.Messages = nil
 }
 
-func (n *node) applyChange(e pb.Entry) {
-	state := n.raw.ApplyConfChange(guardChange(decodeChange(e)))
-	n.storage.configuration = n.log.at(e.Index).configuration
-	n.act("configuration", object{"index": e.Index, "configuration": configurationOf(*state, n.storage.configuration.AutoLeave)})
+func (s *server) applyChange(e *pb.Entry) {
+	s.storage.configuration = configurationOf(s.raw.ApplyConfChange(decodeChange(e)))
+	s.host.ReportConfiguration(e.GetIndex(), s.storage.configuration)
 }

@@ -2,73 +2,55 @@
 
 package main
 
-import "go.etcd.io/etcd/raft"
+import (
+	"go.etcd.io/raft/v3"
+	"seaworthy/node"
+)
 
-var roles = map[raft.StateType]string{
-	raft.StateFollower:     "follower",
-	raft.StatePreCandidate: "pre_candidate",
-	raft.StateCandidate:    "candidate",
-	raft.StateLeader:       "leader",
+var roles = map[raft.StateType]node.Role{
+	raft.StateFollower:     node.Follower,
+	raft.StatePreCandidate: node.PreCandidate,
+	raft.StateCandidate:    node.Candidate,
+	raft.StateLeader:       node.Leader,
 }
 
 // report tells Seaworthy what has changed since the last call.
-func (n *node) report() {
-	before, now := n.reported, n.status()
-	role := now.RaftState
-	if n.leads() && now.Term != before.Term {
-		// The only voter wins its election within one call.
-		role = raft.StateCandidate
+func (s *server) report() {
+	before, now := s.reported, s.raw.BasicStatus()
+	hasNewTerm := now.GetTerm() != before.GetTerm()
+	if hasNewTerm || now.RaftState != before.RaftState {
+		s.host.ReportRole(roles[now.RaftState], now.GetTerm())
 	}
-	if role != before.RaftState || now.Term != before.Term {
-		n.act("role", object{"role": roles[role], "term": now.Term})
+	if now.GetVote() != raft.None && (hasNewTerm || now.GetVote() != before.GetVote()) {
+		s.host.ReportVote(now.GetTerm(), now.GetVote())
 	}
-	if now.Vote != raft.None && (now.Vote != before.Vote || now.Term != before.Term) {
-		n.act("vote", object{"term": now.Term, "candidate": nodeID(now.Vote)})
+	s.reportLog()
+	if now.GetCommit() != before.GetCommit() {
+		s.host.ReportCommitted(now.GetCommit())
 	}
-	if role != now.RaftState {
-		n.act("role", object{"role": "leader", "term": now.Term})
-	}
-	n.reportLog()
-	// The only voter commits an entry as it appends it. Nothing outside the library sees that before the entry is durable.
-	if stable := n.stableIndex(); n.leads() && n.storage.configuration.hasOneVoter() && now.Commit > stable {
-		now.Commit = stable
-		if stable < before.Commit || n.log.at(stable).term != now.Term {
-			now.Commit = before.Commit
-		}
-	}
-	if now.Commit != before.Commit {
-		n.act("committed", object{"index": now.Commit})
-	}
-	n.reported = now
+	s.reported = now
 }
 
-func (n *node) reportLog() {
-	if s := *n.unstableSnapshot; s != nil && s.Metadata.Index > n.log.base {
-		installed := decodeSnapshot(*s)
-		n.act("install", object{"snapshot": installed})
-		n.log, n.compacted = outlineFrom(installed), installed.Index
-		n.storage.snapshot, n.storage.configuration = installed, installed.Configuration
+func (s *server) reportLog() {
+	if snapshot := *s.unstableSnapshot; snapshot.GetMetadata().GetIndex() > s.log.base {
+		installed := decodeSnapshot(snapshot)
+		s.host.Install(installed)
+		s.log, s.compacted = outlineFrom(installed), installed.Index
+		s.storage.snapshot, s.storage.configuration = installed, installed.Configuration
 	}
-	fresh := *n.unstableEntries
-	for len(fresh) > 0 && fresh[0].Index <= n.log.last() && fresh[0].Term == n.log.at(fresh[0].Index).term {
+	fresh := *s.unstableEntries
+	for len(fresh) > 0 && s.log.has(fresh[0]) {
 		fresh = fresh[1:]
 	}
 	if len(fresh) == 0 {
 		return
 	}
-	if fresh[0].Index <= n.log.last() {
-		n.act("truncated", object{"first": fresh[0].Index})
+	first := fresh[0].GetIndex()
+	if first <= s.log.last() {
+		s.host.ReportTruncated(first)
 	}
 	for _, e := range fresh {
-		n.log.put(e)
+		s.log.put(e)
 	}
-	n.act("appended", object{"first": fresh[0].Index, "entries": n.log.convert(fresh)})
-}
-
-// stableIndex returns the last index that a leader has on its disk.
-func (n *node) stableIndex() uint64 {
-	if b := n.batch; b != nil && b.write <= n.durable && len(b.Entries) > 0 {
-		return b.Entries[len(b.Entries)-1].Index
-	}
-	return n.log.last() - uint64(len(*n.unstableEntries))
+	s.host.ReportAppended(first, s.log.convert(fresh))
 }

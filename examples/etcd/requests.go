@@ -4,125 +4,106 @@ package main
 
 import (
 	"encoding/binary"
+	"slices"
 
-	"go.etcd.io/etcd/raft"
-	pb "go.etcd.io/etcd/raft/raftpb"
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"seaworthy/node"
 )
 
-var changeTypes = map[string]pb.ConfChangeType{
-	"add_voter":   pb.ConfChangeAddNode,
-	"add_learner": pb.ConfChangeAddLearnerNode,
-	"remove":      pb.ConfChangeRemoveNode,
+var changeTypes = map[node.ChangeType]pb.ConfChangeType{
+	node.AddVoter:   pb.ConfChangeAddNode,
+	node.AddLearner: pb.ConfChangeAddLearnerNode,
+	node.Remove:     pb.ConfChangeRemoveNode,
 }
 
-var transitions = map[string]pb.ConfChangeTransition{
-	"auto":     pb.ConfChangeTransitionAuto,
-	"implicit": pb.ConfChangeTransitionJointImplicit,
-	"explicit": pb.ConfChangeTransitionJointExplicit,
+var transitions = map[node.Transition]pb.ConfChangeTransition{
+	node.Auto:     pb.ConfChangeTransitionAuto,
+	node.Implicit: pb.ConfChangeTransitionJointImplicit,
+	node.Explicit: pb.ConfChangeTransitionJointExplicit,
 }
 
-func (n *node) refuse(reason string) {
-	fields := object{"reason": reason}
-	if reason == "not_leader" && !n.leads() {
-		fields["leader"] = nodeID(n.status().Lead)
-	}
-	n.act("refuse", fields)
-}
-
-// waitsAlone returns whether the node is the only voter, and must take no proposals yet. The checks would see two harmless
-// states in its memory: entries of a term that a crash can undo, and a commit that is reported under a later configuration.
-func (n *node) waitsAlone() bool {
-	current := n.storage.configuration
-	return n.leads() && current.hasOneVoter() && (!n.hasCommittedInTerm() || current != n.log.at(n.log.last()).configuration)
-}
-
-func (n *node) propose(e pb.Entry) {
-	proposal := pb.Message{Type: pb.MsgProp, From: n.id, Entries: []pb.Entry{e}}
-	isTaken := !n.waitsAlone() && n.admit(&proposal) && n.raw.Step(proposal) == nil
-	n.report()
-	switch status := n.status(); {
-	case isTaken && n.leads():
-		n.act("accept", object{"index": n.log.last(), "term": status.Term})
-	case isTaken:
-		n.act("forward", object{"to": nodeID(status.Lead)})
-	case !n.leads() || !n.storage.configuration.isVoter(n.id):
-		n.refuse("not_leader")
-	case n.waitsAlone() && !n.hasCommittedInTerm():
-		n.refuse("no_commit_in_term")
-	case n.waitsAlone():
-		n.refuse("change_pending")
+// answer passes on the result of a proposal or a change.
+func (s *server) answer(dropped error) {
+	s.report()
+	switch status := s.reported; {
+	case dropped == nil && s.leads():
+		s.host.Accept(s.log.last(), status.GetTerm())
+	case dropped == nil:
+		s.host.Forward(status.Lead)
+	case !s.leads():
+		s.host.Refuse(node.NotLeader(status.Lead))
+	case !s.storage.configuration.Contains(status.ID):
+		s.host.Refuse(node.NotLeader(node.None))
 	case status.LeadTransferee != raft.None:
-		n.refuse("transferring")
+		s.host.Refuse(node.Transferring)
 	default:
-		n.refuse("too_much_uncommitted")
+		s.host.Refuse(node.TooMuchUncommitted)
 	}
 }
 
-func (n *node) hasPendingChange() bool { return *n.pendingConfIndex > n.status().Applied }
+func (s *server) hasCommittedInTerm() bool {
+	return s.log.at(s.reported.GetCommit()).term == s.reported.GetTerm()
+}
 
-func (n *node) hasCommittedInTerm() bool { return n.log.at(n.reported.Commit).term == n.reported.Term }
-
-func (n *node) change(e *event) {
-	var change pb.ConfChangeV2
-	for _, one := range e.Changes {
-		change.Changes = append(change.Changes, pb.ConfChangeSingle{Type: changeTypes[one.Type], NodeID: uint64(one.Node)})
-		change.Transition = transitions[e.Transition]
+func (s *server) change(request node.Change) {
+	change := &pb.ConfChangeV2{}
+	for _, one := range request.Changes {
+		change.Changes = append(change.Changes, &pb.ConfChangeSingle{Type: new(changeTypes[one.Type]), NodeId: &one.Node})
+		change.Transition = new(transitions[request.Transition])
 	}
-	switch current := n.storage.configuration; {
-	case !n.leads():
-		n.refuse("not_leader")
-	case n.hasPendingChange() && !n.hasCommittedInTerm():
-		n.refuse("no_commit_in_term")
-	case n.hasPendingChange():
-		n.refuse("change_pending")
-	case current.changed(change) != nil:
-		n.propose(encodeChange(change))
-	case current.isJoint():
-		n.refuse("joint")
+	status, current := s.reported, s.storage.configuration
+	switch isPending := *s.pendingConfIndex > status.Applied; {
+	case !s.leads():
+		s.host.Refuse(node.NotLeader(status.Lead))
+	case isPending && !s.hasCommittedInTerm():
+		s.host.Refuse(node.NoCommitInTerm)
+	case isPending:
+		s.host.Refuse(node.ChangePending)
+	case changed(current, change) != nil:
+		s.answer(s.raw.ProposeConfChange(simplest(change)))
+	case current.IsJoint():
+		s.host.Refuse(node.Joint)
 	case change.LeaveJoint():
-		n.refuse("not_joint")
+		s.host.Refuse(node.NotJoint)
 	default:
-		n.refuse("no_voters")
+		s.host.Refuse(node.NoVoters)
 	}
 }
 
-func (n *node) transfer(to nodeID) {
+func (s *server) transfer(to node.ID) {
 	switch {
-	case !n.leads():
-		n.refuse("not_leader")
-	case uint64(to) == n.id || !n.storage.configuration.isVoter(uint64(to)):
-		n.act("refuse", object{"reason": "not_a_voter", "node": to})
+	case !s.leads():
+		s.host.Refuse(node.NotLeader(s.Leader()))
+	case to == s.reported.ID || !s.storage.configuration.IsVoter(to):
+		s.host.Refuse(node.NotAVoter(to))
 	default:
-		n.raw.TransferLeader(uint64(to))
+		s.raw.TransferLeader(to)
 	}
 }
 
 // readOf returns the id of a read from its context.
 func readOf(context []byte) uint64 { return binary.BigEndian.Uint64(context) }
 
-func (n *node) read(id uint64) {
-	if n.status().Lead == raft.None || n.mustStepDown() {
-		n.act("refuse_read", object{"read": id})
+func (s *server) read(id uint64) {
+	if s.Leader() == raft.None || s.mustNotRead() {
+		s.host.RefuseRead(id)
 		return
 	}
-	n.reads = append(n.reads, id)
-	// A context must be unique in the cluster.
-	n.raw.ReadIndex(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, id), n.id))
+	s.reads = append(s.reads, id)
+	s.raw.ReadIndex(binary.BigEndian.AppendUint64(nil, id))
 }
 
-func (n *node) serve(state raft.ReadState) {
-	for i, id := range n.reads {
-		if id == readOf(state.RequestCtx) {
-			n.act("serve_read", object{"read": id, "index": state.Index})
-			n.reads = append(n.reads[:i], n.reads[i+1:]...)
-			return
-		}
+func (s *server) serve(state raft.ReadState) {
+	if i := slices.Index(s.reads, readOf(state.RequestCtx)); i >= 0 {
+		s.host.ServeRead(s.reads[i], state.Index)
+		s.reads = slices.Delete(s.reads, i, i+1)
 	}
 }
 
-func (n *node) refuseReads() {
-	for _, id := range n.reads {
-		n.act("refuse_read", object{"read": id})
+func (s *server) refuseReads() {
+	for _, id := range s.reads {
+		s.host.RefuseRead(id)
 	}
-	n.reads = nil
+	s.reads = nil
 }

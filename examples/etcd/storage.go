@@ -3,32 +3,42 @@
 package main
 
 import (
-	"go.etcd.io/etcd/raft"
-	pb "go.etcd.io/etcd/raft/raftpb"
+	"encoding/json"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"seaworthy/node"
 )
 
 // storage holds every write that has begun.
 type storage struct {
 	*raft.MemoryStorage
-	hard pb.HardState
+	hard *pb.HardState
 	// The latest snapshot. Its index is 0 if there is none.
-	snapshot *snapshot
+	snapshot *node.Snapshot
 	// The last applied configuration.
-	configuration *configuration
+	configuration *node.Configuration
 }
 
-func (s *storage) InitialState() (pb.HardState, pb.ConfState, error) {
-	return s.hard, guardState(s.configuration.state()), nil
+func (s *storage) InitialState() (*pb.HardState, *pb.ConfState, error) {
+	return s.hard, stateOf(s.configuration), nil
 }
 
-func (s *storage) Snapshot() (pb.Snapshot, error) { return s.snapshot.encode(), nil }
+func (s *storage) Snapshot() (*pb.Snapshot, error) {
+	latest := s.snapshot
+	metadata := &pb.SnapshotMetadata{Index: &latest.Index, Term: &latest.Term, ConfState: stateOf(latest.Configuration)}
+	return &pb.Snapshot{Metadata: metadata, Data: latest.Data}, nil
+}
+
+func decodeSnapshot(snapshot *pb.Snapshot) *node.Snapshot {
+	m := snapshot.Metadata
+	return &node.Snapshot{Index: m.GetIndex(), Term: m.GetTerm(), Configuration: configurationOf(m.ConfState), Data: snapshot.Data}
+}
 
 // clear empties the log. It continues after this index.
 func (s *storage) clear(index, term uint64) {
 	s.MemoryStorage = raft.NewMemoryStorage()
-	if index > 0 {
-		check(s.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: index, Term: term}}))
-	}
+	check(s.ApplySnapshot(&pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: &index, Term: &term}}))
 }
 
 // outline has the term and the configuration at each index from base on, also for entries that are not written yet.
@@ -39,65 +49,72 @@ type outline struct {
 
 type place struct {
 	term          uint64
-	configuration *configuration
+	configuration *node.Configuration
 }
 
-func outlineFrom(s *snapshot) outline { return outline{s.Index, []place{{s.Term, s.Configuration}}} }
+func outlineFrom(s *node.Snapshot) outline {
+	return outline{s.Index, []place{{s.Term, s.Configuration}}}
+}
 
 func (o *outline) at(index uint64) place { return o.places[index-o.base] }
 
 func (o *outline) last() uint64 { return o.base + uint64(len(o.places)) - 1 }
 
+func (o *outline) has(e *pb.Entry) bool {
+	return e.GetIndex() <= o.last() && e.GetTerm() == o.at(e.GetIndex()).term
+}
+
 // put makes an entry the last one.
-func (o *outline) put(e pb.Entry) {
-	current := o.at(e.Index - 1).configuration
-	if e.Type != pb.EntryNormal {
-		if next := current.changed(decodeChange(e)); next != nil {
+func (o *outline) put(e *pb.Entry) {
+	current := o.at(e.GetIndex() - 1).configuration
+	if e.GetType() != pb.EntryNormal {
+		if next := changed(current, decodeChange(e)); next != nil {
 			current = next
 		}
 	}
-	o.places = append(o.places[:e.Index-o.base], place{e.Term, current})
+	o.places = append(o.places[:e.GetIndex()-o.base], place{e.GetTerm(), current})
 }
 
 // convert returns entries of this log in Seaworthy's form. An invalid change has no such form, and becomes an empty entry.
-func (o *outline) convert(entries []pb.Entry) []entry {
-	converted := make([]entry, len(entries))
+func (o *outline) convert(entries []*pb.Entry) []node.Entry {
+	converted := make([]node.Entry, len(entries))
 	for i, e := range entries {
-		converted[i].Term = e.Term
-		if e.Type == pb.EntryNormal {
+		converted[i].Term = e.GetTerm()
+		if e.GetType() == pb.EntryNormal {
 			converted[i].Command = e.Data
-		} else if next := o.at(e.Index).configuration; next != o.at(e.Index-1).configuration {
+		} else if next := o.at(e.GetIndex()).configuration; next != o.at(e.GetIndex()-1).configuration {
 			converted[i].Configuration = next
 		}
 	}
 	return converted
 }
 
-// load reads the disk of the event `start`.
-func load(start *event) (*storage, outline) {
-	s := &storage{snapshot: start.Snapshot}
+// load reads the disk.
+func load(from *node.Start) (*storage, outline) {
+	s := &storage{snapshot: from.Snapshot}
 	if s.snapshot == nil {
-		s.snapshot = &snapshot{Configuration: start.Configuration}
+		s.snapshot = &node.Snapshot{Configuration: from.Configuration}
 	}
 	s.configuration = s.snapshot.Configuration
-	s.hard = pb.HardState{Term: start.Term, Vote: uint64(start.Vote), Commit: start.Commit}
-	if s.hard.Commit < s.snapshot.Index {
-		s.hard.Commit = s.snapshot.Index
-	}
-	s.clear(start.BaseIndex, start.BaseTerm)
+	var commit uint64
+	check(json.Unmarshal(from.Metadata, &commit))
+	s.hard = &pb.HardState{Term: &from.Term, Vote: &from.Vote, Commit: new(max(commit, s.snapshot.Index))}
+	s.clear(from.BaseIndex, from.BaseTerm)
 	log := outlineFrom(s.snapshot)
-	for i, stored := range start.Entries {
-		index, e := start.BaseIndex+1+uint64(i), pb.Entry{Data: stored.Command}
+	for i, stored := range from.Entries {
+		index := from.BaseIndex + 1 + uint64(i)
+		e := &pb.Entry{Index: &index, Term: &stored.Term, Data: stored.Command}
 		if stored.Configuration != nil {
 			if index <= log.base {
 				// Without the previous configuration, the change cannot be restored. The snapshot covers it.
 				s.clear(index, stored.Term)
 				continue
 			}
-			e = encodeChange(log.at(index - 1).configuration.changeTo(stored.Configuration))
+			kind, data, err := pb.MarshalConfChange(simplest(changeBetween(log.at(index-1).configuration, stored.Configuration)))
+			check(err)
+			e.Type, e.Data = &kind, data
 		}
-		e.Index, e.Term = index, stored.Term
-		check(s.Append([]pb.Entry{e}))
+		check(s.Append([]*pb.Entry{e}))
 		if index > log.base {
 			log.put(e)
 		}

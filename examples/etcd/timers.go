@@ -1,55 +1,65 @@
-// Seaworthy's timers in place of ticks. The library would draw its timeouts from a source that the wall clock seeds.
+// Seaworthy's timers in place of ticks. The library would draw its timeouts from crypto/rand.
 //
 // Before each event, the adapter sets the count of ticks to say whether a timeout has passed. If the count is 0 afterwards, the
 // library has reset it, and the timer starts again.
 
 package main
 
-import "go.etcd.io/etcd/raft"
+import (
+	"time"
+
+	"go.etcd.io/raft/v3"
+	"seaworthy/node"
+)
 
 // electionTicks is the shortest election timeout. The library draws one below twice this value.
 const electionTicks = 1 << 20
 
 type timers struct {
 	// When the library last reset its count.
-	resetAt uint64
+	resetAt time.Duration
 	// Whether the election timer has fired since.
 	expired bool
 }
 
-func (n *node) setTicks(e *event) {
-	*n.electionElapsed, *n.heartbeatElapsed = 1, 0
+func (s *server) setTicks(event node.Event) {
+	*s.electionElapsed, *s.heartbeatElapsed = 1, 0
 	switch {
-	case e.Timer == "heartbeat":
-		*n.heartbeatElapsed = electionTicks
-	case e.Timer == "election":
-		*n.electionElapsed, n.timers.expired = 2*electionTicks, true
-	case !n.leads() && (n.timers.expired || e.Now >= n.timers.resetAt+n.options.ElectionTimeout[0]):
+	case event == node.HeartbeatTimer:
+		*s.heartbeatElapsed = electionTicks
+	case event == node.ElectionTimer:
+		*s.electionElapsed, s.timers.expired = 2*electionTicks, true
+	case !s.leads() && (s.timers.expired || s.host.Now() >= s.timers.resetAt+s.options.ElectionTimeout[0]):
 		// With CheckQuorum, the node answers vote requests again from here on.
-		*n.electionElapsed = electionTicks
+		*s.electionElapsed = electionTicks
 	}
 }
 
-func (n *node) setTimers(e *event, before raft.BasicStatus) {
-	now, wasReset := n.status(), *n.electionElapsed == 0 || e.Event == "start"
+func (s *server) startTimers() {
+	s.timers.resetAt = s.host.Now()
+	s.host.SetTimer(node.ElectionTimer, s.options.ElectionTimeout[0], s.options.ElectionTimeout[1])
+}
+
+func (s *server) setTimers(event node.Event, before raft.BasicStatus) {
+	now, wasReset := s.reported, *s.electionElapsed == 0
 	if wasReset {
-		n.timers = timers{resetAt: e.Now}
+		s.timers = timers{resetAt: s.host.Now()}
 	}
-	shortest, longest := n.options.ElectionTimeout[0], n.options.ElectionTimeout[1]
+	shortest, longest := s.options.ElectionTimeout[0], s.options.ElectionTimeout[1]
 	led := before.RaftState == raft.StateLeader
-	if n.leads() {
+	if s.leads() {
 		// The leader's timer checks the quorum and ends a transfer.
 		longest = shortest
-		if !led || e.Timer == "heartbeat" {
-			n.act("set_timer", object{"timer": "heartbeat", "min_ns": n.options.Heartbeat, "max_ns": n.options.Heartbeat})
+		if !led || event == node.HeartbeatTimer {
+			s.host.SetTimer(node.HeartbeatTimer, s.options.Heartbeat, s.options.Heartbeat)
 		}
 	} else if led {
-		n.act("cancel_timer", object{"timer": "heartbeat"})
+		s.host.CancelTimer(node.HeartbeatTimer)
 	}
-	hasNewRole := before.RaftState != now.RaftState || before.Term != now.Term
-	if e.Event == "start" || e.Timer == "election" || wasReset && hasNewRole {
-		n.act("set_timer", object{"timer": "election", "min_ns": shortest, "max_ns": longest})
+	hasNewRole := before.RaftState != now.RaftState || before.GetTerm() != now.GetTerm()
+	if event == node.ElectionTimer || wasReset && hasNewRole {
+		s.host.SetTimer(node.ElectionTimer, shortest, longest)
 	} else if wasReset {
-		n.act("rearm_timer", object{"timer": "election"})
+		s.host.RearmTimer(node.ElectionTimer)
 	}
 }

@@ -56,7 +56,7 @@ static TASKS: &[Task] = &[
     task("scripts", When::Gate, lints::scripts, "ruff, mypy and ESLint"),
     task("pages", When::Both, pages::browser, "HTML reports and playground in Chromium").with(Priority::High),
     task("openraft", When::Both, examples::openraft::check, "the example with openraft"),
-    task("etcd", When::Both, examples::etcd::check, "the example with etcd's Raft; gofmt and go vet"),
+    task("etcd", When::Both, examples::etcd::check, "the Go module, and the example with etcd's Raft"),
     task("python", When::Both, examples::python::check, "the example in Python"),
     task("raft-rs", When::Both, examples::raft_rs::check, "the example with TiKV's raft crate"),
     task("small-raft", When::Both, examples::small_raft::check, "the example of docs/your-raft.md"),

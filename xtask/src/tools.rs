@@ -93,6 +93,15 @@ pub(crate) fn conda(job: &Job, name: &str) -> Result<PathBuf> {
     provide(job, name, find, || conda_install(job, name))
 }
 
+/// Returns the path of Go 1.26 or newer. Debian's is too old.
+pub(crate) fn go(job: &Job) -> Result<PathBuf> {
+    const PACKAGE: &str = "go-nocgo=1.26";
+    // This fails if Go cannot build a module that asks for 1.26.
+    let fits = |go: &PathBuf| output(&mut job.command(go, "-C go list ./...")).is_ok();
+    let find = || which("go").filter(fits).or_else(|| existing(conda_prefix(PACKAGE).join("bin/go")));
+    provide(job, "Go 1.26", find, || conda_install(job, PACKAGE))
+}
+
 /// Makes sure that Cargo has a subcommand, which rustup installs as `component`.
 pub(crate) fn component(job: &Job, subcommand: &str, component: &str) -> Result<()> {
     let find = || output(job.command("cargo", subcommand).arg("--version")).ok().map(drop);

@@ -1,4 +1,4 @@
-//! Builds and checks `examples/etcd`.
+//! Builds and checks `examples/etcd`, and the Go module that it uses.
 
 use super::REFERENCE;
 use crate::builds;
@@ -7,21 +7,19 @@ use crate::options::Size;
 use crate::program::Program;
 use crate::tools;
 use anyhow::{Result, ensure};
-use std::path::Path;
-
-/// Where Debian keeps the sources of Go libraries.
-const GOPATH: &str = "/usr/share/gocode";
 
 pub(crate) fn check(job: &Job) -> Result<()> {
-    let go = tools::program(job, "go", "golang-go")?;
-    let sources = Path::new(GOPATH).join("src/go.etcd.io/etcd/raft");
-    tools::debian(job, "golang-etcd-server-dev", || sources.is_dir().then_some(()))?;
-    ensure!(
-        output(&mut job.command("gofmt", "-l examples/etcd"))?.is_empty(),
-        "run `gofmt -w examples/etcd`"
-    );
-    for arguments in ["vet ./examples/etcd", "build -o $TMP/etcd ./examples/etcd"] {
-        job.run(job.command(&go, arguments).env("GO111MODULE", "off").env("GOPATH", GOPATH))?;
+    let go = tools::go(job)?;
+    let unformatted = output(&mut job.command(go.with_file_name("gofmt"), "-l go examples/etcd"))?;
+    ensure!(unformatted.is_empty(), "run `gofmt -w go examples/etcd`");
+    for arguments in [
+        "-C go vet ./...",
+        "-C go test ./...",
+        "-C examples/etcd vet",
+        "-C examples/etcd test",
+        "-C examples/etcd build -o $TMP/etcd",
+    ] {
+        job.run(job.command(&go, arguments).env("CGO_ENABLED", "0"))?;
     }
 
     let program = Program::new(job, &builds::sized(job)?.program);
@@ -45,8 +43,10 @@ pub(crate) fn check(job: &Job) -> Result<()> {
         &["tamper_ack_before_write", "tamper_vote_not_persisted", "tamper_stale_vote_accepted"],
     )?;
 
-    // The guards prevent all findings but three: two need leases, and one has no guard.
-    let findings = node("--unguarded").shows_findings("etcd")?;
-    ensure!(guarded.prevented_findings("etcd")? == findings - 3, "a guard does not prevent its finding");
+    let unguarded = node("--unguarded");
+    unguarded.passes("run examples/etcd/fixed")?;
+    // Of the findings that `etcd` can run, only `mixed_check_quorum` has no guard.
+    unguarded.shows_findings("etcd")?;
+    ensure!(guarded.prevented_findings("etcd")? == 1, "the guard does not prevent its finding");
     Ok(())
 }

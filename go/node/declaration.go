@@ -1,0 +1,85 @@
+package node
+
+// A Declaration names an implementation, and says what it can do.
+type Declaration struct {
+	// Name and Version have 1 to 64 letters, digits and `. _ + -` each. Reports show them as name@version.
+	Name        string       `json:"name"`
+	Version     string       `json:"version"`
+	Features    []Feature    `json:"features,omitempty"`
+	Differences []Difference `json:"differences,omitempty"`
+	Conventions []Convention `json:"conventions,omitempty"`
+}
+
+// A Feature is something that a node can do beyond elections and replication. Seaworthy uses only the declared ones.
+type Feature string
+
+// These features promise that the node follows the field of [Options] with a similar name.
+const (
+	OptionalNoop     Feature = "optional_noop"
+	PreVotes         Feature = "pre_vote"
+	CheckQuorum      Feature = "check_quorum"
+	Priority         Feature = "priority"
+	ForwardProposals Feature = "forward_proposals"
+	ApplyWindow      Feature = "apply_window"
+	CatchUpKeep      Feature = "catch_up_keep"
+	LeaseReads       Feature = "lease_reads"
+	LeadAfterRemoval Feature = "lead_after_removal" // It follows StepDownOnRemoval.
+	SnapshotChunks   Feature = "snapshot_chunks"
+	BatchDelay       Feature = "batch_delay"
+	EntriesPerAppend Feature = "entries_per_append"
+	BytesPerAppend   Feature = "bytes_per_append"
+	InFlightMessages Feature = "in_flight_messages"
+	InFlightBytes    Feature = "in_flight_bytes"
+	UncommittedBytes Feature = "uncommitted_bytes"
+	UnappliedEntries Feature = "unapplied_entries"
+)
+
+// These features promise that the node handles an event.
+const (
+	Transfers            Feature = "transfer"              // [Transfer]
+	ForgetsLeader        Feature = "forget_leader"         // [ForgetLeader]
+	SendsSnapshot        Feature = "send_snapshot"         // [SendSnapshot]
+	ReportUnreachable    Feature = "report_unreachable"    // [Unreachable]
+	Reads                Feature = "reads"                 // [Read], as the leader
+	FollowerReads        Feature = "follower_reads"        // [Read], as a follower too
+	ConfigurationChanges Feature = "configuration_changes" // a [Change] of one voter
+	JointConsensus       Feature = "joint_consensus"       // a [Change] of several nodes
+	ExplicitJoint        Feature = "explicit_joint"        // a [Change] with [Explicit]
+	Learners             Feature = "learners"              // a [Change] with [AddLearner]
+	Snapshots            Feature = "snapshots"             // [SnapshotTaken] and [Compact]
+)
+
+// The other features.
+const (
+	SetTerm       Feature = "set_term"        // The node takes a message's term from [Received], not from its body.
+	ClockGoesBack Feature = "clock_goes_back" // The node ends its lease when its clock goes back.
+	FlowControl   Feature = "flow_control"    // The node asks for the checks of service in every run.
+	Drills        Feature = "drills"          // The node asks for drills in `fuzz`.
+)
+
+// A Difference is a legal way to differ from the built-in node. The checks accept only the declared ones.
+type Difference string
+
+// The differences.
+const (
+	ConfigurationOnApply Difference = "configuration_on_apply" // A configuration takes effect when it is applied.
+	AlwaysNoop           Difference = "always_noop"            // A new leader always appends an empty entry.
+	LateSends            Difference = "late_sends"             // Queued messages leave even after a change of term or role.
+	PanicsAfterDataLoss  Difference = "panics_after_data_loss" // The node panics when it notices that durable data is lost.
+	InheritedCommitIndex Difference = "inherited_commit_index" // A leader passes on the commit index of an earlier one.
+	SlowStart            Difference = "slow_start"             // A new leader refuses requests until a quorum has answered.
+	StickyLeader         Difference = "sticky_leader"          // A follower with a leader refuses votes, even without CheckQuorum.
+)
+
+// A Convention says how a node works. Seaworthy adapts to it.
+type Convention string
+
+// The conventions.
+const (
+	BlockingStorage  Convention = "blocking_storage"  // Events and later actions wait for each write. No [Durable] comes.
+	Ticks            Convention = "ticks"             // The node counts each [Tick], and sets no timers.
+	IDsFromOne       Convention = "ids_from_one"      // Nodes count from 1, and 0 means [None].
+	FoundingEntry    Convention = "founding_entry"    // Entry 1 holds the founding configuration. Seaworthy supplies it.
+	OrderedTransport Convention = "ordered_transport" // Messages come in order and once. [Reconnected] follows a loss.
+	LateAnswers      Convention = "late_answers"      // The node answers a [Propose] or a [Change] later, or never.
+)
