@@ -247,7 +247,9 @@ def main():
             # Only this node crashes. The process continues to serve the others.
             traceback.print_exc()
             answer = {"panic": repr(error)}
-        print(json.dumps(answer), flush=True)
+        # With PYTHONUNBUFFERED set, `print` would write the newline separately, and wake Seaworthy twice.
+        sys.stdout.write(json.dumps(answer) + "\n")
+        sys.stdout.flush()
 
 
 if __name__ == "__main__":

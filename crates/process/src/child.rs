@@ -1,5 +1,6 @@
 //! One child process: exchanges lines with it, within limits of time and size.
 
+use crate::affinity::{self, Affinity};
 use crate::group::Group;
 use crate::pipes::{Pipes, Received};
 use std::io;
@@ -64,30 +65,38 @@ pub(crate) struct Child {
     group: Group,
     pipes: Pipes,
     received: Received,
+    /// The last line that was read.
+    answer: Vec<u8>,
+    affinity: Affinity,
 }
 
 impl Child {
     /// Starts a shell command.
     pub(crate) fn spawn(command: &str) -> io::Result<Self> {
+        affinity::release_thread();
         let mut group = Group::spawn(command)?;
-        Ok(Self { pipes: Pipes::of(&mut group.shell)?, group, received: Received::default() })
+        let (pipes, affinity) = (Pipes::of(&mut group.shell)?, Affinity::of(&group.shell));
+        Ok(Self { group, pipes, received: Received::default(), answer: Vec::new(), affinity })
     }
 
-    /// Writes a line, and reads the next one. The time limit covers both.
-    pub(crate) fn exchange(&mut self, line: &str, mut left: Duration) -> Result<Vec<u8>, Fault> {
-        self.pipes.send(line.as_bytes());
+    /// Writes the parts of a line, and reads the next one. The time limit covers both.
+    pub(crate) fn exchange(&mut self, line: &[&[u8]], mut left: Duration) -> Result<&[u8], Fault> {
+        self.affinity.before_exchange();
+        self.pipes.send(line);
         let (mut searched, mut exit, mut left_at_stop) = (0, None, None);
         loop {
             let output = &mut self.received.output;
-            let end = output[searched..].iter().position(|byte| *byte == b'\n').map(|index| searched + index);
+            let end = memchr::memchr(b'\n', &output[searched..]).map(|index| searched + index);
             searched = output.len();
             if end.unwrap_or(searched) > LINE_MAX {
                 let what = format!("wrote a line of more than {} MiB", LINE_MAX >> 20);
                 return Err(Fault::Invalid(what, core::mem::take(output)));
             }
             if let Some(end) = end {
-                let rest = output.split_off(end + 1);
-                return Ok(core::mem::replace(output, rest));
+                core::mem::swap(output, &mut self.answer);
+                output.clear();
+                output.extend(self.answer.drain(end + 1..));
+                return Ok(&self.answer);
             }
             if left.is_zero() {
                 return Err(exit.map_or(Fault::Hang, Fault::Exit));
@@ -136,7 +145,9 @@ impl Child {
         let began = std::time::Instant::now();
         let was_ready = self.pipes.wait(slice, &mut self.received);
         // More time passes only if Seaworthy itself was suspended.
-        *left -= began.elapsed().min(slice);
+        let waited = began.elapsed().min(slice);
+        *left -= waited;
+        self.affinity.waited(waited);
         let errors = &mut self.received.errors;
         errors.drain(..errors.len().saturating_sub(ERRORS_MAX));
         was_ready

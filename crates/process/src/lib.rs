@@ -2,6 +2,7 @@
 //!
 //! Owns the child processes and their time limits. Must not know scenarios or the command line.
 
+mod affinity;
 mod child;
 mod compat;
 mod console;

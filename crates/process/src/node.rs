@@ -3,6 +3,7 @@
 //! A node keeps its events, so that it can be rebuilt in another process. A lost process then takes only the guilty node with it.
 //! And a hang or an exit becomes a finding only if it happens again there: a busy machine or a stray signal is no bug.
 
+use crate::affinity;
 use crate::child::{Child, Fault};
 use crate::console::details;
 use crate::loss::{LOSSES_MAX, Loss};
@@ -21,6 +22,8 @@ pub(crate) struct ProcessNode {
     worker: Arc<Mutex<Worker>>,
     id: NodeId,
     slot: usize,
+    /// The beginning of each line, which names the slot.
+    prefix: String,
     /// The generation of the process that holds the node.
     generation: u64,
     /// The answered events, one in each line; `None` if they became too many.
@@ -143,8 +146,9 @@ impl ProcessNode {
 
     fn exchange(&self, child: &mut Child, event: &str) -> Result<Answer, Fault> {
         let fields = event.strip_prefix('{').expect("an event is an object");
-        let line = child.exchange(&format!("{{\"slot\":{},{fields}\n", self.slot), self.program.timeout)?;
-        let answer = Answer::parse(&line).map_err(|what| Fault::Invalid(what, line))?;
+        let line =
+            child.exchange(&[self.prefix.as_bytes(), fields.as_bytes(), b"\n"], self.program.timeout)?;
+        let answer = Answer::parse(line).map_err(|what| Fault::Invalid(what, line.to_vec()))?;
         // A further line would be taken for the answer to the next event.
         if child.unread().contains(&b'\n') {
             let what = "wrote more than one line for an event: write debug output to standard error";
@@ -188,6 +192,7 @@ impl Node for ProcessNode {
             worker,
             id: start.id,
             slot,
+            prefix: format!("{{\"slot\":{slot},"),
             generation,
             journal: Some(String::new()),
             history: Digest::new(),
@@ -220,6 +225,10 @@ impl Node for ProcessNode {
 
 impl Drop for ProcessNode {
     fn drop(&mut self) {
-        lock(&self.worker).slots[self.slot] = false;
+        let slots = &mut lock(&self.worker).slots;
+        slots[self.slot] = false;
+        if !slots.contains(&true) {
+            affinity::release_thread();
+        }
     }
 }

@@ -171,12 +171,13 @@ fn greet(command: &str, timeout: Duration) -> Result<(Child, Declaration), Probl
     let mut child =
         Child::spawn(command).map_err(|error| (format!("cannot start a shell: {error}"), String::new()))?;
     let limit = timeout.saturating_mul(HELLO_FACTOR);
-    let answer = child.exchange(&wire::hello(), limit);
-    let fault =
-        match answer.and_then(|line| wire::declaration(&line).map_err(|what| Fault::Invalid(what, line))) {
-            Ok(declaration) => return Ok((child, declaration)),
-            Err(fault) => fault,
-        };
+    let answer = child.exchange(&[wire::hello().as_bytes()], limit);
+    let fault = match answer
+        .and_then(|line| wire::declaration(line).map_err(|what| Fault::Invalid(what, line.to_vec())))
+    {
+        Ok(declaration) => return Ok((child, declaration)),
+        Err(fault) => fault,
+    };
     let what = match &fault {
         Fault::Exit(status) if status.code() == Some(127) => "the command was not found".into(),
         Fault::Exit(status) if status.code() == Some(126) => "the command cannot be executed".into(),

@@ -42,7 +42,7 @@ mod tests {
                     let (mut child, mut received) = (spawn("cat; echo end >&2"), Received::default());
                     let mut pipes = Pipes::of(&mut child).unwrap();
                     let sent: Vec<u8> = (0..251).cycle().take(1 << 20).collect();
-                    pipes.send(&sent);
+                    pipes.send(&[&sent]);
                     while !received.is_closed || received.errors.is_empty() {
                         assert!(pipes.wait(Duration::from_secs(60), &mut received));
                         if received.output.len() == sent.len() {
@@ -57,7 +57,7 @@ mod tests {
                 fn a_child_that_does_not_read_blocks_nothing() {
                     let mut child = spawn("exec sleep 60");
                     let mut pipes = Pipes::of(&mut child).unwrap();
-                    pipes.send(&vec![0; 1 << 20]);
+                    pipes.send(&[&vec![0; 1 << 20]]);
                     assert!(!pipes.wait(Duration::from_millis(10), &mut Received::default()));
                     child.kill().unwrap();
                     assert!(!child.wait().unwrap().success());

@@ -25,8 +25,12 @@ impl Pipes {
     }
 
     /// Begins to write. [`Self::wait`] writes the rest.
-    pub(crate) fn send(&mut self, bytes: &[u8]) {
-        self.unsent.extend(bytes);
+    pub(crate) fn send(&mut self, parts: &[&[u8]]) {
+        if self.unsent.is_empty() {
+            // This moves the start to the front, so that one call writes the whole line.
+            self.unsent.clear();
+        }
+        parts.iter().for_each(|part| self.unsent.extend(*part));
         self.write();
     }
 

@@ -33,8 +33,8 @@ impl Pipes {
     }
 
     /// Begins to write.
-    pub(crate) fn send(&mut self, bytes: &[u8]) {
-        self.input.take_if(|input| input.send(bytes.to_vec()).is_err());
+    pub(crate) fn send(&mut self, parts: &[&[u8]]) {
+        self.input.take_if(|input| input.send(parts.concat()).is_err());
     }
 
     /// Closes standard input.

@@ -4,9 +4,10 @@ use super::reason;
 use super::values::List;
 use seaworthy_checker::record::{MESSAGE_KINDS, STANDARD_KINDS};
 use seaworthy_node::{MessageFacts, Term};
-use serde::Deserialize;
-use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::de::{IgnoredAny, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
 use serde_json::value::{RawValue, to_raw_value};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// The size of a message that states none. The length of its JSON says little about a real transport.
@@ -35,46 +36,71 @@ impl Message {
     /// Returns the message with another `term`.
     pub(crate) fn with_term(&self, term: Term) -> Self {
         let term = to_raw_value(&term.0).expect("a number is JSON");
-        let mut fields = Fields::of(&self.json).expect("the message was read before");
-        fields.0.insert("term".into(), &term);
-        let json = to_raw_value(&fields.0).expect("the fields are JSON");
+        let fields = Fields::of(&self.json).expect("the message was read before").0;
+        let fields: BTreeMap<_, _> = fields.into_iter().chain([("term".into(), &*term)]).collect();
+        let json = to_raw_value(&fields).expect("the fields are JSON");
         json.try_into().expect("a message is valid with any term")
     }
 }
 
 /// The fields of a message. Only those of its type are read, so the others may hold anything.
-struct Fields<'a>(BTreeMap<String, &'a RawValue>);
+struct Fields<'a>(Vec<(Cow<'a, str>, &'a RawValue)>);
+
+/// A string that is copied only if it has escapes.
+#[derive(Deserialize)]
+#[serde(transparent)]
+struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
+
+impl<'a> Visitor<'a> for Fields<'a> {
+    type Value = Self;
+
+    fn expecting(&self, formatter: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        formatter.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'a>>(mut self, mut object: A) -> Result<Self, A::Error> {
+        while let Some((Text(name), value)) = object.next_entry()? {
+            self.0.push((name, value));
+        }
+        Ok(self)
+    }
+}
 
 impl<'a> Fields<'a> {
     fn of(json: &'a RawValue) -> Result<Self, String> {
-        serde_json::from_str(json.get()).map(Self).map_err(|_| "a message must be a JSON object".into())
+        let fields = json.deserialize_map(Self(Vec::with_capacity(12)));
+        fields.map_err(|_| "a message must be a JSON object".into())
     }
 
-    fn optional<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, String> {
-        let Some(value) = self.0.get(name) else { return Ok(None) };
-        serde_json::from_str(value.get())
-            .map_err(|error| format!("`{name}` of the message: {}", reason(&error)))
+    /// Returns a field as JSON. Of two with the same name, the later one counts.
+    fn get(&self, name: &str) -> Option<&'a str> {
+        self.0.iter().rfind(|field| field.0 == name).map(|field| field.1.get())
     }
 
-    fn or_default<T: DeserializeOwned + Default>(&self, name: &str) -> Result<T, String> {
+    fn optional<T: Deserialize<'a>>(&self, name: &str) -> Result<Option<T>, String> {
+        let Some(value) = self.get(name) else { return Ok(None) };
+        serde_json::from_str(value).map_err(|error| format!("`{name}` of the message: {}", reason(&error)))
+    }
+
+    fn or_default<T: Deserialize<'a> + Default>(&self, name: &str) -> Result<T, String> {
         self.optional(name).map(Option::unwrap_or_default)
     }
 
-    fn required<T: DeserializeOwned>(&self, name: &str) -> Result<T, String> {
+    fn required<T: Deserialize<'a>>(&self, name: &str) -> Result<T, String> {
         self.optional(name)?.ok_or_else(|| format!("the message lacks the field `{name}`"))
     }
 
     /// Returns the number of entries: the length of an array, or a number.
     fn entries(&self) -> Result<u32, String> {
-        match self.or_default::<List<IgnoredAny>>("entries") {
-            Ok(entries) => Ok(entries.0.len().try_into().unwrap_or(u32::MAX)),
-            Err(error) => self.required("entries").map_err(|_| error),
+        if let Some(count) = self.get("entries").and_then(|entries| entries.parse().ok()) {
+            return Ok(count);
         }
+        Ok(self.or_default::<List<IgnoredAny>>("entries")?.0.len().try_into().unwrap_or(u32::MAX))
     }
 
     fn facts(&self) -> Result<MessageFacts, String> {
-        let (kind, term): (String, u64) = (self.required("type")?, self.or_default("term")?);
-        Ok(match kind.as_str() {
+        let (Text(kind), term) = (self.required("type")?, self.or_default("term")?);
+        Ok(match kind.as_ref() {
             "RequestVote" => MessageFacts::RequestVote {
                 term,
                 last_index: self.required("last_log_index")?,

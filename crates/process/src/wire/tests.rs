@@ -277,3 +277,20 @@ fn a_damaged_line_is_read_or_gets_a_short_and_inert_error() {
     }
     assert!((100..5_000).contains(&valid), "{valid} lines are valid");
 }
+
+#[test]
+fn a_field_of_a_message_may_have_escapes_and_the_last_of_its_name_counts() {
+    let odd = message(r#"{"term":1,"t\u0079pe":"Timeout\u004eow","own":{"term":9},"term":2}"#);
+    assert_eq!(odd.facts, MessageFacts::TimeoutNow { term: 2 });
+    assert_eq!(odd.with_term(Term(3)).facts, MessageFacts::TimeoutNow { term: 3 });
+}
+
+#[test]
+fn the_go_package_writes_valid_answers() {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../go/node/testdata/answers.jsonl");
+    let answers = std::fs::read_to_string(path).unwrap();
+    assert!(answers.lines().count() > 40);
+    for line in answers.lines() {
+        assert_eq!(actions(line).map(|actions| actions.is_empty()), Ok(false), "{line}");
+    }
+}

@@ -1,0 +1,141 @@
+//! Binds a thread and a process group to one core, and lets the scheduler choose that core again in each period.
+
+use rustix::thread::{CpuSet, Pid, sched_getaffinity, sched_getcpu, sched_setaffinity};
+use std::cell::Cell;
+use std::process::Child;
+use std::sync::OnceLock;
+use std::time::Duration;
+
+/// The exchanges of one period: about a tenth of a second.
+const PERIOD: u32 = 2_048;
+
+/// The thread is free during the first exchanges of a period. If its core is contended, the scheduler moves it to an idle one.
+const FREE: u32 = 8;
+
+/// A program that takes longer for an average answer gains little, and may have use for several cores.
+const ANSWER_MAX: Duration = Duration::from_micros(500);
+
+thread_local! {
+    /// The core that this thread is bound to.
+    static BOUND: Cell<Option<usize>> = const { Cell::new(None) };
+}
+
+/// Returns the cores that the user allows, as with `taskset`. The first call comes before any thread is bound.
+fn allowed() -> Option<&'static CpuSet> {
+    static ALLOWED: OnceLock<Option<CpuSet>> = OnceLock::new();
+    ALLOWED.get_or_init(|| sched_getaffinity(None).ok().filter(|cores| cores.count() > 1)).as_ref()
+}
+
+/// Binds a thread to a core, or with `None` frees it.
+fn bind(thread: Option<Pid>, core: Option<usize>) {
+    let Some(mut cores) = allowed().copied() else { return };
+    if let Some(core) = core {
+        cores.clear();
+        cores.set(core);
+    }
+    let _ = sched_setaffinity(thread, &cores);
+}
+
+fn bind_thread(core: Option<usize>) {
+    if BOUND.replace(core) != core {
+        bind(None, core);
+    }
+}
+
+/// Frees the calling thread. Threads and processes that it starts would inherit its core.
+pub(crate) fn release_thread() {
+    bind_thread(None);
+}
+
+/// Returns the ids in a directory of `/proc`.
+fn ids_in(directory: &str) -> impl Iterator<Item = Pid> + use<> {
+    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
+    entries.filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?))
+}
+
+/// Returns the group of a process. `rustix::process::getpgid` aborts for a kernel thread, whose group is 0.
+fn group_of(process: Pid) -> Option<Pid> {
+    let status = std::fs::read_to_string(format!("/proc/{}/stat", process.as_raw_pid())).ok()?;
+    // The name may hold any character. The state and the parent follow it.
+    Pid::from_raw(status.rsplit_once(')')?.1.split_whitespace().nth(2)?.parse().ok()?)
+}
+
+/// The core of one child, and of the processes that it has started.
+pub(crate) struct Affinity {
+    group: Option<Pid>,
+    /// The processes of the group. They are looked up once, because that visits every process of the machine.
+    members: Option<Vec<Pid>>,
+    core: Option<usize>,
+    /// The exchanges of this period, and the time that they took.
+    exchanges: u32,
+    waited: Duration,
+}
+
+impl Affinity {
+    /// Starts without a core. The child must be in a process group that has only the program.
+    pub(crate) fn of(child: &Child) -> Self {
+        let group = allowed().and_then(|_| group_of(Pid::from_child(child)));
+        // In another PID namespace, `/proc` would describe strangers.
+        let own = std::process::id().to_string();
+        let group =
+            group.filter(|_| std::fs::read_link("/proc/self").is_ok_and(|link| link.as_os_str() == &*own));
+        // The first period is short, and ends once the program has warmed up.
+        Self { group, members: None, core: None, exchanges: PERIOD - PERIOD / 8, waited: Duration::ZERO }
+    }
+
+    /// Puts the calling thread and the child on the same core, if that pays.
+    pub(crate) fn before_exchange(&mut self) {
+        self.exchanges = (self.exchanges + 1) % PERIOD;
+        if self.exchanges == FREE {
+            let is_fast = core::mem::take(&mut self.waited) < ANSWER_MAX * PERIOD;
+            self.move_to(Some(sched_getcpu()).filter(|core| is_fast && *core < CpuSet::MAX_CPU));
+        }
+        bind_thread(self.core.filter(|_| self.exchanges >= FREE));
+    }
+
+    /// Counts time that the child took.
+    pub(crate) fn waited(&mut self, time: Duration) {
+        self.waited += time;
+    }
+
+    fn move_to(&mut self, core: Option<usize>) {
+        let Some(group) = self.group.filter(|_| core != self.core) else { return };
+        self.core = core;
+        let is_member = |process: &Pid| group_of(*process) == Some(group);
+        let members = self.members.get_or_insert_with(|| ids_in("/proc").filter(is_member).collect());
+        // The id of a process that has ended may belong to a stranger by now.
+        members.retain(is_member);
+        for process in members {
+            ids_in(&format!("/proc/{}/task", process.as_raw_pid()))
+                .for_each(|thread| bind(Some(thread), core));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::group::Group;
+
+    #[test]
+    fn a_fast_child_shares_the_core_of_its_thread_and_a_slow_one_is_free() {
+        let all = sched_getaffinity(None).unwrap();
+        let group = Group::spawn("exec cat").unwrap();
+        let mut affinity = Affinity::of(&group.shell);
+        let cores = || [None, Some(Pid::from_child(&group.shell))].map(|id| sched_getaffinity(id).unwrap());
+        let mut exchange_until = |position, time| loop {
+            affinity.before_exchange();
+            affinity.waited(time);
+            if affinity.exchanges == position {
+                return cores();
+            }
+        };
+        let [thread, child] = exchange_until(FREE, Duration::ZERO);
+        assert!(thread == child && thread.count() == 1 && thread.is_set(sched_getcpu()));
+        release_thread();
+        assert!(cores() == [all, child]);
+        assert!(exchange_until(FREE + 1, Duration::ZERO) == [child, child]);
+        assert!(exchange_until(0, 2 * ANSWER_MAX) == [all, child]);
+        assert!(exchange_until(FREE, Duration::ZERO) == [all, all]);
+    }
+}
