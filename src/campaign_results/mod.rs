@@ -148,6 +148,12 @@ pub struct FailedRun {
     pub property: Option<Property>,
     /// The violation without the parts that differ between runs.
     pub signature: Option<Signature>,
+    /// The signatures of its further violations, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_signatures: Vec<Signature>,
+    /// Whether it fails in the same way without the campaign's injected bug. False if the campaign has none.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub fails_without_bug: bool,
     /// The number of the record at which it failed.
     pub record: u64,
     /// The digest of the run, as `replay` takes it.
@@ -249,6 +255,12 @@ impl CampaignResults {
         self.chunks.values()
     }
 
+    /// Returns a chunk by its number.
+    #[must_use]
+    pub fn chunk(&self, number: u64) -> Option<&Chunk> {
+        self.chunks.get(&number)
+    }
+
     /// Returns how many runs of a chunk are done, and how many of them failed.
     #[must_use]
     pub fn made(&self, chunk: u64) -> (u64, u64) {
@@ -310,8 +322,13 @@ impl CampaignResults {
     /// Groups the failures by property and signature, the shortest first.
     #[must_use]
     pub fn groups(&self) -> Vec<Group<'_>> {
+        self.groups_where(|_| true)
+    }
+
+    /// Groups the failures for which `is_wanted` holds, as [`Self::groups`] does.
+    pub fn groups_where(&self, mut is_wanted: impl FnMut(&FailedRun) -> bool) -> Vec<Group<'_>> {
         let mut groups: BTreeMap<(Option<Property>, Option<&Signature>), Vec<&FailedRun>> = BTreeMap::new();
-        for found in self.failed() {
+        for found in self.failed().filter(|found| is_wanted(found)) {
             groups.entry((found.property, found.signature.as_ref())).or_default().push(found);
         }
         let length = |found: &&FailedRun| (found.record, found.run);

@@ -23,6 +23,8 @@ fn chunk(number: u64, runs: u64) -> Chunk {
         seed: Seed(number),
         property: Some(Property::LogMatching),
         signature: None,
+        other_signatures: Vec::new(),
+        fails_without_bug: false,
         record: 1_000 - number,
         digest,
     };

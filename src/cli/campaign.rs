@@ -10,6 +10,7 @@ use crate::cli::args::{Format, Overrides, ReportOptions};
 use crate::cli::nodes::{self, Nodes};
 use crate::cli::output::{Output, counted};
 use crate::cli::play::print_result;
+use crate::cli::project::{Accepted, Known};
 use crate::cli::run::program;
 use crate::cli::sweep::{all_as, look_at_warning};
 use crate::cli::{Exit, Failure, junit};
@@ -51,6 +52,15 @@ pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) ->
         if campaign.scenario.is_some() { scenario } else { crate::fuzz::explored(strategy, seed, scenario) },
         limits,
     )
+}
+
+/// Returns the failures that the project file accepts in a campaign.
+pub(crate) fn accepted(campaign: &Campaign, nodes: &Nodes, args: &ReportOptions) -> Accepted {
+    if args.no_accept {
+        return Accepted::default();
+    }
+    let scenario = campaign.scenario.as_ref().map(|scenario| scenario.name.as_str());
+    nodes.accepted(campaign.implementation.as_deref(), scenario, campaign.mutation.is_some())
 }
 
 /// How far a campaign came. Without a failure, this decides the verdict.
@@ -96,6 +106,7 @@ impl Extent {
 }
 
 /// What a report needs to know, in addition to the ledger.
+#[derive(Clone, Copy)]
 pub(crate) struct Context<'a> {
     pub(crate) strategy: Strategy,
     /// The scenario file that the campaign runs; none if it draws scenarios.
@@ -106,6 +117,7 @@ pub(crate) struct Context<'a> {
     pub(crate) states: Option<&'a States>,
     pub(crate) extent: &'a Extent,
     pub(crate) nodes: &'a Nodes,
+    pub(crate) accepted: &'a Accepted,
 }
 
 /// Reports the results of a campaign.
@@ -116,7 +128,14 @@ pub(crate) fn print_report(
     output: &mut Output,
 ) -> Result<Exit, Failure> {
     let version = results.campaign().sim_version;
-    let groups = results.groups();
+    let mut known = Known::new(context.accepted);
+    let groups = results.groups_where(|run| !known.add(run));
+    let all_accepted = Extent::Incomplete(
+        "every run ended in an accepted failure, so none was checked to its end".to_string(),
+    );
+    let is_vacuous =
+        known.runs == results.runs() && known.runs > 0 && matches!(context.extent, Extent::Complete);
+    let context = &Context { extent: if is_vacuous { &all_accepted } else { context.extent }, ..*context };
     if version != SIM_VERSION && !groups.is_empty() && args.format == Format::Json {
         output.info(&format!(
             "these results have sim_version {version}, this program has {SIM_VERSION}: replay failures with the program that \
@@ -124,15 +143,17 @@ pub(crate) fn print_report(
         ));
     }
     if args.format == Format::Text
-        && let Some(first) = results.failed().next()
+        && let Some(first) = groups.iter().map(|group| group.all[0]).min_by_key(|found| found.run)
     {
         // Before the failures, which are the last lines on the screen.
         let tally = results.tally();
         if tally.runs > 0 {
             output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
         }
-        for warning in tally.warnings.lines().into_iter().chain(nodes::warning()) {
-            output.line(&warning)?;
+        let accepted = known.occurred().into_iter().map(|(_, line)| line).filter(|_| !output.quiet);
+        let notes: Vec<String> = accepted.chain(tally.warnings.lines()).chain(nodes::warning()).collect();
+        for note in notes {
+            output.line(&note)?;
         }
         // A search that stops at a failure leaves out the later runs on purpose.
         if !matches!(results.holes()[..], [(start, _)] if start == first.run + 1) {
@@ -155,19 +176,22 @@ pub(crate) fn print_report(
     }
     if args.format == Format::Json {
         let runs = failures.iter().map(|one| one.json(results.campaign())).collect();
-        let document = report::document(runs, about(results, context, &groups));
+        let document = report::document(runs, about(results, context, &groups, &known));
         nodes::print_json(document, output)?;
     } else if groups.is_empty() {
-        print_pass(results, context, output)?;
+        print_pass(results, context, &known, output)?;
     } else {
         print_totals(results, &groups, output)?;
         failures.iter().find_map(Kind::explain).map_or(Ok(()), |command| output.next(&command))?;
     }
     if let Some(path) = &args.junit {
         let replay = replay_command(results.campaign(), context);
-        let rest: Vec<_> =
-            groups.iter().skip(GROUPS_SHOWN).map(|group| Kind::recorded(group, &replay)).collect();
-        junit::write_campaign(path, results, failures.iter().chain(&rest), context, output);
+        let rest: Vec<_> = groups
+            .iter()
+            .skip(GROUPS_SHOWN)
+            .map(|group| Kind::recorded(group, &replay, context.accepted))
+            .collect();
+        junit::write_campaign(path, results, failures.iter().chain(&rest), context, &known, output);
     }
     if args.github {
         failures.iter().for_each(|one| output.warn(&junit::annotation(one)));
@@ -203,8 +227,20 @@ pub(crate) fn ranges(holes: &[(u64, u64)]) -> String {
     holes.iter().map(one).collect::<Vec<_>>().join(", ")
 }
 
-/// Prints the verdict on runs without a failure, and what it does not show.
-fn print_pass(results: &CampaignResults, context: &Context<'_>, output: &mut Output) -> std::io::Result<()> {
+/// Returns a warning if most runs end in an accepted failure: they check nothing after it.
+pub(crate) fn mostly_accepted(results: &CampaignResults, known: &Known<'_>) -> Option<String> {
+    (known.runs > results.runs() / 2).then(|| {
+        "warning: most runs end in an accepted failure, and check nothing after it: fix or avoid the most frequent".to_string()
+    })
+}
+
+/// Prints the verdict on runs without a new failure, and what it does not show.
+fn print_pass(
+    results: &CampaignResults,
+    context: &Context<'_>,
+    known: &Known<'_>,
+    output: &mut Output,
+) -> std::io::Result<()> {
     let (campaign, tally, lost) = (results.campaign(), results.tally(), nodes::warning());
     print_missing(results, output);
     if results.runs() == 0 {
@@ -214,16 +250,26 @@ fn print_pass(results: &CampaignResults, context: &Context<'_>, output: &mut Out
     // Random scenarios damage disks on purpose, so a node that stays down is no news.
     let is_urgent =
         tally.warnings.worst().is_some() || (campaign.scenario.is_some() && tally.warnings.is_urgent());
-    if output.quiet && !is_urgent && lost.is_none() {
+    let mostly = mostly_accepted(results, known);
+    if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() {
         return Ok(());
     }
     if output.verbose {
-        output.line(&format!("in the {}:\n{}", counted(tally.runs, "run"), tally.text()))?;
+        let which = if known.runs > 0 { " that passed" } else { "" };
+        output.line(&format!("in the {}{which}:\n{}", counted(tally.runs, "run"), tally.text()))?;
     }
     let what =
         all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect), &tally.warnings);
-    let runs = escaped(&report::on_node(&counted(tally.runs, "run"), campaign.implementation.as_deref()));
-    output.line(&format!("{} {runs}, {} events, {what}", context.extent.verdict(), tally.events))?;
+    let runs = escaped(&report::on_node(&counted(results.runs(), "run"), campaign.implementation.as_deref()));
+    let what = match known.runs {
+        0 => format!("{} events, {what}", tally.events),
+        runs => format!("{runs} with an accepted failure, none with a new one"),
+    };
+    output.line(&format!("{} {runs}, {what}", context.extent.verdict()))?;
+    let occurred = known.occurred().into_iter().map(|(_, line)| line);
+    for note in occurred.chain(known.not_occurred(results.runs())).chain(mostly) {
+        output.line(&format!("  {note}"))?;
+    }
     let unchecked = Some(some_names(tally.never_checked())).filter(|names| !names.is_empty());
     let unchecked = unchecked.map(|names| format!("no run had anything to check for {names}"));
     let excused = campaign.scenario.as_ref().filter(|_| tally.excused > 0);
@@ -249,7 +295,7 @@ fn print_totals(results: &CampaignResults, groups: &[Group<'_>], output: &mut Ou
         output
             .line(&format!("{} of failure not shown", counted(groups.len() - GROUPS_SHOWN, "more kind")))?;
     }
-    let failed = results.failed().count();
+    let failed: usize = groups.iter().map(|group| group.all.len()).sum();
     let kinds = if groups.len() == 1 {
         "with one kind of failure".to_string()
     } else {
@@ -270,13 +316,15 @@ fn print_missing(results: &CampaignResults, output: &mut Output) {
     }
 }
 
-fn about(results: &CampaignResults, context: &Context<'_>, groups: &[Group<'_>]) -> Value {
+fn about(results: &CampaignResults, context: &Context<'_>, groups: &[Group<'_>], known: &Known<'_>) -> Value {
     let campaign = results.campaign();
     let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
     let kinds = groups.iter().map(|group| {
         json!({
             "property": group.shortest.property,
             "signature": group.shortest.signature,
+            "new_signatures": context.accepted.new_signatures(group.shortest),
+            "entry": context.accepted.entry_for(group.shortest),
             "count": group.all.len(),
             "seeds": group.all.iter().take(SEEDS_SHOWN).map(|found| found.seed).collect::<Vec<Seed>>(),
         })
@@ -287,11 +335,13 @@ fn about(results: &CampaignResults, context: &Context<'_>, groups: &[Group<'_>])
         "strategy": campaign.strategy,
         "implementation": campaign.implementation,
         "runs_done": results.runs(),
-        "failed": results.failed().count(),
+        "failed": results.failed().count() as u64 - known.runs,
+        "accepted_runs": known.runs,
+        "accepted": known.json(),
         "failures": kinds.collect::<Vec<_>>(),
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": context.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
-        "warnings": results.tally().warnings.lines(),
+        "warnings": results.tally().warnings.lines().into_iter().chain(mostly_accepted(results, known)).collect::<Vec<_>>(),
         "tally": results.tally(),
         "situations": results.tally().estimate(),
         "coverage": context.states.map(|states| json!({

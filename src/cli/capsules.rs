@@ -26,6 +26,7 @@ pub(crate) fn read(path: &Path, nodes: &Nodes) -> Result<Capsule, Failure> {
 pub(crate) fn parse(path: &Path, text: &str, nodes: &Nodes) -> Result<Capsule, Failure> {
     let capsule = Capsule::parse(text).map_err(|error| Failure::file(path, escaped(&error.to_string())))?;
     nodes.check_recorded(path, capsule.scenario.implementation.as_deref())?;
+    nodes.check_started(path, capsule.scenario.implementation.as_deref())?;
     Ok(capsule)
 }
 

@@ -6,6 +6,7 @@ use crate::cli::campaign::{self, Context, Extent, scenario_of};
 use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::progress::{Progress, Watch, rate};
+use crate::cli::project::{Accepted, failed_run};
 use crate::cli::results::{self, ResultsFile};
 use crate::cli::{Exit, Failure, files, interrupt, junit};
 use crate::execute::{self, Unavailable, build};
@@ -50,6 +51,7 @@ pub(crate) fn find_canary(
 struct Plan<'a> {
     args: &'a Fuzz,
     campaign: Campaign,
+    accepted: Accepted,
     /// The seed of the campaign.
     seed: u64,
     /// The number of runs; none if the campaign has a time limit instead.
@@ -62,6 +64,11 @@ impl Plan<'_> {
             Some(seeds) => seeds.0.start + run,
             None => run_seed(self.seed, run),
         }
+    }
+
+    /// Returns how many of these failures are not accepted.
+    fn count_new<'a>(&self, failed: impl IntoIterator<Item = &'a FailedRun>) -> u64 {
+        failed.into_iter().filter(|run| !self.accepted.accepts(run)).count() as u64
     }
 
     /// Returns the ledger with the planned number of runs of this command, and the chunks that are missing there.
@@ -79,7 +86,7 @@ impl Plan<'_> {
             return Extent::Interrupted;
         }
         // A campaign with failures has its verdict, even if an earlier command found them.
-        let failed = results.failed().count() as u64;
+        let failed = self.count_new(results.failed());
         if chunks > 0 || failed >= self.args.max_fail || (failed > 0 && left == 0) {
             return Extent::Complete;
         }
@@ -106,8 +113,10 @@ impl Plan<'_> {
             let run =
                 || interrupt::unless_abandoned(execute::Run::new(&scenario).seed(seed).limits(limits).run());
             let Some(first) = run()? else { break };
-            // A failure is replayed anyway, before it is reported.
-            if !first.verdict.as_expected() || interrupt::is_requested() {
+            // A new failure is replayed anyway, before it is reported.
+            let is_new = !first.verdict.as_expected()
+                && !self.accepted.accepts(&failed_run(0, &scenario, limits, &first, false)?);
+            if is_new || interrupt::is_requested() {
                 break;
             }
             let Some(second) = run()? else { break };
@@ -123,11 +132,11 @@ impl Plan<'_> {
         Ok(())
     }
 
-    /// Runs a chunk, until `--max-fail` runs have failed or `clock` ends it.
+    /// Runs a chunk, until it has `--max-fail` new failures or `clock` ends it.
     fn chunk(&self, number: u64, length: u64, clock: &Clock<'_>) -> Result<(Chunk, States), Unavailable> {
         let (mut tally, mut failed, mut states) = (Tally::default(), Vec::new(), States::default());
-        let mut runs = 0;
-        while runs < length && (failed.len() as u64) < self.args.max_fail {
+        let (mut runs, mut new) = (0, 0);
+        while runs < length && new < self.args.max_fail {
             if runs > 0 && clock.is_urgent() {
                 break;
             }
@@ -144,20 +153,15 @@ impl Plan<'_> {
                 execute::Run::new(&scenario).seed(seed).limits(limits).run()
             };
             let Some(outcome) = interrupt::unless_abandoned(outcome)? else { break };
-            runs += 1;
             if outcome.verdict.as_expected() {
                 tally.add(&outcome, matches!(scenario.end, End::Live(_)));
-                continue;
+            } else {
+                let found = failed_run(run, &scenario, limits, &outcome, self.campaign.mutation.is_some());
+                let Some(found) = interrupt::unless_abandoned(found)? else { break };
+                new += self.count_new([&found]);
+                failed.push(found);
             }
-            let violation = outcome.violation();
-            failed.push(FailedRun {
-                run,
-                seed: Seed(seed),
-                property: violation.map(|violation| violation.property),
-                signature: violation.map(crate::violation::Violation::signature),
-                record: violation.map_or(outcome.records, |violation| violation.record),
-                digest: Fingerprint::of(&outcome),
-            });
+            runs += 1;
         }
         Ok((Chunk { number, runs, tally, failed }, states))
     }
@@ -288,7 +292,8 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
         }
         None => CampaignResults::new(campaign.clone(), bound),
     };
-    let plan = Plan { args, campaign, seed, bound };
+    let accepted = campaign::accepted(&campaign, &nodes, &args.report);
+    let plan = Plan { args, campaign, accepted, seed, bound };
     let which = if args.seeds.is_some() { "seeds" } else { "campaign seed" };
     output.info(&format!("{which} {}", plan.campaign.seeds));
     let first = results.runs();
@@ -330,6 +335,7 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
         states,
         extent: &extent,
         nodes: &nodes,
+        accepted: &plan.accepted,
     };
     // Before the report: a failure is the last thing on the screen.
     if done.chunks > 0 {
@@ -361,7 +367,7 @@ fn run_chunks(
 ) -> Result<Done, Unavailable> {
     let args = plan.args;
     let mut done = Done { chunks: 0, written: Ok(()) };
-    let mut failed = results.failed().count() as u64;
+    let mut failed = plan.count_new(results.failed());
     if failed >= args.max_fail {
         return Ok(done);
     }
@@ -384,16 +390,17 @@ fn run_chunks(
         if chunk.runs == 0 {
             return Flow::Stop;
         }
-        // A chunk after one that was cut leaves a gap in the results. Only a failure is worth that.
-        if was_cut && chunk.failed.is_empty() {
+        // A chunk after one that was cut leaves a gap in the results. Only a new failure is worth that.
+        if was_cut && plan.count_new(&chunk.failed) == 0 {
             return Flow::Continue;
         }
         states.add(&reached);
         done.chunks += 1;
         // This may replace a chunk that an earlier command did not finish.
-        let (runs_before, failed_before) = results.made(chunk.number);
+        let before = results.chunk(chunk.number);
+        let (runs_before, failed_before) = before.map_or((0, 0), |it| (it.runs, plan.count_new(&it.failed)));
         runs = runs - runs_before + chunk.runs.max(runs_before);
-        failed = failed - failed_before + (chunk.failed.len() as u64).max(failed_before);
+        failed = failed - failed_before + plan.count_new(&chunk.failed).max(failed_before);
         progress.at(runs, failed, clock.watch);
         was_cut |= chunk.runs < wanted.length(chunk.number);
         // Cannot fail: the ledger does not have this chunk, or another part of it.

@@ -104,7 +104,8 @@ pub(crate) fn mutations(args: &NodeArgs, output: &mut Output) -> Result<Exit, Fa
 
 pub(crate) fn nodes(args: &NodeArgs, output: &mut Output) -> Result<Exit, Failure> {
     const LABEL: usize = 12;
-    for (node, is_default) in Nodes::new(args, output)?.listed() {
+    let nodes = Nodes::new(args, output)?;
+    for (node, is_default) in nodes.listed() {
         let node = node.declaration();
         output.line(&format!("{}{}", node.label(), if is_default { "  (default)" } else { "" }))?;
         let features = |has: bool| {
@@ -124,6 +125,10 @@ pub(crate) fn nodes(args: &NodeArgs, output: &mut Output) -> Result<Exit, Failur
                 ))?;
             }
         }
+    }
+    for node in nodes.project.commands.iter().filter(|_| !args.is_used()) {
+        output.line(&format!("{}  (in {})", node.name, nodes.project.name()))?;
+        output.line(&format!("{:<LABEL$}{}", "  command", escaped(&node.command)))?;
     }
     output.next(&format!("{} manual node-protocol", crate::report::quoted(&crate::cli::run::program())))?;
     Ok(Exit::Clean)

@@ -49,12 +49,17 @@ fn merge_files(args: &Merge, output: &mut Output) -> Result<Exit, Failure> {
         campaign.strategy.parse().map_err(|why: String| Failure::new(Exit::BadInput, why))?;
     let nodes = Nodes::new(&args.node, output)?;
     nodes.check_recorded(&args.files[0], campaign.implementation.as_deref())?;
+    let accepted = campaign::accepted(campaign, &nodes, &args.report);
+    let has_failed = merged.failed().any(|run| !accepted.accepts(run));
+    if has_failed && campaign.sim_version == crate::SIM_VERSION {
+        nodes.check_started(&args.files[0], campaign.implementation.as_deref())?;
+    }
     match (&campaign.scenario, &args.scenario) {
         (Some(own), Some(path)) if !is_source(files::read(path, output)?, own)? => {
             return Err(Failure::file(path, "the campaign ran another scenario"));
         }
         // A replay line without the file would draw a scenario from the seed.
-        (Some(_), None) if merged.failed().next().is_some() => {
+        (Some(_), None) if has_failed => {
             let what = "the campaign ran a scenario file; name it with --scenario, for the replay lines";
             return Err(Failure::new(Exit::Usage, what));
         }
@@ -84,6 +89,7 @@ fn merge_files(args: &Merge, output: &mut Output) -> Result<Exit, Failure> {
         states: None,
         extent: &extent,
         nodes: &nodes,
+        accepted: &accepted,
     };
     campaign::print_report(&merged, &context, &args.report, output)
 }

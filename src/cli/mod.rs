@@ -31,6 +31,7 @@ mod output_paths;
 mod pages;
 mod play;
 mod progress;
+mod project;
 mod regress;
 mod replay;
 mod results;

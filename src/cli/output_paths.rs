@@ -6,7 +6,7 @@ use crate::cli::args::{Command, ReportOptions};
 use crate::cli::file_kind::FileKind;
 use crate::cli::junit::{self, Package};
 use crate::cli::output::{Output, shown};
-use crate::cli::{Exit, Failure, files};
+use crate::cli::{Exit, Failure, files, project};
 use core::fmt::Display;
 use same_file::Handle;
 use std::fs::{File, OpenOptions};
@@ -121,7 +121,14 @@ pub(crate) fn inputs(command: &Command) -> Vec<PathBuf> {
 
 /// Checks the output files of a command, and replaces the JUnit report of an earlier one.
 pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failure> {
-    let Paths { inputs, outputs, capsules, junit } = Paths::of(command);
+    let Paths { mut inputs, outputs, capsules, junit } = Paths::of(command);
+    inputs.extend(project::locate(match command {
+        Command::Run(args) => args.node.project.as_deref(),
+        Command::Fuzz(args) => args.node.project.as_deref(),
+        Command::Merge(args) => args.node.project.as_deref(),
+        Command::Replay(args) => args.node.project.as_deref(),
+        _ => None,
+    }));
     // First, so that a refusal of another path leaves no stale report.
     if let Some((path, package)) = junit {
         let others = outputs.iter().filter(|(option, _)| *option != "--junit").map(|(_, other)| *other);

@@ -61,7 +61,7 @@ impl Progress {
     }
 
     pub(crate) fn at(&mut self, runs: u64, failed: u64, watch: &Watch) {
-        let result = if failed == 0 { "no violation".to_string() } else { format!("{failed} failed") };
+        let result = if failed == 0 { "none failed".to_string() } else { format!("{failed} failed") };
         if let Some(bar) = &self.bar {
             bar.set_position(runs);
             bar.set_message(result);

@@ -7,6 +7,7 @@ use crate::cli::nodes::{self, Nodes};
 use crate::cli::output::{Output, counted};
 use crate::cli::play::{Play, next_command, print_result, verdict};
 use crate::cli::progress::Watch;
+use crate::cli::project::{Accepted, Known};
 use crate::cli::subject::{Subject, seed_in};
 use crate::cli::sweep::{SHOWN_MAX, Sweep};
 use crate::cli::{Exit, Failure, capsules, files};
@@ -36,6 +37,12 @@ struct Totals {
     /// The scenarios that passed with the violation that they demand.
     demanding: usize,
     with_warning: usize,
+    /// The scenarios that have accepted failures, and no others.
+    known: usize,
+    /// What the project file accepts for the scenarios, as JSON.
+    accepted: Vec<Value>,
+    /// A line for each accepted failure that did not occur.
+    not_occurred: Vec<String>,
     skipped: Vec<Value>,
     documents: Vec<Value>,
     /// The verdicts of the first failed runs. They come after the list of scenarios.
@@ -62,7 +69,18 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
     let mut totals = Totals::default();
     for (subject, reason) in &subjects {
         let (scenario, file, watch) = (&subject.scenario, subject.replay.scenario.as_deref(), Watch::start());
+        // A capsule or a seed is there to show its failure.
+        let accepted = if args.no_accept || file.is_none() {
+            Accepted::default()
+        } else {
+            nodes.accepted(
+                scenario.implementation.as_deref(),
+                Some(&scenario.name),
+                args.overrides.mutation.is_some(),
+            )
+        };
         if let Some(reason) = reason {
+            totals.add_known(&Known::new(&accepted), 0);
             junit.add(&scenario.name, file, Properties::all_skipped(reason), Duration::ZERO);
             if args.format == Format::Text && !output.quiet {
                 output.line(&format!("SKIP {}  {reason}", escaped(&scenario.name)))?;
@@ -70,23 +88,30 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
             totals.skipped.push(json!({ "name": scenario.name, "reason": reason }));
             continue;
         }
-        let mut sweep = Sweep::new(subject, args.junit.is_some());
+        let mut sweep = Sweep::new(subject, &accepted, args.junit.is_some());
         run_one(args, is_list, &mut sweep, &mut totals, output)?;
         totals.ran += 1;
         totals.failed += usize::from(!sweep.has_passed());
-        totals.demanding += usize::from(sweep.has_passed() && scenario.expect != Expect::Pass);
+        totals.known += usize::from(sweep.has_passed() && sweep.known.runs > 0);
+        totals.demanding +=
+            usize::from(sweep.has_passed() && sweep.known.runs == 0 && scenario.expect != Expect::Pass);
         totals.with_warning += usize::from(!sweep.warnings.is_empty());
-        if let Some(properties) = sweep.properties {
+        let runs = sweep.runs();
+        totals.add_known(&sweep.known, runs);
+        if let Some(mut properties) = sweep.properties {
+            properties.add_known(&sweep.known, runs);
             // The name of a drawn scenario depends on its seed.
             let name = if file.is_none() && subject.capsule.is_none() { "seed" } else { &scenario.name };
             junit.add_properties(name, file, properties, watch.elapsed());
         }
     }
     if args.format == Format::Json {
-        let extra = json!({ "skipped": totals.skipped });
+        let extra = json!({ "skipped": totals.skipped, "accepted": totals.accepted });
         nodes::print_json(report::document(core::mem::take(&mut totals.documents), extra), output)?;
     } else if is_list && totals.ran > 0 {
         totals.print(output)?;
+    } else {
+        totals.not_occurred.iter().for_each(|line| output.info(line));
     }
     if totals.ran == 0 {
         return Err(Failure::new(Exit::NothingSelected, "nothing was run: every scenario was skipped"));
@@ -115,17 +140,20 @@ fn run_one(
         let (trace, html) = (args.trace.as_deref(), args.html.as_deref());
         let play = Play { subject, trace, html, view, format: args.format, around: None };
         let played = play.play(output)?;
-        if !is_brief {
-            play.print(&played, &[], next_command(subject, &played.outcome).filter(|_| !is_list), output)?;
+        sweep.add(played.outcome.clone())?;
+        let is_known = sweep.known.runs > 0;
+        if !(is_brief || (is_known && output.quiet)) {
+            let next = next_command(subject, &played.outcome).filter(|_| !is_list && !is_known);
+            play.print(&played, &[], next, output)?;
+            if is_known && args.format == Format::Text {
+                output.line(&sweep.row())?;
+            }
         }
         if args.format == Format::Json {
-            totals.documents.push(report::run_json(
-                &subject.scenario,
-                &played.outcome,
-                &play.line(&played.outcome),
-            ));
+            let mut run = report::run_json(&subject.scenario, &played.outcome, &play.line(&played.outcome));
+            run["accepted"] = json!(is_known);
+            totals.documents.push(run);
         }
-        sweep.add(played.outcome);
     }
     if args.format == Format::Text && is_brief {
         if !output.quiet || !sweep.has_passed() || sweep.warnings.is_urgent() {
@@ -143,6 +171,11 @@ fn run_one(
 }
 
 impl Totals {
+    fn add_known(&mut self, known: &Known<'_>, runs: u64) {
+        self.accepted.extend(known.json());
+        self.not_occurred.extend(known.not_occurred(runs));
+    }
+
     /// Prints the first failures of a list of scenarios, and its summary.
     fn print(&self, output: &mut Output) -> std::io::Result<()> {
         for verdict in &self.verdicts {
@@ -154,13 +187,14 @@ impl Totals {
             return Ok(());
         }
         let verdict = if self.failed == 0 {
-            format!("{all} passed")
+            format!("{} passed", counted(self.ran - self.known, "scenario"))
         } else {
             format!("{} of {all} failed", self.failed)
         };
         let notes = [
             (self.demanding, "with the violation that they demand"),
             (self.with_warning, "with a waiver or a warning"),
+            (self.known, "failed in an accepted way"),
             (self.skipped.len(), "skipped"),
         ];
         let notes =
@@ -171,7 +205,7 @@ impl Totals {
             self.failed > 0,
             output,
         )?;
-        lost.iter().try_for_each(|warning| output.line(&format!("  {warning}")))?;
+        self.not_occurred.iter().chain(&lost).try_for_each(|warning| output.line(&format!("  {warning}")))?;
         self.next.iter().try_for_each(|command| output.next(command))
     }
 }

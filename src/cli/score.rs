@@ -3,7 +3,6 @@
 use crate::cli::args::{Format, Jobs, SeedRange};
 use crate::cli::output::Output;
 use crate::cli::{Exit, Failure, files, text_file};
-use crate::execute::build;
 use crate::node::{Implementation, registered};
 use crate::parallel::{Flow, in_order};
 use crate::report::quoted;
@@ -59,6 +58,8 @@ pub(crate) struct ScoreArgs {
     #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
     #[arg(requires = "node_command", value_parser = super::nodes::timeout)]
     node_timeout: Option<Span>,
+    #[arg(long, value_name = "FILE", help = super::nodes::PROJECT, help_heading = "Raft implementation")]
+    project: Option<PathBuf>,
 }
 
 /// The programs of `--node-command`. Their processes end with the command.
@@ -147,9 +148,7 @@ fn nodes(
     programs: &mut Programs,
     output: &mut Output,
 ) -> Result<Vec<Implementation>, Failure> {
-    let mut started = Vec::new();
-    for command in &args.node_command {
-        let program = super::nodes::start(command, args.node_timeout)?;
+    let mut register = |program: Arc<Program>| {
         let node = program.implementation();
         programs.0.push(program);
         let name = node.declaration().name();
@@ -159,16 +158,18 @@ fn nodes(
             return Err(Failure::new(Exit::Usage, message));
         }
         crate::node::register(node.clone());
-        started.push(node);
+        Ok(node)
+    };
+    let project = super::project::Project::open(args.project.as_deref(), output)?;
+    let (mut started, mut nodes) = (Vec::new(), Vec::new());
+    for command in &args.node_command {
+        started.push(register(super::nodes::start(command, args.node_timeout)?)?);
     }
-    let mut nodes = Vec::new();
     for label in &args.node {
-        let node =
-            build::named_implementation(label).map_err(|error| Failure::new(Exit::Usage, error.message))?;
-        let own = node.declaration().label();
-        if label.contains('@') && *label != own {
-            output.warn(&format!("warning: running {own} instead of {}", escaped(label)));
-        }
+        let node = match super::nodes::start_named(&project, label, args.node_timeout)? {
+            Some(program) => register(program)?,
+            None => super::nodes::named(&project, label, output)?,
+        };
         started.retain(|other| other.declaration() != node.declaration());
         nodes.push(node);
     }

@@ -3,9 +3,10 @@
 use crate::cli::junit::Properties;
 use crate::cli::output::{Output, counted};
 use crate::cli::play::{announce, next_command, print_result, verdict};
+use crate::cli::project::{Accepted, Known, failed_run};
 use crate::cli::subject::Subject;
 use crate::cli::{Failure, nodes};
-use crate::execute::{self, Outcome, Verdict};
+use crate::execute::{self, Outcome, Unavailable, Verdict};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::Warnings;
 use crate::parallel::{Flow, in_order};
@@ -41,6 +42,8 @@ pub(crate) struct Sweep<'a> {
     pub(crate) failures: Vec<Outcome>,
     /// The warnings about the runs that passed.
     pub(crate) warnings: Warnings,
+    /// The runs that failed in an accepted way.
+    pub(crate) known: Known<'a>,
     passed: u64,
     /// The failed runs by their first violated property, in order of appearance.
     broken: IndexMap<&'static str, u64>,
@@ -50,30 +53,55 @@ pub(crate) struct Sweep<'a> {
 }
 
 impl<'a> Sweep<'a> {
-    pub(crate) fn new(subject: &'a Subject, has_junit: bool) -> Self {
+    pub(crate) fn new(subject: &'a Subject, accepted: &'a Accepted, has_junit: bool) -> Self {
         let (failures, warnings, broken, caveats) = Default::default();
         let properties = has_junit.then(|| Properties::new(Some(&subject.scenario)));
-        Self { subject, properties, failures, warnings, passed: 0, broken, caveats, digest: Digest::new() }
+        let known = Known::new(accepted);
+        Self {
+            subject,
+            properties,
+            failures,
+            warnings,
+            known,
+            passed: 0,
+            broken,
+            caveats,
+            digest: Digest::new(),
+        }
     }
 
     fn failed(&self) -> u64 {
         self.broken.values().sum()
     }
 
+    pub(crate) fn runs(&self) -> u64 {
+        self.passed + self.known.runs + self.failed()
+    }
+
+    /// Returns whether no run has a new failure.
     pub(crate) fn has_passed(&self) -> bool {
         self.broken.is_empty()
     }
 
     /// Adds the next run.
-    pub(crate) fn add(&mut self, outcome: Outcome) {
+    pub(crate) fn add(&mut self, outcome: Outcome) -> Result<(), Unavailable> {
         self.digest.word(outcome.digest);
+        if !outcome.verdict.as_expected() {
+            let Subject { scenario, limits, .. } = self.subject;
+            let run =
+                failed_run(self.runs(), scenario, *limits, &outcome, self.known.accepted.needs_plain_run())?;
+            if self.known.add(&run) {
+                return Ok(());
+            }
+        }
         if let Some(properties) = &mut self.properties {
             properties.add_run(&outcome, &self.subject.replay);
         }
         if !outcome.verdict.as_expected() {
             let property = outcome.violation().map_or(NOTHING, |violation| violation.property.name());
             *self.broken.entry(property).or_default() += 1;
-            return self.failures.extend((self.failures.len() < SHOWN_MAX).then_some(outcome));
+            self.failures.extend((self.failures.len() < SHOWN_MAX).then_some(outcome));
+            return Ok(());
         }
         self.passed += 1;
         self.warnings.add(&outcome);
@@ -86,6 +114,7 @@ impl<'a> Sweep<'a> {
                 *self.caveats.entry(caveat).or_default() += 1;
             }
         }
+        Ok(())
     }
 
     /// Makes and adds the runs of these seeds.
@@ -95,7 +124,7 @@ impl<'a> Sweep<'a> {
         let work = |index: u64| Some(execute::Run::new(scenario).seed(seeds.start + index).run());
         let mut result = Ok(());
         in_order(seeds.end - seeds.start, jobs, work, |_, run| {
-            result = run.map(|outcome| self.add(outcome));
+            result = run.and_then(|outcome| self.add(outcome));
             if result.is_ok() { Flow::Continue } else { Flow::Stop }
         });
         Ok(result?)
@@ -113,6 +142,7 @@ impl<'a> Sweep<'a> {
             "seeds": [Seed(seeds.start).to_string(), Seed(seeds.end).to_string()],
             "as_expected": self.passed,
             "failed": self.failed(),
+            "accepted_runs": self.known.runs,
             "broken": self.broken,
             "caveats": self.caveats,
             "warnings": self.warnings.lines(),
@@ -124,7 +154,7 @@ impl<'a> Sweep<'a> {
 
     /// Returns the verdict on all runs, without the warnings.
     fn verdict(&self) -> String {
-        let (scenario, runs) = (&self.subject.scenario, self.passed + self.failed());
+        let (scenario, runs) = (&self.subject.scenario, self.runs());
         let name = escaped(&report::title(scenario));
         let failure = |(property, count): (&&str, &u64)| {
             let what = if *property == NOTHING { "without the demanded violation" } else { property };
@@ -132,6 +162,10 @@ impl<'a> Sweep<'a> {
         };
         let failures = self.broken.iter().map(failure).collect::<Vec<_>>().join(", ");
         match (self.has_passed(), runs, scenario.expect) {
+            (true, 1, _) if self.known.runs > 0 => format!("KNOWN {name}  {}", self.known.reasons()),
+            (true, ..) if self.known.runs > 0 => {
+                format!("KNOWN {name}  {} of {runs} seeds fail: {}", self.known.runs, self.known.reasons())
+            }
             (true, 1, Expect::Pass) => format!("PASS {name}"),
             (true, 1, Expect::Violation(property)) => format!("PASS {name}  demands {property}"),
             (true, _, expect) => {
@@ -163,7 +197,7 @@ impl<'a> Sweep<'a> {
                 print_result(&verdict(scenario, replay, outcome, &[], output), true, output)?;
             }
         }
-        let of = if self.has_passed() {
+        let of = if self.passed == self.runs() {
             counted(self.passed, "run")
         } else {
             format!("the {} that passed", self.passed)
@@ -171,7 +205,8 @@ impl<'a> Sweep<'a> {
         let caveats =
             self.caveats.iter().map(|(caveat, runs)| format!("{} ({runs} of {of})", escaped(caveat)));
         let digest = output.verbose.then(|| format!("digest of all runs: {:016x}", self.digest.value()));
-        let notes = self.warnings.lines().into_iter().chain(lost).chain(caveats).chain(digest);
+        let accepted = self.known.occurred().into_iter().map(|(_, line)| line);
+        let notes = accepted.chain(self.warnings.lines()).chain(lost).chain(caveats).chain(digest);
         let text = notes.fold(self.verdict(), |text, note| format!("{text}\n  {note}"));
         print_result(&text, !self.has_passed(), output)?;
         let of_failure = self.failures.first().and_then(|outcome| next_command(self.subject, outcome));

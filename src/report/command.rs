@@ -64,7 +64,7 @@ impl Replay {
 }
 
 /// Returns a path that cannot be read as an option or a seed.
-fn argument(path: &Path) -> String {
+pub(crate) fn argument(path: &Path) -> String {
     let path = path.to_string_lossy();
     let here = if path.starts_with('-') || !path.contains(['.', '/', ':']) { "./" } else { "" };
     format!("{here}{path}")

@@ -11,7 +11,7 @@ pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
 pub use command::Replay;
 #[cfg(feature = "cli")]
-pub(crate) use command::quoted;
+pub(crate) use command::{argument, quoted};
 pub use json::{SCHEMA_VERSION, document, run_json};
 pub use text::text;
 #[cfg(feature = "cli")]

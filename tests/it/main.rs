@@ -42,6 +42,8 @@ mod old_names;
 mod other_viewers;
 mod output_files;
 mod point_of_no_return;
+#[cfg(all(unix, feature = "mutations"))]
+mod project_file;
 mod provoke;
 mod scenario_files;
 mod scenario_semantics;

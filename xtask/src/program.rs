@@ -12,6 +12,7 @@ pub(crate) struct Program<'a> {
     pub(crate) job: &'a Job<'a>,
     path: PathBuf,
     node: Vec<String>,
+    project: Option<String>,
 }
 
 /// The result of a command.
@@ -24,7 +25,12 @@ pub(crate) struct Ran {
 
 impl<'a> Program<'a> {
     pub(crate) fn new(job: &'a Job<'a>, path: &Path) -> Self {
-        Self { job, path: path.to_path_buf(), node: Vec::new() }
+        Self { job, path: path.to_path_buf(), node: Vec::new(), project: None }
+    }
+
+    /// Uses the project file of an example.
+    pub(crate) fn of_example(self, name: &str) -> Self {
+        Self { project: Some(format!("--project=examples/{name}/seaworthy.toml")), ..self }
     }
 
     pub(crate) fn with_node(&self, name: &str) -> Self {
@@ -42,7 +48,7 @@ impl<'a> Program<'a> {
     /// Runs a command with this standard input, and accepts any exit code. See [`Job::command`] for the arguments.
     pub(crate) fn attempt(&self, arguments: &str, input: &str) -> Result<Ran> {
         let mut command = self.job.command(&self.path, arguments);
-        command.args(&self.node);
+        command.args(&self.node).args(&self.project);
         if !input.is_empty() {
             write(self.job.temporary("input"), input)?;
             command.stdin(File::open(self.job.temporary("input"))?);

@@ -4,6 +4,7 @@ use crate::affinity::{self, Affinity};
 use crate::group::Group;
 use crate::pipes::{Pipes, Received};
 use std::io;
+use std::path::Path;
 use std::process::ExitStatus;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -72,9 +73,9 @@ pub(crate) struct Child {
 
 impl Child {
     /// Starts a shell command.
-    pub(crate) fn spawn(command: &str) -> io::Result<Self> {
+    pub(crate) fn spawn(command: &str, directory: Option<&Path>) -> io::Result<Self> {
         affinity::release_thread();
-        let mut group = Group::spawn(command)?;
+        let mut group = Group::spawn(command, directory)?;
         let (pipes, affinity) = (Pipes::of(&mut group.shell)?, Affinity::of(&group.shell));
         Ok(Self { group, pipes, received: Received::default(), answer: Vec::new(), affinity })
     }

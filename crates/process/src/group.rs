@@ -1,6 +1,7 @@
 //! Starts a command so that Ctrl-C does not reach it, and so that it ends with everything that it started.
 
 use std::io;
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 /// A shell command and the processes that it starts. Dropping it kills them.
@@ -26,30 +27,36 @@ impl Drop for Guard {
 impl Group {
     /// Starts a command with three pipes.
     #[cfg(unix)]
-    pub(crate) fn spawn(command: &str) -> io::Result<Self> {
+    pub(crate) fn spawn(command: &str, directory: Option<&Path>) -> io::Result<Self> {
         use std::os::unix::process::CommandExt;
         let mut guard = Command::new("/bin/sh");
         // A program that reads from the terminal stops its whole group. The guard must keep running.
         guard.args(["-c", "trap '' HUP INT TERM TSTP TTIN TTOU; read _; kill -s KILL 0"]).process_group(0);
         let guard = Guard(guard.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?);
         let group = guard.0.id().cast_signed();
-        let shell = piped(Command::new("/bin/sh").args(["-c", command]).process_group(group))?;
+        let shell = piped(Command::new("/bin/sh").args(["-c", command]).process_group(group), directory)?;
         Ok(Self { shell, _guard: guard })
     }
 
     /// Starts a command with three pipes.
     #[cfg(windows)]
-    pub(crate) fn spawn(command: &str) -> io::Result<Self> {
+    pub(crate) fn spawn(command: &str, directory: Option<&Path>) -> io::Result<Self> {
         use std::os::windows::process::CommandExt;
         const CREATE_NEW_PROCESS_GROUP: u32 = 0x200;
         let arguments = format!("/S /C \"{command}\"");
         Ok(Self {
-            shell: piped(Command::new("cmd").raw_arg(arguments).creation_flags(CREATE_NEW_PROCESS_GROUP))?,
+            shell: piped(
+                Command::new("cmd").raw_arg(arguments).creation_flags(CREATE_NEW_PROCESS_GROUP),
+                directory,
+            )?,
         })
     }
 }
 
-fn piped(command: &mut Command) -> io::Result<Child> {
+fn piped(command: &mut Command, directory: Option<&Path>) -> io::Result<Child> {
+    if let Some(directory) = directory {
+        command.current_dir(directory);
+    }
     // Python orders a set of strings differently in each process, unless this is set.
     command
         .env("PYTHONHASHSEED", "0")

@@ -6,6 +6,7 @@ use crate::node::ProcessNode;
 use crate::wire;
 use seaworthy_node::{Declaration, Implementation};
 use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::ThreadId;
 use std::time::Duration;
@@ -19,6 +20,7 @@ const GRACE: Duration = Duration::from_secs(1);
 /// A program that speaks the protocol.
 pub struct Program {
     command: String,
+    directory: Option<PathBuf>,
     declaration: Declaration,
     pub(crate) timeout: Duration,
     workers: Mutex<Vec<(ThreadId, Arc<Mutex<Worker>>)>>,
@@ -62,12 +64,28 @@ impl Program {
     ///
     /// If the command does not start, or gives no valid answer to `hello`. The message is safe to print.
     pub fn connect(command: &str, timeout: Duration, print: fn(&str)) -> Result<Arc<Self>, String> {
-        let (mut child, declaration) = greet(command, timeout).map_err(|(what, details)| what + &details)?;
+        Self::connect_in(None, command, timeout, print)
+    }
+
+    /// Does the same in another directory than the current one, if `directory` is set.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::connect`].
+    pub fn connect_in(
+        directory: Option<&Path>,
+        command: &str,
+        timeout: Duration,
+        print: fn(&str),
+    ) -> Result<Arc<Self>, String> {
+        let (mut child, declaration) =
+            greet(command, directory, timeout).map_err(|(what, details)| what + &details)?;
         let mut console = Console::new(print);
         console.ordinary(declaration.name(), &child.take_errors());
         let worker = Worker { child: Some(child), ..Worker::default() };
         Ok(Arc::new(Self {
             command: command.to_string(),
+            directory: directory.map(Path::to_path_buf),
             declaration,
             timeout,
             workers: Mutex::new(vec![(this_thread(), Arc::new(Mutex::new(worker)))]),
@@ -139,8 +157,8 @@ impl Program {
     pub(crate) fn spawn(&self) -> Result<Child, Problem> {
         const FAILED: &str = "the program could not be started again";
         if !self.is_out() {
-            let why = match greet(&self.command, self.timeout).or_else(|_| greet(&self.command, self.timeout))
-            {
+            let start = || greet(&self.command, self.directory.as_deref(), self.timeout);
+            let why = match start().or_else(|_| start()) {
                 Ok((mut child, declaration)) if declaration == self.declaration => {
                     // The first process has shown the same.
                     child.take_errors();
@@ -167,9 +185,13 @@ impl Worker {
 pub(crate) type Problem = (String, String);
 
 /// Starts a process, and exchanges the first lines.
-fn greet(command: &str, timeout: Duration) -> Result<(Child, Declaration), Problem> {
-    let mut child =
-        Child::spawn(command).map_err(|error| (format!("cannot start a shell: {error}"), String::new()))?;
+fn greet(
+    command: &str,
+    directory: Option<&Path>,
+    timeout: Duration,
+) -> Result<(Child, Declaration), Problem> {
+    let mut child = Child::spawn(command, directory)
+        .map_err(|error| (format!("cannot start a shell: {error}"), String::new()))?;
     let limit = timeout.saturating_mul(HELLO_FACTOR);
     let answer = child.exchange(&[wire::hello().as_bytes()], limit);
     let fault = match answer

@@ -7,6 +7,8 @@ use crate::scenario::Seed;
 use clap::Args;
 use std::path::PathBuf;
 
+const NO_ACCEPT: &str = "Also fail for the failures that the project file accepts";
+
 #[derive(Args, Debug)]
 pub(crate) struct Run {
     /// Scenario files, directories of them, or example:NAME (`seaworthy list` has the names)
@@ -30,6 +32,8 @@ pub(crate) struct Run {
     /// Write a JUnit report
     #[arg(long, value_name = "FILE")]
     pub(crate) junit: Option<PathBuf>,
+    #[arg(long, help = NO_ACCEPT)]
+    pub(crate) no_accept: bool,
     /// Write a trace for `show` and `diff`, one JSON record per line
     #[arg(long, value_name = "FILE", help_heading = "Files of a single run (one scenario, one seed)")]
     pub(crate) trace: Option<PathBuf>,
@@ -54,7 +58,7 @@ pub(crate) struct Fuzz {
     /// Run each seed from A to B, excluding B
     #[arg(long, value_name = "A..B", conflicts_with = "seed")]
     pub(crate) seeds: Option<SeedRange>,
-    /// Stop after N failed runs
+    /// Stop after N failed runs; accepted failures do not count
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) max_fail: u64,
     /// Campaign seed, which determines the seed of each run [default: random]
@@ -107,6 +111,8 @@ pub(crate) struct ReportOptions {
     /// Write a JUnit report
     #[arg(long, value_name = "FILE")]
     pub(crate) junit: Option<PathBuf>,
+    #[arg(long, help = NO_ACCEPT)]
+    pub(crate) no_accept: bool,
     /// Print failures as GitHub annotations to standard error
     #[arg(long)]
     pub(crate) github: bool,

@@ -7,18 +7,21 @@ use crate::cli::args::ReportOptions;
 use crate::cli::capsules::{self, Saved};
 use crate::cli::output::{Output, shown};
 use crate::cli::play::verdict;
+use crate::cli::project::Accepted;
 use crate::cli::subject::replay_of;
 use crate::cli::{Exit, Failure, interrupt};
 use crate::execute::{self, Limits, Outcome};
 use crate::fingerprint::Fingerprint;
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario};
+use crate::text::escaped;
 use crate::violation::{Signature, Violation};
 use serde_json::{Value, json};
 
 /// A kind of failure with its shortest run.
 pub(crate) struct Kind<'a> {
     pub(crate) group: &'a Group<'a>,
+    accepted: &'a Accepted,
     /// The run; none for results of another `sim_version`, where the seed gives another run.
     replayed: Option<Replayed>,
     replay: Replay,
@@ -57,14 +60,30 @@ impl Replayed {
 
 impl<'a> Kind<'a> {
     /// Returns a kind of failure as the results describe it, without a replay.
-    pub(super) fn recorded(group: &'a Group<'a>, replay: &Replay) -> Self {
+    pub(super) fn recorded(group: &'a Group<'a>, replay: &Replay, accepted: &'a Accepted) -> Self {
         let line = replay.line(group.shortest.seed.0, &group.shortest.digest);
-        Self { group, replayed: None, replay: replay.clone(), line, saved: None }
+        Self { group, accepted, replayed: None, replay: replay.clone(), line, saved: None }
     }
 
-    /// Returns the violations of the run, if it was replayed.
-    pub(crate) fn violations(&self) -> &[Violation] {
-        self.replayed.as_ref().map_or(&[], |run| &run.outcome.violations)
+    /// Returns the violations of the run that are not accepted, if it was replayed.
+    pub(crate) fn violations(&self) -> Vec<&Violation> {
+        let all = self.replayed.iter().flat_map(|run| &run.outcome.violations);
+        all.filter(|violation| !self.accepted.covers(self.group.shortest, Some(&violation.signature())))
+            .collect()
+    }
+
+    /// Returns whether the first violation is accepted, and only a later one is new.
+    fn begins_accepted(&self) -> bool {
+        self.accepted.covers(self.group.shortest, self.group.shortest.signature.as_ref())
+    }
+
+    /// Returns the lines about the new violations of a run whose verdict describes an accepted one.
+    fn later_violations(&self) -> Vec<String> {
+        let line = |violation: &Violation| {
+            let what = escaped(&violation.first_line());
+            format!("the first violation is accepted, but this one is new: {}: {what}", violation.property)
+        };
+        self.violations().into_iter().filter(|_| self.begins_accepted()).map(line).collect()
     }
 
     /// Returns what is wrong in the run, in one line.
@@ -77,15 +96,15 @@ impl<'a> Kind<'a> {
         }
     }
 
-    /// Returns the property and the message without numbers and names; none if an expected violation is missing.
+    /// Returns the first new signature; none if an expected violation is missing.
     fn signature(&self) -> Option<&str> {
-        self.group.shortest.signature.as_ref().map(Signature::as_str)
+        self.accepted.new_signatures(self.group.shortest).first().copied().map(Signature::as_str)
     }
 
     /// Returns the failure as text.
     pub(super) fn text(&self, version: u32, output: &Output) -> String {
         match &self.replayed {
-            Some(run) => verdict(&run.scenario, &self.replay, &run.outcome, &[], output),
+            Some(run) => verdict(&run.scenario, &self.replay, &run.outcome, &self.later_violations(), output),
             None => {
                 let FailedRun { seed, record, .. } = self.group.shortest;
                 let note = format!(
@@ -156,19 +175,19 @@ impl<'a> Kind<'a> {
 /// Replays the shortest run of a kind of failure, which must be the same as before.
 pub(super) fn replay<'a>(
     campaign: &Campaign,
-    context: &Context<'_>,
+    context: &Context<'a>,
     group: &'a Group<'a>,
     output: &mut Output,
 ) -> Result<Kind<'a>, Failure> {
     let found = group.shortest;
     let mut replay = replay_command(campaign, context);
     if campaign.sim_version != SIM_VERSION {
-        return Ok(Kind::recorded(group, &replay));
+        return Ok(Kind::recorded(group, &replay, context.accepted));
     }
     let (scenario, limits) = scenario_of(campaign, context.strategy, found.seed.0);
     let outcome = execute::Run::new(&scenario).seed(found.seed.0).limits(limits).run();
     let Some(outcome) = interrupt::unless_abandoned(outcome)? else {
-        return Ok(Kind::recorded(group, &replay));
+        return Ok(Kind::recorded(group, &replay, context.accepted));
     };
     if let Err(divergence) = found.digest.check(&outcome) {
         let mut what = format!("run {} is not reproduced: {divergence}", found.run + 1);
@@ -189,7 +208,7 @@ pub(super) fn replay<'a>(
         replay.mutation = None;
     }
     let line = replay.line(found.seed.0, &Fingerprint::of(&run.outcome));
-    Ok(Kind { group, replayed: Some(run), replay, line, saved: None })
+    Ok(Kind { group, accepted: context.accepted, replayed: Some(run), replay, line, saved: None })
 }
 
 /// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that can take minutes.
@@ -199,11 +218,12 @@ pub(super) fn save(
     output: &mut Output,
 ) -> Result<Option<Saved>, Failure> {
     let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(None) };
-    let shrinks = !args.no_shrink && !interrupt::is_requested();
+    // Shrinking keeps only the first violation.
+    let shrinks = !args.no_shrink && !interrupt::is_requested() && !one.begins_accepted();
     Ok(capsules::save(&args.capsules, &run.scenario, &run.outcome, run.limits, shrinks, output)?)
 }
 
-/// Prints the other seeds of a kind of failure, and its files.
+/// Prints the other seeds of a kind of failure, its files, and the entry that would accept it.
 pub(super) fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
     let all = &one.group.all;
     if all.len() > 1 {
@@ -224,6 +244,14 @@ pub(super) fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Fai
                 output.raw(reproduction.scenario.to_text().as_bytes())?;
             }
         }
+    }
+    if let Some(entry) = one.accepted.entry_for(one.group.shortest).filter(|_| !output.quiet) {
+        output.line(&format!(
+            "to accept this failure, add these lines and a reason to {}:",
+            one.accepted.file()
+        ))?;
+        // Not wrapped: they are for copying.
+        output.raw(format!("  {}\n", entry.replace('\n', "\n  ")).as_bytes())?;
     }
     Ok(())
 }

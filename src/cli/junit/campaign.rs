@@ -4,8 +4,9 @@
 
 use super::{Finding, Package, Properties, Report, plain};
 use crate::campaign_results::CampaignResults;
-use crate::cli::campaign::{Context, Kind, ranges};
+use crate::cli::campaign::{Context, Kind, mostly_accepted, ranges};
 use crate::cli::output::{Output, shown};
+use crate::cli::project::Known;
 use crate::violation::Property;
 use core::time::Duration;
 use std::path::Path;
@@ -16,12 +17,15 @@ pub(crate) fn write_campaign<'a>(
     results: &CampaignResults,
     failures: impl Iterator<Item = &'a Kind<'a>>,
     context: &Context<'_>,
+    known: &Known<'_>,
     output: &mut Output,
 ) {
     let (campaign, tally) = (results.campaign(), results.tally());
     let scenario = campaign.scenario.as_deref();
     let mut properties = Properties::new(scenario);
     properties.add_passes(&tally);
+    properties.add_known(known, results.runs());
+    properties.notes.extend(mostly_accepted(results, known));
     for kind in failures {
         if kind.violations().is_empty() {
             let property = kind.group.shortest.property.or_else(|| properties.expected());
@@ -42,6 +46,7 @@ pub(crate) fn write_campaign<'a>(
         ("runs", Some(results.runs().to_string())),
         // A shard does not speak for the others.
         ("missing_runs", (!holes.is_empty()).then(|| ranges(&holes))),
+        ("accepted_runs", (known.runs > 0).then(|| known.runs.to_string())),
         ("seed", Some(campaign.seeds.clone())),
         ("strategy", Some(campaign.strategy.clone())),
         ("implementation", campaign.implementation.clone()),
@@ -66,7 +71,8 @@ fn with_reproduction(finding: Finding, kind: &Kind<'_>) -> Finding {
 /// Returns the line that makes GitHub annotate the commit.
 pub(crate) fn annotation(one: &Kind<'_>) -> String {
     let escaped = |text: &str| plain(text).replace('%', "%25").replace('\n', "%0A");
-    let property = one.group.shortest.property.map_or("no violation", Property::name);
+    let property = one.violations().first().map(|violation| violation.property);
+    let property = property.or(one.group.shortest.property).map_or("no violation", Property::name);
     format!(
         "::error title=seaworthy: {property}::{}",
         escaped(&format!("{}\nreplay: {}", one.what(), one.line))

@@ -150,7 +150,7 @@ impl Report {
         properties: Properties<'_>,
         time: Duration,
     ) -> &mut TestSuite {
-        let warnings = properties.warnings.lines();
+        let warnings = [properties.warnings.lines(), properties.notes.clone()].concat();
         let suite = self.add(name, file, properties.tests(), time);
         warn(suite, &warnings);
         suite

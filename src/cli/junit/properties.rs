@@ -3,6 +3,7 @@
 
 use super::{Finding, failed, passed, skipped};
 use crate::cli::output::counted;
+use crate::cli::project::Known;
 use crate::execute::{Outcome, Verdict};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::{Tally, Warnings};
@@ -22,6 +23,8 @@ struct Evidence {
     /// Why a run waived or skipped it.
     why_not: Option<String>,
     findings: Vec<Finding>,
+    /// A line for each accepted kind of failure.
+    accepted: Vec<String>,
     /// The number of failures beyond [`FINDINGS_MAX`].
     omitted: u64,
 }
@@ -34,12 +37,20 @@ pub(crate) struct Properties<'a> {
     passes: u64,
     /// The warnings about them.
     pub(super) warnings: Warnings,
+    /// The warnings about accepted failures.
+    pub(super) notes: Vec<String>,
     evidence: BTreeMap<Property, Evidence>,
 }
 
 impl<'a> Properties<'a> {
     pub(crate) fn new(scenario: Option<&'a Scenario>) -> Self {
-        Self { scenario, passes: 0, warnings: Warnings::default(), evidence: BTreeMap::new() }
+        Self {
+            scenario,
+            passes: 0,
+            warnings: Warnings::default(),
+            notes: Vec::new(),
+            evidence: BTreeMap::new(),
+        }
     }
 
     /// Returns the tests of a scenario that was not run.
@@ -90,6 +101,15 @@ impl<'a> Properties<'a> {
         }
     }
 
+    /// Adds the accepted failures among `runs` runs.
+    pub(crate) fn add_known(&mut self, known: &Known<'_>, runs: u64) {
+        for (property, line) in known.occurred() {
+            let property = property.or_else(|| self.expected()).unwrap_or(Property::Expectation);
+            self.evidence.entry(property).or_default().accepted.push(line);
+        }
+        self.notes.extend(known.not_occurred(runs));
+    }
+
     pub(super) fn add_failure(&mut self, property: Property, finding: Finding) {
         let evidence = self.evidence.entry(property).or_default();
         if evidence.findings.len() < FINDINGS_MAX {
@@ -113,7 +133,7 @@ impl<'a> Properties<'a> {
     }
 
     fn test(&mut self, property: Property) -> TestCase {
-        let Evidence { checks, why_not, mut findings, omitted } =
+        let Evidence { checks, why_not, mut findings, accepted, omitted } =
             self.evidence.remove(&property).unwrap_or_default();
         let (name, runs) = (property.name(), counted(self.passes, "run"));
         if omitted > 0 {
@@ -134,6 +154,8 @@ impl<'a> Properties<'a> {
         let causes: Vec<&str> = self.warnings.causes.keys().map(|cause| cause.phrase()).collect();
         match (self.expected(), why_not.or_else(|| (waived > 0).then(|| causes.join(", ")))) {
             _ if !findings.is_empty() => failed(name, &findings),
+            // An expected failure is no pass.
+            _ if !accepted.is_empty() => skipped(name, &accepted.join("\n")),
             _ if self.passes == 0 => skipped(name, "not checked to the end: no run passed"),
             (Some(expected), _) if expected == property => {
                 passed(name, &format!("violated in {runs}, as the scenario demands"))

@@ -1,56 +1,31 @@
 //! The checks that several examples share.
 
-use crate::job::{files, read};
+use crate::job::files;
 use crate::options::Size;
-use crate::program::{Program, Ran, array, number};
-use anyhow::{Context, Result, bail};
+use crate::program::{Program, array, number};
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
-/// Returns the lines of a file without comments and empty lines.
-fn listed(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().filter(|line| !line.is_empty() && !line.starts_with('#'))
-}
-
-/// Returns the scenarios that fail in the output of `run` for several, and whose names begin no line of `known`.
-fn unexplained<'a>(output: &'a str, known: &str) -> Vec<&'a str> {
-    // The list of scenarios ends at the first empty line.
-    let failures = output.lines().take_while(|line| !line.is_empty());
-    let names = failures.filter_map(|line| line.strip_prefix("FAIL ")?.split(' ').next());
-    names.filter(|name| listed(known).all(|line| line.split(' ').next() != Some(name))).collect()
-}
-
-/// Returns the signatures of a campaign's failures that contain no line of `known`.
-fn new_kinds<'a>(report: &'a Value, known: &str) -> Result<Vec<&'a str>> {
-    let signatures =
-        array(report, "failures")?.iter().map(|failure| failure["signature"].as_str().unwrap_or("none"));
-    // The id of one rule may begin with that of another.
-    let contains =
-        |signature: &str, line| signature.split_once(line).is_some_and(|(_, rest)| !rest.starts_with('_'));
-    Ok(signatures.filter(|signature| listed(known).all(|line| !contains(signature, line))).collect())
-}
-
 impl Program<'_> {
-    /// Runs example scenarios. At least `passes_min` pass, and only those fail that the example's `known-failures.txt` lists.
-    pub(super) fn scenarios(&self, example: &str, paths: &str, seeds: u64, passes_min: usize) -> Result<Ran> {
-        let ran = self.run(&format!("run {paths} --seeds 0..{seeds}"))?;
-        let known = format!("examples/{example}/known-failures.txt");
-        let names = unexplained(&ran.stdout, &read(&known)?);
-        ran.check(names.is_empty(), &format!("{known} does not explain why these fail: {names:?}"))?;
-        let (passed, skipped) = (ran.lines("PASS").count(), ran.lines("SKIP").count());
+    /// Runs example scenarios. At least `passes_min` pass, and only those fail that the project file accepts.
+    /// Returns how many pass, are known to fail, and are skipped.
+    pub(super) fn scenarios(&self, paths: &str, seeds: u64, passes_min: usize) -> Result<[usize; 3]> {
+        let ran = self.passes(&format!("run {paths} --seeds 0..{seeds}"))?;
+        let [passed, known, skipped] = ["PASS ", "KNOWN ", "SKIP "].map(|word| ran.lines(word).count());
         ran.check(passed >= passes_min, &format!("{passed} scenarios pass, expected at least {passes_min}"))?;
-        self.job.say(format!("example scenarios, {seeds} seeds: {passed} pass, {skipped} do not apply"));
-        Ok(ran)
+        let counts = format!("{passed} pass, {known} are known to fail, {skipped} do not apply");
+        self.job.say(format!("example scenarios, {seeds} seeds: {counts}"));
+        Ok([passed, known, skipped])
     }
 
-    /// Runs a campaign to its end, and returns its report. Every failure must be of a kind in the file `known`.
-    pub(super) fn campaign(&self, runs: u64, known: Option<&str>) -> Result<Value> {
-        let ran =
-            self.run(&format!("fuzz --seed 1 --runs {runs} --max-fail {runs} --no-capsule --format json"))?;
+    /// Runs a campaign, and returns its report. The project file must accept every failure.
+    pub(super) fn campaign(&self, runs: u64) -> Result<Value> {
+        let ran = self.run(&format!("fuzz --seed 1 --runs {runs} --no-capsule --format json"))?;
         let report = ran.json()?;
+        let (new, replay) = (&report["failures"][0]["new_signatures"], &report["runs"][0]["replay"]);
+        ensure!(ran.code == Some(0), "the campaign has a failure of a new kind: {new}\nreplay: {replay}");
         ran.check(number(&report, "runs_done")? == runs, &format!("the campaign did not make {runs} runs"))?;
-        let new = new_kinds(&report, &known.map(read).transpose()?.unwrap_or_default())?;
-        ran.check(new.is_empty(), &format!("the campaign has failures of a new kind: {new:?}"))?;
-        self.job.say(format!("{runs} random runs: {} fail in known ways", report["failed"]));
+        self.job.say(format!("{runs} random runs: {} fail in accepted ways", report["accepted_runs"]));
         Ok(report)
     }
 
@@ -63,7 +38,7 @@ impl Program<'_> {
     }
 
     fn find(&self, runs: u64, bug: &str) -> Result<()> {
-        // The first failure of a campaign may be one of the node itself.
+        // The first failure of a campaign may be in a run that has another one without the bug.
         for campaign in 1..=5 {
             let options = format!("--seed {campaign} --runs {runs} --jobs 1 --no-capsule --format json");
             let report = self.fails(&format!("fuzz {options} --mutation {bug}"))?.json()?;
@@ -99,25 +74,5 @@ impl Program<'_> {
             .iter()
             .filter(|run| run["violations"].as_array().is_some_and(Vec::is_empty))
             .count())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn a_failing_scenario_needs_a_line_with_its_whole_name() {
-        let output = "FAIL a on x@1  no_panic\nFAIL ab on x@1  no_panic\nPASS c\n\nFAIL no_panic  in a\n";
-        assert_eq!(unexplained(output, "# a comment\nab  the reason\n"), ["a"]);
-    }
-
-    #[test]
-    fn empty_lines_and_comments_excuse_no_failure() {
-        let signatures = ["read_safety: stale", "read_safety: stale_lease #"];
-        let report = json!({ "failures": signatures.map(|signature| json!({ "signature": signature })) });
-        assert_eq!(new_kinds(&report, "#\n\nread_safety: stale\n").unwrap(), ["read_safety: stale_lease #"]);
-        assert!(new_kinds(&json!({}), "").is_err());
     }
 }

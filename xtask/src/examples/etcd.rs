@@ -22,7 +22,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
         job.run(job.command(&go, arguments).env("CGO_ENABLED", "0"))?;
     }
 
-    let program = Program::new(job, &builds::sized(job)?.program);
+    let program = Program::new(job, &builds::sized(job)?.program).of_example("etcd");
     let node = |options: &str| {
         program.with_node_command(&format!("'{}' {options}", job.temporary("etcd").display()))
     };
@@ -31,13 +31,12 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let some =
         "scenarios/clock scenarios/eliben scenarios/end scenarios/kv scenarios/mutations scenarios/tour";
     match job.size {
-        Size::Gate => guarded.scenarios("etcd", "scenarios/eliben", 1, 15)?,
-        Size::Night => guarded.scenarios("etcd", some, 1, 55)?,
-        Size::Full => guarded.scenarios("etcd", "scenarios", 3, 160)?,
+        Size::Gate => guarded.scenarios("scenarios/eliben", 1, 15)?,
+        Size::Night => guarded.scenarios(some, 1, 55)?,
+        Size::Full => guarded.scenarios("scenarios", 3, 160)?,
     };
     guarded.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([3, 10, 10])))?;
-    let known = (job.size == Size::Full).then_some("examples/etcd/fuzz-failures.txt");
-    guarded.campaign(job.size.pick([10, 60, 5_000]), known)?;
+    guarded.campaign(job.size.pick([10, 60, 5_000]))?;
     guarded.finds(
         500,
         &["tamper_ack_before_write", "tamper_vote_not_persisted", "tamper_stale_vote_accepted"],

@@ -4,9 +4,8 @@ use super::REFERENCE;
 use crate::builds;
 use crate::job::Job;
 use crate::options::Size;
-use crate::program::{Program, array, number};
-use anyhow::{Result, ensure};
-use serde_json::Value;
+use crate::program::Program;
+use anyhow::Result;
 
 const FINDINGS: &str = "examples/openraft/findings";
 
@@ -21,8 +20,12 @@ const BUGS: [&str; 8] = [
     "tamper_old_configuration_in_snapshot",
 ];
 
+pub(super) fn program<'a>(job: &'a Job) -> Result<Program<'a>> {
+    Ok(Program::new(job, &builds::example(job, "seaworthy-openraft")?).of_example("openraft"))
+}
+
 pub(crate) fn check(job: &Job) -> Result<()> {
-    let program = Program::new(job, &builds::example(job, "seaworthy-openraft")?);
+    let program = program(job)?;
     program.shows_findings("openraft")?;
     // Any step can violate `expectation`. These findings must get as far as their last one.
     for (finding, text) in [
@@ -43,36 +46,11 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let node = program.with_node("openraft");
     node.finds(5_000, &BUGS)?;
     if job.size >= Size::Night {
-        program.scenarios("openraft", "scenarios", job.size.pick([1, 1, 20]), 140)?;
-        few_random_runs_fail(&node, job.size.pick([500, 500, 100_000]))?;
+        program.scenarios("scenarios", job.size.pick([1, 1, 20]), 140)?;
+        node.repeats("fuzz --seed 2 --runs 50")?;
+        node.campaign(job.size.pick([500, 500, 100_000]))?;
         tools_work_without_clones(&node)?;
     }
-    Ok(())
-}
-
-/// The known kinds of failure are broad, so a defect of the adapter could hide among them. This bounds their number.
-fn few_random_runs_fail(node: &Program, runs: u64) -> Result<()> {
-    node.repeats("fuzz --seed 2 --runs 50 --max-fail 50 --no-capsule")?;
-    let report = node.campaign(runs, Some("examples/openraft/fuzz-failures.txt"))?;
-    at_most(&report, runs / 30 + 5, runs / 35 + 5)?;
-    // `reactive` runs into two of the findings often. The bound is tighter without it.
-    let options =
-        format!("--runs {} --max-fail {runs} --no-capsule --format json --strategy swarm", runs / 2);
-    at_most(&node.run(&format!("fuzz --seed 1 {options}"))?.json()?, runs / 150 + 3, runs / 200 + 2)
-}
-
-/// The second bound leaves out snapshots that are confirmed too early, whose rate depends on how many the search draws.
-fn at_most(report: &Value, all_max: u64, others_max: u64) -> Result<()> {
-    let all = number(report, "failed")?;
-    let early = array(report, "failures")?
-        .iter()
-        .filter(|failure| failure["signature"] == "message_sanity: ack_not_durable");
-    let others = all - early.filter_map(|failure| failure["count"].as_u64()).sum::<u64>();
-    ensure!(all <= all_max, "{all} runs fail, expected at most {all_max}");
-    ensure!(
-        others <= others_max,
-        "{others} runs fail without confirming a snapshot too early, expected at most {others_max}"
-    );
     Ok(())
 }
 

@@ -10,7 +10,7 @@ use anyhow::{Result, ensure};
 
 pub(crate) fn check(job: &Job) -> Result<()> {
     tools::program(job, "python3", "python3")?;
-    let program = Program::new(job, &builds::sized(job)?.program);
+    let program = Program::new(job, &builds::sized(job)?.program).of_example("python");
     let fixed = program.with_node_command("python3 examples/python/raft.py --fixed");
     let mut some = String::from("scenarios/eliben scenarios/kv scenarios/tour");
     for path in files("scenarios", ".json")? {
@@ -20,12 +20,12 @@ pub(crate) fn check(job: &Job) -> Result<()> {
         }
     }
     match job.size {
-        Size::Gate => fixed.scenarios("python", REFERENCE, 2, 1)?,
-        Size::Night => fixed.scenarios("python", &some, 1, 55)?,
-        Size::Full => fixed.scenarios("python", "scenarios", 1, 140)?,
+        Size::Gate => fixed.scenarios(REFERENCE, 2, 1)?,
+        Size::Night => fixed.scenarios(&some, 1, 55)?,
+        Size::Full => fixed.scenarios("scenarios", 1, 140)?,
     };
     fixed.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([2, 5, 5])))?;
-    fixed.campaign(job.size.pick([5, 50, 1_000]), None)?;
+    fixed.campaign(job.size.pick([5, 50, 1_000]))?;
     fixed.finds(200, &["tamper_ack_before_write", "tamper_vote_not_persisted"])?;
     ensure!(fixed.prevented_findings("python")? > 0, "--fixed has the bug too");
 

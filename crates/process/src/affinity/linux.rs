@@ -120,7 +120,7 @@ mod tests {
     #[test]
     fn a_fast_child_shares_the_core_of_its_thread_and_a_slow_one_is_free() {
         let all = sched_getaffinity(None).unwrap();
-        let group = Group::spawn("exec cat").unwrap();
+        let group = Group::spawn("exec cat", None).unwrap();
         let mut affinity = Affinity::of(&group.shell);
         let cores = || [None, Some(Pid::from_child(&group.shell))].map(|id| sched_getaffinity(id).unwrap());
         let mut exchange_until = |position, time| loop {

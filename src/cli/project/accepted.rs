@@ -1,0 +1,177 @@
+//! Decides whether the project file accepts a failed run.
+//!
+//! The decision needs only a [`FailedRun`]. Results files therefore hold every failure, and stay valid when the project file
+//! changes.
+
+use super::Project;
+use crate::campaign_results::FailedRun;
+use crate::execute::{Limits, Outcome, Run, Unavailable};
+use crate::fingerprint::Fingerprint;
+use crate::node::BUILTIN;
+use crate::scenario::{Scenario, Seed};
+use crate::text::escaped;
+use crate::violation::{Property, RuleId, Signature, Violation};
+use std::sync::Arc;
+
+/// One accepted kind of failure.
+#[derive(Clone, Debug)]
+pub(super) struct Finding {
+    pub(super) node: String,
+    /// The only scenario in which it is accepted.
+    pub(super) scenario: Option<String>,
+    pub(super) pattern: Pattern,
+    pub(super) reason: Arc<str>,
+    /// The line of its entry.
+    pub(super) line: usize,
+}
+
+/// The violations that a finding accepts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Pattern {
+    Rule(RuleId),
+    Signature(Signature),
+    /// What a scenario expects, and the checks of service.
+    Expectations,
+}
+
+impl Pattern {
+    /// Returns whether it covers a violation. `None` stands for a demanded violation that did not occur.
+    pub(super) fn covers(&self, signature: Option<&Signature>) -> bool {
+        let rule = signature.and_then(Signature::rule_id);
+        match self {
+            Self::Rule(own) => rule == Some(*own),
+            Self::Signature(own) => signature == Some(own),
+            Self::Expectations => {
+                let is_mild =
+                    |property| property == Property::Expectation || Property::SERVICE.contains(&property);
+                signature.is_none() || rule.map(RuleId::property).is_some_and(is_mild)
+            }
+        }
+    }
+}
+
+/// The failures that are accepted for one node, in one scenario or in random ones.
+#[derive(Debug, Default)]
+pub(crate) struct Accepted {
+    /// The project file, for messages.
+    pub(super) file: String,
+    pub(super) findings: Vec<Finding>,
+    /// None for random scenarios.
+    pub(super) scenario: Option<String>,
+    /// The node for new entries. None for the built-in node without a project file: its failures are for us to fix.
+    node: Option<String>,
+    /// Whether the command line injects a bug.
+    has_bug: bool,
+}
+
+impl Project {
+    /// Returns what the file accepts for a node with these names, the declared one first.
+    pub(crate) fn accepted(&self, names: &[&str], scenario: Option<&str>, has_bug: bool) -> Accepted {
+        let applies = |finding: &&Finding| {
+            names.contains(&finding.node.as_str())
+                && finding.scenario.as_deref().is_none_or(|only| Some(only) == scenario)
+        };
+        let mut findings: Vec<Finding> = Vec::new();
+        for finding in self.findings.iter().filter(applies) {
+            // An entry may have both names of the node.
+            if !findings.iter().any(|other| (other.line, &other.pattern) == (finding.line, &finding.pattern))
+            {
+                findings.push(finding.clone());
+            }
+        }
+        let node = names.first().filter(|name| **name != BUILTIN || self.path.is_some());
+        let (node, scenario) = (node.map(|name| (*name).to_string()), scenario.map(str::to_string));
+        Accepted { file: self.name(), findings, scenario, node, has_bug }
+    }
+}
+
+/// Describes a failed run. With `has_bug`, it makes the run again without the injected bug.
+pub(crate) fn failed_run(
+    run: u64,
+    scenario: &Scenario,
+    limits: Limits,
+    outcome: &Outcome,
+    has_bug: bool,
+) -> Result<FailedRun, Unavailable> {
+    let signatures =
+        |outcome: &Outcome| outcome.violations.iter().map(Violation::signature).collect::<Vec<_>>();
+    let fails_without_bug = has_bug && {
+        let plain = Scenario { mutation: None, ..scenario.clone() };
+        let plain = Run::new(&plain).seed(outcome.seed).limits(limits).run()?;
+        plain.verdict == outcome.verdict && signatures(&plain) == signatures(outcome)
+    };
+    let (violation, mut signatures) = (outcome.violation(), signatures(outcome).into_iter());
+    Ok(FailedRun {
+        run,
+        seed: Seed(outcome.seed),
+        property: violation.map(|violation| violation.property),
+        signature: signatures.next(),
+        other_signatures: signatures.collect(),
+        fails_without_bug,
+        record: violation.map_or(outcome.records, |violation| violation.record),
+        digest: Fingerprint::of(outcome),
+    })
+}
+
+/// Returns the signatures of all violations of a run, or `None` once if a demanded violation did not occur.
+pub(super) fn signatures(run: &FailedRun) -> impl Iterator<Item = Option<&Signature>> {
+    [run.signature.as_ref()].into_iter().chain(run.other_signatures.iter().map(Some))
+}
+
+impl Accepted {
+    /// Returns whether a decision needs the run without the injected bug.
+    pub(crate) const fn needs_plain_run(&self) -> bool {
+        self.has_bug && !self.findings.is_empty()
+    }
+
+    /// Returns whether a failure may come from the injected bug. No entry accepts it then, even if its signature is known.
+    const fn blames_bug(&self, run: &FailedRun) -> bool {
+        self.has_bug && !run.fails_without_bug
+    }
+
+    /// Returns whether one violation of a run is accepted.
+    pub(crate) fn covers(&self, run: &FailedRun, signature: Option<&Signature>) -> bool {
+        !self.blames_bug(run) && self.findings.iter().any(|finding| finding.pattern.covers(signature))
+    }
+
+    /// Returns whether every violation of a run is accepted.
+    pub(crate) fn accepts(&self, run: &FailedRun) -> bool {
+        signatures(run).all(|signature| self.covers(run, signature))
+    }
+
+    /// Returns the signatures of a run that are not accepted.
+    pub(crate) fn new_signatures<'a>(&self, run: &'a FailedRun) -> Vec<&'a Signature> {
+        signatures(run).flatten().filter(|signature| !self.covers(run, Some(signature))).collect()
+    }
+
+    /// Returns the entry that would accept a run. Its reason is empty, which the file does not allow: the user must write one.
+    pub(crate) fn entry_for(&self, run: &FailedRun) -> Option<String> {
+        let node = self.node.as_ref().filter(|_| !self.blames_bug(run))?;
+        let mut lines = vec!["[[accept]]".to_string(), format!("node = {}", toml_string(node))];
+        lines.extend(self.scenario.iter().map(|name| format!("scenario = {}", toml_string(name))));
+        let new: Vec<String> = self.new_signatures(run).iter().map(|one| toml_string(one.as_str())).collect();
+        match &new[..] {
+            [] => {}
+            [one] => lines.push(format!("signature = {one}")),
+            all => lines.push(format!("signature = [{}]", all.join(", "))),
+        }
+        lines.push("reason = \"\"".to_string());
+        Some(lines.join("\n"))
+    }
+
+    /// Returns the path of the project file, for messages.
+    pub(crate) fn file(&self) -> &str {
+        &self.file
+    }
+}
+
+/// Returns a text as a string of TOML that is safe to print.
+pub(super) fn toml_string(text: &str) -> String {
+    let spell = |c: char| match c {
+        '"' | '\\' => format!("\\{c}"),
+        '\n' => "\\n".to_string(),
+        c if c.is_control() || escaped(&c.to_string()) != c.to_string() => format!("\\U{:08X}", u32::from(c)),
+        c => c.to_string(),
+    };
+    format!("\"{}\"", text.chars().map(spell).collect::<String>())
+}
