@@ -133,9 +133,22 @@ pub(crate) fn cargo_for_examples(job: &Job, subcommand: &str) -> Result<Command>
     Ok(command)
 }
 
+/// Returns the program of `--built` with this name.
+fn built(job: &Job, name: &str) -> Option<PathBuf> {
+    Some(job.options.built.as_ref()?.join(format!("{name}{EXE_SUFFIX}")))
+}
+
+/// Returns the program that runs the examples in other languages.
+pub(crate) fn seaworthy(job: &Job) -> Result<PathBuf> {
+    built(job, "seaworthy").map_or_else(|| Ok(sized(job)?.program.clone()), Ok)
+}
+
 /// Returns the program of an example in Rust.
 pub(crate) fn example(job: &Job, name: &str) -> Result<PathBuf> {
     static BUILD: Shared<()> = Shared::new();
+    if let Some(program) = built(job, name) {
+        return Ok(program);
+    }
     tools::program(job, "protoc", "protobuf-compiler")?;
     tools::component(job, "clippy", "clippy")?;
     BUILD.get(|| {

@@ -8,8 +8,10 @@ Usage: cargo xtask TASK... [OPTIONS]
 
 Options:
   --size SIZE      gate, night or full: how many runs the checks make [default: the smallest of the tasks]
-  --runs N         the number of runs of `campaign` [default: 100,000; full: 10,000,000]
+  --runs N         the number of runs of `campaign` [default: 100,000; full: 10,000,000], or of `figures` for each node
   --output PATH    the file of `playground`, or the directory of `dist`
+  --only NODE      a node that `figures` measures; repeatable [default: all]
+  --built DIR      take the programs of the examples, and `seaworthy` for them, from this directory
   --install        install missing tools with apt-get, rustup or micromamba
   --online         let `deny` fetch the database of security advisories
   --allow-missing  pass even if a task is skipped because a tool is missing
@@ -40,6 +42,8 @@ pub(crate) struct Options {
     pub(crate) size: Option<Size>,
     pub(crate) runs: Option<u64>,
     pub(crate) output: Option<PathBuf>,
+    pub(crate) only: Vec<String>,
+    pub(crate) built: Option<PathBuf>,
     pub(crate) install: bool,
     pub(crate) online: bool,
     pub(crate) allow_missing: bool,
@@ -62,6 +66,8 @@ impl Options {
                 }
                 "--runs" => options.runs = Some(value()?.parse().context("--runs needs a number")?),
                 "--output" => options.output = Some(std::path::absolute(value()?)?),
+                "--only" => options.only.push(value()?.to_string()),
+                "--built" => options.built = Some(std::path::absolute(value()?)?),
                 "--install" => options.install = true,
                 "--online" => options.online = true,
                 "--allow-missing" => options.allow_missing = true,

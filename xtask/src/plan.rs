@@ -79,6 +79,7 @@ static TASKS: &[Task] = &[
     task("page-speed", When::Night, pages::speed, "a long HTML report is fast").with(Priority::Alone),
     task("playground", When::ByName, playground::run, "write playground.html"),
     task("scorecard", When::ByName, scorecard::run, "measure docs/scorecard.md again"),
+    task("figures", When::ByName, examples::figures::run, "measure the figures of docs/other-rafts/ again"),
 ];
 
 /// The tasks of one command. They have one size, so that they share their builds.

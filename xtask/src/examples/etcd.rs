@@ -8,25 +8,27 @@ use crate::program::Program;
 use crate::tools;
 use anyhow::{Result, ensure};
 
+/// Builds the node, and returns the program that runs it with its guards.
+pub(super) fn program<'a>(job: &'a Job) -> Result<Program<'a>> {
+    job.run(job.command(tools::go(job)?, "-C examples/etcd build -o $TMP/etcd").env("CGO_ENABLED", "0"))?;
+    with_options(job, "")
+}
+
+fn with_options<'a>(job: &'a Job, options: &str) -> Result<Program<'a>> {
+    let command = format!("'{}' {options}", job.temporary("etcd").display());
+    Ok(Program::new(job, &builds::seaworthy(job)?).of_example("etcd").with_node_command(&command))
+}
+
 pub(crate) fn check(job: &Job) -> Result<()> {
     let go = tools::go(job)?;
     let unformatted = output(&mut job.command(go.with_file_name("gofmt"), "-l go examples/etcd"))?;
     ensure!(unformatted.is_empty(), "run `gofmt -w go examples/etcd`");
-    for arguments in [
-        "-C go vet ./...",
-        "-C go test ./...",
-        "-C examples/etcd vet",
-        "-C examples/etcd test",
-        "-C examples/etcd build -o $TMP/etcd",
-    ] {
+    for arguments in ["-C go vet ./...", "-C go test ./...", "-C examples/etcd vet", "-C examples/etcd test"]
+    {
         job.run(job.command(&go, arguments).env("CGO_ENABLED", "0"))?;
     }
 
-    let program = Program::new(job, &builds::sized(job)?.program).of_example("etcd");
-    let node = |options: &str| {
-        program.with_node_command(&format!("'{}' {options}", job.temporary("etcd").display()))
-    };
-    let guarded = node("");
+    let guarded = program(job)?;
     guarded.passes(&format!("run {REFERENCE} --seeds 0..{}", job.size.pick([3, 20, 200])))?;
     let some =
         "scenarios/clock scenarios/eliben scenarios/end scenarios/kv scenarios/mutations scenarios/tour";
@@ -42,7 +44,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
         &["tamper_ack_before_write", "tamper_vote_not_persisted", "tamper_stale_vote_accepted"],
     )?;
 
-    let unguarded = node("--unguarded");
+    let unguarded = with_options(job, "--unguarded")?;
     unguarded.passes("run examples/etcd/fixed")?;
     // Of the findings that `etcd` can run, only `mixed_check_quorum` has no guard.
     unguarded.shows_findings("etcd")?;

@@ -1,7 +1,8 @@
-//! Checks the other Rafts in `examples/`. At the full size, they make the runs behind the figures of `docs/other-rafts/`.
+//! Checks the other Rafts in `examples/`. Their project files list the failures that are known.
 
 mod checks;
 pub(crate) mod etcd;
+pub(crate) mod figures;
 pub(crate) mod openraft;
 pub(crate) mod python;
 pub(crate) mod raft_rs;

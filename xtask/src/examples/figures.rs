@@ -1,0 +1,151 @@
+//! Measures the figures of `docs/other-rafts/` again, and writes them between the markers of each page.
+
+use super::{etcd, openraft, raft_rs};
+use crate::job::{Job, files, read, write};
+use crate::program::{Program, array, number};
+use anyhow::{Context, Result, ensure};
+use serde_json::Value;
+use std::path::PathBuf;
+
+/// The line that ends a block. `<!-- figures: NAME -->` begins it.
+const END: &str = "<!-- end of figures -->";
+
+/// A node that has a block of figures.
+struct Node {
+    name: &'static str,
+    program: for<'a> fn(&'a Job<'a>) -> Result<Program<'a>>,
+    /// The number of seeds for each example scenario; 0 leaves the scenarios out.
+    seeds: u64,
+    runs: u64,
+}
+
+/// With release builds, all together take about eight minutes of processor time.
+const NODES: &[Node] = &[
+    Node { name: "raft-rs", program: raft_rs::program, seeds: 5, runs: 50_000 },
+    Node { name: "raft-rs-unguarded", program: raft_rs::unguarded, seeds: 0, runs: 20_000 },
+    Node { name: "openraft", program: openraft::program, seeds: 5, runs: 20_000 },
+    Node { name: "etcd", program: etcd::program, seeds: 1, runs: 2_000 },
+];
+
+pub(crate) fn run(job: &Job) -> Result<()> {
+    let only = &job.options.only;
+    for name in only {
+        ensure!(NODES.iter().any(|node| node.name == name), "--only {name}: this node has no figures");
+    }
+    for node in NODES.iter().filter(|node| only.is_empty() || only.iter().any(|name| name == node.name)) {
+        let page = page_of(node.name)?;
+        let block = measure(job, node).with_context(|| format!("cannot measure {}", node.name))?;
+        write(&page, with_block(&read(&page)?, node.name, &block)?)?;
+        job.say(format!("wrote the figures of {} to {}", node.name, page.display()));
+    }
+    Ok(())
+}
+
+fn marker(name: &str) -> String {
+    format!("<!-- figures: {name} -->\n")
+}
+
+fn page_of(name: &str) -> Result<PathBuf> {
+    let has_block = |page: &PathBuf| read(page).is_ok_and(|text| text.contains(&marker(name)));
+    let page = files("docs/other-rafts", ".md")?.into_iter().find(has_block);
+    page.with_context(|| format!("no page in docs/other-rafts has the line {}", marker(name).trim()))
+}
+
+/// Returns the block of a node. Fails for a failure that the project file does not accept.
+fn measure(job: &Job, node: &Node) -> Result<String> {
+    let (program, seeds) = ((node.program)(job)?, node.seeds);
+    let report = program.campaign(job.options.runs.unwrap_or(node.runs))?;
+    let label = report["implementation"].as_str().context("the report names no node")?;
+    let mut block = format!("Measured on `{label}` by `cargo xtask figures`:\n\n");
+    if seeds > 0 {
+        let [passed, known, skipped] = program.scenarios("scenarios", seeds, 1)?;
+        block += &format!(
+            "- `run scenarios --seeds 0..{seeds}`: {passed} example scenarios pass, {skipped} are skipped, "
+        );
+        block += &format!("and {known} fail in a known way.\n");
+    }
+    Ok(block + &campaign(&report)?)
+}
+
+/// Describes a campaign, with a row for each accepted signature.
+fn campaign(report: &Value) -> Result<String> {
+    let (runs, failed) = (number(report, "runs_done")?, number(report, "accepted_runs")?);
+    let result = if failed == 0 {
+        "no run fails".to_string()
+    } else {
+        format!("{} runs fail, all in a known way", grouped(failed))
+    };
+    let mut text = format!("- `fuzz --seed 1 --runs {runs}`: {result}.\n");
+    let accepted = array(report, "accepted")?;
+    if !accepted.is_empty() {
+        text += "\n| runs | signature | finding |\n|---|---|---|\n";
+    }
+    for kind in accepted {
+        let name =
+            kind["signature"].as_str().or(kind["rule"].as_str()).context("an entry has no signature")?;
+        let reason = kind["reason"].as_str().context("an entry has no reason")?;
+        let name = cell(name);
+        let name = if name.contains('`') { format!("`` {name} ``") } else { format!("`{name}`") };
+        text += &format!("| {} | {name} | {} |\n", grouped(number(kind, "count")?), cell(reason));
+    }
+    Ok(text)
+}
+
+/// Returns a text as it can stand in a table.
+fn cell(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ").replace('|', "\\|")
+}
+
+/// Returns a number with commas: 12,345.
+fn grouped(number: u64) -> String {
+    if number < 1_000 {
+        number.to_string()
+    } else {
+        format!("{},{:03}", grouped(number / 1_000), number % 1_000)
+    }
+}
+
+/// Replaces the block of a node in a page.
+fn with_block(page: &str, name: &str, block: &str) -> Result<String> {
+    let marker = marker(name);
+    let (before, rest) = page.split_once(&marker).context("the block is gone")?;
+    let end = rest.split_once(END).filter(|(old, _)| !old.contains("<!-- figures:"));
+    let (_, after) = end.with_context(|| format!("the block of {name} does not end with {END}"))?;
+    Ok(format!("{before}{marker}{block}\n{END}{after}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_the_named_block_is_replaced() {
+        let page = format!("a\n<!-- figures: x-y -->\nother\n{END}\n<!-- figures: x -->\nold\n\n{END}\nz\n");
+        assert_eq!(with_block(&page, "x", "new\n").unwrap(), page.replace("old", "new"));
+        assert!(with_block(&page.replacen(END, "", 1), "x-y", "").is_err());
+    }
+
+    #[test]
+    fn a_row_holds_any_signature() {
+        let accepted = json!([
+            { "signature": "no_panic: `a|b`\n  c", "reason": "one", "count": 1_002 },
+            { "rule": "stale_read", "reason": "two", "count": 0 },
+        ]);
+        let text =
+            campaign(&json!({ "runs_done": 5_000, "accepted_runs": 1_002, "accepted": accepted })).unwrap();
+        assert!(
+            text.ends_with("| 1,002 | `` no_panic: `a\\|b` c `` | one |\n| 0 | `stale_read` | two |\n"),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn every_node_has_figures() {
+        for Node { name, .. } in NODES {
+            let page = read(page_of(name).unwrap()).unwrap();
+            let block = page.split_once(&marker(name)).unwrap().1.split_once(END).unwrap().0;
+            assert!(block.starts_with("Measured on "), "run `cargo xtask figures --only {name}`");
+        }
+    }
+}
