@@ -52,6 +52,9 @@ pub struct Campaign {
     /// Whether waived properties fail a run too.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub check_anyway: bool,
+    /// Whether notes fail a run too.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub strict: bool,
     /// The name and version of the Raft implementation, unless it is the built-in one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub implementation: Option<String>,
@@ -77,6 +80,7 @@ impl Campaign {
             scenario,
             mutation,
             check_anyway: false,
+            strict: false,
             implementation: None,
         }
     }
@@ -105,6 +109,7 @@ impl Campaign {
             ("seed", there.seeds.clone(), self.seeds.clone()),
             ("strategy", there.strategy.clone(), self.strategy.clone()),
             ("--check-anyway", there.check_anyway.to_string(), self.check_anyway.to_string()),
+            ("--strict", there.strict.to_string(), self.strict.to_string()),
             ("node", node(there), node(self)),
             ("scenario", name(there), name(self)),
             (

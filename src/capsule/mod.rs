@@ -50,6 +50,10 @@ pub struct Capsule {
     pub events_max: u64,
     /// The scenario, with all options and steps.
     pub scenario: Scenario,
+    /// Whether the run was checked with notes. Without this field, [`Capsule::parse`] makes the scenarios of another Raft strict,
+    /// as they were in versions without notes.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub lenient: bool,
     /// The first violation.
     pub violation: Violation,
     /// The violation without the parts that differ between runs.
@@ -111,6 +115,7 @@ impl Capsule {
             sim_version: SIM_VERSION,
             seed: Seed(seed),
             events_max: limits.events_max,
+            lenient: scenario.implementation.is_some() && !scenario.strict,
             violation: violation.clone(),
             signature: violation.signature(),
             digest: Fingerprint::of(outcome),

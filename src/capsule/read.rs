@@ -81,6 +81,10 @@ impl Capsule {
             // The rules for signatures have changed since.
             capsule.signature = signature;
         }
+        if capsule.scenario.implementation.is_some() && !capsule.lenient {
+            capsule.scenario.strict = true;
+            capsule.story.iter_mut().for_each(|reproduction| reproduction.scenario.strict = true);
+        }
         capsule.check_scenario("scenario", &capsule.scenario)?;
         let scheduled = capsule.schedule.scenario(&capsule.scenario, &capsule.violation);
         capsule.check_scenario("schedule", &scheduled)?;

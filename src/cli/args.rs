@@ -151,11 +151,14 @@ pub(crate) struct Overrides {
     /// Waive nothing after a fault that Raft need not survive, such as a wiped disk
     #[arg(long)]
     pub(crate) check_anyway: bool,
+    /// Hold another Raft to every rule, so that notes become failures
+    #[arg(long)]
+    pub(crate) strict: bool,
 }
 
 impl Overrides {
     pub(crate) const fn is_used(&self) -> bool {
-        self.mutation.is_some() || self.check_anyway
+        self.mutation.is_some() || self.check_anyway || self.strict
     }
 
     /// Changes a scenario as the options ask.
@@ -166,6 +169,7 @@ impl Overrides {
         if self.check_anyway {
             scenario.check_anyway = Property::ALL.to_vec();
         }
+        scenario.strict |= self.strict;
     }
 }
 

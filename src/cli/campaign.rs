@@ -46,8 +46,12 @@ pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) ->
             None => scenario.implementation = Some(label.clone()),
         }
     }
-    Overrides { mutation: campaign.mutation.clone(), check_anyway: campaign.check_anyway }
-        .apply(&mut scenario);
+    Overrides {
+        mutation: campaign.mutation.clone(),
+        check_anyway: campaign.check_anyway,
+        strict: campaign.strict,
+    }
+    .apply(&mut scenario);
     (
         if campaign.scenario.is_some() { scenario } else { crate::fuzz::explored(strategy, seed, scenario) },
         limits,
@@ -215,6 +219,7 @@ fn replay_command(campaign: &Campaign, context: &Context<'_>) -> Replay {
         strategy: context.strategy,
         mutation: campaign.mutation.clone(),
         check_anyway: campaign.check_anyway,
+        strict: campaign.strict,
         node: context.nodes.arguments(campaign.implementation.as_deref()),
     }
 }

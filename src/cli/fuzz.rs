@@ -284,6 +284,7 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     let mut campaign =
         Campaign::new(seeds, args.strategy.to_string(), scenario, args.overrides.mutation.clone());
     (campaign.implementation, campaign.check_anyway) = (implementation, args.overrides.check_anyway);
+    campaign.strict = args.overrides.strict;
     build::mutation(&scenario_of(&campaign, args.strategy, seed).0)?;
     let mut results = match &mut file {
         Some(file) => {

@@ -27,6 +27,9 @@ pub(crate) struct Judge {
     /// Write a trace for `show` and `diff`
     #[arg(long, value_name = "FILE")]
     pub(crate) trace: Option<PathBuf>,
+    /// Also fail on what is legal but unusual, and otherwise a note
+    #[arg(long)]
+    pub(crate) strict: bool,
     #[arg(long, help = VIEWS, value_enum, default_value_t = View::None, env = "SEAWORTHY_VIEW", hide_env = true)]
     pub(crate) view: View,
     /// Output format
@@ -67,6 +70,9 @@ pub(crate) fn judge(args: &Judge, output: &mut Output) -> Result<Exit, Failure> 
     let bad = |error: &dyn core::fmt::Display| Failure::new(Exit::BadInput, format!("{path}: {error}"));
     let source = open_lines(&args.file).map_err(|error| bad(&error))?;
     let mut reader = EventReader::new(source).map_err(|error| bad(&error))?;
+    if args.strict {
+        reader.be_strict();
+    }
     let header = reader.header().clone();
     let file = |error: std::io::Error| {
         Failure::file(args.trace.as_deref().unwrap_or_else(|| Path::new("the trace")), error)
@@ -182,6 +188,9 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
             );
         }
     }
+    for (note, cause) in &judged.notes {
+        lines.push(format!("  {}, at {}", escaped(&crate::report::note(note)), position(header, *cause)));
+    }
     if exit == Exit::Undecided {
         lines.push("  no event that can be checked: neither a pass nor a violation".to_string());
     }
@@ -251,6 +260,7 @@ fn document(path: &str, exit: Exit, header: &Header, judged: &Judged) -> Value {
         "digest": format!("{:016x}", judged.digest),
         "ended_ns": judged.ended,
         "violations": judged.violations.iter().zip(&judged.causes).map(violation).collect::<Vec<_>>(),
+        "notes": judged.notes.iter().map(|(note, cause)| violation((note, cause))).collect::<Vec<_>>(),
         "properties": judged.properties.iter().map(property).collect::<Vec<_>>(),
         "reigns": reigns.collect::<Vec<_>>(),
     })

@@ -39,7 +39,7 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
             || args.overrides.is_used() =>
         {
             usage(
-                "--scenario, --strategy, --digest, --mutation and --check-anyway need a seed: a capsule has its own",
+                "--scenario, --strategy, --digest, --mutation, --check-anyway and --strict need a seed: a capsule has its own",
             )
         }
         (_, [path]) if !path.is_dir() && args.junit.is_none() => replay_capsule(path, args, output),

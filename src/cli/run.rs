@@ -95,7 +95,7 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
         totals.known += usize::from(sweep.has_passed() && sweep.known.runs > 0);
         totals.demanding +=
             usize::from(sweep.has_passed() && sweep.known.runs == 0 && scenario.expect != Expect::Pass);
-        totals.with_warning += usize::from(!sweep.warnings.is_empty());
+        totals.with_warning += usize::from(sweep.warnings.brief().is_some());
         let runs = sweep.runs();
         totals.add_known(&sweep.known, runs);
         if let Some(mut properties) = sweep.properties {
@@ -227,7 +227,8 @@ fn open(
         return Ok((Subject::of_seed(seed, None, None, overrides, nodes, output)?, None));
     }
     if is_capsule && overrides.is_used() {
-        let message = "--mutation and --check-anyway need a scenario or a seed: a capsule has its own";
+        let message =
+            "--mutation, --check-anyway and --strict need a scenario or a seed: a capsule has its own";
         return Err(Failure::new(Exit::Usage, message));
     }
     if is_capsule {

@@ -92,7 +92,9 @@ impl SubjectArgs {
     pub(crate) fn open(&self, argument: &Path, output: &mut Output) -> Result<Subject, Failure> {
         let subject = self.open_to_change(argument, output)?;
         if subject.capsule.is_some() && (self.seed.is_some() || self.overrides.is_used()) {
-            return usage("--seed, --mutation and --check-anyway need a scenario: a capsule has its own");
+            return usage(
+                "--seed, --mutation, --check-anyway and --strict need a scenario: a capsule has its own",
+            );
         }
         Ok(subject)
     }
@@ -159,6 +161,7 @@ impl Subject {
             scenario: path.map(Path::to_path_buf),
             mutation: overrides.mutation.clone(),
             check_anyway: overrides.check_anyway,
+            strict: overrides.strict,
             node: nodes.arguments(scenario.implementation.as_deref()),
             ..Replay::default()
         };

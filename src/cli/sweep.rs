@@ -178,7 +178,12 @@ impl<'a> Sweep<'a> {
 
     /// Returns the result in one line.
     pub(crate) fn row(&self) -> String {
-        [self.verdict()].into_iter().chain(self.warnings.brief()).collect::<Vec<_>>().join("  ")
+        [self.verdict()]
+            .into_iter()
+            .chain(self.warnings.brief())
+            .chain(self.warnings.brief_notes())
+            .collect::<Vec<_>>()
+            .join("  ")
     }
 
     /// Prints the first failure, or with `--verbose` the first few, and the sums. `is_last` adds what concerns the whole command.

@@ -25,6 +25,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "verdict": outcome.verdict.word(),
         "expected": scenario.expect,
         "violations": outcome.violations,
+        "notes": outcome.notes,
         "voided": voided.collect::<Vec<_>>(),
         "broken_after_waiver": outcome.tolerated,
         "lost_entry": outcome.lost_entry.map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged })),

@@ -15,7 +15,7 @@ pub(crate) use command::{argument, quoted};
 pub use json::{SCHEMA_VERSION, document, run_json};
 pub use text::text;
 #[cfg(feature = "cli")]
-pub(crate) use text::{finding, verdict_lines};
+pub(crate) use text::{finding, note, verdict_lines};
 
 use crate::scenario::Scenario;
 

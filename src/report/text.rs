@@ -5,7 +5,7 @@ use crate::execute::{Outcome, Verdict};
 use crate::fuzz::{Strategy, Warnings};
 use crate::scenario::{Scenario, Seed};
 use crate::text::{escaped, time};
-use crate::violation::Violation;
+use crate::violation::{RuleId, Violation};
 
 /// Returns the verdict of a run and its replay line as text.
 #[must_use]
@@ -43,10 +43,17 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Op
     if outcome.verdict == Verdict::Passed {
         // The user has not written the options of a random scenario.
         let unwritten = if is_drawn(scenario) { scenario.unused() } else { Vec::new() };
+        notes.extend(outcome.notes.iter().map(note));
         notes.extend(outcome.caveats(scenario).into_iter().filter(|caveat| !unwritten.contains(caveat)));
     }
     lines.extend(notes.iter().map(|note| format!("  {}", clipped(note))));
     lines
+}
+
+/// Returns a note in one line, with its rule.
+pub(crate) fn note(note: &Violation) -> String {
+    let rule = note.rule_id().map_or(note.property.name(), RuleId::name);
+    format!("note {rule} (legal): {}", note.what_without_step())
 }
 
 /// Returns whether the search has drawn a scenario. Its name then only says how.

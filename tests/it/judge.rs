@@ -200,7 +200,10 @@ fn conflicting_logs_and_a_decreasing_commit_index_are_reported() {
     let (_, out, _) = import_and_judge("back", &back.join("\n"));
     let violation =
         out.lines().find(|line| line.contains("node 2 lowered its commit index from index 1 to index 0"));
-    assert!(violation.is_some_and(|line| line.contains("commit_monotonic is violated at line")), "{out}");
+    assert!(
+        violation.is_some_and(|line| line.contains("note commit_decreased") && line.contains("at line")),
+        "{out}"
+    );
 }
 
 #[test]

@@ -62,7 +62,9 @@ pub(crate) fn events_of(scenario: &Scenario, records: &[(Stamp, Record)]) -> Opt
     let nodes = (0..scenario.nodes).map(|node| node.to_string().into()).collect();
     let kinds = EventKind::ALL.iter().copied();
     let tells: BTreeSet<EventKind> = kinds.filter(|kind| *kind != EventKind::Persist).collect();
-    let header = Header::new(nodes, tells).expect("there are nodes");
+    let mut header = Header::new(nodes, tells).expect("there are nodes");
+    // The simulator holds the built-in node to all rules.
+    header.strict = true;
     let mut numbers: BTreeMap<MessageId, u64> = BTreeMap::new();
     let is_node = |process: ProcessId| process.0 < scenario.nodes;
     let mut list = Vec::new();

@@ -1,9 +1,10 @@
-//! What went wrong in runs that passed: waivers, what was broken after them, and nodes that never started again.
+//! What went wrong in runs that passed: waivers, what was broken after them, nodes that never started again, and notes.
 //!
 //! Owns the sums and the sentences for one run and for many. No sum depends on the order of the runs.
 
+use core::cmp::Reverse;
 use seaworthy_checker::record::Cause;
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::{Property, RuleId, Violation};
 use seaworthy_runner::Outcome;
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
@@ -60,6 +61,9 @@ pub struct Warnings {
     pub lost_write: Option<Runs>,
     /// The runs in which a node refused its disk and never started again.
     pub node_stayed_down: Option<Runs>,
+    /// In how many runs each rule gave a note.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub notes: BTreeMap<RuleId, u64>,
 }
 
 /// Returns the names of a few properties, or of the first ones and the number of the rest.
@@ -118,7 +122,7 @@ impl Warnings {
         lines
     }
 
-    /// Returns whether there is nothing to warn about.
+    /// Returns whether there is no warning and no note.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
@@ -145,6 +149,7 @@ impl Warnings {
             lost_entry: run(outcome.lost_entry.is_some()),
             lost_write: run(outcome.lost_entry.is_some_and(|lost| lost.was_acknowledged)),
             node_stayed_down: run(!outcome.refusals.is_empty()),
+            notes: outcome.notes.iter().filter_map(Violation::rule_id).map(|rule| (rule, 1)).collect(),
         });
     }
 
@@ -159,6 +164,7 @@ impl Warnings {
             lost_entry,
             lost_write,
             node_stayed_down,
+            notes,
         } = next;
         add_runs(&mut self.with_waiver, *with_waiver);
         add_runs(&mut self.with_breach, *with_breach);
@@ -168,6 +174,7 @@ impl Warnings {
         add_counts(&mut self.causes, causes.clone());
         add_counts(&mut self.waived, waived.clone());
         add_counts(&mut self.broken, broken.clone());
+        add_counts(&mut self.notes, notes.clone());
     }
 
     /// Returns the runs that the worst warning is about.
@@ -201,7 +208,14 @@ impl Warnings {
         (!parts.is_empty()).then(|| parts.join("; "))
     }
 
-    /// Returns the warnings as sentences, the worst first.
+    /// Returns the number of kinds of note in words, unless there is none.
+    #[must_use]
+    pub fn brief_notes(&self) -> Option<String> {
+        let count = self.notes.len();
+        (count > 0).then(|| format!("{count} note{}", if count == 1 { "" } else { "s" }))
+    }
+
+    /// Returns the warnings as sentences, the worst first, and then the notes in one sentence.
     #[must_use]
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
@@ -230,6 +244,13 @@ impl Warnings {
         }
         if let Some(Runs { runs, seed }) = self.node_stayed_down {
             lines.push(format!("a node never started again in {}, such as seed {seed}", in_runs(runs)));
+        }
+        let mut notes = Vec::from_iter(&self.notes);
+        notes.sort_by_key(|(_, runs)| Reverse(**runs));
+        let notes: Vec<String> =
+            notes.iter().map(|(rule, runs)| format!("{rule} in {}", in_runs(**runs))).collect();
+        if !notes.is_empty() {
+            lines.push(format!("notes (legal, and failures only with --strict): {}", notes.join(", ")));
         }
         lines
     }

@@ -151,7 +151,10 @@ impl Runner<'_> {
         self.sim.pending_events().iter().any(|event| {
             let EventKind::Message { id, facts } = &event.what else { return false };
             match facts {
-                MessageFacts::RequestVoteResponse { granted: true, .. } => id.from == node || id.to == node,
+                // A message of the node's own kind may be either.
+                MessageFacts::RequestVoteResponse { granted: true, .. } | MessageFacts::Other { .. } => {
+                    id.from == node || id.to == node
+                }
                 MessageFacts::RequestVote { .. }
                 | MessageFacts::AppendEntriesAccepted { .. }
                 | MessageFacts::InstallSnapshotResponse { .. } => id.from == node,

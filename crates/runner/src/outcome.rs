@@ -73,6 +73,9 @@ pub struct Outcome {
     pub verdict: Verdict,
     /// The violations, at most one for each property, in the order of the records.
     pub violations: Vec<Violation>,
+    /// The first harmless breach of each rule that a correct Raft need not keep. With [`Scenario::strict`], and on the built-in
+    /// node, these are violations.
+    pub notes: Vec<Violation>,
     /// The waived properties, each with the fault outside Raft's model that is the reason. They were checked until that fault.
     pub voided: Vec<(Property, String)>,
     /// The faults that waived them, in order, each with its sentence in `voided`.

@@ -359,6 +359,7 @@ impl Runner<'_> {
             seed,
             verdict,
             violations,
+            notes: judge.notes().to_vec(),
             voided: judge.waivers().to_vec(),
             causes: judge.causes().to_vec(),
             tolerated: judge.tolerated().to_vec(),

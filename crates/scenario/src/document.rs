@@ -83,6 +83,10 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["linearizability"]]))]
     pub check_anyway: Vec<Property>,
+    /// Whether another Raft must keep every rule, as the built-in node must. Default: a breach that is harmless is only a note.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    #[schemars(extend("examples" = [true]))]
+    pub strict: bool,
     /// The number of events, 1 to 1,000,000,000,000, after which the run counts as a livelock. Default: 50 million. The caller
     /// of a run may set a lower limit, as capsules do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -126,6 +130,7 @@ impl Scenario {
             end: End::default(),
             expect: Expect::default(),
             check_anyway: Vec::new(),
+            strict: false,
             events_max: None,
             mutation: None,
             implementation: None,

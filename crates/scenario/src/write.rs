@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 21] = [
+pub(super) const ORDER: [&str; 22] = [
     "name",
     "shows",
     "nodes",
@@ -15,6 +15,7 @@ pub(super) const ORDER: [&str; 21] = [
     "implementation",
     "not_for",
     "check_anyway",
+    "strict",
     "mutation",
     "members",
     "down",

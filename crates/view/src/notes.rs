@@ -177,6 +177,7 @@ fn describe(directive: &Directive) -> String {
         Directive::Tolerated(violation) => format!("{} is broken, but waived", violation.property),
         Directive::RepeatAllowed { follower } => format!("data may be sent to node {follower} again"),
         Directive::Checked(property) => format!("{property} is checked"),
+        Directive::Noted(note) => format!("note: {}", note.first_line()),
         Directive::End { .. } => "the checks end".to_string(),
     }
 }

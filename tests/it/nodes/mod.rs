@@ -4,6 +4,7 @@ mod command_line;
 mod conventions;
 mod fitting;
 mod invalid_actions;
+mod legal;
 mod mixed;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;

@@ -23,9 +23,10 @@ pub use node::NodeState;
 #[doc(hidden)]
 pub use crate::compat::cluster_state::*;
 
-use crate::record::{Members, Note, Record};
+use crate::record::{Members, Note, Record, Role};
 use core::hash::{Hash, Hasher};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The state of a cluster, derived from its records.
@@ -33,14 +34,16 @@ use std::sync::Arc;
 pub struct ClusterState {
     /// The nodes, in the order of their ids. Other processes, such as clients, are ignored.
     pub nodes: Vec<NodeState>,
+    /// The first leader of each of the highest terms that had one.
+    winners: BTreeMap<u64, ProcessId>,
     version: u64,
 }
 
 /// Leaves out the version, which only counts changes.
 impl Hash for ClusterState {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { nodes, version: _ } = self;
-        nodes.hash(state);
+        let Self { nodes, winners, version: _ } = self;
+        (nodes, winners).hash(state);
     }
 }
 
@@ -57,11 +60,18 @@ impl ClusterState {
         RecordKind::Noted,
     ]);
 
+    /// The number of terms whose leader is remembered.
+    pub(crate) const WINNERS_MAX: usize = 4_096;
+
     /// Creates a cluster of `count` nodes that have not started.
     #[must_use]
     pub fn new(count: u16) -> Self {
         let members = Arc::new(Members::voters(count));
-        Self { nodes: vec![NodeState::new(members); usize::from(count)], version: 0 }
+        Self {
+            nodes: vec![NodeState::new(members); usize::from(count)],
+            winners: BTreeMap::new(),
+            version: 0,
+        }
     }
 
     /// Sets the disk that a node has when the run begins.
@@ -83,6 +93,16 @@ impl ClusterState {
     /// Iterates over the ids of the nodes for which `holds` returns true.
     pub fn those(&self, holds: impl Fn(&NodeState) -> bool) -> impl Iterator<Item = ProcessId> {
         (0..=u16::MAX).zip(&self.nodes).filter(move |(_, node)| holds(node)).map(|(id, _)| ProcessId(id))
+    }
+
+    /// Returns the node that first became leader of `term`, whether it still leads or not. Very old terms are forgotten.
+    pub(crate) fn winner(&self, term: u64) -> Option<ProcessId> {
+        self.winners.get(&term).copied()
+    }
+
+    /// Iterates over the terms above `term` that had a leader, each with its [winner](Self::winner).
+    pub(crate) fn winners_after(&self, term: u64) -> impl Iterator<Item = (u64, ProcessId)> {
+        self.winners.range(term..).map(|(term, node)| (*term, *node)).filter(move |(later, _)| *later > term)
     }
 
     /// Returns the lowest base of all logs, in memory and on disk, that have or had an entry. No log can return to entries
@@ -153,6 +173,17 @@ impl ClusterState {
         self.version += u64::from(node.note(note));
         if node.log.full() > full {
             self.share(process);
+        }
+        if let Note::Role { role: Role::Leader, term } = *note {
+            self.add_winner(term, process);
+        }
+    }
+
+    #[cold]
+    fn add_winner(&mut self, term: u64, process: ProcessId) {
+        self.winners.entry(term).or_insert(process);
+        if self.winners.len() > Self::WINNERS_MAX {
+            self.winners.pop_first();
         }
     }
 

@@ -70,6 +70,8 @@ pub struct Header {
     pub voters: Option<Vec<ProcessId>>,
     /// Whether a `send` may be recorded after the sender's state has changed, so that it cannot be compared with that state.
     pub sends_are_late: bool,
+    /// Whether every rule is checked, also those that a correct Raft may break. Otherwise such breaches are notes.
+    pub strict: bool,
     by_name: BTreeMap<Box<str>, ProcessId>,
 }
 
@@ -171,6 +173,7 @@ impl Header {
             header.voters = Some(header.list(&names).map_err(|what| fields.wrong("voters", what))?);
         }
         header.sends_are_late = fields.flag("sends_are_late")?;
+        header.strict = fields.flag("strict")?;
         fields.finish()?;
         Ok(header)
     }
@@ -212,6 +215,9 @@ impl Header {
         }
         if self.sends_are_late {
             put("sends_are_late", true.into());
+        }
+        if self.strict {
+            put("strict", true.into());
         }
         Value::Object(line)
     }

@@ -114,6 +114,11 @@ impl<R: BufRead> EventReader<R> {
         &self.header
     }
 
+    /// Asks for every rule, as [`Header::strict`] does.
+    pub const fn be_strict(&mut self) {
+        self.header.strict = true;
+    }
+
     /// Returns whether the last line was cut off, as by a program that was killed. It counts as absent.
     #[must_use]
     pub const fn is_cut_off(&self) -> bool {

@@ -20,6 +20,8 @@ pub struct Judged {
     pub violations: Vec<Violation>,
     /// By violation: the event that caused it.
     pub causes: Vec<Cause>,
+    /// The first harmless breach of each rule, with the event that caused it. Empty if the header is strict.
+    pub notes: Vec<(Violation, Cause)>,
     /// Every safety property, and whether it was checked.
     pub properties: Vec<Checked>,
     /// The leaders and when they led.
@@ -117,22 +119,27 @@ fn check_named(
         judge.count_no_votes();
     }
     judge.expect_split_writes();
+    if !header.strict {
+        judge.be_lenient();
+    }
     let mut leaders = Leaders::default();
     let mut converter = Converter::new(header, judge, (&mut leaders, watcher));
     let mut ahead = Ahead::new(events);
     ahead.fill(1);
     converter.begin(ahead.waiting().next().map_or(VirtualTime::ZERO, |event| event.at));
     let mut causes = vec![Cause::default(); converter.judge().violations().len()];
-    let mut count = 0;
+    let (mut notes, mut count) = (Vec::new(), 0);
     while let Some((line, event)) = ahead.next()? {
         count += 1;
         began(converter.last().number + 1);
         find_disks(header, &event, &mut ahead, &mut converter);
         converter.convert(&event).map_err(|message| EventError { line, column: 1, message })?;
+        let cause = Cause { line: Some(line), log_line: event.line };
         for violation in &converter.judge().violations()[causes.len()..] {
-            causes.push(Cause { line: Some(line), log_line: event.line });
+            causes.push(cause);
             broke(violation.record);
         }
+        notes.extend(converter.judge().notes()[notes.len()..].iter().map(|note| (note.clone(), cause)));
     }
     let silent_boots = converter.silent_boots();
     let how = |(property, times)| {
@@ -151,6 +158,7 @@ fn check_named(
     Ok(Judged {
         violations,
         causes,
+        notes,
         properties,
         reigns: leaders,
         events: count,

@@ -51,6 +51,23 @@ proptest! {
     }
 
     #[test]
+    fn a_lenient_judge_reports_the_first_violation_or_notes_it(plan in plans()) {
+        let [mut strict, mut lenient] = [Judge::new(plan.nodes), Judge::new(plan.nodes)];
+        lenient.be_lenient();
+        for (stamp, record) in &plan.history() {
+            strict.observe(*stamp, record);
+            lenient.observe(*stamp, record);
+            let found: Vec<_> = lenient.violations().iter().chain(lenient.notes()).map(|found| found.property).collect();
+            prop_assert_eq!(found.is_empty(), strict.violations().is_empty(), "{:?}, {:?}", found, strict.violations());
+            if let Some(first) = strict.violations().first() {
+                prop_assert!(found.contains(&first.property), "{:?}, {:?}", found, first);
+                break;
+            }
+        }
+        prop_assert_eq!(strict.notes(), []);
+    }
+
+    #[test]
     fn legal_histories_violate_nothing(plan in plans()) {
         let legal = plan.legal();
         let history = legal.history();

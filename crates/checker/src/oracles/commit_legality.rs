@@ -16,7 +16,7 @@
 //! Cost: two hash comparisons per `Commit`, and one per node when the committed log grows.
 
 use super::{Moment, Needs, Oracle, Seen, Violations};
-use crate::cluster_state::NodeState;
+use crate::cluster_state::{LogState, NodeState};
 use crate::external::EventKind;
 use crate::record::{Hash64, Note, Record};
 use crate::violation::{Facts, Mismatch, Property, Quorum};
@@ -54,9 +54,47 @@ impl Oracle for CommitLegality {
             if is_inherited && node.differences.inherited_commit_index {
                 return;
             }
-            violations.add(Self::PROPERTY, stamp, *process, || breach.facts(*index, node, seen));
+            let facts = breach.facts(*index, node, seen);
+            let is_harmless = match breach {
+                Breach::OtherTerm { .. } => {
+                    is_inherited || (is_on_every_voter(node, *index, seen) && is_final(node, *index, seen))
+                }
+                Breach::NotByLeader => is_final(node, *index, seen),
+                Breach::BeyondLog | Breach::OtherLog | Breach::NoQuorum => {
+                    return violations.add(Self::PROPERTY, stamp, *process, || facts);
+                }
+            };
+            violations.add_case(stamp, *process, facts, is_harmless);
         }
     }
+}
+
+/// Returns whether a node may commit `index` by all rules.
+pub(super) fn is_legal(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {
+    check(node, index, seen).is_ok()
+}
+
+fn is_on_every_voter(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {
+    let prefix = node.log.prefix_at(index);
+    let mut voters = node.members.voters.iter().chain(&node.members.outgoing);
+    voters.all(|voter| seen.mirror.node(*voter).is_some_and(|voter| holds(voter, index, prefix)))
+}
+
+/// Returns whether no leader can replace the node's entries up to `index` any more: a quorum stores them, in logs that are more
+/// up to date than every log without them.
+#[cold]
+fn is_final(node: &NodeState, index: u64, Seen { mirror: cluster, .. }: Seen<'_>) -> bool {
+    let prefix = node.log.prefix_at(index);
+    let end = |log: &LogState| (log.last_term(), log.last_index());
+    let rivals = cluster.nodes.iter().flat_map(|other| {
+        // A leader can still append any number of entries.
+        let in_memory = if other.leads() { (other.term, u64::MAX) } else { end(&other.log) };
+        [(&other.log, in_memory), (&other.durable.log, end(&other.durable.log))]
+    });
+    let best_rival = rivals.filter(|(log, _)| log.prefix_at(index) != prefix).map(|(_, end)| end).max();
+    let defends =
+        |voter: &NodeState| holds(voter, index, prefix) && Some(end(&voter.durable.log)) > best_rival;
+    node.members.is_quorum(|voter| cluster.node(voter).is_some_and(defends))
 }
 
 /// A violation of commit legality, before its facts are collected.

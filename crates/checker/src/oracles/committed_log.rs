@@ -1,7 +1,7 @@
 //! The log that the cluster as a whole has committed. All oracles share it.
 //!
-//! Only `Commit` notes extend it, after the commit legality check. An entry belongs to it as soon as the first node, in a
-//! correct Raft a leader, considers it committed. Applying an entry or taking a snapshot does not extend it. It never shrinks.
+//! `Commit` notes extend it, after the commit legality check, and so does a legal commit that a lenient leader only acts on. An
+//! entry belongs to it as soon as the first node, in a correct Raft a leader, considers it committed. It never shrinks.
 //!
 //! Entries below the floor (see [`crate::cluster_state::ClusterState::floor`]) are forgotten, except the one at the floor. No
 //! log reaches further back, so questions about forgotten entries get the lenient answer.
@@ -139,6 +139,11 @@ impl CommittedLog {
             (Some(_), None) => index < self.base(),
             (None, _) => self.agrees_at_base(log, index),
         }
+    }
+
+    /// Returns whether the entries of `log` up to `index` are committed.
+    pub(super) fn covers(&self, log: &LogState, index: u64) -> bool {
+        index <= self.last_index() && self.agrees(log, index)
     }
 
     #[cold]
@@ -280,12 +285,18 @@ impl CommittedLog {
     /// legality has reported it.
     #[inline]
     pub(super) fn extend(&mut self, node: &NodeState) {
+        self.extend_to(node, node.commit);
+    }
+
+    /// Does the same up to `commit`.
+    #[inline]
+    pub(super) fn extend_to(&mut self, node: &NodeState, commit: u64) {
         let length = self.last_index();
-        if node.commit <= length || !self.agrees(&node.log, length) {
+        if commit <= length || !self.agrees(&node.log, length) {
             return;
         }
         let committed_in = node.term;
-        let cells = node.log.run(length + 1, node.commit - length);
+        let cells = node.log.run(length + 1, commit - length);
         self.entries.extend(cells.map(|cell| {
             let LogCell { term, command, prefix } = *cell;
             Committed { term, command, prefix, committed_in }

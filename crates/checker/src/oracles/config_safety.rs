@@ -25,12 +25,16 @@
 //! Cost: a few hash comparisons per reported configuration, election, and commit of a leader.
 
 mod on_apply;
+mod quorums;
 
-use super::{Check, CommittedLog, Moment, Needs, Oracle, Seen, Violations};
+pub(super) use quorums::keeps_quorums;
+
+use super::{Check, CommittedLog, Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::NodeState;
 use crate::external::EventKind;
 use crate::record::{Members, Note, Record, Role};
 use crate::violation::{Facts, Mismatch, NodeAction, Property};
+use quorums::{has_same_voters, overlap, overlap_anyway};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::ConfigSafety`].
@@ -57,9 +61,13 @@ impl StartingPoint {
         self.snapshot = members.cloned();
     }
 
+    fn members(&self) -> Option<&Members> {
+        self.snapshot.as_ref().or(self.initial.as_ref())
+    }
+
     /// Returns the configuration that the node's log implies, and the index of its entry (0 if it is not in the log).
     fn expected<'a>(&'a self, node: &NodeState, committed: &'a CommittedLog) -> Option<(u64, &'a Members)> {
-        let start = self.snapshot.as_ref().or(self.initial.as_ref()).map(|members| (0, members));
+        let start = self.members().map(|members| (0, members));
         committed.members_in(&node.log, self.covered).or(start)
     }
 }
@@ -73,14 +81,14 @@ impl ConfigSafety {
         &mut self,
         process: ProcessId,
         node: &NodeState,
-        index: u64,
-        members: &Members,
-        Seen { canon: committed, .. }: Seen<'_>,
+        (index, members): (u64, &Members),
+        committed: &CommittedLog,
+        report: Report<'_>,
     ) -> Check {
         let Some(start) = self.starting_points.get_mut(process.index()) else { return Ok(()) };
         start.has_reported = true;
         if node.differences.configuration_on_apply {
-            return on_apply::check_report(node, (index, members), start.covered, committed);
+            return on_apply::check_report(node, (index, members), start.covered, committed, report);
         }
         if index == 0 && start.snapshot.is_none() && start.initial.is_none() {
             start.initial = Some(members.clone());
@@ -90,25 +98,19 @@ impl ConfigSafety {
         }
         let prefix = node.log.prefix_at(index).filter(|_| index > start.covered);
         let known = prefix.and_then(|prefix| committed.configuration(index, prefix));
-        let before = start.expected(node, committed);
-        if prefix.is_some() && known.is_none() && before.is_none_or(|(last, _)| index > last) {
-            return match before {
-                Some((last, before)) if node.leads() && node.log.term_at(index) == Some(node.term) => {
-                    check_change(node, (last, before), (index, members))
-                }
-                Some(_) | None => Ok(()),
-            };
-        }
-        match before {
-            Some((_, expected)) if expected != members => {
-                let mismatch = Some(Mismatch::of_configurations(members, expected));
-                Err(Facts::ConfigDiffersFromLog { index, mismatch }.into())
+        let Some((last, before)) = start.expected(node, committed) else { return Ok(()) };
+        let is_earlier = || Some(members) == if index > start.covered { known } else { start.members() };
+        if prefix.is_some() && known.is_none() && index > last {
+            if node.leads() && node.log.term_at(index) == Some(node.term) {
+                check_change(node, (last, before), (index, members), committed, report);
             }
-            Some((last, _)) if last > index.max(start.covered) => {
-                Err(Facts::ConfigNotLatest { index, latest: last }.into())
-            }
-            Some(_) | None => Ok(()),
+        } else if before != members {
+            let mismatch = Some(Mismatch::of_configurations(members, before));
+            report(Facts::ConfigDiffersFromLog { index, mismatch }, is_earlier());
+        } else if last > index.max(start.covered) {
+            report(Facts::ConfigNotLatest { index, latest: last }, is_earlier());
         }
+        Ok(())
     }
 
     /// Checks that the configuration that the node reported last matches its log.
@@ -117,56 +119,50 @@ impl ConfigSafety {
         process: ProcessId,
         node: &NodeState,
         action: NodeAction,
-        Seen { canon: committed, .. }: Seen<'_>,
-    ) -> Check {
+        seen: Seen<'_>,
+        report: Report<'_>,
+    ) {
         if node.differences.configuration_on_apply {
-            return on_apply::check_action(node, action, committed);
+            return on_apply::check_action(node, action, seen.canon, report);
         }
-        let Some(start) = self.starting_points.get(process.index()) else { return Ok(()) };
-        match start.expected(node, committed) {
-            Some((_, expected)) if *expected != *node.members => {
-                let mismatch = Some(Mismatch::of_configurations(&node.members, expected));
-                Err(Facts::ActedWithOtherConfig { action, index: node.members_index, mismatch }.into())
-            }
-            Some(_) | None => Ok(()),
+        let expected =
+            self.starting_points.get(process.index()).and_then(|start| start.expected(node, seen.canon));
+        if let Some((_, expected)) = expected.filter(|(_, expected)| **expected != *node.members) {
+            let is_used = |members: &Members| has_same_voters(members, &node.members);
+            let is_harmless = is_used(expected)
+                || (action == NodeAction::Election && late_truncation::may_use(process, seen, is_used));
+            let mismatch = Some(Mismatch::of_configurations(&node.members, expected));
+            report(Facts::ActedWithOtherConfig { action, index: node.members_index, mismatch }, is_harmless);
         }
     }
 }
+
+/// Takes a broken rule that has an exception, and whether this is the exception.
+type Report<'a> = &'a mut dyn FnMut(Facts, bool);
 
 /// Checks whether a leader may replace one configuration by another.
 fn check_change(
     node: &NodeState,
     (last, before): (u64, &Members),
     (index, members): (u64, &Members),
-) -> Check {
-    let commit = node.commit;
+    committed: &CommittedLog,
+    report: Report<'_>,
+) {
+    let (commit, is_cautious) = (node.commit, keeps_quorums(before, members));
     if last > commit {
-        return Err(Facts::ChangeDuringChange { index, pending: last }.into());
+        let is_settled = committed.covers(&node.log, last)
+            || (!before.is_joint()
+                && committed.members_at(commit).is_some_and(|settled| has_same_voters(settled, before)));
+        report(Facts::ChangeDuringChange { index, pending: last }, is_cautious || is_settled);
     }
     let leaves_joint = before.is_joint() && !members.is_joint();
     if !leaves_joint && node.log.term_at(commit) != Some(node.term) {
-        return Err(Facts::ChangeBeforeCommit { index, term: node.term }.into());
+        let has_committed = committed.term_at(committed.last_index()) == Some(node.term);
+        report(Facts::ChangeBeforeCommit { index, term: node.term }, is_cautious || has_committed);
     }
-    if overlap(before, members) {
-        return Ok(());
-    }
-    Err(Facts::ChangeWithoutOverlap { index, mismatch: Some(Mismatch::of_configurations(members, before)) }
-        .into())
-}
-
-/// Returns whether every quorum of one configuration overlaps every quorum of the other, by the rules for changes.
-fn overlap(before: &Members, after: &Members) -> bool {
-    if after.voters.is_empty() {
-        return false;
-    }
-    let lacking = |some: &Members, in_: &Members| {
-        some.voters.iter().filter(|voter| !in_.voters.contains(voter)).count()
-    };
-    match (before.is_joint(), after.is_joint()) {
-        (false, false) => lacking(before, after) + lacking(after, before) <= 1,
-        (false, true) => after.outgoing == before.voters,
-        (true, false) => after.voters == before.voters,
-        (true, true) => false,
+    if !overlap(before, members) {
+        let mismatch = Some(Mismatch::of_configurations(members, before));
+        report(Facts::ChangeWithoutOverlap { index, mismatch }, overlap_anyway(before, members));
     }
 }
 
@@ -192,13 +188,18 @@ impl Oracle for ConfigSafety {
         else {
             return;
         };
+        let report = &mut |facts, is_harmless| violations.add_case(stamp, *process, facts, is_harmless);
         let verdict = match note {
-            Note::Members { index, members } => self.check_report(*process, node, *index, members, seen),
+            Note::Members { index, members } => {
+                self.check_report(*process, node, (*index, members), seen.canon, report)
+            }
             Note::Role { role: Role::Candidate | Role::Leader, .. } if start.has_reported => {
-                self.check_action(*process, node, NodeAction::Election, seen)
+                self.check_action(*process, node, NodeAction::Election, seen, report);
+                Ok(())
             }
             Note::Commit { .. } if start.has_reported && node.leads() => {
-                self.check_action(*process, node, NodeAction::Commit, seen)
+                self.check_action(*process, node, NodeAction::Commit, seen, report);
+                Ok(())
             }
             Note::Snapshot(facts) | Note::Installed(facts) => {
                 start.cover(facts.index, Some(&facts.members));
@@ -219,227 +220,4 @@ impl Oracle for ConfigSafety {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::overlap;
-    use crate::oracles::testing::{Run, joint, run, voters};
-    use crate::record::{Members, Note, Record, SnapshotFacts};
-    use crate::violation::Property::ConfigSafety;
-    use sim_core::ProcessId;
-
-    /// 0 leads the voters 0, 1, 2 in term 1 and has committed an entry.
-    fn ready() -> Run {
-        let run = run(5).boot_all().begin(&[0, 1, 2]).elect(0, 1, &[1]).lead(0, "a").replicate(0, 1, 1);
-        run.commit(0, 1).holds()
-    }
-
-    #[test]
-    fn changes_may_follow_one_another() {
-        let run =
-            ready().configure(0, voters(&[0, 1, 2, 3])).replicate(0, 1, 2).replicate(0, 3, 2).commit(0, 2);
-        let run = run.configure(0, joint(&[0, 3, 4], &[0, 1, 2, 3])).replicate(0, 1, 3).replicate(0, 3, 3);
-        let run = run.replicate(0, 4, 3).commit(0, 3).configure(0, voters(&[0, 3, 4]));
-        run.replicate(0, 3, 4).commit(0, 4).holds();
-    }
-
-    #[test]
-    fn the_configuration_of_a_snapshot_is_not_in_its_last_entry() {
-        let run = ready().lead(0, "b").replicate(0, 1, 2).commit(0, 2).apply(0).apply(0).snapshot(0);
-        let run = run.save_snapshot(0).settle(0).crash(0).boot(0).tell_members(0);
-        assert_eq!(run.node(0).members_index, 2);
-        // The log of 1 has the same entry, which holds no configuration.
-        run.crash(1).boot(1).tell_members(1).holds();
-    }
-
-    #[test]
-    fn a_new_leader_may_leave_a_joint_configuration_at_once_but_not_begin_another() {
-        let run = ready().configure(0, joint(&[0, 1, 3], &[0, 1, 2])).replicate(0, 1, 2).replicate(0, 3, 2);
-        let run = run.commit(0, 2).commit(1, 2).elect(1, 2, &[0, 3]).holds();
-        run.clone().configure(1, voters(&[0, 1, 3])).holds();
-        let run = run.configure_note(1, joint(&[0, 1, 4], &[0, 1, 3]));
-        let violation = run.breaks_only(ConfigSafety);
-        assert_eq!(
-            violation.what,
-            "node 1 appended a configuration at index 3 before it committed an entry of its term 2"
-        );
-    }
-
-    #[test]
-    fn a_change_before_the_last_one_is_committed_is_a_violation() {
-        let run = ready().configure(0, voters(&[0, 1, 2, 3]));
-        let violation = run.configure_note(0, voters(&[0, 1, 2, 3, 4])).breaks_only(ConfigSafety);
-        assert_eq!(
-            violation.what,
-            "node 0 appended a configuration at index 3, but the one at index 2 is not committed"
-        );
-    }
-
-    #[test]
-    fn a_change_before_an_entry_of_the_term_is_committed_is_a_violation() {
-        // The bug of 2015: 1 leads term 2 and has every committed entry, but none of its own term.
-        let run = ready().elect(1, 2, &[2]);
-        let violation = run.clone().configure_note(1, voters(&[0, 1, 2, 3])).breaks_only(ConfigSafety);
-        assert_eq!(
-            violation.what,
-            "node 1 appended a configuration at index 2 before it committed an entry of its term 2"
-        );
-        let run = run.lead(1, "b").replicate(1, 2, 2).commit(1, 2);
-        run.configure(1, voters(&[0, 1, 2, 3])).holds();
-    }
-
-    #[test]
-    fn changing_two_voters_at_once_is_a_violation() {
-        let violation = ready().configure_note(0, voters(&[0, 1, 3])).breaks_only(ConfigSafety);
-        assert_eq!(
-            violation.what,
-            "node 0 appended a configuration at index 2 whose quorums need not overlap those of the one before: the \
-             configuration has nodes 0, 1 and 3 as voters now, but nodes 0, 1 and 2 as voters before"
-        );
-        ready().configure_note(0, joint(&[0, 1, 3], &[0, 1])).breaks_only(ConfigSafety);
-    }
-
-    #[test]
-    fn configurations_overlap_by_the_rules_for_changes() {
-        let learning = Members { learners: vec![ProcessId(7)], ..voters(&[0, 1, 2]) };
-        let joined = joint(&[2, 3, 4], &[0, 1, 2]);
-        let pairs = [
-            (voters(&[0, 1, 2]), learning, true),
-            (voters(&[0, 1, 2]), voters(&[0, 1]), true),
-            (voters(&[0, 1, 2]), voters(&[1, 2, 3, 0]), true),
-            (voters(&[0, 1, 2]), voters(&[1, 2, 3]), false),
-            (voters(&[0]), voters(&[]), false),
-            (voters(&[0, 1, 2]), joined.clone(), true),
-            (voters(&[0, 1, 3]), joined.clone(), false),
-            (joined.clone(), voters(&[2, 3, 4]), true),
-            (joined.clone(), voters(&[0, 1, 2]), false),
-            (joined.clone(), joined, false),
-        ];
-        for (before, after, fine) in pairs {
-            assert_eq!(overlap(&before, &after), fine, "{before:?} to {after:?}");
-        }
-    }
-
-    #[test]
-    fn removing_a_configuration_restores_the_previous_one() {
-        let run = ready().configure(0, voters(&[0, 1, 2, 3])).elect(1, 2, &[2]).lead(1, "b");
-        let rolled_back = run.clone().receive(1, 0, 2);
-        assert_eq!((rolled_back.node(0).members_index, rolled_back.node(0).members.voters.len()), (0, 3));
-        rolled_back.settle(0).candidate(0, 3).holds();
-        // It keeps the removed configuration.
-        let run = run.follows(0, 2).truncate(0, 2).candidacy(0, 3);
-        let violation = run.breaks(ConfigSafety);
-        assert_eq!(
-            violation.what,
-            "node 0 ran an election with the configuration at index 2, but its log implies another: the \
-             configuration has nodes 0, 1, 2 and 3 as voters in use, but nodes 0, 1 and 2 as voters by its log"
-        );
-    }
-
-    #[test]
-    fn different_configurations_for_the_same_entry_are_a_violation() {
-        let run = ready().configure(0, voters(&[0, 1, 2, 3])).receive(0, 1, 2);
-        let others = Note::Members { index: 2, members: Box::new(voters(&[0, 1, 2])) };
-        assert_eq!(
-            run.note(1, others).breaks_only(ConfigSafety).what,
-            "node 1 uses the configuration at index 2, but its log implies another: the configuration has nodes 0, 1 \
-             and 2 as voters in use, but nodes 0, 1, 2 and 3 as voters by its log"
-        );
-    }
-
-    #[test]
-    fn a_restarted_node_uses_the_configuration_of_its_snapshot_and_log() {
-        let run = ready().configure(0, voters(&[0, 1, 2, 3])).replicate(0, 1, 2).replicate(0, 3, 2);
-        let run = run.commit(0, 2).apply(0).apply(0).snapshot(0).save_snapshot(0).durable(0).compact(0, 2);
-        let run = run.restart(0).holds();
-        assert_eq!(run.node(0).members.voters.len(), 4);
-        let old = Note::Members { index: 0, members: Box::new(voters(&[0, 1, 2])) };
-        run.note(0, old).breaks_only(ConfigSafety);
-    }
-
-    #[test]
-    fn entries_covered_by_a_snapshot_hold_no_configuration() {
-        let run = ready().lead(0, "b").replicate(0, 1, 2).replicate(0, 2, 2).commit(0, 2).apply(0).apply(0);
-        // 0 reports its configuration with the snapshot's index 2, where the log holds "b".
-        let run = run.snapshot(0).save_snapshot(0).durable(0).restart(0).holds();
-        assert_eq!((run.node(0).members_index, run.node(0).log.base()), (2, 0));
-        run.restart(1).candidate(1, 3).holds();
-    }
-
-    #[test]
-    fn the_initial_configuration_survives_restarts() {
-        let run = ready().crash(1);
-        let (last, hash) = (run.node(1).durable.log.last_index(), run.node(1).durable.log.last_prefix());
-        let reported = |ids| Note::Members { index: 0, members: Box::new(voters(ids)) };
-        run.clone().boot_with(1, last, hash).note(1, reported(&[0, 1, 2])).holds();
-        run.boot_with(1, last, hash).note(1, reported(&[0, 1])).breaks_only(ConfigSafety);
-    }
-
-    #[test]
-    fn until_a_restarted_node_reports_its_configuration_the_old_one_counts() {
-        let restart_and_campaign = |run: Run| {
-            let life = run.node(0).life + 1;
-            run.crash(0).record(Record::Booted { process: ProcessId(0), life }).candidacy(0, 2)
-        };
-        let run = ready().configure(0, voters(&[0, 1, 2, 3]));
-        restart_and_campaign(run.clone().replicate(0, 1, 2).replicate(0, 3, 2).commit(0, 2).cover(0))
-            .keeps(ConfigSafety);
-        let violation = restart_and_campaign(run).breaks(ConfigSafety);
-        let what = "node 0 ran an election with the configuration at index 2, but its log implies another: the \
-             configuration has nodes 0, 1, 2 and 3 as voters in use, but nodes 0, 1 and 2 as voters by its log";
-        assert_eq!(violation.what, what);
-    }
-
-    #[test]
-    fn a_snapshot_decides_the_configuration_at_its_end() {
-        let run =
-            ready().configure(0, voters(&[0, 1, 2, 3])).replicate(0, 1, 2).replicate(0, 3, 2).commit(0, 2);
-        let run = run.cover(0);
-        let others = SnapshotFacts { members: voters(&[0, 1, 2]), ..run.facts(0) };
-        run.clone().candidacy(0, 2).holds();
-        run.takes(0, others).candidacy(0, 2).breaks(ConfigSafety);
-        // The node reports the snapshot's configuration with the snapshot's index, where the log holds another entry.
-        let reported = |ids| Note::Members { index: 2, members: Box::new(voters(ids)) };
-        let run = ready().lead(0, "b").replicate(0, 1, 2).commit(0, 2).cover(0);
-        run.clone().note(0, reported(&[0, 1, 2])).holds();
-        run.clone().note(0, reported(&[0, 1, 2, 3])).breaks_only(ConfigSafety);
-        run.restart(0).note(0, reported(&[0, 1, 2, 3])).breaks_only(ConfigSafety);
-    }
-
-    #[test]
-    fn followers_are_not_checked_for_a_leaders_change() {
-        let far = |index| Note::Members { index, members: Box::new(voters(&[0, 3, 4])) };
-        let run = ready().append(0, 1, "change").receive(0, 1, 2);
-        run.clone().note(1, far(2)).keeps(ConfigSafety);
-        run.clone().elect(1, 2, &[2]).note(1, far(2)).keeps(ConfigSafety);
-        run.note(0, far(2)).breaks(ConfigSafety);
-    }
-
-    #[test]
-    fn reporting_an_older_configuration_is_a_violation() {
-        let run = ready().configure(0, voters(&[0, 1, 2, 3])).receive(0, 1, 2);
-        let reported = Note::Members { index: 1, members: Box::new(voters(&[0, 1, 2, 3])) };
-        let violation = run.note(1, reported).breaks_only(ConfigSafety);
-        assert_eq!(
-            violation.what,
-            "node 1 uses the configuration at index 1, but its log has a later one at index 2"
-        );
-    }
-
-    #[test]
-    fn a_node_cannot_return_to_a_configuration_that_it_did_not_begin_with() {
-        let reported = |index, ids| Note::Members { index, members: Box::new(voters(ids)) };
-        // The node started with a log, and first reports the configuration there.
-        let run =
-            run(3).boot_all().elect(0, 1, &[1]).lead(0, "a").receive(0, 1, 1).note(1, reported(1, &[0, 1]));
-        run.truncate(1, 1).note(1, reported(0, &[0, 1, 2])).keeps(ConfigSafety);
-        // The snapshot's configuration is gone with the snapshot.
-        let run = ready().configure_note(0, voters(&[0, 1, 2, 3])).replicate(0, 1, 2).replicate(0, 2, 2);
-        let run = run
-            .replicate(0, 3, 2)
-            .commit(0, 2)
-            .apply(0)
-            .apply(0)
-            .snapshot(0)
-            .note(0, reported(0, &[0, 1, 2, 3]));
-        assert_eq!(run.restart(0).holds().node(0).members_index, 0);
-    }
-}
+mod tests;

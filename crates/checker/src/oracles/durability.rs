@@ -21,7 +21,7 @@
 //!
 //! Cost: one branch per message; one comparison per voter at each crash, recovery and durable truncation.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{DiskState, Finding};
 use crate::external::EventKind;
 use crate::record::{Note, Record};
@@ -36,8 +36,9 @@ pub struct Durability {
     damaged: BTreeSet<ProcessId>,
     /// The nodes whose disks have lost durable data since they last started.
     incomplete: BTreeSet<ProcessId>,
-    /// The committed entry that each node has just removed. It may append the entry again before it acts.
-    removed: BTreeMap<ProcessId, u64>,
+    /// The committed entry that each node has just removed, and whether it may have left its memory long ago. The node may append
+    /// the entry again before it acts.
+    removed: BTreeMap<ProcessId, (u64, bool)>,
     /// Whether a truncation may be only the first part of a write that restores the entries.
     pub(super) has_split_writes: bool,
 }
@@ -68,7 +69,7 @@ impl Durability {
         let Some(node) = seen.mirror.node(process) else { return };
         let is_settled = seen.canon.committed_in(index).is_some_and(|term| term <= node.term);
         if node.life > 1 && index > node.commit && is_settled && seen.canon.agrees(&node.log, index) {
-            self.removed.insert(process, index);
+            self.removed.insert(process, (index, late_truncation::may_be_gone(process, index, seen)));
         }
     }
 
@@ -81,10 +82,10 @@ impl Durability {
         seen: Seen<'_>,
         violations: &mut Violations,
     ) {
-        if let Some(index) = self.removed.remove(&process)
+        if let Some((index, is_harmless)) = self.removed.remove(&process)
             && seen.mirror.node(process).is_some_and(|node| !seen.canon.agrees(&node.log, index))
         {
-            violations.add(Self::PROPERTY, stamp, process, || Facts::DroppedAfterRestart { index });
+            violations.add_case(stamp, process, Facts::DroppedAfterRestart { index }, is_harmless);
         }
     }
 }

@@ -14,15 +14,17 @@
 //! sent, and the node may decide differently after the restart. Nor that the voter's log stays no more up to date than the
 //! candidate's (etcd's `VotesGrantedInv` is false).
 //!
+//! A vote in a message of the node's own kind cannot be seen. The decisions still are, because the node writes them.
+//!
 //! Cost: one branch per message of a stable leader; 48 bytes for each of at least the last 256 terms in which a node voted.
 //! Older terms are ignored.
 
-use super::{Check, Moment, Needs, Oracle, Seen, Violations};
-use crate::cluster_state::ClusterState;
+use super::{Moment, Needs, Oracle, Seen, Violations};
+use crate::cluster_state::{ClusterState, NodeState};
 use crate::external::EventKind;
-use crate::record::{MessageFacts, Note, Record};
+use crate::record::{MessageFacts, Note, Record, Role};
 use crate::violation::{DiskVote, Facts, Property};
-use sim_core::{Interest, ProcessId, RecordKind, Stamp};
+use sim_core::{Interest, MessageId, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::DurableVote`].
 #[derive(Clone, Debug, Hash)]
@@ -89,46 +91,97 @@ impl DurableVote {
         &mut ballots[index]
     }
 
-    fn decide(&mut self, voter: ProcessId, term: u64, candidate: ProcessId, life: u32) -> Check {
-        if self.is_forgotten(voter, term) {
-            return Ok(());
-        }
+    fn decide(
+        &mut self,
+        voter: ProcessId,
+        term: u64,
+        second: ProcessId,
+        cluster: &ClusterState,
+        is_lenient: bool,
+    ) -> Option<Breach> {
+        let life = cluster.node(voter).filter(|_| !self.is_forgotten(voter, term))?.life;
         let ballot = self.ballot(voter, term);
         let in_this_life = ballot.noted.filter(|_| ballot.noted_life == life);
-        ballot.noted = Some(candidate);
+        ballot.noted = Some(second);
         ballot.noted_life = life;
-        let other = |vote: &ProcessId| *vote != candidate;
-        if let Some(first) = ballot.given.filter(other) {
-            Err(Facts::VoteAfterSentVote { term, first, second: candidate }.into())
-        } else if let Some(first) = ballot.durable.filter(other) {
-            Err(Facts::VoteAfterDurableVote { term, first, second: candidate }.into())
-        } else if let Some(first) = in_this_life.filter(other) {
-            Err(Facts::VotedTwice { term, first, second: candidate }.into())
-        } else {
-            Ok(())
-        }
+        let earlier = [
+            ballot.given.map(|first| (first, Facts::VoteAfterSentVote { term, first, second })),
+            ballot.durable.map(|first| (first, Facts::VoteAfterDurableVote { term, first, second })),
+            in_this_life.map(|first| (first, Facts::VotedTwice { term, first, second })),
+        ];
+        let others = earlier.into_iter().flatten().filter(|(first, _)| *first != second);
+        worst(
+            others.map(|(first, facts)| (facts, may_move(voter, term, (first, Some(second)), cluster))),
+            is_lenient,
+        )
     }
 
-    fn give(&mut self, voter: ProcessId, term: u64, candidate: ProcessId, cluster: &ClusterState) -> Check {
-        let Some(node) = cluster.node(voter).filter(|_| !self.is_forgotten(voter, term)) else {
-            return Ok(());
-        };
+    fn give(
+        &mut self,
+        id: &MessageId,
+        facts: &MessageFacts,
+        cluster: &ClusterState,
+        is_lenient: bool,
+    ) -> Option<Breach> {
+        let (voter, term) = (id.from, facts.term());
+        let candidate = if matches!(facts, MessageFacts::RequestVote { .. }) { voter } else { id.to };
+        let node = cluster.node(voter).filter(|_| !self.is_forgotten(voter, term))?;
+        let winner = cluster.winner(term);
         let ballot = self.ballot(voter, term);
         let first = *ballot.given.get_or_insert(candidate);
-        if first != candidate {
-            return Err(Facts::SentTwoVotes { term, first, second: candidate }.into());
+        // A node that is still a candidate would count its own vote too.
+        let has_given_up = first == voter && winner != Some(voter) && node.role != Role::Candidate;
+        if has_given_up && is_lenient {
+            ballot.given = Some(candidate);
         }
-        if node.durable.term < term || ballot.durable != Some(candidate) {
+        let is_decided = winner == Some(candidate);
+        let twice = (first != candidate)
+            .then_some((Facts::SentTwoVotes { term, first, second: candidate }, has_given_up || is_decided));
+        let is_late = ballot.durable.is_none() && node.durable.term > term;
+        let is_durable = node.durable.term >= term && ballot.durable == Some(candidate);
+        let early = (!is_durable && !(is_late && node.differences.late_sends)).then(|| {
             let disk = match ballot.durable {
-                None if node.differences.late_sends && node.durable.term > term => return Ok(()),
-                Some(other) if node.durable.term >= term => DiskVote::OtherVote(other),
-                _ if node.durable.term >= term => DiskVote::NoVote,
-                _ => DiskVote::OlderTerm(node.durable.term),
+                _ if node.durable.term < term => DiskVote::OlderTerm(node.durable.term),
+                Some(other) => DiskVote::OtherVote(other),
+                None => DiskVote::NoVote,
             };
-            return Err(Facts::VoteNotDurable { term, candidate, disk }.into());
-        }
-        Ok(())
+            let names_winner = winner.is_some() && ballot.durable == winner;
+            let may_ask =
+                candidate == voter && (node.durable.term >= term || asks_with_durable_log(node, facts));
+            (
+                Facts::VoteNotDurable { term, candidate, disk },
+                is_late || is_decided || names_winner || may_ask,
+            )
+        });
+        worst(twice.into_iter().chain(early), is_lenient)
     }
+}
+
+/// A broken rule, and whether that is harmless.
+type Breach = (Facts, bool);
+
+/// Returns one of the rules that a vote breaks: the first, or for a lenient node the first that is harmful, if there is one.
+fn worst(breaches: impl Iterator<Item = Breach>, is_lenient: bool) -> Option<Breach> {
+    breaches.min_by_key(|(_, is_harmless)| is_lenient && *is_harmless)
+}
+
+/// Returns whether it is harmless that a node replaces its vote for `first`: by one for the winner of the term, or because it was
+/// a candidate and has not won.
+pub(super) fn may_move(
+    voter: ProcessId,
+    term: u64,
+    (first, second): (ProcessId, Option<ProcessId>),
+    cluster: &ClusterState,
+) -> bool {
+    let winner = cluster.winner(term);
+    (winner.is_some() && winner == second) || (first == voter && winner != Some(voter))
+}
+
+/// Returns whether a message is a RequestVote whose last entry is on the sender's disk. If a crash takes the term, the node may
+/// campaign in it again and count the old votes. That is safe only if it still has the log that they were granted for.
+pub(super) fn asks_with_durable_log(node: &NodeState, facts: &MessageFacts) -> bool {
+    let MessageFacts::RequestVote { last_index, last_term, .. } = *facts else { return false };
+    last_index < node.durable.log.base() || node.durable.log.term_at(last_index) == Some(last_term)
 }
 
 impl Oracle for DurableVote {
@@ -141,33 +194,17 @@ impl Oracle for DurableVote {
 
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
-        let (process, verdict) = match record {
-            Record::Sent { id, facts, .. } => match *facts {
-                MessageFacts::RequestVoteResponse { term, granted: true } => {
-                    (id.from, self.give(id.from, term, id.to, seen.mirror))
-                }
-                MessageFacts::RequestVote { term, .. } => {
-                    (id.from, self.give(id.from, term, id.from, seen.mirror))
-                }
-                MessageFacts::RequestVoteResponse { granted: false, .. }
-                | MessageFacts::AppendEntries { .. }
-                | MessageFacts::AppendEntriesAccepted { .. }
-                | MessageFacts::AppendEntriesRefused { .. }
-                | MessageFacts::PreVote { .. }
-                | MessageFacts::PreVoteResponse { .. }
-                | MessageFacts::InstallSnapshot { .. }
-                | MessageFacts::InstallSnapshotResponse { .. }
-                | MessageFacts::TimeoutNow { .. }
-                | MessageFacts::ReadIndex { .. }
-                | MessageFacts::ReadIndexResponse { .. }
-                | MessageFacts::Forward { .. }
-                | MessageFacts::Other { .. }
-                | MessageFacts::ClientRequest { .. }
-                | MessageFacts::ClientReply { .. } => return,
-            },
+        let (process, breach) = match record {
+            Record::Sent {
+                id,
+                facts:
+                    facts @ (MessageFacts::RequestVote { .. }
+                    | MessageFacts::RequestVoteResponse { granted: true, .. }),
+                ..
+            } => (id.from, self.give(id, facts, seen.mirror, violations.is_lenient(id.from))),
             Record::Noted { process, note: Note::Vote { term, candidate } } => {
-                let Some(node) = seen.mirror.node(*process) else { return };
-                (*process, self.decide(*process, *term, *candidate, node.life))
+                let is_lenient = violations.is_lenient(*process);
+                (*process, self.decide(*process, *term, *candidate, seen.mirror, is_lenient))
             }
             Record::WriteDurable { process, .. }
             | Record::Noted { process, note: Note::Recovered { .. } } => {
@@ -186,7 +223,10 @@ impl Oracle for DurableVote {
             }
             _ => return,
         };
-        violations.record_check(Self::PROPERTY, stamp, process, verdict);
+        violations.count_check(Self::PROPERTY);
+        if let Some((facts, is_harmless)) = breach {
+            violations.add_case(stamp, process, facts, is_harmless);
+        }
     }
 }
 

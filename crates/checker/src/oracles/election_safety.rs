@@ -13,7 +13,7 @@
 //! Cost: one lookup and insertion per election and per vote. An election also looks at every voter. Memory: 24 bytes for each
 //! of the last 4,096 terms with a leader, 8 bytes for each vote of the last 256 terms with votes.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{ClusterState, NodeState};
 use crate::external::EventKind;
 use crate::record::{Members, Note, Record, Role};
@@ -57,7 +57,17 @@ impl Oracle for ElectionSafety {
         match *note {
             Note::Vote { term, candidate } | Note::Recovered { term, vote: Some(candidate), .. } => {
                 let life = seen.mirror.node(*process).map_or(0, |node| node.life);
-                self.votes.add(term, Vote { voter: *process, candidate, life });
+                let (voter, winner) = (*process, seen.mirror.winner(term));
+                if violations.is_lenient(voter) {
+                    if winner != Some(voter) && candidate != voter {
+                        self.votes.withdraw(term, voter);
+                    }
+                    // It elects no leader, so it must not be blamed for a second one.
+                    if winner == Some(candidate) {
+                        return;
+                    }
+                }
+                self.votes.add(term, Vote { voter, candidate, life });
             }
             Note::Role { role: Role::Leader, term } => {
                 violations.count_check(Self::PROPERTY);
@@ -76,11 +86,22 @@ impl Oracle for ElectionSafety {
                     && let Some(node) = seen.mirror.node(*process)
                     && !votes.are_enough(term, *process, node)
                 {
-                    violations.add(Self::PROPERTY, stamp, *process, || Facts::TooFewVotes {
+                    let others = Some(votes.not_counting(term, *process, &node.members));
+                    let facts = Facts::TooFewVotes {
                         term,
                         votes: votes.quorum(term, *process, &node.members),
-                        others: Some(votes.not_counting(term, *process, &node.members)),
-                    });
+                        others,
+                    };
+                    let is_undecided = votes.of(term).iter().all(|vote| vote.voter != *process);
+                    let elects = |members: &Members| {
+                        members.is_quorum(|voter| {
+                            votes.has_voted(term, voter, *process) || (voter == *process && is_undecided)
+                        })
+                    };
+                    let is_harmless = seen.mirror.winner(term) == Some(*process)
+                        || elects(&node.members)
+                        || late_truncation::may_use(*process, seen, elects);
+                    violations.add_case(stamp, *process, facts, is_harmless);
                 }
             }
             _ => {}
@@ -130,6 +151,13 @@ impl Votes {
         }
         if self.terms.len() > Self::TERMS_MAX {
             self.forgotten = self.terms.pop_first().map(|(term, _)| term);
+        }
+    }
+
+    /// Forgets the vote of a candidate for itself.
+    fn withdraw(&mut self, term: u64, candidate: ProcessId) {
+        if let Some(votes) = self.terms.get_mut(&term) {
+            votes.retain(|vote| (vote.voter, vote.candidate) != (candidate, candidate));
         }
     }
 

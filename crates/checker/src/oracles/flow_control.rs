@@ -129,6 +129,13 @@ impl FlowControl {
                     }
                 }
             }
+            // It may be a rejection, or acknowledge everything.
+            MessageFacts::Other { .. } => {
+                if let Some(stream) = self.streams.get_mut(id.from.index()) {
+                    stream.reasons += 1;
+                    stream.forget_in_flight();
+                }
+            }
             _ => {}
         }
     }
@@ -240,7 +247,7 @@ mod tests {
     fn broken(messages: &[MessageFacts], size: u32, gap: u64) -> Vec<Property> {
         let (mut oracle, mut violations) = (FlowControl::new(vec![Some(LIMITS); 2]), Violations::default());
         for (number, facts) in (0..).zip(messages) {
-            let from = u16::from(facts.kind() % 2);
+            let from = u16::from(facts.kind() % 2 == 1 || matches!(facts, MessageFacts::Other { .. }));
             let id = MessageId {
                 from: ProcessId(from),
                 to: ProcessId(1 - from),
@@ -283,6 +290,13 @@ mod tests {
         assert_eq!(after(&[accepted(1, 1), entry(4), entry(5)]), [Property::InFlightLimit]);
         assert_eq!(after(&[accepted(0, 3), entry(4)]), [Property::InFlightLimit]);
         assert_eq!(after(&[REJECTED, entry(1), entry(2), entry(3)]), []);
+    }
+
+    #[test]
+    fn a_message_of_the_followers_own_kind_may_be_any_answer() {
+        let own = MessageFacts::other("Progress", 0);
+        assert_eq!(broken(&[entry(1), own].repeat(50), 100, 1), []);
+        assert_eq!(broken(&[entry(1), entry(2), entry(3), own, entry(4)], 100, 1), []);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! All oracles at once.
 
+use super::config_safety::keeps_quorums;
 use super::flow_control::FlowControl;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
 use crate::cluster_state::{ClusterState, Differences, DiskState};
@@ -39,6 +40,7 @@ macro_rules! show {
 
 mod data_loss;
 mod directives;
+mod leniency;
 mod observe;
 mod oracles;
 mod replacement;
@@ -162,6 +164,7 @@ impl Judge {
             let log_matching = &mut self.oracles.log_matching;
             log_matching.appended(stamp, process, *index, &self.cluster, &mut self.violations);
         } else if let Note::Apply { index, state, effect, .. } = note {
+            self.imply_commit(process, *index);
             show!(self, stamp, record, BeforeApply);
             self.linearizability.observe(stamp, record);
             self.cluster.noted(process, note);
@@ -170,8 +173,8 @@ impl Judge {
             }
         } else if let Note::Persist { .. } = note {
             self.cluster.noted(process, note);
-        } else if let Note::Commit { .. } = note {
-            self.commit(stamp, record, (process, note));
+        } else if let Note::Commit { index } = note {
+            self.commit(stamp, record, (process, note), *index);
         } else {
             self.note_rare(stamp, record, (process, note));
         }
@@ -209,7 +212,14 @@ impl Judge {
                 show!(self, stamp, record, AfterRecovery);
                 self.forget();
             }
-            Note::Members { .. } => {
+            Note::Members { members, .. } => {
+                // A change of the voters needs a commit in the leader's term, and of the configuration before it.
+                if let Some(node) = self.cluster.node(process)
+                    && !node.differences.configuration_on_apply
+                    && !keeps_quorums(&node.members, members)
+                {
+                    self.imply_own_commit(process, node.members_index);
+                }
                 show!(self, stamp, record, BeforeMembers);
                 self.cluster.apply(stamp, record);
                 if let Some(node) = self.cluster.node(process) {
@@ -284,8 +294,12 @@ impl Judge {
         }
     }
 
-    fn commit(&mut self, stamp: Stamp, record: &Record, (process, note): (ProcessId, &Note)) {
+    fn commit(&mut self, stamp: Stamp, record: &Record, (process, note): (ProcessId, &Note), index: u64) {
         show!(self, stamp, record, BeforeCommit);
+        // What a node has committed stays committed, even if it may lower its index.
+        if self.cluster.node(process).is_some_and(|node| index < node.commit) && self.is_lenient(process) {
+            return;
+        }
         self.cluster.noted(process, note);
         if self.losses.has_left_the_model {
             self.look_for_replaced_entries(stamp, process);
@@ -300,5 +314,7 @@ impl Judge {
 mod inherited_commits;
 #[cfg(test)]
 mod late_sends;
+#[cfg(test)]
+mod notes;
 #[cfg(test)]
 mod tests;

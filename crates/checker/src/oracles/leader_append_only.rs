@@ -10,7 +10,7 @@
 //!
 //! Cost: two comparisons per `Truncate` and `Append`.
 
-use super::{Moment, Needs, Oracle, Seen, Violations};
+use super::{Moment, Needs, Oracle, Seen, Violations, late_truncation};
 use crate::external::EventKind;
 use crate::record::{Note, Record};
 use crate::violation::{Facts, LogChange, Property};
@@ -47,12 +47,14 @@ impl Oracle for LeaderAppendOnly {
         // Index 0 is before the first entry: truncating from there removes everything.
         let index = index.max(1);
         if index <= last && node.leads() {
-            violations.add(Self::PROPERTY, stamp, *process, || Facts::LeaderDroppedEntries {
-                term: node.term,
-                change,
-                index,
-                last,
-            });
+            // Leader completeness has relied on the entries that were committed before the election.
+            let is_due = index <= seen.canon.last_index_committed_below(node.term);
+            let is_harmless = change != LogChange::Install
+                && node.log.last_term() < node.term
+                && !is_due
+                && late_truncation::may_be_gone(*process, index, seen);
+            let facts = Facts::LeaderDroppedEntries { term: node.term, change, index, last };
+            violations.add_case(stamp, *process, facts, is_harmless);
         }
     }
 }

@@ -23,7 +23,7 @@ use crate::external::EventKind;
 use crate::record::{Hash64, Note, Record, Role};
 use crate::violation::{Facts, Mismatch, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The oracle for [`Property::LogMatching`].
 #[derive(Clone, Debug, Default, Hash)]
@@ -32,8 +32,6 @@ pub struct LogMatching {
     first: LogWindow<(u64, FirstSeen)>,
     /// The other terms that were seen at an index.
     others: BTreeMap<(u64, u64), FirstSeen>,
-    /// The highest terms that had a leader.
-    led_terms: BTreeSet<u64>,
 }
 
 /// The first occurrence of an entry.
@@ -47,9 +45,6 @@ impl LogMatching {
     pub(super) fn new(_nodes: u16) -> Self {
         Self::default()
     }
-
-    /// The number of terms with a leader that are remembered.
-    const LED_TERMS_MAX: usize = 4_096;
 
     /// Returns the first occurrence of an entry. If there was none, remembers this one and returns `None`.
     #[inline]
@@ -71,7 +66,14 @@ impl LogMatching {
     }
 
     #[inline]
-    fn append(&mut self, process: ProcessId, node: &NodeState, index: u64, cluster: &ClusterState) -> Check {
+    fn append(
+        &mut self,
+        stamp: Stamp,
+        (process, node): (ProcessId, &NodeState),
+        index: u64,
+        cluster: &ClusterState,
+        violations: &mut Violations,
+    ) -> Check {
         let Some(cell) = node.log.get(index).filter(|_| index == node.log.last_index()) else {
             let (base, last) = (node.log.base(), node.log.last_index());
             if (1..=base).contains(&index) {
@@ -86,15 +88,25 @@ impl LogMatching {
             return Err(Facts::EntryTermDecreased { index, term, previous_term: below }.into());
         }
         if term > node.term {
-            return Err(Facts::EntryFromFutureTerm { index, term, node_term: node.term }.into());
+            violations.add(Self::PROPERTY, stamp, process, || Facts::EntryFromFutureTerm {
+                index,
+                term,
+                node_term: node.term,
+            });
         }
         match known {
             Some(known) if known.prefix != prefix => Err(differs(process, (index, term), known, cluster)),
-            None if index > self.first.base()
-                && node.leader_of != Some(term)
-                && self.led_terms.contains(&term) =>
-            {
-                Err(Facts::EntryWithoutLeader { index, term }.into())
+            None if index > self.first.base() && node.leader_of != Some(term) => {
+                if let Some(leader) = cluster.winner(term).and_then(|winner| cluster.node(winner)) {
+                    let has_other = leader.term == term && leader.leads() && leader.log.last_index() >= index;
+                    violations.add_case(
+                        stamp,
+                        process,
+                        Facts::EntryWithoutLeader { index, term },
+                        !has_other,
+                    );
+                }
+                Ok(())
             }
             Some(_) | None => Ok(()),
         }
@@ -111,12 +123,8 @@ impl LogMatching {
         violations: &mut Violations,
     ) {
         if let Some(node) = cluster.node(process) {
-            violations.record_check(
-                Self::PROPERTY,
-                stamp,
-                process,
-                self.append(process, node, index, cluster),
-            );
+            let verdict = self.append(stamp, (process, node), index, cluster, violations);
+            violations.record_check(Self::PROPERTY, stamp, process, verdict);
         }
     }
 
@@ -192,13 +200,7 @@ impl Oracle for LogMatching {
             Note::Installed(ref facts) => {
                 self.check_last_entry(*process, (facts.index, facts.term), facts.log, seen.mirror)
             }
-            Note::Role { role: Role::Leader, term } => {
-                self.led_terms.insert(term);
-                if self.led_terms.len() > Self::LED_TERMS_MAX {
-                    self.led_terms.pop_first();
-                }
-                Ok(())
-            }
+            Note::Role { role: Role::Leader, .. } => Ok(()),
             _ => return,
         };
         violations.record_check(Self::PROPERTY, stamp, *process, verdict);
@@ -343,7 +345,7 @@ mod tests {
 
     #[test]
     fn the_highest_terms_with_a_leader_are_remembered() {
-        let terms = Oracle::LED_TERMS_MAX as u64 + 1;
+        let terms = crate::cluster_state::ClusterState::WINNERS_MAX as u64 + 1;
         let led_terms = (1..=terms).fold(run(2).boot_all(), |run, term| run.role(0, Role::Leader, term));
         let made = |term| {
             let judge = led_terms.clone().term(1, term).append(1, term, "a").judge();

@@ -11,6 +11,9 @@
 //! has entries. They remember the last few hundred or thousand terms. So a cluster that compacts its logs can be checked for as
 //! long as it runs. Oracles ignore what lies below these limits.
 //!
+//! **Notes.** A correct Raft may break some rules, always or in one case ([`Necessity`](crate::violation::Necessity)). For a
+//! lenient node that is a note. An oracle reports it like a violation, and then goes on with its other rules.
+//!
 //! **What no oracle asserts**, because Raft does not guarantee it:
 //! - Two leaders never exist at the same time. They may, in different terms.
 //! - A candidate's log is still at least as up to date as the logs of its voters.
@@ -38,6 +41,7 @@ mod election_safety;
 mod exactly_once;
 mod flow_control;
 mod judge;
+mod late_truncation;
 mod leader_append_only;
 mod leader_completeness;
 mod linearizability;

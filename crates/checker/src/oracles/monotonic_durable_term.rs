@@ -8,6 +8,7 @@
 //!
 //! Cost: one comparison per durable write.
 
+use super::durable_vote::may_move;
 use super::{Moment, Needs, Oracle, Seen, Violations};
 use crate::external::EventKind;
 use crate::record::{Note, Record};
@@ -58,11 +59,16 @@ impl Oracle for MonotonicDurableTerm {
                 after: now.0,
             });
         } else if let (true, Some(vote)) = (now.0 == before.0, before.1) {
-            violations.add(Self::PROPERTY, stamp, *process, || Facts::DurableVoteChanged {
-                term: now.0,
-                before: vote,
-                after: now.1,
-            });
+            let (term, after) = now;
+            // The log of every candidate of the term is older than one with an entry of that term.
+            let is_harmless = may_move(*process, term, (vote, after), seen.mirror)
+                || (after.is_none() && durable.log.last_term() == term);
+            violations.add_case(
+                stamp,
+                *process,
+                Facts::DurableVoteChanged { term, before: vote, after },
+                is_harmless,
+            );
         }
     }
 }

@@ -53,10 +53,13 @@ impl Oracle for NoTruncationBelowCommit {
             Note::Installed(facts) => {
                 violations.count_check(Self::PROPERTY);
                 if facts.index < commit {
-                    violations.add(Self::PROPERTY, stamp, *process, || Facts::SnapshotBelowCommit {
-                        index: facts.index,
-                        commit,
-                    });
+                    let keeps_log = node.log.term_at(facts.index) == Some(facts.term);
+                    violations.add_case(
+                        stamp,
+                        *process,
+                        Facts::SnapshotBelowCommit { index: facts.index, commit },
+                        keeps_log,
+                    );
                 }
             }
             _ => {}

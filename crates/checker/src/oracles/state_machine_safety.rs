@@ -42,10 +42,12 @@ impl Oracle for StateMachineSafety {
         let Some(node) = seen.mirror.node(*process) else { return };
         let (index, due) = (*index, node.applied.saturating_add(1));
         violations.count_check(Self::PROPERTY);
+        if index == due && index > node.commit {
+            let facts = Facts::AppliedUncommitted { index, commit: node.commit };
+            violations.add_case(stamp, *process, facts, index <= seen.canon.last_index());
+        }
         let facts = if index != due {
             Facts::AppliedOutOfOrder { index, next: due }
-        } else if index > node.commit {
-            Facts::AppliedUncommitted { index, commit: node.commit }
         } else if let Some(entry) =
             seen.canon.get(index).filter(|entry| (entry.term, entry.command) != (*term, *command))
         {

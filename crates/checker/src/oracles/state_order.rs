@@ -32,16 +32,15 @@ impl StateOrder {
     }
 }
 
-/// Returns the first two indexes that are in the wrong order.
-fn disorder(node: &NodeState) -> Option<[(Mark, u64); 2]> {
-    let order = [
+/// Returns the indexes of a node in the order that they must have.
+fn marks(node: &NodeState) -> [(Mark, u64); 5] {
+    [
         (Mark::Compacted, node.log.base()),
         (Mark::Snapshot, node.snapshot.as_ref().map_or(0, |facts| facts.index)),
         (Mark::Applied, node.applied),
         (Mark::Committed, node.commit),
         (Mark::Last, node.log.last_index()),
-    ];
-    order.windows(2).find(|pair| pair[0].1 > pair[1].1).map(|pair| [pair[0].clone(), pair[1].clone()])
+    ]
 }
 
 fn covered(durable: &DiskState) -> u64 {
@@ -71,14 +70,17 @@ impl Oracle for StateOrder {
                 ..
             } => {
                 violations.count_check(Self::PROPERTY);
-                if let Some([(lower, low), (upper, up)]) = disorder(node) {
-                    violations.add(Self::PROPERTY, stamp, process, || Facts::IndexesOutOfOrder {
-                        lower,
-                        low,
-                        upper,
-                        up,
-                    });
-                } else if let Note::Compacted { base } = note
+                for pair in marks(node).windows(2).filter(|pair| pair[0].1 > pair[1].1) {
+                    let ((lower, low), (upper, up)) = (pair[0].clone(), pair[1].clone());
+                    let is_harmless = lower == Mark::Applied && low <= seen.canon.last_index();
+                    violations.add_case(
+                        stamp,
+                        process,
+                        Facts::IndexesOutOfOrder { lower, low, upper, up },
+                        is_harmless,
+                    );
+                }
+                if let Note::Compacted { base } = note
                     && *base > node.log.base()
                 {
                     violations.add(Self::PROPERTY, stamp, process, || Facts::CompactedBeyondLog {

@@ -1,6 +1,6 @@
-//! The violations that were found: the first of each property.
+//! The violations that were found, the first of each property, and the notes, the first of each rule.
 
-use crate::violation::{Facts, Property, Violation};
+use crate::violation::{Facts, Necessity, Property, RuleId, Violation};
 use core::hash::{Hash, Hasher};
 use sim_core::{ProcessId, Stamp};
 
@@ -13,6 +13,10 @@ pub struct Violations {
     violations: Vec<Violation>,
     /// The first violation of each property after its waiver.
     tolerated: Vec<Violation>,
+    /// The first harmless breach of each rule by a lenient node.
+    notes: Vec<Violation>,
+    /// The nodes that must keep only the rules that Raft needs, in ascending order.
+    lenient: Vec<ProcessId>,
     /// The properties, as bits, that accept no more reports: violated before, or disabled.
     closed: u64,
     /// The properties, as bits, whose violations are tolerated.
@@ -25,15 +29,25 @@ pub struct Violations {
 
 impl Default for Violations {
     fn default() -> Self {
-        let (violations, tolerated, final_counts) = Default::default();
-        Self { violations, tolerated, closed: 0, waived: 0, checks: [0; Property::ALL.len()], final_counts }
+        let (violations, tolerated, notes, lenient, final_counts) = Default::default();
+        let checks = [0; Property::ALL.len()];
+        Self { violations, tolerated, notes, lenient, closed: 0, waived: 0, checks, final_counts }
     }
 }
 
-/// Hashes which properties can still be violated. No verdict depends on the rest.
+/// Hashes which properties can still be violated. The rest is constant, or no verdict depends on it.
 impl Hash for Violations {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { violations: _, tolerated: _, closed, waived, checks: _, final_counts: _ } = self;
+        let Self {
+            violations: _,
+            tolerated: _,
+            notes: _,
+            lenient: _,
+            closed,
+            waived,
+            checks: _,
+            final_counts: _,
+        } = self;
         (closed | waived).hash(state);
     }
 }
@@ -43,6 +57,21 @@ impl Violations {
     #[must_use]
     pub fn violations(&self) -> &[Violation] {
         &self.violations
+    }
+
+    /// Returns the notes, in the order of the records that caused them.
+    pub(super) fn notes(&self) -> &[Violation] {
+        &self.notes
+    }
+
+    /// Holds these nodes, which are in ascending order, only to the rules that Raft needs.
+    pub(super) fn set_lenient(&mut self, nodes: Vec<ProcessId>) {
+        self.lenient = nodes;
+    }
+
+    /// Returns whether a node must keep only the rules that Raft needs.
+    pub(super) fn is_lenient(&self, node: ProcessId) -> bool {
+        self.lenient.binary_search(&node).is_ok()
     }
 
     /// Counts a check of `property`.
@@ -104,7 +133,8 @@ impl Violations {
 
     /// Reports that the record at `stamp` violates `property`.
     ///
-    /// Only the first report of each property counts, because later ones are usually consequences.
+    /// Only the first report of each property counts, because later ones are usually consequences. For a lenient node, a rule
+    /// that is only a [custom](Necessity::Custom) gives a note instead.
     ///
     /// # Panics
     ///
@@ -119,8 +149,53 @@ impl Violations {
         facts: impl FnOnce() -> Facts,
     ) {
         if !self.is_closed(property) {
-            self.push(property, Violation::of(facts(), stamp, node.into()));
+            let facts = facts();
+            let is_harmless = matches!(facts.rule_id().necessity(), Necessity::Custom { .. });
+            self.route(property, stamp, node.into(), facts, is_harmless);
         }
+    }
+
+    /// Reports the breach of a rule that Raft needs only [partly](Necessity::Partly). `is_harmless` says whether this is the
+    /// rule's exception. A note closes no property, so the caller must go on to check the other rules.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn add_case(&mut self, stamp: Stamp, node: ProcessId, facts: Facts, is_harmless: bool) {
+        let rule = facts.rule_id();
+        assert!(
+            matches!(rule.necessity(), Necessity::Partly { .. }),
+            "the table of rules names the exception of {rule}"
+        );
+        if !self.is_closed(rule.property()) {
+            self.route(rule.property(), stamp, Some(node), facts, is_harmless);
+        }
+    }
+
+    fn route(
+        &mut self,
+        property: Property,
+        stamp: Stamp,
+        node: Option<ProcessId>,
+        facts: Facts,
+        is_harmless: bool,
+    ) {
+        if !is_harmless || !node.is_some_and(|node| self.is_lenient(node)) {
+            self.push(property, Violation::of(facts, stamp, node));
+        } else if self.wants_note(facts.rule_id()) {
+            self.notes.push(Violation::of(facts, stamp, node));
+        }
+    }
+
+    /// Keeps a note that the runner has made.
+    pub(super) fn push_note(&mut self, note: &Violation) {
+        if note.rule_id().is_some_and(|rule| self.wants_note(rule)) {
+            self.notes.push(note.clone());
+        }
+    }
+
+    /// After a waiver, a breach may come from the fault, and says nothing about the node.
+    fn wants_note(&self, rule: RuleId) -> bool {
+        let is_same = |note: &Violation| note.facts.as_ref().is_some_and(|facts| facts.rule_id() == rule);
+        !self.is_waived(rule.property()) && !self.notes.iter().any(is_same)
     }
 
     /// Reports a violation that has only a text, as [`Violations::add`] does. For checks of your own.

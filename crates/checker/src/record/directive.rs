@@ -59,6 +59,8 @@ pub enum Directive {
     },
     /// The runner has found a violation of a waived property.
     Tolerated(Violation),
+    /// The runner has found a breach of a rule that is harmless, and that the rules for the node allow.
+    Noted(Violation),
     /// The host has asked a leader to send data to a follower once more.
     RepeatAllowed {
         /// The follower.
@@ -113,6 +115,9 @@ pub struct NodeRules {
     pub differences: Differences,
     /// What it may send as the leader. `None` if its flow control is not checked.
     pub send_limits: Option<SendLimits>,
+    /// Whether it must keep only the rules that Raft [needs](crate::violation::Necessity). Other breaches are then notes.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub is_lenient: bool,
 }
 
 /// The contents of a disk before its node starts.
@@ -195,6 +200,7 @@ impl Encode for Directive {
             }
             Self::Replaced { node } => digest.pair(9, node.0.into()),
             Self::Tolerated(violation) => digest.pair(10, violation.property as u64),
+            Self::Noted(note) => digest.pair(12, note.property as u64),
             Self::Damage { node, damage } => {
                 let (level, waives) = match damage {
                     Damage::None => (0, 0),
@@ -217,6 +223,7 @@ impl Encode for Directive {
     }
 }
 
+/// Leaves out `is_lenient`, so that a run without a note has the same digest when it is checked strictly.
 impl Encode for NodeRules {
     fn encode(&self, digest: &mut Digest) {
         let Differences { configuration_on_apply, late_sends, inherited_commit_index } = self.differences;

@@ -1,11 +1,13 @@
 //! The table of rules. Files store the ids and the names of the fields, so neither may change.
 //!
+//! The word after the id says what needs the rule: a [`Necessity`], or one of the exceptions in `necessity.rs`.
+//!
 //! A field that only explains is an `Option`, because older files lack it, and `without_prose` removes it.
 
 use super::signature::without_numbers;
 use super::{
-    Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Property, Quorum,
-    Response, SecondLeader, SnapshotSource,
+    Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, Necessity, NodeAction, Property,
+    Quorum, Response, SecondLeader, SnapshotSource,
 };
 use crate::record::{Effect, Hash64, ReadKind};
 use core::fmt;
@@ -14,12 +16,14 @@ use serde::{Deserialize, Serialize};
 use sim_core::{ProcessId, Span, VirtualTime};
 
 macro_rules! rules {
-    ($($property:ident { $($(#[$doc:meta])* $rule:ident $id:literal { $($field:ident: $type:ty),* })* })*) => {
+    ($($property:ident {
+        $($(#[$doc:meta])* $rule:ident $id:literal $necessity:ident { $($field:ident: $type:ty),* })*
+    })*) => {
         /// One way to violate a [`Property`].
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[non_exhaustive]
         pub enum RuleId {
-            $($(#[doc = concat!("See [`Facts::", stringify!($rule), "`].")] $rule,)*)*
+            $($(#[doc = concat!("See [`Facts::", stringify!($rule), "`].")] #[serde(rename = $id)] $rule,)*)*
         }
 
         /// A broken rule with its nodes, terms and indexes. "The node" is [`Violation::node`](super::Violation::node).
@@ -40,6 +44,15 @@ macro_rules! rules {
             pub const fn name(self) -> &'static str {
                 match self {
                     $($(Self::$rule => $id,)*)*
+                }
+            }
+
+            /// Returns whether every Raft must keep the rule.
+            #[must_use]
+            pub const fn necessity(self) -> Necessity {
+                use super::necessity::{*, Necessity::*};
+                match self {
+                    $($(Self::$rule => $necessity,)*)*
                 }
             }
 
@@ -67,254 +80,254 @@ macro_rules! rules {
 rules! {
     ElectionSafety {
         /// The node leads `term`, which `first` has led `since` that time.
-        TwoLeaders "two_leaders" { term: u64, first: ProcessId, since: VirtualTime, why: Option<SecondLeader> }
+        TwoLeaders "two_leaders" Safety { term: u64, first: ProcessId, since: VirtualTime, why: Option<SecondLeader> }
         /// The node leads `term` with only these `votes`. Those of `others` do not count: each has its voter and its term.
-        TooFewVotes "too_few_votes" { term: u64, votes: Quorum, others: Option<Vec<(ProcessId, u64)>> }
+        TooFewVotes "too_few_votes" OWN_VOTE { term: u64, votes: Quorum, others: Option<Vec<(ProcessId, u64)>> }
     }
     DurableVote {
         /// The node decided for `second` in `term` after it had sent a vote for `first`.
-        VoteAfterSentVote "vote_after_sent_vote" { term: u64, first: ProcessId, second: ProcessId }
+        VoteAfterSentVote "vote_after_sent_vote" MOVED_VOTE { term: u64, first: ProcessId, second: ProcessId }
         /// The node decided for `second` in `term`, but its disk held a vote for `first`.
-        VoteAfterDurableVote "vote_after_durable_vote" { term: u64, first: ProcessId, second: ProcessId }
+        VoteAfterDurableVote "vote_after_durable_vote" MOVED_VOTE { term: u64, first: ProcessId, second: ProcessId }
         /// The node decided for `first` and then for `second` in `term`, without a restart.
-        VotedTwice "voted_twice" { term: u64, first: ProcessId, second: ProcessId }
+        VotedTwice "voted_twice" MOVED_VOTE { term: u64, first: ProcessId, second: ProcessId }
         /// The node sent votes for `first` and for `second` in `term`.
-        SentTwoVotes "sent_two_votes" { term: u64, first: ProcessId, second: ProcessId }
+        SentTwoVotes "sent_two_votes" MOVED_VOTE { term: u64, first: ProcessId, second: ProcessId }
         /// The node sent a vote for `candidate` in `term` that its `disk` did not hold.
-        VoteNotDurable "vote_not_durable" { term: u64, candidate: ProcessId, disk: DiskVote }
+        VoteNotDurable "vote_not_durable" EARLY_REQUEST { term: u64, candidate: ProcessId, disk: DiskVote }
     }
     LeaderAppendOnly {
         /// The node leads `term` and dropped its entries from `index` to `last`.
-        LeaderDroppedEntries "leader_dropped_entries" { term: u64, change: LogChange, index: u64, last: u64 }
+        LeaderDroppedEntries "leader_dropped_entries" LATE_TRUNCATION { term: u64, change: LogChange, index: u64, last: u64 }
     }
     LogMatching {
         /// The node appended at `index`, but its log starts after `base`.
-        AppendBelowSnapshot "append_below_snapshot" { index: u64, base: u64 }
+        AppendBelowSnapshot "append_below_snapshot" Safety { index: u64, base: u64 }
         /// The node appended at `index`, but its log ends at `last`.
-        GapInLog "gap_in_log" { index: u64, last: u64 }
+        GapInLog "gap_in_log" Safety { index: u64, last: u64 }
         /// The node appended an entry of `term` at `index`, after one of the higher `previous_term`.
-        EntryTermDecreased "entry_term_decreased" { index: u64, term: u64, previous_term: u64 }
+        EntryTermDecreased "entry_term_decreased" Safety { index: u64, term: u64, previous_term: u64 }
         /// The node appended an entry of `term` at `index`, but is in the lower `node_term`.
-        EntryFromFutureTerm "entry_from_future_term" { index: u64, term: u64, node_term: u64 }
+        EntryFromFutureTerm "entry_from_future_term" LATE_TERM { index: u64, term: u64, node_term: u64 }
         /// The node has an entry of `term` at `index` that the leader of that term did not create.
-        EntryWithoutLeader "entry_without_leader" { index: u64, term: u64 }
+        EntryWithoutLeader "entry_without_leader" LATE_WRITE { index: u64, term: u64 }
         /// The node had the entry of `term` at `index` before, but after different entries.
-        LogChanged "log_changed" { index: u64, term: u64, mismatch: Option<Mismatch> }
+        LogChanged "log_changed" Safety { index: u64, term: u64, mismatch: Option<Mismatch> }
         /// The node and `other` have the entry of `term` at `index`, but after different entries.
-        LogsDiffer "logs_differ" { index: u64, term: u64, other: ProcessId, mismatch: Option<Mismatch> }
+        LogsDiffer "logs_differ" Safety { index: u64, term: u64, other: ProcessId, mismatch: Option<Mismatch> }
     }
     LeaderCompleteness {
         /// The node leads `term` without the entry at `index`, which was committed in the term `committed_in`.
-        LeaderLacksEntry "leader_lacks_entry" { term: u64, index: u64, committed_in: u64 }
+        LeaderLacksEntry "leader_lacks_entry" Safety { term: u64, index: u64, committed_in: u64 }
     }
     StateMachineSafety {
         /// The node applied `index` in place of `next`.
-        AppliedOutOfOrder "applied_out_of_order" { index: u64, next: u64 }
+        AppliedOutOfOrder "applied_out_of_order" Safety { index: u64, next: u64 }
         /// The node applied `index`, above its `commit` index.
-        AppliedUncommitted "applied_uncommitted" { index: u64, commit: u64 }
+        AppliedUncommitted "applied_uncommitted" LATE_COMMIT { index: u64, commit: u64 }
         /// The node applied `command` of `term` at `index`, where `committed` of `committed_term` is committed.
-        AppliedOtherCommand "applied_other_command" {
+        AppliedOtherCommand "applied_other_command" Safety {
             index: u64, term: u64, command: Hash64, committed_term: u64, committed: Hash64
         }
         /// After `index` the node has `state`, and `other` had `other_state`.
-        StatesDiffer "states_differ" { index: u64, state: Hash64, other: ProcessId, other_state: Hash64 }
+        StatesDiffer "states_differ" Safety { index: u64, state: Hash64, other: ProcessId, other_state: Hash64 }
     }
     CommitLegality {
         /// The node committed `index`, but its log ends at `last`.
-        CommitBeyondLog "commit_beyond_log" { index: u64, last: u64 }
+        CommitBeyondLog "commit_beyond_log" Safety { index: u64, last: u64 }
         /// The node committed `index`, but its log differs from the committed log at `differs_at`.
-        CommitOfOtherLog "commit_of_other_log" { index: u64, differs_at: u64, mismatch: Option<Mismatch> }
+        CommitOfOtherLog "commit_of_other_log" Safety { index: u64, differs_at: u64, mismatch: Option<Mismatch> }
         /// The node leads `term` and committed `index`, an entry of `entry_term` that these `disks` hold.
-        CommitOfOlderTerm "commit_of_older_term" { index: u64, term: u64, entry_term: u64, disks: Option<Quorum> }
+        CommitOfOlderTerm "commit_of_older_term" OLDER_TERM { index: u64, term: u64, entry_term: u64, disks: Option<Quorum> }
         /// The node committed `index`, which only these `disks` of voters hold, and those of `others`.
-        CommitWithoutQuorum "commit_without_quorum" { index: u64, disks: Quorum, others: Option<Vec<ProcessId>> }
+        CommitWithoutQuorum "commit_without_quorum" Safety { index: u64, disks: Quorum, others: Option<Vec<ProcessId>> }
         /// The node does not lead and committed `index`, but leaders have `committed` less.
-        CommitWithoutLeader "commit_without_leader" { index: u64, committed: u64 }
+        CommitWithoutLeader "commit_without_leader" OWN_COMMIT { index: u64, committed: u64 }
     }
     MonotonicDurableTerm {
         /// The term on the node's disk decreased.
-        DurableTermDecreased "durable_term_decreased" { before: u64, after: u64 }
+        DurableTermDecreased "durable_term_decreased" Safety { before: u64, after: u64 }
         /// The vote on the node's disk changed in `term`.
-        DurableVoteChanged "durable_vote_changed" { term: u64, before: ProcessId, after: Option<ProcessId> }
+        DurableVoteChanged "durable_vote_changed" STORED_VOTE { term: u64, before: ProcessId, after: Option<ProcessId> }
     }
     CommitMonotonic {
         /// The node's commit index decreased.
-        CommitDecreased "commit_decreased" { before: u64, after: u64 }
+        CommitDecreased "commit_decreased" LOWER_COMMIT { before: u64, after: u64 }
     }
     NoTruncationBelowCommit {
         /// The node removed its entries from `index` on, which is at most its `commit` index.
-        RemovedCommitted "removed_committed" { index: u64, commit: u64 }
+        RemovedCommitted "removed_committed" Safety { index: u64, commit: u64 }
         /// The node installed a snapshot at `index`, below its `commit` index.
-        SnapshotBelowCommit "snapshot_below_commit" { index: u64, commit: u64 }
+        SnapshotBelowCommit "snapshot_below_commit" OLD_SNAPSHOT { index: u64, commit: u64 }
     }
     MessageSanity {
         /// The node sent `term`, but its disk has the lower `durable_term`.
-        TermNotDurable "term_not_durable" { to: ProcessId, term: u64, durable_term: u64 }
+        TermNotDurable "term_not_durable" NO_PROMISE { to: ProcessId, term: u64, durable_term: u64 }
         /// The node announced `index` as committed, above its `commit` index.
-        AnnouncedUncommitted "announced_uncommitted" { to: ProcessId, index: u64, commit: u64 }
+        AnnouncedUncommitted "announced_uncommitted" LATE_COMMIT { to: ProcessId, index: u64, commit: u64 }
         /// The node sent a leader's `message`, such as `AppendEntries`, in a `term` that it does not lead.
-        SenderNotLeader "sender_not_leader" { to: ProcessId, message: String, term: u64 }
+        SenderNotLeader "sender_not_leader" NOT_LEADER { to: ProcessId, message: String, term: u64 }
         /// The node acknowledged entries up to `index`, but the log on its disk ends at `durable`.
-        AckNotDurable "ack_not_durable" { to: ProcessId, index: u64, durable: u64 }
+        AckNotDurable "ack_not_durable" LATE_ACK { to: ProcessId, index: u64, durable: u64 }
         /// The node answered a client as of `index`, but has `applied` less.
-        AnswerBeforeApply "answer_before_apply" { to: ProcessId, index: u64, applied: u64 }
+        AnswerBeforeApply "answer_before_apply" LATE_COMMIT { to: ProcessId, index: u64, applied: u64 }
         /// The node asked for a vote with a log up to `index`, but had one up to `last` when it became a candidate.
-        ClaimedLongerLog "claimed_longer_log" { to: ProcessId, index: u64, last: u64 }
+        ClaimedLongerLog "claimed_longer_log" LONGER_LOG { to: ProcessId, index: u64, last: u64 }
     }
     ConfigSafety {
         /// The node created a configuration at `index`, but the one at `pending` is not committed.
-        ChangeDuringChange "change_during_change" { index: u64, pending: u64 }
+        ChangeDuringChange "change_during_change" SAME_QUORUMS { index: u64, pending: u64 }
         /// The node created a configuration at `index` before it committed an entry of its `term`.
-        ChangeBeforeCommit "change_before_commit" { index: u64, term: u64 }
+        ChangeBeforeCommit "change_before_commit" SAME_QUORUMS { index: u64, term: u64 }
         /// The node created a configuration at `index` whose quorums need not overlap those of the one before.
-        ChangeWithoutOverlap "change_without_overlap" { index: u64, mismatch: Option<Mismatch> }
+        ChangeWithoutOverlap "change_without_overlap" OVERLAP { index: u64, mismatch: Option<Mismatch> }
         /// The node uses a configuration at `index`, but its log ends at `last`.
-        ConfigBeyondLog "config_beyond_log" { index: u64, last: u64 }
+        ConfigBeyondLog "config_beyond_log" Safety { index: u64, last: u64 }
         /// The node uses another configuration than its log has at `index`.
-        ConfigDiffersFromLog "config_differs_from_log" { index: u64, mismatch: Option<Mismatch> }
+        ConfigDiffersFromLog "config_differs_from_log" UNUSED_CONFIG { index: u64, mismatch: Option<Mismatch> }
         /// The node uses the configuration at `index`, but its log has one at `latest`.
-        ConfigNotLatest "config_not_latest" { index: u64, latest: u64 }
+        ConfigNotLatest "config_not_latest" UNUSED_CONFIG { index: u64, latest: u64 }
         /// The node acts with the configuration at `index`, but its log implies another one.
-        ActedWithOtherConfig "acted_with_other_config" { action: NodeAction, index: u64, mismatch: Option<Mismatch> }
+        ActedWithOtherConfig "acted_with_other_config" ACTED { action: NodeAction, index: u64, mismatch: Option<Mismatch> }
         /// The node uses only applied configurations, but the one at `index` is above its `commit` index.
-        ConfigUncommitted "config_uncommitted" { index: u64, commit: u64 }
+        ConfigUncommitted "config_uncommitted" LATE_COMMIT { index: u64, commit: u64 }
         /// The node applied another configuration at `index` than the first node did.
-        ConfigsDiffer "configs_differ" { index: u64, mismatch: Option<Mismatch> }
+        ConfigsDiffer "configs_differ" Safety { index: u64, mismatch: Option<Mismatch> }
         /// The node applied a configuration at `index` whose quorums need not overlap those of the one before.
-        AppliedWithoutOverlap "applied_without_overlap" { index: u64, mismatch: Option<Mismatch> }
+        AppliedWithoutOverlap "applied_without_overlap" OVERLAP { index: u64, mismatch: Option<Mismatch> }
         /// The node acts with the configuration at `index`, but has not applied this many `later` ones.
-        ActedWithOldConfig "acted_with_old_config" { action: NodeAction, index: u64, later: usize }
+        ActedWithOldConfig "acted_with_old_config" ACTED { action: NodeAction, index: u64, later: usize }
     }
     SnapshotConsistency {
         /// The node has a snapshot at `index`, but less is `committed`.
-        SnapshotUncommitted "snapshot_uncommitted" { source: SnapshotSource, index: u64, committed: u64 }
+        SnapshotUncommitted "snapshot_uncommitted" Safety { source: SnapshotSource, index: u64, committed: u64 }
         /// The node has a snapshot of `term` at `index`, where an entry of `committed_term` is committed.
-        SnapshotTerm "snapshot_term" { source: SnapshotSource, index: u64, term: u64, committed_term: u64 }
+        SnapshotTerm "snapshot_term" Safety { source: SnapshotSource, index: u64, term: u64, committed_term: u64 }
         /// The node has a snapshot at `index` of another log than the committed one.
-        SnapshotLog "snapshot_log" { source: SnapshotSource, index: u64 }
+        SnapshotLog "snapshot_log" Safety { source: SnapshotSource, index: u64 }
         /// The node has a snapshot at `index` with `state`, where `other` had `other_state`.
-        SnapshotState "snapshot_state" {
+        SnapshotState "snapshot_state" Safety {
             source: SnapshotSource, index: u64, state: Hash64, other: ProcessId, other_state: Hash64
         }
         /// The node has a snapshot at `index` with another configuration than is in force there.
-        SnapshotConfig "snapshot_config" { source: SnapshotSource, index: u64, mismatch: Option<Mismatch> }
+        SnapshotConfig "snapshot_config" Safety { source: SnapshotSource, index: u64, mismatch: Option<Mismatch> }
         /// The node received a snapshot that no state machine wrote.
-        InvalidSnapshot "invalid_snapshot" {}
+        InvalidSnapshot "invalid_snapshot" Safety {}
     }
     StateOrder {
         /// The node's index `lower` is at `low`, above its index `upper` at `up`.
-        IndexesOutOfOrder "indexes_out_of_order" { lower: Mark, low: u64, upper: Mark, up: u64 }
+        IndexesOutOfOrder "indexes_out_of_order" LATE_COMMIT { lower: Mark, low: u64, upper: Mark, up: u64 }
         /// The node compacted up to `base`, but its log ends at `last`.
-        CompactedBeyondLog "compacted_beyond_log" { base: u64, last: u64 }
+        CompactedBeyondLog "compacted_beyond_log" Safety { base: u64, last: u64 }
         /// The log on the node's disk is compacted up to `base`, above the `snapshot` there.
-        DiskCompactedBeyondSnapshot "disk_compacted_beyond_snapshot" { base: u64, snapshot: u64 }
+        DiskCompactedBeyondSnapshot "disk_compacted_beyond_snapshot" Safety { base: u64, snapshot: u64 }
     }
     ExactlyOnce {
         /// The node executed `command` at `index`, which took effect at `first`.
-        ExecutedTwice "executed_twice" { command: Hash64, index: u64, first: u64 }
+        ExecutedTwice "executed_twice" Safety { command: Hash64, index: u64, first: u64 }
         /// `command` at `index` had this `effect` on the node, and another one when it was `first` applied.
-        EffectsDiffer "effects_differ" { command: Hash64, index: u64, effect: Effect, first: Effect }
+        EffectsDiffer "effects_differ" Safety { command: Hash64, index: u64, effect: Effect, first: Effect }
     }
     ReadSafety {
         /// The node serves a `read` from `index`, but more was `committed` when it was requested.
-        StaleRead "stale_read" { read: u64, index: u64, committed: u64 }
+        StaleRead "stale_read" Safety { read: u64, index: u64, committed: u64 }
     }
     Durability {
         /// The node does not start from its undamaged disk, and reports this `error`.
-        CannotStart "cannot_start" { error: String }
+        CannotStart "cannot_start" Liveness { error: String }
         /// After a restart, the node removed the committed entry at `index` from its log.
-        DroppedAfterRestart "dropped_after_restart" { index: u64 }
+        DroppedAfterRestart "dropped_after_restart" LATE_TRUNCATION { index: u64 }
         /// The last index that the node `found` on its disk is not the `durable` one.
-        RecoveredOtherLength "recovered_other_length" { found: u64, durable: u64 }
+        RecoveredOtherLength "recovered_other_length" Safety { found: u64, durable: u64 }
         /// The log up to `index` that the node found on its disk is not the durable one.
-        RecoveredOtherLog "recovered_other_log" { index: u64 }
+        RecoveredOtherLog "recovered_other_log" Safety { index: u64 }
         /// The term that the node `found` on its disk is not the `durable` one.
-        RecoveredOtherTerm "recovered_other_term" { found: u64, durable: u64 }
+        RecoveredOtherTerm "recovered_other_term" Safety { found: u64, durable: u64 }
         /// The vote that the node `found` on its disk is not the `durable` one.
-        RecoveredOtherVote "recovered_other_vote" { found: Option<ProcessId>, durable: Option<ProcessId> }
+        RecoveredOtherVote "recovered_other_vote" Safety { found: Option<ProcessId>, durable: Option<ProcessId> }
         /// The snapshot that the node `found` on its disk is not the `durable` one. Both are given by their index.
-        RecoveredOtherSnapshot "recovered_other_snapshot" { found: u64, durable: u64, mismatch: Option<Mismatch> }
+        RecoveredOtherSnapshot "recovered_other_snapshot" Safety { found: u64, durable: u64, mismatch: Option<Mismatch> }
         /// Only these `disks` hold the committed log up to `index`.
-        CommittedNotOnQuorum "committed_not_on_quorum" { index: u64, disks: Quorum }
+        CommittedNotOnQuorum "committed_not_on_quorum" Safety { index: u64, disks: Quorum }
     }
     Linearizability {
         /// No order explains the `operations`, which begin at the records `calls`. `applied` explains why the order of
         /// application does not.
-        NotLinearizable "not_linearizable" { operations: String, calls: Vec<u64>, applied: Option<String> }
+        NotLinearizable "not_linearizable" Safety { operations: String, calls: Vec<u64>, applied: Option<String> }
         /// The search gave up after this many `steps`. `applied` explains why the order of application is no proof.
-        Undecided "undecided" { steps: u64, applied: Option<String> }
+        Undecided "undecided" Safety { steps: u64, applied: Option<String> }
         /// The calls and returns form no history.
-        InvalidHistory "invalid_history" { error: String }
+        InvalidHistory "invalid_history" Safety { error: String }
     }
     NoPanic {
         /// The node panicked with this `message` at this `location`.
-        Panicked "panicked" { message: String, location: String }
+        Panicked "panicked" Liveness { message: String, location: String }
     }
     Convergence {
         /// The healed cluster did not reach a `goal` `within` this time. `obstacle` describes what was missing.
-        NoProgress "no_progress" { goal: Goal, within: Span, obstacle: String }
+        NoProgress "no_progress" NOT_IDLE { goal: Goal, within: Span, obstacle: String }
         /// The run did not end within this many `events`.
-        EventLimit "event_limit" { events: u64 }
+        EventLimit "event_limit" Liveness { events: u64 }
     }
     Expectation {
         /// The `predicate` of an `assert` did not hold.
-        AssertFailed "assert_failed" { predicate: String, reason: String, detail: Option<Detail> }
+        AssertFailed "assert_failed" Requested { predicate: String, reason: String, detail: Option<Detail> }
         /// The `predicate` of an `until` did not hold `within` this time.
-        UntilTimedOut "until_timed_out" { predicate: String, within: Span, reason: String, detail: Option<Detail> }
+        UntilTimedOut "until_timed_out" Requested { predicate: String, within: Span, reason: String, detail: Option<Detail> }
         /// The `predicate` of an `always` stopped holding.
-        AlwaysFailed "always_failed" { predicate: String, reason: String, detail: Option<Detail> }
+        AlwaysFailed "always_failed" Requested { predicate: String, reason: String, detail: Option<Detail> }
         /// The clients were not done `within` the time of `await_clients`.
-        ClientsNotDone "clients_not_done" { within: Span, reason: String }
+        ClientsNotDone "clients_not_done" Requested { within: Span, reason: String }
         /// A call has not returned.
-        CallNotReturned "call_not_returned" {}
+        CallNotReturned "call_not_returned" Requested {}
         /// A call `returned` another result than the `expected` one, which is JSON.
-        UnexpectedCallResult "unexpected_call_result" { returned: String, expected: String }
+        UnexpectedCallResult "unexpected_call_result" Requested { returned: String, expected: String }
         /// A read at the node had an unexpected `result`, or was served from an index below `at_least`.
-        UnexpectedReadResult "unexpected_read_result" { result: String, at_least: Option<u64> }
+        UnexpectedReadResult "unexpected_read_result" Requested { result: String, at_least: Option<u64> }
         /// The node gave an unexpected `response` to a `request`.
-        UnexpectedResponse "unexpected_response" { request: String, response: Response }
+        UnexpectedResponse "unexpected_response" Requested { request: String, response: Response }
         /// The step cannot be executed in the current state.
-        StepImpossible "step_impossible" { reason: String }
+        StepImpossible "step_impossible" Requested { reason: String }
     }
     CandidateIsVoter {
         /// The node campaigns in `term`, but is no voter in its committed configuration at `index`.
-        CandidateNotVoter "candidate_not_voter" { term: u64, index: u64 }
+        CandidateNotVoter "candidate_not_voter" NOT_VOTER { term: u64, index: u64 }
         /// The node campaigns in `term`, but is no voter in any configuration from its `commit` index on.
-        CandidateNotVoterSinceCommit "candidate_not_voter_since_commit" { term: u64, commit: u64 }
+        CandidateNotVoterSinceCommit "candidate_not_voter_since_commit" NOT_VOTER { term: u64, commit: u64 }
     }
     Availability {
         /// The node did not serve a read of this `kind` `within` this time.
-        ReadNotServed "read_not_served" { kind: ReadKind, within: Span }
+        ReadNotServed "read_not_served" Requested { kind: ReadKind, within: Span }
         /// The node did not serve a write `within` this time.
-        WriteNotServed "write_not_served" { within: Span }
+        WriteNotServed "write_not_served" Requested { within: Span }
     }
     LeaderStability {
         /// The node lost the leadership of `term`, although a quorum could reach it.
-        LeaderDeposed "leader_deposed" { term: u64 }
+        LeaderDeposed "leader_deposed" Requested { term: u64 }
     }
     CatchUp {
         /// The node did not catch up `within` this time, with one write in each `pace`.
-        LagsUnderLoad "lags_under_load" { within: Span, pace: Span }
+        LagsUnderLoad "lags_under_load" Requested { within: Span, pace: Span }
         /// The node did not store and apply the leader's log `within` this time.
-        LagsWithoutLoad "lags_without_load" { within: Span }
+        LagsWithoutLoad "lags_without_load" Requested { within: Span }
     }
     PlannedChange {
         /// No node took over from the node `within` the shortest election timeout.
-        NoSuccessor "no_successor" { within: Span }
+        NoSuccessor "no_successor" Requested { within: Span }
     }
     BoundedState {
         /// The node holds `count` entries that are not applied, but the option `unapplied_entries` is `max`.
-        TooManyUnapplied "too_many_unapplied" { count: u64, max: u64 }
+        TooManyUnapplied "too_many_unapplied" Requested { count: u64, max: u64 }
         /// The node is idle and has `count` of what is `kept`, more than `max`.
-        KeepsTooMuch "keeps_too_much" { kept: Kept, count: u64, max: u64 }
+        KeepsTooMuch "keeps_too_much" Requested { kept: Kept, count: u64, max: u64 }
     }
     ResendLimit {
         /// The node sent `data` again `count` times without a rejection or a timeout.
-        ResentWithoutReason "resent_without_reason" { to: ProcessId, data: Data, count: u64 }
+        ResentWithoutReason "resent_without_reason" Requested { to: ProcessId, data: Data, count: u64 }
     }
     InFlightLimit {
         /// The node sent more entries although a `limit` of `max` was reached.
-        TooMuchInFlight "too_much_in_flight" { to: ProcessId, limit: Limit, max: u64 }
+        TooMuchInFlight "too_much_in_flight" Requested { to: ProcessId, limit: Limit, max: u64 }
     }
 }
 

@@ -22,6 +22,7 @@
 //! | file | decides | may change |
 //! |---|---|---|
 //! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
+//! | `necessity.rs` | the cases in which a correct Raft may break a rule | yes |
 //! | `signature.rs` | which facts separate failures | no: files store signatures |
 //! | `headline.rs` | the headline and the rule in words | yes |
 //! | `sentence.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
@@ -31,6 +32,7 @@
 
 mod facts;
 mod headline;
+mod necessity;
 mod old_texts;
 mod parts;
 mod phrases;
@@ -41,6 +43,7 @@ mod signature;
 mod tests;
 
 pub use facts::{Facts, RuleId};
+pub use necessity::Necessity;
 pub use parts::{
     Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Quorum, Response,
     SecondLeader, SnapshotSource,

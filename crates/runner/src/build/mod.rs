@@ -23,7 +23,7 @@ use seaworthy_checker::cluster_state::Differences;
 use seaworthy_checker::oracles::{Judge, SendLimits};
 use seaworthy_checker::record::{Directive, NodeRules};
 use seaworthy_kv as kv;
-use seaworthy_node::{Convention, Difference, Feature};
+use seaworthy_node::{BUILTIN, Convention, Difference, Feature};
 use seaworthy_scenario::{Fate, Pin, RaftOptions, Scenario, Target};
 use sim_core::{Fault, ProcessId, Settings, Simulation};
 
@@ -97,9 +97,10 @@ fn machine_options(raft: &RaftOptions) -> kv::Config {
 }
 
 /// Returns how a node is checked.
-fn rules(kind: &dyn NodeKind, raft: &RaftOptions) -> NodeRules {
+fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) -> NodeRules {
     let node = kind.declaration();
     NodeRules {
+        is_lenient: !is_strict && node.name() != BUILTIN,
         unreported: kind.unreported().to_vec(),
         differences: Differences {
             configuration_on_apply: node.differs(Difference::ConfigurationOnApply),
@@ -137,7 +138,7 @@ pub(crate) fn cluster<'w>(
                 options: node_options(&options, mutation),
             };
             let config = NodeConfig { raft, service: service_options(&options, mutation) };
-            (kind.process(config, may_be_cloned), rules(kind, &options))
+            (kind.process(config, may_be_cloned), rules(kind, &options, scenario.strict))
         })
         .unzip();
     let clients = Clients::of(scenario);

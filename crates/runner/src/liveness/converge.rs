@@ -5,7 +5,7 @@ use super::pending::Pending;
 use crate::adapter::Request;
 use crate::kind::{RunningNode, running};
 use crate::{Cluster, Halt, Runner, state_of};
-use seaworthy_checker::record::{Hash64, Role};
+use seaworthy_checker::record::{Directive, Hash64, Role};
 use seaworthy_checker::violation::{Facts, Goal};
 use seaworthy_scenario::{Propose, Step, Target};
 use sim_core::{Fault, ProcessId, Span, VirtualTime};
@@ -25,6 +25,23 @@ struct Leadership<'a> {
 struct Due {
     at: VirtualTime,
     within: Span,
+}
+
+/// A command that the check has proposed.
+struct Probe {
+    leader: ProcessId,
+    /// The leader's commit index before the proposal.
+    after: u64,
+    command: Hash64,
+}
+
+impl Probe {
+    /// Returns the index of the command, if the leader has it in its log.
+    fn index(&self, sim: &Cluster<'_>) -> Option<u64> {
+        let log = &state_of(sim, self.leader).log;
+        (self.after + 1..=log.last_index())
+            .rfind(|index| log.get(*index).is_some_and(|cell| cell.command == self.command))
+    }
 }
 
 /// Returns the leader of the highest term in the core.
@@ -115,7 +132,9 @@ impl<'a> Leadership<'a> {
                 return Err(Pending::State(node));
             }
             let disk = &one.durable;
-            if (disk.term, disk.vote, disk.log.last_index()) != (one.term, one.vote, last)
+            // A vote that was never sent need not be durable.
+            if (disk.term, disk.log.last_index()) != (one.term, last)
+                || (disk.vote != one.vote && !sim.observer().judge.is_lenient(node))
                 || disk.log.last_prefix() != leader.log.last_prefix()
             {
                 return Err(Pending::Disk(node));
@@ -214,12 +233,17 @@ impl Runner<'_> {
         };
         let patience = self.scenario.options_of(leadership.leader.0).election_timeout.1.times(2);
         loop {
-            let Some(probe) = self.probe(leadership, attempt) else {
-                // The leader is transferring its leadership, or waits for earlier entries to be committed. It will accept a
-                // command later.
+            let command = self.probe(leadership, attempt);
+            if command.index(&self.sim).is_none() {
+                // The leader writes the command later. Or it is transferring its leadership, or waits for earlier entries to be
+                // committed, and will accept another command.
                 let retry = self.sim.now().after(patience).min(due.at);
                 let mut seen = None;
-                self.run_to(retry, |sim| changed(sim, &mut seen) && is_over(sim))?;
+                self.run_to(retry, |sim| {
+                    changed(sim, &mut seen) && (is_over(sim) || command.index(sim).is_some())
+                })?;
+            }
+            let Some(probe) = command.index(&self.sim) else {
                 if is_over(&self.sim) {
                     return Ok(false);
                 }
@@ -258,16 +282,15 @@ impl Runner<'_> {
         }
     }
 
-    /// Proposes a command to the leader. Returns its index if the leader appended it.
-    fn probe(&mut self, leadership: &Leadership<'_>, attempt: &mut u32) -> Option<u64> {
+    /// Proposes a command to the leader.
+    fn probe(&mut self, leadership: &Leadership<'_>, attempt: &mut u32) -> Probe {
         let command = self.new_command(*attempt);
         *attempt += 1;
         let asked = Propose { to: Target::Node(leadership.leader.0), ..Propose::to_leader(command.as_str()) };
         self.log_action(Step::Propose(asked));
-        self.sim.request(leadership.leader, Request::propose(&command));
-        let log = &state_of(&self.sim, leadership.leader).log;
-        let taken = log.get(log.last_index())?.command == Hash64::of_command(command.as_bytes());
-        taken.then(|| log.last_index())
+        let (leader, after) = (leadership.leader, state_of(&self.sim, leadership.leader).commit);
+        self.sim.request(leader, Request::propose(&command));
+        Probe { leader, after, command: Hash64::of_command(command.as_bytes()) }
     }
 
     /// Stops the nodes that were removed from the configuration and do not know it, as an operator would (thesis §4.2.3): they
@@ -328,6 +351,8 @@ impl Runner<'_> {
     ) -> Result<bool, Halt> {
         let followers = leadership.followers(&self.sim);
         let among: Vec<ProcessId> = [leadership.leader].into_iter().chain(followers).collect();
+        let (within, since) = (rest.times(8), self.sim.now());
+        let may_be_noisy = among.iter().any(|node| self.sim.observer().judge.is_lenient(*node));
         loop {
             self.sim.observer_mut().stats.listen(among.clone());
             let lasts = self.lasts_until(leadership, self.sim.now().after(rest))?;
@@ -340,8 +365,17 @@ impl Runner<'_> {
                 Ok(()) => Pending::NotQuiet(noise),
                 Err(pending) => pending,
             };
+            if may_be_noisy
+                && matches!(pending, Pending::NotQuiet(_))
+                && self.sim.now().since(since) >= within
+            {
+                if let Halt::Failed(note) = self.no_progress(Goal::Idle, within, leadership.core, pending) {
+                    self.direct(Directive::Noted(note));
+                }
+                return Ok(true);
+            }
             if self.sim.now() >= deadline {
-                return Err(self.no_progress(Goal::Idle, rest.times(8), leadership.core, pending));
+                return Err(self.no_progress(Goal::Idle, within, leadership.core, pending));
             }
         }
     }

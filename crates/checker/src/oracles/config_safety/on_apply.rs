@@ -7,7 +7,7 @@
 //!
 //! Source: etcd-io/raft, README, "Implementation notes". An entry is known as a configuration once any node has applied it.
 
-use super::overlap;
+use super::{Report, has_same_voters, overlap, overlap_anyway};
 use crate::cluster_state::NodeState;
 use crate::oracles::{Check, CommittedLog};
 use crate::record::Members;
@@ -18,9 +18,10 @@ pub(super) fn check_report(
     (index, members): (u64, &Members),
     covered: u64,
     committed: &CommittedLog,
+    report: Report<'_>,
 ) -> Check {
     if index > node.commit {
-        return Err(Facts::ConfigUncommitted { index, commit: node.commit }.into());
+        report(Facts::ConfigUncommitted { index, commit: node.commit }, committed.covers(&node.log, index));
     }
     // Snapshot consistency checks the configuration of a snapshot.
     let Some(prefix) = node.log.prefix_at(index).filter(|_| index > covered) else { return Ok(()) };
@@ -30,17 +31,29 @@ pub(super) fn check_report(
             Err(Facts::ConfigsDiffer { index, mismatch: from(known) }.into())
         }
         (None, Some(before)) if before != members && !overlap(before, members) => {
-            Err(Facts::AppliedWithoutOverlap { index, mismatch: from(before) }.into())
+            report(
+                Facts::AppliedWithoutOverlap { index, mismatch: from(before) },
+                overlap_anyway(before, members),
+            );
+            Ok(())
         }
         _ => Ok(()),
     }
 }
 
-pub(super) fn check_action(node: &NodeState, action: NodeAction, committed: &CommittedLog) -> Check {
+pub(super) fn check_action(
+    node: &NodeState,
+    action: NodeAction,
+    committed: &CommittedLog,
+    report: Report<'_>,
+) {
     let index = node.members_index;
-    match committed.configurations_in(&node.log, index).count() {
-        0 | 1 => Ok(()),
-        later => Err(Facts::ActedWithOldConfig { action, index, later }.into()),
+    let latest_first = || committed.configurations_in(&node.log, index).map(|(_, members)| members);
+    let later = latest_first().count();
+    if later > 1 {
+        let pairs = latest_first().zip(latest_first().skip(1).chain([&*node.members]));
+        let changes = pairs.filter(|(after, before)| !has_same_voters(before, after)).count();
+        report(Facts::ActedWithOldConfig { action, index, later }, changes <= 1);
     }
 }
 

@@ -45,6 +45,7 @@ impl Judge {
                     self.violations.push(violation.property, violation.clone());
                 }
             }
+            Directive::Noted(note) => self.violations.push_note(note),
             Directive::RepeatAllowed { follower } => self.allow_repeat(*follower),
             Directive::Checked(property) => self.count_check(*property),
             Directive::End { failure } => {
@@ -57,6 +58,8 @@ impl Judge {
 
     fn set_rules(&mut self, nodes: &[NodeRules]) {
         self.flow_control = FlowControl::new(nodes.iter().map(|rules| rules.send_limits).collect());
+        let lenient = (0..=u16::MAX).zip(nodes).filter(|(_, rules)| rules.is_lenient);
+        self.violations.set_lenient(lenient.map(|(node, _)| ProcessId(node)).collect());
         for (node, rules) in self.cluster.nodes.iter_mut().zip(nodes) {
             node.differences = rules.differences;
         }

@@ -14,6 +14,11 @@ impl Observer<MessageFacts, Note> for Judge {
         if let Record::Noted { process, note } = record {
             self.note(stamp, record, (*process, note));
         } else if let Record::Sent { id, facts, bytes } = record {
+            if let MessageFacts::AppendEntries { commit: index, .. }
+            | MessageFacts::ReadIndexResponse { index: Some(index), .. } = *facts
+            {
+                self.imply_commit(id.from, index);
+            }
             show!(self, stamp, record, Sent);
             if matches!(facts, MessageFacts::RequestVote { .. } | MessageFacts::RequestVoteResponse { .. }) {
                 show!(self, stamp, record, VoteSent);

@@ -1,0 +1,261 @@
+//! No legal Raft is accused: harmless breaches of a rule are notes, and a node gets only the features that it declares.
+
+use super::on;
+use crate::support::{assert_current, directory_with, play, printed, root, scenario};
+use seaworthy::capsule::{Answer, Capsule};
+use seaworthy::fuzz::{LIMITS, Warnings, draw, run_seed};
+use seaworthy::node::{
+    Action, Actions, Builtin, BuiltinSettings, Declaration, Event, Feature, Host, Implementation, LogIndex,
+    MessageFacts, Node, NodeId, Options, Refusal, Report, Start, Timer, register,
+};
+use seaworthy::oracles::Judge;
+use seaworthy::violation::{Necessity, RuleId, Violation};
+use seaworthy::{Run, Scenario, report};
+use sim_core::Observer;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+type Message = <Builtin as Node>::Message;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Habit {
+    /// Reports commit index 0 with each heartbeat.
+    LowersCommit,
+    /// Sends its last entries again with each heartbeat.
+    Repeats,
+    /// Appends a proposal only with the next heartbeat.
+    Batches,
+    /// Panics on every feature.
+    Plain,
+    /// The same, and refuses every proposal.
+    Stuck,
+}
+
+/// How often a node has met a feature. The shrinker would only drop a candidate that panics.
+static UNDECLARED: AtomicU64 = AtomicU64::new(0);
+
+/// The built-in node with a habit.
+struct Unusual {
+    inner: Builtin,
+    habit: Habit,
+    last_entries: Option<(NodeId, Message)>,
+    proposals: Vec<Event<Message>>,
+}
+
+fn expect_plain(habit: Habit, is_plain: bool) {
+    if matches!(habit, Habit::Plain | Habit::Stuck) && !is_plain {
+        UNDECLARED.fetch_add(1, Ordering::Relaxed);
+        panic!("a feature that the node has not declared");
+    }
+}
+
+impl Node for Unusual {
+    type Message = Message;
+    type Settings = Habit;
+
+    fn start(habit: &Habit, start: &Start, host: &mut impl Host<Message>) -> Self {
+        let Options { pre_vote, check_quorum, lease_reads, forward_proposals, priority, .. } = start.options;
+        let has_option = pre_vote || check_quorum || lease_reads || forward_proposals || priority != 0;
+        let all_vote = start.configuration.is_voter(start.id) && start.configuration.learners().is_empty();
+        expect_plain(*habit, all_vote && !has_option && start.durable.snapshot.is_none());
+        let inner = Builtin::start(&BuiltinSettings::default(), start, host);
+        Self { inner, habit: *habit, last_entries: None, proposals: Vec::new() }
+    }
+
+    fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
+        use Event::{Applied, Campaign, Durable, Propose};
+        let is_basic = matches!(
+            event,
+            Event::Message { .. } | Event::Timer(_) | Durable(_) | Propose(_) | Campaign | Applied(_)
+        );
+        expect_plain(self.habit, is_basic);
+        let mut actions = Actions::default();
+        actions.now = host.now();
+        match (self.habit, &event) {
+            (Habit::Stuck, Propose(_)) => return host.refuse(Refusal::TooMuchUncommitted),
+            (Habit::Batches, Propose(_)) => return self.proposals.push(event),
+            (Habit::Batches, Event::Timer(Timer::Heartbeat)) => {
+                self.proposals.drain(..).for_each(|proposal| self.inner.handle(proposal, &mut actions));
+                actions.list.retain(|action| !matches!(action, Action::Accept(..) | Action::Refuse(_)));
+            }
+            (Habit::LowersCommit, Event::Timer(Timer::Heartbeat)) => {
+                host.report(&Report::Committed(LogIndex(0)))
+            }
+            (Habit::Repeats, Event::Timer(Timer::Heartbeat)) => {
+                self.last_entries.iter().for_each(|(to, message)| host.send(*to, message.clone()));
+            }
+            _ => {}
+        }
+        self.inner.handle(event, &mut actions);
+        for action in actions.list {
+            if let Action::Send(to, message) = &action
+                && let MessageFacts::AppendEntries { entries: 1.., .. } = Self::describe(message)
+            {
+                self.last_entries = Some((*to, message.clone()));
+            }
+            action.perform(host);
+        }
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.inner.leader()
+    }
+
+    fn describe(message: &Message) -> MessageFacts {
+        Builtin::describe(message)
+    }
+}
+
+fn with(habit: Habit, scenario: Scenario) -> Scenario {
+    let name = format!("{habit:?}");
+    register(Implementation::new::<Unusual>(
+        Declaration::new(&name, "1").with_features([Feature::OptionalNoop]),
+        habit,
+    ));
+    on(&name, scenario)
+}
+
+fn one_write(habit: Habit) -> Scenario {
+    with(
+        habit,
+        scenario(
+            r#""steps": [LED, { "propose": { "command": "x", "expect": "any" } }, { "sleep": "300ms" }]"#,
+        ),
+    )
+}
+
+fn rules(found: &[Violation]) -> Vec<RuleId> {
+    found.iter().filter_map(Violation::rule_id).collect()
+}
+
+#[test]
+fn a_harmless_breach_is_a_note_unless_the_check_is_strict() {
+    for (habit, rule) in
+        [(Habit::LowersCommit, RuleId::CommitDecreased), (Habit::Repeats, RuleId::NoProgress)]
+    {
+        let (lenient, mut records) = (one_write(habit), Vec::new());
+        let outcome = Run::new(&lenient).seed(1).observer(&mut records).run().unwrap();
+        assert_eq!((rules(&outcome.violations), rules(&outcome.notes)), (vec![], vec![rule]));
+        assert_eq!(play(&lenient), outcome);
+
+        let mut judge = Judge::new(lenient.nodes);
+        for (stamp, record) in &records {
+            judge.observe(*stamp, &serde_json::from_value(serde_json::to_value(record).unwrap()).unwrap());
+        }
+        assert_eq!(
+            (judge.verdict(), judge.notes()),
+            (vec![], &outcome.notes[..]),
+            "the records alone give the verdict"
+        );
+
+        assert!(report::text(&lenient, &outcome, "").contains(&format!("\n  note {rule} (legal): ")));
+        assert_eq!(report::run_json(&lenient, &outcome, "")["notes"][0]["facts"]["rule"], rule.name());
+        let mut sums = Warnings::of(&outcome);
+        sums.add(&outcome);
+        assert_eq!(
+            sums.lines(),
+            [format!("notes (legal, and failures only with --strict): {rule} in 2 runs")]
+        );
+        assert_eq!(serde_json::to_value(&sums).unwrap()["notes"][rule.name()], 2);
+
+        let strict = play(&Scenario { strict: true, ..lenient });
+        assert_eq!((rules(&strict.violations)[0], rules(&strict.notes)), (rule, vec![]));
+    }
+}
+
+#[test]
+fn the_liveness_check_waits_for_a_leader_that_appends_later() {
+    assert_eq!(play(&one_write(Habit::Batches)).violations, []);
+}
+
+#[test]
+fn a_capsule_from_before_notes_keeps_its_failure() {
+    let strict = Scenario { strict: true, ..one_write(Habit::LowersCommit) };
+    let capsule = Capsule::with_reproduction(&strict, &play(&strict), LIMITS).unwrap().unwrap();
+    let mut old: serde_json::Value = serde_json::from_str(&capsule.to_json()).unwrap();
+    for scenario in ["/scenario", "/story/scenario"] {
+        old.pointer_mut(scenario).unwrap().as_object_mut().unwrap().remove("strict").unwrap();
+    }
+    assert_eq!(Capsule::parse(&old.to_string()).unwrap().replay().unwrap().answer, Answer::Reproduced);
+
+    let mut later = one_write(Habit::LowersCommit);
+    later.steps.extend(scenario(r#""steps": [{ "assert": "no_leader" }]"#).steps);
+    let capsule = Capsule::of(&later, &play(&later), LIMITS).unwrap().unwrap();
+    assert_eq!(Capsule::parse(&capsule.to_json()).unwrap().replay().unwrap().answer, Answer::Reproduced);
+}
+
+#[test]
+fn judge_notes_a_leader_that_is_stored_as_a_vote() {
+    let events = r#"{"format":"seaworthy-events","version":1,"nodes":["a","b","c"],"tells":["role","vote"],"unit":"ms"}
+{"at":1,"node":"a","event":"role","role":"candidate","term":4}
+{"at":1,"node":"c","event":"role","role":"candidate","term":4}
+{"at":2,"node":"b","event":"vote","term":4,"for":"a"}
+{"at":3,"node":"a","event":"role","role":"leader","term":4}
+{"at":4,"node":"c","event":"vote","term":4,"for":"a"}
+"#;
+    let directory = directory_with("judge_notes", &[("events.ndjson", events)]);
+    let text = printed(&directory, "judge events.ndjson", 0);
+    assert!(
+        text.contains("note vote_after_durable_vote (legal): node \"c\" voted") && text.contains("at line 6"),
+        "{text}"
+    );
+    let json: serde_json::Value =
+        serde_json::from_str(&printed(&directory, "judge events.ndjson --format json", 0)).unwrap();
+    assert_eq!(json["notes"][0]["line"], 6);
+    assert!(
+        printed(&directory, "judge events.ndjson --strict", 1).contains("durable_vote is violated at line 6")
+    );
+}
+
+#[test]
+fn the_search_and_the_shrinker_use_no_undeclared_feature() {
+    let drawn =
+        |habit| (0..).map(|index| run_seed(3, index)).map(move |seed| (seed, with(habit, draw(seed))));
+    let run = |seed, scenario: &Scenario| Run::new(scenario).seed(seed).limits(LIMITS).run().unwrap();
+    for (seed, scenario) in drawn(Habit::Plain).take(60) {
+        assert_eq!(run(seed, &scenario).violations, []);
+    }
+    let mut failures = vec![(1, one_write(Habit::Stuck))];
+    if cfg!(feature = "mutations") {
+        let bug = |(seed, scenario)| {
+            (seed, Scenario { mutation: Some("tamper_replay_skips_entry".into()), ..scenario })
+        };
+        let fails = |(seed, scenario): &(u64, Scenario)| run(*seed, scenario).violation().is_some();
+        failures.extend(drawn(Habit::Plain).map(bug).filter(fails).take(2));
+    }
+    for (seed, scenario) in failures {
+        let shrunk = seaworthy::shrink::shrink(&scenario, seed, LIMITS).unwrap().unwrap().scenario;
+        let node = super::node(shrunk.implementation.as_deref().unwrap());
+        assert_eq!(seaworthy::skip_reason(&shrunk, &node), None);
+    }
+    assert_eq!(UNDECLARED.load(Ordering::Relaxed), 0);
+}
+
+#[test]
+fn the_manual_says_what_needs_each_rule() {
+    let mut groups: Vec<(Necessity, Vec<String>)> = Vec::new();
+    for rule in RuleId::ALL {
+        match groups.iter_mut().find(|(necessity, _)| *necessity == rule.necessity()) {
+            Some((_, rules)) => rules.push(format!("`{rule}`")),
+            None => groups.push((rule.necessity(), vec![format!("`{rule}`")])),
+        }
+    }
+    let mut notes = "| rules | a note if | why that is harmless |\n|---|---|---|\n".to_string();
+    let mut always = "| needed by | rules |\n|---|---|\n".to_string();
+    for (necessity, rules) in groups {
+        let rules = rules.join(", ");
+        match necessity {
+            Necessity::Partly { case, reason } => notes += &format!("| {rules} | {case} | {reason} |\n"),
+            Necessity::Custom { reason } => notes += &format!("| {rules} | Always. | {reason} |\n"),
+            Necessity::Safety => always += &format!("| safety | {rules} |\n"),
+            Necessity::Liveness => always += &format!("| liveness | {rules} |\n"),
+            Necessity::Requested => {
+                always += &format!("| the scenario, or a feature that the node declares | {rules} |\n")
+            }
+            other => panic!("the manual has no place for {other:?}"),
+        }
+    }
+    let page = std::fs::read_to_string(root().join("docs/checks.md")).unwrap();
+    let (start, end) = (page.find("| rules | a note if").unwrap(), page.find("## Liveness check").unwrap());
+    let tables = format!("{notes}\nThe other rules have no exception:\n\n{always}\n");
+    assert_current("docs/checks.md", &[&page[..start], &tables, &page[end..]].concat());
+}
