@@ -4,7 +4,8 @@ use super::budget::Budget;
 use super::cause::Cause;
 use super::plan::{Form, Plan};
 use super::{Progress, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
-use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run};
+use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run, adapt_written};
+use crate::node::{Declaration, find};
 use crate::record::{MessageFacts, Note};
 use crate::scenario::{self, Expect, Scenario, Seed};
 use crate::violation::{Property, Signature, Violation};
@@ -54,6 +55,8 @@ pub(super) struct Reducer {
     pub(super) needs_bug: bool,
     /// The time for the liveness check of a candidate, if it is shorter than that of the run.
     pub(super) patience: Option<Span>,
+    /// The node that every candidate must fit: see [`Reducer::may_run`].
+    node: Option<Declaration>,
     pub(super) nearest: Nearest,
     pub(super) from: End,
     pub(super) budget: Budget,
@@ -65,6 +68,7 @@ pub(super) struct Reducer {
 impl Reducer {
     /// Returns a reducer with a full budget that looks for this violation.
     pub(super) fn new(scenario: &Scenario, violation: &Violation, limits: Limits) -> Self {
+        let node = scenario.implementation.as_deref().and_then(find);
         Self {
             limits,
             property: violation.property,
@@ -73,12 +77,19 @@ impl Reducer {
             is_endless: None,
             needs_bug: false,
             patience: None,
+            // If the caller has not fitted the original run to its node, no candidate would fit either.
+            node: node.map(|node| node.declaration().clone()).filter(|node| fits(scenario, node)),
             nearest: Nearest::Oldest,
             from: End::Last,
             budget: Budget::of(scenario),
             observer: Box::new(|_| {}),
             progress: Progress::default(),
         }
+    }
+
+    /// Returns whether a candidate is a valid file, and uses only features that its node declares.
+    pub(super) fn may_run(&self, scenario: &Scenario) -> bool {
+        scenario.check().is_ok() && self.node.as_ref().is_none_or(|node| fits(scenario, node))
     }
 
     /// Runs a candidate. If it fails in the same way, returns the steps that really ran.
@@ -105,9 +116,8 @@ impl Reducer {
 
     /// Runs a candidate within other limits than the rest of the budget.
     pub(super) fn fails_within(&mut self, plan: &Plan, limits: Limits) -> Option<Plan> {
-        // The result is a file, so a candidate must be valid.
         let scenario = plan.scenario();
-        if self.budget.is_spent() || scenario.check().is_err() {
+        if self.budget.is_spent() || !self.may_run(&scenario) {
             return None;
         }
         let (outcome, done) = self.run_scenario(scenario, plan.form, limits, &mut ())?;
@@ -327,6 +337,16 @@ impl Reducer {
         }
         same.then(|| (again, once.size_as_reproduction()))
     }
+}
+
+/// Returns whether fitting a scenario to a node would leave it as it is.
+fn fits(scenario: &Scenario, node: &Declaration) -> bool {
+    let mut fitted = scenario.clone();
+    adapt_written(&mut fitted, node);
+    fitted.implementation.clone_from(&scenario.implementation);
+    // A node without the option ignores it, so a reproduction need not name it.
+    fitted.raft.noop_on_election = scenario.raft.noop_on_election;
+    fitted == *scenario
 }
 
 /// Returns whether a scenario also fails without its injected bug, or `None` if this build does not have the bug.

@@ -53,7 +53,7 @@ pub(super) fn runs(reducer: &mut Reducer, scenario: &Scenario, limits: Limits, b
         let base = draws.index(2 * KEPT);
         let base = found.get(base).map_or(scenario, |one| &one.scenario);
         let other = drawn(base, reducer.property, draws);
-        if other.check().is_err() {
+        if !reducer.may_run(&other) {
             continue;
         }
         let Some(run) = reducer.record(&other, limits) else { break };
@@ -85,7 +85,7 @@ pub(super) fn with_earlier_check(
         let mut plan = Plan { over, ..whole.clone() };
         plan.events.retain(|event| event.at < over);
         let other = plan.scenario();
-        other.check().ok()?;
+        reducer.may_run(&other).then_some(())?;
         let run = reducer.record(&other, limits)?;
         reducer.found(&run.outcome).is_some().then_some((other, run))
     })
