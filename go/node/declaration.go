@@ -69,6 +69,7 @@ const (
 	InheritedCommitIndex Difference = "inherited_commit_index" // A leader passes on the commit index of an earlier one.
 	SlowStart            Difference = "slow_start"             // A new leader refuses requests until a quorum has answered.
 	StickyLeader         Difference = "sticky_leader"          // A follower with a leader refuses votes, even without CheckQuorum.
+	PausesWithoutQuorum  Difference = "pauses_without_quorum"  // A leader without a quorum refuses proposals and stays leader.
 )
 
 // A Convention says how a node works. Seaworthy adapts to it.

@@ -193,8 +193,8 @@ impl Recording {
         let mut skipped = None;
         let steps = edit::at(&self.scenario.steps, &under.place, &mut |step| {
             // Keep steps that check the cluster: the branch must pass the same checks.
-            let is_asked =
-                step.family() == Family::Flow || matches!(step, Step::AwaitClients(_) | Step::Call(_));
+            let is_asked = step.family() == Family::Flow
+                || matches!(step, Step::AwaitClients(_) | Step::Call(_) | Step::Elect(_));
             if is_asked {
                 return vec![step.clone()];
             }

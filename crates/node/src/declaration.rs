@@ -141,6 +141,10 @@ table! {
         InheritedCommitIndex "inherited_commit_index" "takes over the commit index of an earlier leader";
         /// A new leader refuses proposals and changes until a quorum has answered it.
         SlowStart "slow_start" "refuses proposals right after its election";
+        /// A follower refuses votes for an election timeout after a message from its leader, even without CheckQuorum.
+        StickyLeader "sticky_leader" "refuses votes while it has a leader";
+        /// A leader that has lost its quorum refuses proposals, and stays leader even with CheckQuorum.
+        PausesWithoutQuorum "pauses_without_quorum" "pauses instead of stepping down without a quorum";
     }
 }
 

@@ -92,18 +92,29 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1_000_000_000_000_u64))]
     pub events_max: Option<u64>,
-    /// The name of an injected bug, active in every node.
+    /// The name of an injected bug, active in every node. If only the built-in node can have it, and `expect` is a violation,
+    /// other nodes run the scenario without it and must pass.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mutation: Option<String>,
     /// The Raft implementation to run, as `name` or `name@version`; `--node` overrides it. Default: that of the program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["raft-rs"]))]
     pub implementation: Option<String>,
-    /// Differences of other Raft implementations with which the scenario cannot hold, such as `configuration_on_apply`. It is
-    /// skipped for a node that declares one of them.
+    /// Differences and conventions of other Raft implementations with which the scenario cannot hold, such as
+    /// `configuration_on_apply` or `blocking_storage`. It is skipped for a node that declares one of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["configuration_on_apply"]]))]
     pub not_for: Vec<String>,
+    /// Features that the scenario needs although no step or option shows it, such as `flow_control`. It is skipped for a node
+    /// that does not declare them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["flow_control"]]))]
+    pub needs: Vec<String>,
+    /// Why another correct Raft may fail the scenario, in one line of at most 200 characters. It is then skipped for every node
+    /// except the built-in one. The predicate `builtin_only` marks a single expectation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 200), extend("examples" = ["it counts messages"]))]
+    pub builtin_only: Option<String>,
 }
 
 impl Scenario {
@@ -135,6 +146,8 @@ impl Scenario {
             mutation: None,
             implementation: None,
             not_for: Vec::new(),
+            needs: Vec::new(),
+            builtin_only: None,
         }
     }
 

@@ -71,9 +71,10 @@ pub use name::{Name, RESERVED};
 pub use network::{LinkRule, NetworkOptions};
 pub use node_key::NodeKey;
 pub use predicate::{
-    Among, Amount, Calls, ClientsDone, Committed, CommittedAt, CountOf, DiskBytes, Elapsed, InConfig, Index,
-    IndexIs, LastEntry, LeadersElected, MembersAre, Membership, MessageBytes, Messages, NotCommitted, Of,
-    Predicate, Reads, RoleIs, SingleLeader, TermIs, ValueIs, VoteIs, Which, WithoutService,
+    Among, Amount, BuiltinOnly, Calls, ClientsDone, Committed, CommittedAt, CountOf, DiskBytes, Elapsed,
+    Entries, InConfig, Index, IndexIs, LastEntry, LeadersElected, MembersAre, Membership, MessageBytes,
+    Messages, NotCommitted, Of, Predicate, Reads, RoleIs, SingleLeader, TermIs, ValueIs, VoteIs, Which,
+    WithoutService,
 };
 pub use raft::{RaftChange, RaftOptions};
 pub use read::SIZE_MAX;

@@ -7,13 +7,15 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 22] = [
+pub(super) const ORDER: [&str; 24] = [
     "name",
     "shows",
     "nodes",
     "seed",
     "implementation",
     "not_for",
+    "needs",
+    "builtin_only",
     "check_anyway",
     "strict",
     "mutation",

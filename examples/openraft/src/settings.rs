@@ -47,6 +47,8 @@ fn declaration(name: &str) -> Declaration {
             Difference::LateSends,
             Difference::InheritedCommitIndex,
             Difference::SlowStart,
+            Difference::StickyLeader,
+            Difference::PausesWithoutQuorum,
         ])
 }
 

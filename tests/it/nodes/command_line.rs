@@ -43,6 +43,18 @@ fn invalid_names_in_a_scenario_are_refused() {
     for (fields, expected) in [
         (r#""implementation": "./node; true""#, "expected `name` or `name@version`"),
         (r#""not_for": ["late_send"]"#, "did you mean `late_sends`"),
+        (r#""needs": ["drill"]"#, "did you mean `drills`"),
+        (r#""builtin_only": " ""#, "no reason"),
+        (r#""steps": [{ "elect": [0, 1] }]"#, "expected one node"),
+        (r#""steps": [{ "assert": { "entries": { "of": 0 } } }]"#, "nothing to check"),
+        (
+            r#""steps": [{ "assert": { "entries": { "of": 0, "are": [], "count": 0 } } }]"#,
+            "expected it alone",
+        ),
+        (
+            r#""steps": [{ "assert": { "entries": { "of": 0, "end_with": ["x"], "count": 0 } } }]"#,
+            "expected at least 1",
+        ),
     ] {
         let (code, output) = run(&["check", &file("invalid_names", fields), "--width", "1000"]);
         assert!(code == Some(3) && output.contains(expected), "{output}");

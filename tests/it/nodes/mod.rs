@@ -2,6 +2,7 @@
 
 mod command_line;
 mod conventions;
+mod elect;
 mod fitting;
 mod invalid_actions;
 mod legal;

@@ -3,6 +3,13 @@
 use super::{Example, fails, passes};
 
 pub(crate) const EXAMPLES: &[Example] = &[
+    ("elect", r#""steps": [LED, { "elect": "f" }, { "assert": { "leader_is": "f" } }]"#),
+    (
+        "elect",
+        r#""raft": { "check_quorum": true, "pre_vote": true }, "steps": [LED, { "mark": "m" }, { "elect": "f" },
+        { "assert": { "leader_is": "f" } }, { "elect": "f" },
+        { "assert": { "messages": { "kind": "PreVote", "since": "m", "at_most": 2 } } }]"#,
+    ),
     (
         "change",
         r#""nodes": 4, "members": { "voters": [0, 1, 2] }, "raft": { "noop_on_election": true }, "steps": [LED,
@@ -95,4 +102,13 @@ fn minorities_and_majorities_consist_of_voters() {
             { "assert": { "in_config": { "nodes": "many", "as": "voter" } } },
         { "assert": { "leader_is": "many" } }, { "stop": "2 and 3 are nobody" }]"#,
     );
+}
+
+#[test]
+fn elect_fails_for_a_node_that_cannot_win() {
+    fails(
+        r#""steps": [LED, { "isolate": "f" }, { "elect": "f" }]"#,
+        "did not win 5 elections: it is candidate in term",
+    );
+    fails(r#""steps": [LED, { "crash": "f" }, { "elect": "f" }]"#, "is down and cannot be elected");
 }

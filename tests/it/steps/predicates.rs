@@ -85,6 +85,10 @@ const ONE_COMMITTED: &[(&str, &str)] = &[
         r#"{ "leaders_elected": { "at_least": 1, "at_most": 1 } }"#,
         r#"{ "leaders_elected": { "since": "m", "at_least": 1 } }"#,
     ),
+    (
+        r#"{ "builtin_only": { "that": "synced", "why": "timing" } }"#,
+        r#"{ "builtin_only": { "that": "no_leader", "why": "timing" } }"#,
+    ),
     (r#"{ "synced": {} }"#, r#"{ "reads": { "at_least": 1 } }"#),
 ];
 
@@ -100,6 +104,46 @@ fn every_predicate_holds_and_fails_as_expected() {
         passes(&check(holds));
         fails(&check(does_not), "assert");
     }
+}
+
+#[test]
+fn entries_are_the_same_with_empty_entries_and_after_a_compaction() {
+    let compact = r#"{ "snapshot": "all" }, { "sleep": "20ms" }, { "compact": "all" },"#;
+    for (noop, compact) in [(false, ""), (true, ""), (true, compact)] {
+        let check = |fields: &str| {
+            format!(
+                r#""raft": {{ "noop_on_election": {noop} }}, "end": {{ "stop": "checked" }}, "steps": [LED,
+                {{ "propose": "a" }}, {{ "sleep": "100ms" }}, {{ "elect": "f" }}, {{ "propose": "b" }}, {{ "sleep": "100ms" }},
+                {compact} {{ "isolate": "f" }}, {{ "propose": {{ "to": "f", "command": "c", "bytes": 50 }} }},
+                {{ "assert": {{ "entries": {{ "of": "f", {fields} }} }} }}]"#
+            )
+        };
+        for fields in [
+            r#""are": ["a", "b", "c"]"#,
+            r#""end_with": ["b", "c"]"#,
+            r#""count": 3"#,
+            r#""which": "commit", "end_with": ["b"], "count": 2"#,
+        ] {
+            passes(&check(fields));
+        }
+        for (fields, because) in [
+            (r#""are": ["b", "c"]"#, "is 3, expected exactly 2"),
+            (r#""are": ["b", "a", "c"]"#, "another entry than \"a\""),
+            (r#""are": []"#, "is 3, expected exactly 0"),
+            (r#""end_with": ["b"]"#, "another entry than \"b\""),
+            (r#""end_with": ["z", "a", "b", "c"]"#, "is 3, expected at least 4"),
+            (r#""which": "applied", "count": 3"#, "applied index of node"),
+        ] {
+            fails(&check(fields), because);
+        }
+    }
+}
+
+#[test]
+fn entries_in_an_initial_snapshot_are_not_known() {
+    let fields = r#""initial": { "0": { "snapshot": { "index": 3, "term": 1 } }, "1": { "snapshot": { "index": 3, "term": 1 } } },
+        "steps": [{ "assert": { "entries": { "of": 0, "count": 0 } } }]"#;
+    fails(fields, "has compacted index 3");
 }
 
 #[test]

@@ -8,11 +8,14 @@ use serde_json::Value;
 
 impl Program<'_> {
     /// Runs example scenarios. At least `passes_min` pass, and only those fail that the project file accepts.
-    /// Returns how many pass, are known to fail, and are skipped.
+    /// None is skipped for the empty entry of a new leader, or for an injected bug. Returns how many pass, are known to fail, and are skipped.
     pub(super) fn scenarios(&self, paths: &str, seeds: u64, passes_min: usize) -> Result<[usize; 3]> {
         let ran = self.passes(&format!("run {paths} --seeds 0..{seeds}"))?;
         let [passed, known, skipped] = ["PASS ", "KNOWN ", "SKIP "].map(|word| ran.lines(word).count());
         ran.check(passed >= passes_min, &format!("{passed} scenarios pass, expected at least {passes_min}"))?;
+        let is_our_fault = |line: &&str| line.contains(" always appends ") || line.contains(" exists only in the built-in ");
+        let unfit: Vec<&str> = ran.lines("SKIP ").filter(is_our_fault).collect();
+        ran.check(unfit.is_empty(), &format!("these scenarios should fit any Raft: {unfit:?}"))?;
         let counts = format!("{passed} pass, {known} are known to fail, {skipped} do not apply");
         self.job.say(format!("example scenarios, {seeds} seeds: {counts}"));
         Ok([passed, known, skipped])

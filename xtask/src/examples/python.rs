@@ -10,7 +10,7 @@ use anyhow::{Result, ensure};
 
 pub(crate) fn check(job: &Job) -> Result<()> {
     tools::program(job, "python3", "python3")?;
-    let program = Program::new(job, &builds::seaworthy(job)?).of_example("python");
+    let program = Program::new(job, &builds::seaworthy(job)?);
     let fixed = program.with_node_command("python3 examples/python/raft.py --fixed");
     let mut some = String::from("scenarios/eliben scenarios/kv scenarios/tour");
     for path in files("scenarios", ".json")? {

@@ -35,7 +35,7 @@ const NOT_DRAWN: [(&str, &[&str]); 8] = [
         &["deliver_one", "complete_write", "complete_apply", "send_snapshot"],
     ),
     ("is what workload clients do", &["call"]),
-    ("combines two others", &["reboot"]),
+    ("combines others", &["reboot", "elect"]),
     ("removes all randomness", &["hold_timers", "release_timers"]),
 ];
 

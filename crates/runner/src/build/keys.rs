@@ -49,15 +49,10 @@ fn of_steps(steps: &[Step], keys: &mut Vec<Key>) {
 }
 
 fn of_predicate(predicate: &Predicate, keys: &mut Vec<Key>) {
-    match predicate {
-        Predicate::Value(asked) => keys.push(asked.key.clone()),
-        Predicate::All(parts) | Predicate::Any(parts) => {
-            parts.iter().for_each(|part| of_predicate(part, keys));
-        }
-        Predicate::Not(inner) => of_predicate(inner, keys),
-        // No other predicate names a key.
-        _ => {}
+    if let Predicate::Value(asked) = predicate {
+        keys.push(asked.key.clone());
     }
+    predicate.parts().iter().for_each(|part| of_predicate(part, keys));
 }
 
 #[cfg(test)]

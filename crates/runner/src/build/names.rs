@@ -1,7 +1,7 @@
 //! Looks up what a scenario names: its implementation of Raft and its injected bug.
 
 use core::fmt;
-use seaworthy_node::{BUILTIN, Declaration, Difference, Implementation, Tampering};
+use seaworthy_node::{BUILTIN, Convention, Declaration, Difference, Feature, Implementation, Tampering};
 use seaworthy_scenario::Scenario;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
@@ -100,12 +100,20 @@ pub fn implementation(scenario: &Scenario) -> Result<Option<Implementation>, Una
     Ok(named.filter(|named| named.declaration().name() != BUILTIN))
 }
 
-/// Returns a field and an error message if the scenario names an injected bug or a difference that does not exist. A build
-/// without injected bugs accepts every name of one.
+/// Returns a field and an error message if the scenario names an injected bug, a difference or a feature that does not exist.
+/// A build without injected bugs accepts every name of one.
 #[must_use]
 pub fn unknown_name(scenario: &Scenario) -> Option<(&'static str, String)> {
-    if let Some(error) = scenario.not_for.iter().find_map(|name| name.parse::<Difference>().err()) {
+    let names =
+        || Difference::ALL.iter().map(|one| one.name()).chain(Convention::ALL.iter().map(|one| one.name()));
+    if let Some(name) = scenario.not_for.iter().find(|name| names().all(|known| known != *name)) {
+        let (all, hint) = (names().collect::<Vec<_>>().join(", "), did_you_mean(name, names()));
+        let error =
+            format!("there is no difference or convention `{}`: expected one of {all}{hint}", escaped(name));
         return Some(("not_for", error));
+    }
+    if let Some(error) = scenario.needs.iter().find_map(|name| name.parse::<Feature>().err()) {
+        return Some(("needs", error));
     }
     let unknown = injected_bug(scenario.mutation.as_deref()?).err()?;
     cfg!(feature = "mutations").then_some(("mutation", unknown.message))

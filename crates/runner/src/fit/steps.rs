@@ -1,7 +1,10 @@
 //! The features that each step needs.
 
 use seaworthy_node::{Declaration, Feature, Transition as NodeTransition};
-use seaworthy_scenario::{Call, Change, MemberChange, Read, ReadKind, Step, Transition};
+use seaworthy_scenario::{
+    Always, Assert, Call, Change, Fate, If, MemberChange, Pin, Predicate, Read, ReadKind, Scenario, Step,
+    Transition, Until,
+};
 
 /// Returns a feature that the step itself needs and the node lacks.
 pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Feature> {
@@ -41,19 +44,59 @@ pub(super) fn first_lacking(steps: &[Step], node: &Declaration) -> Option<Featur
     steps.iter().find_map(|step| lacking(step, node).or_else(|| inside(step)))
 }
 
+/// Whether a scenario duplicates a certain message, or lets others overtake it. Shares of random faults do not count: most
+/// scenarios that set them are about something else.
+pub(super) fn needs_disorder(scenario: &Scenario) -> bool {
+    fn is_overtaken(pin: &Pin) -> bool {
+        matches!(pin, Pin::Message(pin) if pin.nth.is_some() && matches!(pin.fate, Fate::Latency(_)))
+    }
+    fn any(steps: &[Step]) -> bool {
+        steps.iter().any(|step| match step {
+            Step::DuplicatePending(_) | Step::Shuffle(_) | Step::HoldPending(_) => true,
+            Step::DeliverOne(one) => one.copy || one.nth.is_some(),
+            Step::Pin(pin) => is_overtaken(pin),
+            _ => step.blocks().into_iter().any(any),
+        })
+    }
+    scenario.pins.iter().any(is_overtaken) || any(&scenario.steps)
+}
+
+fn for_each_block(step: &mut Step, mut visit: impl FnMut(&mut Vec<Step>)) {
+    match step {
+        Step::Repeat(repeat) => visit(&mut repeat.steps),
+        Step::Choose(branches) => branches.iter_mut().for_each(|branch| visit(&mut branch.steps)),
+        Step::If(condition) => [&mut condition.then, &mut condition.otherwise].into_iter().for_each(visit),
+        _ => {}
+    }
+}
+
+/// Replaces each `builtin_only` by a predicate that always holds.
+pub(super) fn waive_builtin_only(steps: &mut [Step]) {
+    fn waive(predicate: &mut Predicate) {
+        match predicate {
+            Predicate::BuiltinOnly(_) => *predicate = Predicate::All(Vec::new()),
+            Predicate::All(parts) | Predicate::Any(parts) => parts.iter_mut().for_each(waive),
+            Predicate::Not(inner) => waive(inner),
+            _ => {}
+        }
+    }
+    for step in steps {
+        if let Step::Until(Until { that, .. })
+        | Step::Assert(Assert { that, .. })
+        | Step::Always(Always { that, .. })
+        | Step::If(If { that, .. }) = step
+        {
+            waive(that);
+        }
+        for_each_block(step, |steps| waive_builtin_only(steps));
+    }
+}
+
 /// Removes the steps that the node cannot do.
 pub(super) fn retain(steps: &mut Vec<Step>, node: &Declaration) {
     let mut removed = None;
     steps.retain_mut(|step| {
-        match step {
-            Step::Repeat(repeat) => retain(&mut repeat.steps, node),
-            Step::Choose(branches) => branches.iter_mut().for_each(|branch| retain(&mut branch.steps, node)),
-            Step::If(condition) => {
-                retain(&mut condition.then, node);
-                retain(&mut condition.otherwise, node);
-            }
-            _ => {}
-        }
+        for_each_block(step, |steps| retain(steps, node));
         lacking(step, node).inspect(|feature| removed = Some(*feature)).is_none()
     });
     // A loop or a condition without steps would be invalid.

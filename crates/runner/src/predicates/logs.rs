@@ -1,12 +1,13 @@
 //! Predicates about logs: their entries, and which of them are committed, applied or durable.
 
-use super::{Evaluation, Evaluator, no};
+use super::{Evaluation, Evaluator, Reason, no};
 use crate::all_nodes;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Hash64;
 use seaworthy_checker::violation::Mismatch;
 use seaworthy_scenario::{
-    Amount, Committed, CommittedAt, Count, Index, IndexIs, IndexRef, LastEntry, NotCommitted, Target, Which,
+    Amount, Committed, CommittedAt, Count, Entries, Index, IndexIs, IndexRef, LastEntry, NotCommitted,
+    Target, Which,
 };
 use sim_core::ProcessId;
 
@@ -18,6 +19,16 @@ pub(crate) fn index_of(which: Which, node: &NodeState) -> u64 {
         Which::Last => node.log.last_index(),
         Which::Base => node.log.base(),
         Which::Snapshot => node.snapshot.as_ref().map_or(0, |facts| facts.index),
+    }
+}
+
+const fn index_name(which: Which) -> &'static str {
+    match which {
+        Which::Commit => "commit",
+        Which::Applied => "applied",
+        Which::Last => "last",
+        Which::Base => "base",
+        Which::Snapshot => "snapshot",
     }
 }
 
@@ -62,6 +73,45 @@ impl Evaluator<'_> {
         Ok(None)
     }
 
+    pub(super) fn entries(&self, asked: &Entries, explain: bool) -> Evaluation {
+        let commands = asked.are.as_ref().unwrap_or(&asked.end_with);
+        let count = asked.are.as_ref().map(|all| all.len() as u64).or(asked.count);
+        for node in self.running(&asked.of, explain)? {
+            let (state, what) = (self.node(node), index_name(asked.which));
+            let end = index_of(asked.which, state);
+            // Steps that wait ask at every event, so most answers must not cost a pass over the log.
+            if !explain && count.is_some_and(|count| end < count) {
+                return Err(Reason::default());
+            }
+            let (mut wanted, mut found) = (commands.iter().rev(), 0);
+            for index in (1..=end).rev() {
+                if count.map_or(wanted.len() == 0, |count| !explain && found > count) {
+                    break;
+                }
+                let compacted = || self.sim.observer().requests.command_at(index);
+                let Some(entry) = state.log.get(index).map(|cell| cell.command).or_else(compacted) else {
+                    no!(
+                        explain,
+                        "node {node} has compacted index {index}, and its entry is not known any more"
+                    )
+                };
+                if entry == Hash64::NOOP {
+                    continue;
+                }
+                found += 1;
+                if let Some(command) = wanted.next().filter(|command| self.hash(command) != entry) {
+                    no!(explain, "node {node} has another entry than {command:?} at index {index}");
+                }
+            }
+            let bounds = count.map_or(Count::at_least(commands.len() as u64), Count::exactly);
+            if !bounds.holds(found) {
+                no!(explain, "the number of entries up to the {what} index of node {node} is {found}, expected {bounds}";
+                    outside(&bounds, found));
+            }
+        }
+        Ok(None)
+    }
+
     pub(super) fn committed_at(&self, asked: &CommittedAt, explain: bool) -> Evaluation {
         let requests = &self.sim.observer().requests;
         let at = |node: &ProcessId| {
@@ -96,7 +146,7 @@ impl Evaluator<'_> {
         for node in self.running(&asked.of, explain)? {
             let index = index_of(asked.which, self.node(node));
             if !bounds.holds(index) {
-                let which = serde_json::to_string(&asked.which).unwrap_or_default().replace('"', "");
+                let which = index_name(asked.which);
                 no!(explain, "the {which} index of node {node} is {index}, expected {bounds}"; outside(&bounds, index));
             }
         }

@@ -17,6 +17,7 @@ pub(crate) use reason::Reason;
 use crate::kind::Kinds;
 use crate::{Cluster, Memory};
 use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_node::BUILTIN;
 use seaworthy_scenario::{Count, CountOf, Predicate, Target};
 use sim_core::ProcessId;
 
@@ -57,8 +58,9 @@ pub(crate) fn reads_clock_or_traffic(predicate: &Predicate) -> bool {
         | Predicate::Calls(_)
         | Predicate::WithoutService(_)
         | Predicate::Reads(_) => true,
-        Predicate::All(parts) | Predicate::Any(parts) => parts.iter().any(reads_clock_or_traffic),
-        Predicate::Not(inner) => reads_clock_or_traffic(inner),
+        Predicate::All(_) | Predicate::Any(_) | Predicate::Not(_) | Predicate::BuiltinOnly(_) => {
+            predicate.parts().iter().any(reads_clock_or_traffic)
+        }
         Predicate::SingleLeader(_)
         | Predicate::NoLeader(_)
         | Predicate::LeaderIs(_)
@@ -69,6 +71,7 @@ pub(crate) fn reads_clock_or_traffic(predicate: &Predicate) -> bool {
         | Predicate::Vote(_)
         | Predicate::Committed(_)
         | Predicate::NotCommitted(_)
+        | Predicate::Entries(_)
         | Predicate::CommittedAt(_)
         | Predicate::CommitIndex(_)
         | Predicate::LastIndex(_)
@@ -105,6 +108,11 @@ impl Evaluator<'_> {
         &self.sim.observer().judge.cluster().nodes[node.index()]
     }
 
+    /// Whether every node is the built-in one.
+    pub(crate) fn is_builtin(&self) -> bool {
+        self.kinds.declarations().all(|node| node.name() == BUILTIN)
+    }
+
     fn ask(&self, predicate: &Predicate, explain: bool) -> Evaluation {
         match predicate {
             Predicate::SingleLeader(asked) => self.single_leader(asked, explain),
@@ -116,6 +124,7 @@ impl Evaluator<'_> {
             Predicate::Vote(asked) => self.vote(asked, explain),
             Predicate::Committed(asked) => self.committed(asked, explain),
             Predicate::NotCommitted(asked) => self.not_committed(asked, explain),
+            Predicate::Entries(asked) => self.entries(asked, explain),
             Predicate::CommittedAt(asked) => self.committed_at(asked, explain),
             Predicate::CommitIndex(asked) => self.index(asked, explain, "commit index", |node| node.commit),
             Predicate::LastIndex(asked) => {
@@ -170,6 +179,8 @@ impl Evaluator<'_> {
                 Ok(_) => no!(explain, "this holds: {}", serde_json::to_string(inner).unwrap_or_default()),
                 Err(_) => Ok(None),
             },
+            Predicate::BuiltinOnly(own) if self.is_builtin() => self.ask(&own.that, explain),
+            Predicate::BuiltinOnly(_) => Ok(None),
         }
     }
 

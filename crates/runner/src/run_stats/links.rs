@@ -59,8 +59,6 @@ fn asks_for_links(predicate: &Predicate) -> bool {
         | Predicate::MessageBytes(MessageBytes { to, with_entries, .. }) => {
             to.is_some() || with_entries.is_some()
         }
-        Predicate::All(parts) | Predicate::Any(parts) => parts.iter().any(asks_for_links),
-        Predicate::Not(inner) => asks_for_links(inner),
-        _ => false,
+        _ => predicate.parts().iter().any(asks_for_links),
     }
 }

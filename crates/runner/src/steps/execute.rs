@@ -93,7 +93,8 @@ impl Runner<'_> {
             Step::Tick(tick) => self.tick(step, tick),
             Step::SetClock(set) => self.set_clock(step, set),
 
-            // members.rs
+            // elect.rs, members.rs
+            Step::Elect(target) => self.elect(step, target),
             Step::Campaign(target) => self.request_each(step, target, "", |_| Request::Campaign),
             Step::Transfer(transfer) => self.transfer(step, transfer),
             Step::ForgetLeader(nodes) => self.request_each(step, &nodes.nodes, "", |_| Request::ForgetLeader),

@@ -87,7 +87,9 @@ impl Runner<'_> {
 
     /// Marks a step about a predicate in the record. `leader` is the node that the predicate has found.
     fn annotate_predicate(&mut self, start: impl Display, predicate: &Predicate, leader: Option<ProcessId>) {
-        let words = PredicateWords { names: &self.memory.names, count: self.scenario.nodes, leader };
+        let is_builtin = self.evaluator().is_builtin();
+        let words =
+            PredicateWords { names: &self.memory.names, count: self.scenario.nodes, leader, is_builtin };
         self.sim.caption(Lazy(|| format!("{start} {}", words.clause(predicate))));
     }
 

@@ -5,6 +5,7 @@
 pub(super) mod clients;
 mod commands;
 mod disks;
+mod elect;
 mod execute;
 mod flow;
 mod links;

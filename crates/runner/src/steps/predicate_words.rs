@@ -5,8 +5,8 @@ use core::fmt::Display;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::record::wording::{joined, named_processes};
 use seaworthy_scenario::{
-    Amount, Calls, InConfig, Index, IndexIs, IndexRef, MembersAre, MessageBytes, Messages, Name, Predicate,
-    Reads, SingleLeader, Target, TermIs, TermRef, Which,
+    Amount, Calls, Entries, InConfig, Index, IndexIs, IndexRef, MembersAre, MessageBytes, Messages, Name,
+    Predicate, Reads, SingleLeader, Target, TermIs, TermRef, Which,
 };
 use serde::Serialize;
 use sim_core::ProcessId;
@@ -20,6 +20,8 @@ pub(super) struct PredicateWords<'a> {
     pub(super) count: u16,
     /// The leader that the predicate has found.
     pub(super) leader: Option<ProcessId>,
+    /// Whether every node is the built-in one.
+    pub(super) is_builtin: bool,
 }
 
 /// Returns "at least 2 and at most 4", or "3".
@@ -108,6 +110,7 @@ impl PredicateWords<'_> {
                     self.among(asked.among.as_ref(), "any node")
                 )
             }
+            Predicate::Entries(asked) => self.entries(asked),
             Predicate::CommittedAt(asked) => match &asked.command {
                 Some(command) => format!("{command:?} is applied at index {}", asked.index),
                 None => format!("index {} is applied", asked.index),
@@ -192,6 +195,8 @@ impl PredicateWords<'_> {
             Predicate::All(parts) => all(parts, ", and "),
             Predicate::Any(parts) => all(parts, ", or "),
             Predicate::Not(inner) => format!("not ({})", self.without_leader().clause(inner)),
+            Predicate::BuiltinOnly(own) if self.is_builtin => self.without_leader().clause(&own.that),
+            Predicate::BuiltinOnly(own) => format!("(left out for this node: {})", own.why),
         }
     }
 
@@ -275,6 +280,27 @@ impl PredicateWords<'_> {
             term(" in a term above ", &asked.term_above),
             term(" in term ", &asked.same_term_as)
         )
+    }
+
+    fn entries(self, asked: &Entries) -> String {
+        let list =
+            |commands: &[String]| joined(&commands.iter().map(|one| format!("{one:?}")).collect::<Vec<_>>());
+        let [one, many] = ["entry", "entries"];
+        let what = match (&asked.are, asked.count) {
+            (Some(all), _) if all.is_empty() => "no command".to_string(),
+            (Some(all), _) => list(all),
+            (None, Some(count)) => format!("{count} {}", if count == 1 { one } else { many }),
+            (None, None) => many.to_string(),
+        };
+        let end = optional(" ending with ", (!asked.end_with.is_empty()).then(|| list(&asked.end_with)));
+        let (verb, place) = match asked.which {
+            Which::Commit => ("committed ", ""),
+            Which::Applied => ("applied ", ""),
+            Which::Last => ("", " in the log"),
+            Which::Base => ("compacted ", ""),
+            Which::Snapshot => ("", " in the snapshot"),
+        };
+        format!("{} {verb}{what}{end}{place}", self.subject(&asked.of, ["has", "have"]))
     }
 
     fn index(self, asked: &Index) -> String {

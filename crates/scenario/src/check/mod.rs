@@ -202,6 +202,9 @@ impl Checker {
     pub(crate) fn document(&mut self, scenario: &Scenario) {
         self.under("name", |c| c.scenario_name(&scenario.name));
         self.under("shows", |c| c.line(&scenario.shows, 200));
+        if let Some(why) = &scenario.builtin_only {
+            self.under("builtin_only", |c| c.reason(why));
+        }
         self.under("nodes", |c| {
             let nodes = scenario.nodes;
             c.wrong_if(nodes == 0 || nodes > NODES_MAX, || nodes_message(u64::from(nodes)));
@@ -240,6 +243,14 @@ impl Checker {
                 });
             });
         }
+    }
+
+    /// Checks the reason of `builtin_only`.
+    pub(crate) fn reason(&mut self, why: &str) {
+        self.wrong_if(why.trim().is_empty(), || {
+            "no reason: expected why another correct Raft may differ".to_owned()
+        });
+        self.line(why, 200);
     }
 
     pub(crate) fn scenario_name(&mut self, name: &str) {

@@ -4,8 +4,8 @@ use super::Checker;
 use crate::bounds::{Count, IndexRef, TermRef};
 use crate::name::Name;
 use crate::predicate::{
-    Amount, Calls, CountOf, DiskBytes, Elapsed, Index, IndexIs, LastEntry, MessageBytes, Messages, Predicate,
-    Reads, SingleLeader, TermIs, ValueIs, WithoutService,
+    Amount, Calls, CountOf, DiskBytes, Elapsed, Entries, Index, IndexIs, LastEntry, MessageBytes, Messages,
+    Predicate, Reads, SingleLeader, TermIs, ValueIs, WithoutService,
 };
 use core::fmt::Display;
 use seaworthy_checker::record::{MESSAGE_KINDS, Role};
@@ -52,6 +52,7 @@ impl Checker {
                 self.under("command", |c| c.command(&not.command));
                 self.some_target("among", not.among.as_ref());
             }
+            Predicate::Entries(entries) => self.entries(entries),
             Predicate::CommittedAt(at) => {
                 if let Some(command) = &at.command {
                     self.under("command", |c| c.command(command));
@@ -131,6 +132,10 @@ impl Checker {
                 self.each(predicates, Self::predicate);
             }
             Predicate::Not(inner) => self.predicate(inner),
+            Predicate::BuiltinOnly(own) => {
+                self.under("that", |c| c.predicate(&own.that));
+                self.under("why", |c| c.reason(&own.why));
+            }
         }
     }
 
@@ -189,6 +194,25 @@ impl Checker {
             None => None,
         };
         self.bounds(number(&index.at_least, 0), number(&index.at_most, u64::MAX), number(&index.equals, 0));
+    }
+
+    fn entries(&mut self, Entries { of, are, end_with, count, .. }: &Entries) {
+        self.target_at("of", of);
+        for (key, commands) in [("are", are.as_deref().unwrap_or_default()), ("end_with", end_with)] {
+            self.under(key, |c| c.each(commands, |c, command| c.command(command)));
+        }
+        let is_partial = !end_with.is_empty() || count.is_some();
+        self.wrong_if(are.is_none() && !is_partial, || {
+            "nothing to check: expected `are`, `end_with` or `count`".to_owned()
+        });
+        self.wrong_if(are.is_some() && is_partial, || {
+            "`are` names all entries: expected it alone, or `end_with` and `count`".to_owned()
+        });
+        self.under("count", |c| {
+            c.wrong_if(count.is_some_and(|count| count < end_with.len() as u64), || {
+                format!("`end_with` names more entries: expected at least {}", end_with.len())
+            });
+        });
     }
 
     fn last_entry(&mut self, entry: &LastEntry) {

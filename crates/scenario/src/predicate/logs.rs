@@ -45,6 +45,27 @@ fn command_text(schema: &mut schemars::Schema) {
     or(schema, &serde_json::json!({ "type": "string" }));
 }
 
+/// The entries of a node's log up to one of its indexes, without empty entries. Compacted entries count too, if they are
+/// among the last 4096 that were applied. Give `are`, or at least one of `end_with` and `count`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Entries {
+    /// The nodes to check. Each must match.
+    pub of: Target,
+    /// Up to which index: `commit`, `applied`, `last` (default), `base` or `snapshot`.
+    #[serde(default = "Which::last", skip_serializing_if = "Which::is_last")]
+    pub which: Which,
+    /// They are exactly these commands. An empty list means none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub are: Option<Vec<String>>,
+    /// The last of them are these commands.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub end_with: Vec<String>,
+    /// There are exactly this many, configurations included.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<u64>,
+}
+
 /// A command is applied at an index on at least one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -85,6 +106,16 @@ pub enum Which {
     Base,
     /// The last entry covered by the newest snapshot, or 0.
     Snapshot,
+}
+
+impl Which {
+    const fn last() -> Self {
+        Self::Last
+    }
+
+    fn is_last(&self) -> bool {
+        *self == Self::Last
+    }
 }
 
 /// One of a node's indexes: commit, applied, last, base or snapshot. At least one bound is required: a number, or a mark, which

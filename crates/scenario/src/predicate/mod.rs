@@ -8,7 +8,9 @@ mod members;
 
 pub use counts::{Calls, CountOf, Elapsed, LeadersElected, MessageBytes, Messages, Reads, WithoutService};
 pub use leaders::{Among, Of, RoleIs, SingleLeader, TermIs, VoteIs};
-pub use logs::{Amount, Committed, CommittedAt, DiskBytes, Index, IndexIs, LastEntry, NotCommitted, Which};
+pub use logs::{
+    Amount, Committed, CommittedAt, DiskBytes, Entries, Index, IndexIs, LastEntry, NotCommitted, Which,
+};
 pub use machines::{ClientsDone, ValueIs};
 pub use members::{InConfig, MembersAre, Membership};
 
@@ -41,6 +43,8 @@ pub enum Predicate {
     Committed(Committed),
     /// No node has applied a command.
     NotCommitted(NotCommitted),
+    /// The commands in a node's log, in order. Empty entries do not count, so it holds whether or not new leaders append one.
+    Entries(Entries),
     /// A command is applied at an index.
     CommittedAt(CommittedAt),
     /// The commit index of a node.
@@ -103,6 +107,19 @@ pub enum Predicate {
     Any(Vec<Self>),
     /// This does not hold.
     Not(Box<Self>),
+    /// A promise of the built-in node that Raft does not make. It is not checked on other nodes, and counts as true there.
+    BuiltinOnly(BuiltinOnly),
+}
+
+/// A promise of the built-in node that Raft does not make, such as a number of messages.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BuiltinOnly {
+    /// The predicate.
+    pub that: Box<Predicate>,
+    /// Why another correct Raft may differ, in one line of at most 200 characters.
+    #[schemars(length(min = 1, max = 200))]
+    pub why: String,
 }
 
 tagged!(
@@ -138,6 +155,7 @@ impl Predicate {
         "vote",
         "committed",
         "not_committed",
+        "entries",
         "committed_at",
         "commit_index",
         "last_index",
@@ -169,6 +187,7 @@ impl Predicate {
         "all",
         "any",
         "not",
+        "builtin_only",
     ];
 
     /// Returns its name in scenario files.
@@ -184,6 +203,7 @@ impl Predicate {
             Self::Vote(_) => "vote",
             Self::Committed(_) => "committed",
             Self::NotCommitted(_) => "not_committed",
+            Self::Entries(_) => "entries",
             Self::CommittedAt(_) => "committed_at",
             Self::CommitIndex(_) => "commit_index",
             Self::LastIndex(_) => "last_index",
@@ -215,6 +235,19 @@ impl Predicate {
             Self::All(_) => "all",
             Self::Any(_) => "any",
             Self::Not(_) => "not",
+            Self::BuiltinOnly(_) => "builtin_only",
+        }
+    }
+
+    /// Returns the predicates inside it.
+    #[must_use]
+    pub fn parts(&self) -> &[Self] {
+        match self {
+            Self::All(parts) | Self::Any(parts) => parts,
+            Self::Not(inner) | Self::BuiltinOnly(BuiltinOnly { that: inner, .. }) => {
+                core::slice::from_ref(inner)
+            }
+            _ => &[],
         }
     }
 

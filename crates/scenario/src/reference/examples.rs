@@ -137,14 +137,7 @@ impl<'a> Examples<'a> {
 
     fn predicate(&mut self, file: &'a str, predicate: &Predicate) {
         self.add(predicate.name(), file, predicate);
-        match predicate {
-            Predicate::All(parts) | Predicate::Any(parts) => {
-                parts.iter().for_each(|part| self.predicate(file, part));
-            }
-            Predicate::Not(inner) => self.predicate(file, inner),
-            // All other predicates contain none.
-            _ => {}
-        }
+        predicate.parts().iter().for_each(|part| self.predicate(file, part));
     }
 
     /// Returns a value without the fields that have their defaults.

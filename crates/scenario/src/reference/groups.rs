@@ -20,7 +20,7 @@ pub(super) const PREDICATES: &[Group] = &[
             "vote",
         ],
     ),
-    ("Committed commands", &["committed", "not_committed", "committed_at", "commit_index"]),
+    ("Committed commands", &["committed", "not_committed", "entries", "committed_at", "commit_index"]),
     (
         "Logs and state machines",
         &["logs_equal", "synced", "durable", "last_index", "last_entry", "index", "log_length"],
@@ -32,7 +32,7 @@ pub(super) const PREDICATES: &[Group] = &[
         "Messages, calls and time",
         &["messages", "message_bytes", "calls", "clients_done", "without_service", "reads", "elapsed"],
     ),
-    ("Predicates of predicates", &["all", "any", "not"]),
+    ("Predicates of predicates", &["all", "any", "not", "builtin_only"]),
 ];
 
 /// Returns the groups of the definition `Step` or `Predicate`.
@@ -52,6 +52,8 @@ const FIELDS: &[&str] = &[
     "key",
     "of",
     "which",
+    "are",
+    "end_with",
     "from",
     "to",
     "between",

@@ -269,6 +269,10 @@ steps! {
         "set_clock" SetClock(SetClock);
     }
     Members "Elections" {
+        /// Makes one node the leader. The scenario fails if it loses five elections. If followers refuse votes while they have
+        /// a leader, their clocks first jump ahead by an election timeout; with `lease_reads`, that waives the checks of reads.
+        /// A leader that declares `slow_start` also gets the answers to its first messages.
+        "elect" Elect(Target);
         /// Makes nodes start an election now.
         "campaign" Campaign(Target);
         /// Requests a leadership transfer.
@@ -422,10 +426,12 @@ impl StepValue for Nodes {
     }
 }
 
-/// The nodes of `campaign`.
+/// The nodes of `elect` and `campaign`.
 impl StepValue for Target {
     fn check(&self, checker: &mut Checker) {
         checker.target(self);
+        let is_many = checker.is_under("elect") && self.literal().is_some_and(|nodes| nodes.len() > 1);
+        checker.wrong_if(is_many, || "a term has one leader: expected one node".to_owned());
     }
 
     fn targets_mut(&mut self) -> Vec<&mut Target> {

@@ -64,7 +64,9 @@ impl Adapted {
             outbox: VecDeque::new(),
             own,
             numbering,
-            ticker: node.follows(Convention::Ticks).then(|| Ticker::new(start)),
+            ticker: node
+                .follows(Convention::Ticks)
+                .then(|| Ticker::new(start, node.differs(crate::Difference::StickyLeader))),
             answers: Answers::new(node.follows(Convention::LateAnswers)),
             connections: node.follows(Convention::OrderedTransport).then(|| Connections::new(*nodes, *life)),
             leads: false,

@@ -33,12 +33,12 @@ pub(super) struct Ticker {
 }
 
 impl Ticker {
-    pub(super) fn new(start: &Start) -> Self {
+    pub(super) fn new(start: &Start, is_sticky: bool) -> Self {
         Self {
             ticks: start.ticks(),
             election: start.election_timeout(),
             heartbeat: start.heartbeat(),
-            has_lease: start.options.check_quorum,
+            has_lease: start.options.check_quorum || is_sticky,
             role: (Role::Follower, start.durable.hard.term),
             restarts: true,
             timer: None,

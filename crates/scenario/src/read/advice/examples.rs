@@ -52,6 +52,7 @@ const STEPS: &[(&str, &str)] = &[
     ("release_timers", "0"),
     ("tick", "{ \"nodes\": 0, \"timer\": \"election\" }"),
     ("set_clock", "{ \"nodes\": 0, \"drift\": \"2%\" }"),
+    ("elect", "0"),
     ("campaign", "0"),
     ("transfer", "{ \"to\": 1 }"),
     ("forget_leader", "\"followers\""),
@@ -92,6 +93,7 @@ const PREDICATES: &[(&str, &str)] = &[
     ("vote", "{ \"of\": 0, \"is\": 1 }"),
     ("committed", "{ \"command\": \"x\", \"on\": 3 }"),
     ("not_committed", "\"x\""),
+    ("entries", "{ \"of\": 0, \"are\": [\"x\", \"y\"] }"),
     ("committed_at", "{ \"command\": \"x\", \"index\": 1 }"),
     ("commit_index", "{ \"of\": 0, \"at_least\": 1 }"),
     ("last_index", "{ \"of\": 0, \"at_least\": 1 }"),
@@ -123,6 +125,7 @@ const PREDICATES: &[(&str, &str)] = &[
     ("all", "[\"single_leader\", \"logs_equal\"]"),
     ("any", "[\"no_leader\", \"single_leader\"]"),
     ("not", "\"no_leader\""),
+    ("builtin_only", "{ \"that\": \"synced\", \"why\": \"it depends on timing\" }"),
 ];
 
 /// Fields of the scenario.

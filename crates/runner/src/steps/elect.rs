@@ -1,0 +1,113 @@
+//! The step `elect`. It consists of other steps, so the log of a run has those instead.
+
+use crate::adapter::HEARTBEAT;
+use crate::{Cluster, Halt, Runner, all_nodes, state_of};
+use seaworthy_node::Difference;
+use seaworthy_scenario::{Jump, SetClock, Step, Target};
+use sim_core::ProcessId;
+
+/// The most elections that one step starts.
+const ELECTIONS_MAX: u32 = 5;
+
+/// Whether no message is in flight between nodes, and no write is in progress. Held ones do not count.
+fn is_quiet(sim: &Cluster<'_>) -> bool {
+    let count = all_nodes(sim).count();
+    all_nodes(sim).all(|node| sim.syncs_under_way(node) == 0 || sim.is_stalled(node))
+        && sim.newest_in_flight(|id| id.from.index() < count && id.to.index() < count).is_none()
+}
+
+/// Iterates over a node and the running nodes that receive its messages.
+fn reached<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> impl Iterator<Item = ProcessId> + 'a {
+    let receives = move |other| sim.is_up(other) && !sim.is_paused(other) && sim.is_open(node, other);
+    all_nodes(sim).filter(move |other| *other == node || receives(*other))
+}
+
+/// Whether a node leads, and reaches no other leader of a later term.
+fn is_elected(sim: &Cluster<'_>, node: ProcessId) -> bool {
+    let own = state_of(sim, node);
+    let mut others = reached(sim, node).map(|other| state_of(sim, other));
+    sim.is_up(node) && own.leads() && !others.any(|other| other.leads() && other.term > own.term)
+}
+
+impl Runner<'_> {
+    pub(super) fn elect(&mut self, step: &Step, target: &Target) -> Result<(), Halt> {
+        let node = self.one(step, target)?;
+        if !self.sim.is_up(node) {
+            return Err(
+                self.impossible(format!("node {node} is down and cannot be elected: `restart` it first"))
+            );
+        }
+        for election in 0..ELECTIONS_MAX {
+            if !is_elected(&self.sim, node) {
+                if election > 0 || self.has_leases() {
+                    self.end_leases(node, election > 0)?;
+                }
+                self.step(&Step::Campaign(Target::Node(node.0)))?;
+                self.await_votes(node)?;
+            }
+            if self.kinds[node].declaration().differs(Difference::SlowStart) {
+                self.await_quiet(node)?;
+            }
+            if is_elected(&self.sim, node) {
+                return Ok(());
+            }
+        }
+        let state = state_of(&self.sim, node);
+        let (role, term) = (state.role.name(), state.term);
+        Err(self.impossible(format!(
+            "node {node} did not win {ELECTIONS_MAX} elections: it is {role} in term {term}"
+        )))
+    }
+
+    /// Whether nodes are known to refuse votes for a while after a message from a leader.
+    fn has_leases(&self) -> bool {
+        let checks_quorum = |node: ProcessId| self.scenario.options_of(node.0).check_quorum;
+        self.sim.observer().stats.elections() > 0
+            && (self.kinds.any_differs(Difference::StickyLeader) || all_nodes(&self.sim).any(checks_quorum))
+    }
+
+    /// Makes the nodes that `node` reaches believe that they have had no leader for an election timeout. Their clocks jump,
+    /// because waiting would let their own timers fire.
+    fn end_leases(&mut self, node: ProcessId, of_leaders: bool) -> Result<(), Halt> {
+        // The next heartbeat would renew the leases, so the election starts right after one.
+        let heartbeats =
+            reached(&self.sim, node).filter_map(|other| self.sim.timer_deadline(other, HEARTBEAT));
+        if let Some(next) = heartbeats.max().filter(|next| *next >= self.sim.now()) {
+            self.run_to(next, |_| false)?;
+        }
+        self.await_quiet(node)?;
+        let nodes: Vec<ProcessId> = reached(&self.sim, node)
+            .filter(|other| of_leaders || !state_of(&self.sim, *other).leads())
+            .collect();
+        let timeouts = nodes.iter().map(|other| self.scenario.options_of(other.0).election_timeout.1);
+        let Some(longest) = timeouts.max() else { return Ok(()) };
+        let nodes = Target::List(nodes.iter().map(|other| Target::Node(other.0)).collect());
+        self.step(&Step::SetClock(SetClock {
+            nodes,
+            drift: None,
+            periodic: None,
+            step: Some(Jump::ahead(longest)),
+        }))
+    }
+
+    /// Waits until a candidate has won, or no vote is on its way any more.
+    fn await_votes(&mut self, node: ProcessId) -> Result<(), Halt> {
+        let options = self.scenario.options_of(node.0);
+        let deadline = self.sim.now().after(options.election_timeout.0);
+        // A node that batches its messages can look quiet for a moment.
+        let earliest = self.sim.now().after(options.heartbeat).min(deadline);
+        if !self.run_to(earliest, |sim| is_elected(sim, node))? && !is_quiet(&self.sim) {
+            self.run_to(deadline, |sim| is_elected(sim, node) || is_quiet(sim))?;
+        }
+        Ok(())
+    }
+
+    /// Waits until the cluster is quiet, at most for the shortest election timeout of `node`.
+    fn await_quiet(&mut self, node: ProcessId) -> Result<(), Halt> {
+        if !is_quiet(&self.sim) {
+            let deadline = self.sim.now().after(self.scenario.options_of(node.0).election_timeout.0);
+            self.run_to(deadline, is_quiet)?;
+        }
+        Ok(())
+    }
+}
