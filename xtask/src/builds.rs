@@ -153,7 +153,7 @@ pub(crate) fn example(job: &Job, name: &str) -> Result<PathBuf> {
     tools::component(job, "clippy", "clippy")?;
     BUILD.get(|| {
         // Cargo does not know the library, so it would not notice a change of it.
-        let members = ["-pseaworthy-openraft", "-pseaworthy-raft-rs", "-psmall-raft"];
+        let members = ["-pseaworthy-noraft", "-pseaworthy-openraft", "-pseaworthy-raft-rs", "-psmall-raft"];
         output(cargo_for_examples(job, "clean")?.args(members))?;
         job.run(&mut cargo_for_examples(job, "build")?).map(drop)
     })?;

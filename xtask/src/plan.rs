@@ -59,6 +59,7 @@ static TASKS: &[Task] = &[
     task("etcd", When::Both, examples::etcd::check, "the Go module, and the example with etcd's Raft"),
     task("python", When::Both, examples::python::check, "the example in Python"),
     task("raft-rs", When::Both, examples::raft_rs::check, "the example with TiKV's raft crate"),
+    task("noraft", When::Both, examples::noraft::check, "the example with the noraft crate"),
     task("small-raft", When::Both, examples::small_raft::check, "the example of docs/your-raft.md"),
     task("example-tests", When::Gate, examples::tests, "the Rust tests of the examples"),
     task("search", When::Night, search::run, "every injected bug is found, shrunk and replayed"),

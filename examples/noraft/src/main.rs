@@ -1,4 +1,6 @@
 //! Seaworthy's command line with the `noraft` crate in every node.
+//!
+//! noraft asks its user to finish each write before the messages that follow it, so the node declares blocking storage.
 
 use noraft::{ClusterConfig, Log, LogEntries, LogEntry, LogPosition, Message::*};
 use seaworthy::node::{Convention::*, EntryKind::*, Feature::*, *};
@@ -32,6 +34,7 @@ impl Node for Adapter {
         let covered = snapshot.as_deref().map_or(LogPosition::ZERO, end);
         let (mut entries, mut commands) = (LogEntries::new(covered), BTreeMap::new());
         for Entry { term, kind } in log.into_iter().skip((covered.index.get() - base.0.0) as usize) {
+            // In noraft, an entry of its own kind begins each term.
             entries.push(match &kind {
                 EntryKind::Change(config) => LogEntry::ClusterConfig(to_config(config)),
                 _ if term.0 > entries.last_position().term.get() => LogEntry::Term(term.0.into()),
@@ -72,6 +75,7 @@ impl Node for Adapter {
         self.act(applied, new, host);
     }
 
+    /// noraft stores the leader as its vote, and has no other hint.
     fn leader(&self) -> Option<NodeId> {
         self.raft.voted_for().filter(|_| !self.raft.role().is_candidate()).map(from_id)
     }
@@ -140,6 +144,7 @@ impl Adapter {
             let commands = positions.map(|(at, _)| (at, self.entry(at.index.get()).kind)).collect();
             host.send(from_id(to), Message(message, commands, None));
         }
+        // A snapshot comes with a heartbeat, so that the follower is in the leader's term first.
         for to in actions.install_snapshots {
             let (from, term, at) = (raft.id(), raft.current_term(), raft.log().snapshot_position());
             let call = AppendEntriesCall { from, term, commit_index: at.index, entries: LogEntries::new(at) };
@@ -167,6 +172,7 @@ fn change(raft: &mut noraft::Node, request: &ChangeRequest) -> Result<(), Refusa
     if raft.propose_config(new).is_invalid() { Err(Refusal::Busy) } else { Ok(()) }
 }
 
+/// In a joint configuration, noraft's `voters` are the old ones.
 fn to_config(config: &Configuration) -> ClusterConfig {
     let sets = [config.outgoing(), config.voters(), config.learners()];
     let [old, new, non_voters] = sets.map(|ids| ids.iter().copied().map(to_id).collect());

@@ -3,6 +3,7 @@
 mod checks;
 pub(crate) mod etcd;
 pub(crate) mod figures;
+pub(crate) mod noraft;
 pub(crate) mod openraft;
 pub(crate) mod python;
 pub(crate) mod raft_rs;
