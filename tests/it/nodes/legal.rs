@@ -28,6 +28,9 @@ enum Habit {
     Plain,
     /// The same, and refuses every proposal.
     Stuck,
+    /// Has an injected bug, which a scenario can give only to the built-in node.
+    #[cfg(feature = "mutations")]
+    Bug(&'static str),
 }
 
 /// How often a node has met a feature. The shrinker would only drop a candidate that panics.
@@ -57,6 +60,14 @@ impl Node for Unusual {
         let has_option = pre_vote || check_quorum || lease_reads || forward_proposals || priority != 0;
         let all_vote = start.configuration.is_voter(start.id) && start.configuration.learners().is_empty();
         expect_plain(*habit, all_vote && !has_option && start.durable.snapshot.is_none());
+        #[cfg(feature = "mutations")]
+        let start = &{
+            let mut start = start.clone();
+            if let Habit::Bug(name) = habit {
+                start.options.mutation = name.parse().ok();
+            }
+            start
+        };
         let inner = Builtin::start(&BuiltinSettings::default(), start, host);
         Self { inner, habit: *habit, last_entries: None, proposals: Vec::new() }
     }
@@ -102,6 +113,10 @@ impl Node for Unusual {
 
     fn describe(message: &Message) -> MessageFacts {
         Builtin::describe(message)
+    }
+
+    fn size(message: &Message) -> u32 {
+        Builtin::size(message)
     }
 }
 
@@ -163,8 +178,42 @@ fn a_harmless_breach_is_a_note_unless_the_check_is_strict() {
 }
 
 #[test]
-fn the_liveness_check_waits_for_a_leader_that_appends_later() {
+fn the_liveness_check_and_the_drills_wait_for_a_leader_that_appends_later() {
+    let mut drilled =
+        scenario(r#""raft": { "heartbeat": "5ms" }, "end": { "live": { "drills": ["requests"] } }"#);
+    drilled.implementation = one_write(Habit::Batches).implementation;
+    let outcome = play(&drilled);
+    assert_eq!((outcome.violations, outcome.skipped_drills), (vec![], vec![]));
     assert_eq!(play(&one_write(Habit::Batches)).violations, []);
+}
+
+#[cfg(feature = "mutations")]
+#[test]
+fn the_injected_bugs_of_the_node_fail_another_raft_too_except_two_harmless_ones() {
+    let (mut failed, mut noted) = (0, Vec::new());
+    let examples =
+        crate::support::example_scenarios().into_iter().filter(|(path, _)| path.starts_with("mutations"));
+    for (_, mut example) in examples {
+        let Some(bug) = example.mutation.take().and_then(|name| name.parse::<raft_node::Mutation>().ok())
+        else {
+            continue;
+        };
+        let declaration = Declaration::new("buggy", "1").with_features(Feature::ALL.iter().copied());
+        register(Implementation::new::<Unusual>(declaration, Habit::Bug(bug.name())));
+        let outcome = Run::new(&Scenario { implementation: Some("buggy".into()), ..example }).run().unwrap();
+        match outcome.violation() {
+            Some(_) => failed += 1,
+            // Without a note, a strict run would be the same: the scenario reaches the bug only on the built-in node.
+            None if outcome.notes.is_empty() => {}
+            None => noted.push((bug.name(), rules(&outcome.notes))),
+        }
+    }
+    let harmless = [
+        ("commit_goes_back", vec![RuleId::CommitDecreased]),
+        ("learner_campaigns", vec![RuleId::CandidateNotVoter]),
+    ];
+    assert_eq!(noted, harmless);
+    assert!(failed > 50, "{failed}");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! **Availability**: writes and reads of every kind are served in time.
 
 use super::{Abort, Calm};
+use crate::liveness::Probe;
 use crate::request_tracker::ReadResult;
 use crate::{Cluster, state_of};
 use seaworthy_checker::violation::Facts;
@@ -52,25 +53,30 @@ impl Calm<'_, '_> {
         self.demand(is_served, node, Facts::ReadNotServed { kind, within })
     }
 
-    /// Proposes a command to the leader. Returns its index, if the leader appended it.
-    pub(super) fn propose(&mut self) -> Result<Option<u64>, Abort> {
+    /// Proposes a command to the leader.
+    pub(super) fn propose(&mut self) -> Result<Probe, Abort> {
         self.commands += 1;
-        let before = self.state(self.leader).log.last_index();
-        let command = Propose::to_leader(format!("seaworthy drill {}", self.commands));
-        self.run.step(&Step::Propose(Propose { to: Target::Node(self.leader.0), ..command }))?;
-        Ok(Some(self.state(self.leader).log.last_index()).filter(|last| *last > before))
+        let command = format!("seaworthy drill {}", self.commands);
+        let probe = Probe::new(&self.run.sim, self.leader, &command);
+        self.run.step(&Step::Propose(Propose {
+            to: Target::Node(self.leader.0),
+            ..Propose::to_leader(command)
+        }))?;
+        Ok(probe)
     }
 
     /// Writes, and waits until the leader has applied the command.
     pub(super) fn write(&mut self) -> Result<(), Abort> {
         let (leader, within) = (self.leader, self.times.request());
         let deadline = self.run.sim.now().after(within);
-        let mut index = self.propose()?;
-        // A leader may refuse for a moment: it is new, or applies back pressure.
-        while index.is_none() && self.run.sim.now() < deadline {
+        let mut probes = vec![self.propose()?];
+        let appended = |probes: &[Probe], sim: &Cluster<'_>| probes.iter().find_map(|probe| probe.index(sim));
+        // A leader may append later, or refuse for a moment: it is new, or applies back pressure.
+        while appended(&probes, &self.run.sim).is_none() && self.run.sim.now() < deadline {
             self.pass(Span::from_nanos(within.nanos().div_ceil(16)))?;
-            index = self.propose()?;
+            probes.push(self.propose()?);
         }
+        let index = appended(&probes, &self.run.sim);
         let is_applied =
             |sim: &Cluster<'_>| index.is_some_and(|index| state_of(sim, leader).applied >= index);
         let is_served = self.wait(self.time_until(deadline), is_applied)?;

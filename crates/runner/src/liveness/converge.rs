@@ -2,6 +2,7 @@
 
 use super::core::Core;
 use super::pending::Pending;
+use super::probe::Probe;
 use crate::adapter::Request;
 use crate::kind::{RunningNode, running};
 use crate::{Cluster, Halt, Runner, state_of};
@@ -25,23 +26,6 @@ struct Leadership<'a> {
 struct Due {
     at: VirtualTime,
     within: Span,
-}
-
-/// A command that the check has proposed.
-struct Probe {
-    leader: ProcessId,
-    /// The leader's commit index before the proposal.
-    after: u64,
-    command: Hash64,
-}
-
-impl Probe {
-    /// Returns the index of the command, if the leader has it in its log.
-    fn index(&self, sim: &Cluster<'_>) -> Option<u64> {
-        let log = &state_of(sim, self.leader).log;
-        (self.after + 1..=log.last_index())
-            .rfind(|index| log.get(*index).is_some_and(|cell| cell.command == self.command))
-    }
 }
 
 /// Returns the leader of the highest term in the core.
@@ -288,9 +272,9 @@ impl Runner<'_> {
         *attempt += 1;
         let asked = Propose { to: Target::Node(leadership.leader.0), ..Propose::to_leader(command.as_str()) };
         self.log_action(Step::Propose(asked));
-        let (leader, after) = (leadership.leader, state_of(&self.sim, leadership.leader).commit);
-        self.sim.request(leader, Request::propose(&command));
-        Probe { leader, after, command: Hash64::of_command(command.as_bytes()) }
+        let probe = Probe::new(&self.sim, leadership.leader, &command);
+        self.sim.request(leadership.leader, Request::propose(&command));
+        probe
     }
 
     /// Stops the nodes that were removed from the configuration and do not know it, as an operator would (thesis §4.2.3): they

@@ -9,8 +9,10 @@ mod converge;
 mod core;
 mod heal;
 mod pending;
+mod probe;
 
 pub(crate) use heal::fast_enough;
+pub(crate) use probe::Probe;
 
 use crate::adapter;
 use crate::build::membership;
