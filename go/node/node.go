@@ -35,10 +35,12 @@ type Node interface {
 type StartFunc func(start *Start, host *Host) Node
 
 // Main serves standard input and output until the input ends. After an error, it exits with code 1.
+//
+// On Linux, other goroutines may not run while it waits for an event. A program that needs them calls [Serve].
 func Main(declaration Declaration, start StartFunc) {
 	// Seaworthy starts one process for each core. More threads would only wake each other.
 	runtime.GOMAXPROCS(1)
-	if err := Serve(os.Stdin, os.Stdout, declaration, start); err != nil {
+	if err := Serve(newPipe(os.Stdin), newPipe(os.Stdout), declaration, start); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

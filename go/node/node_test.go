@@ -238,3 +238,17 @@ func TestInvalidInputAndAClosedOutputAreErrors(t *testing.T) {
 	reader.Close()
 	equal(t, errors.Is(Serve(strings.NewReader(`{"event":"hello"}`), writer, Declaration{}, nil), io.ErrClosedPipe), true)
 }
+
+func TestAPipeCarriesBytesAndReportsItsEndAndErrors(t *testing.T) {
+	readEnd, writeEnd, err := os.Pipe()
+	equal(t, err, nil)
+	defer readEnd.Close()
+	count, err := newPipe(writeEnd).Write([]byte("line"))
+	equal(t, []any{count, err}, []any{4, nil})
+	writeEnd.Close()
+	bytes, err := io.ReadAll(newPipe(readEnd))
+	equal(t, []any{string(bytes), err}, []any{"line", nil})
+	if _, err := newPipe(readEnd).Write(bytes); err == nil {
+		t.Error("the wrong end took a write")
+	}
+}
