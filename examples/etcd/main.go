@@ -32,6 +32,7 @@ func declaration() node.Declaration {
 		},
 		Differences: []node.Difference{node.ConfigurationOnApply, node.AlwaysNoop, node.LateSends, node.PanicsAfterDataLoss},
 		Conventions: []node.Convention{node.IDsFromOne},
+		Pipelining:  true,
 	}
 	if *unguarded {
 		d.Name, d.Features = "etcd-unguarded", append(d.Features, unsafeFeatures...)

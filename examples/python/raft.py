@@ -238,7 +238,8 @@ def main():
         try:
             if event["event"] == "hello":
                 version = "1.1" if fixed else "1.0"
-                answer = {"protocol": 1, "name": "python", "version": version, "features": ["optional_noop", "set_term"]}
+                features = ["optional_noop", "set_term"]
+                answer = {"protocol": 1, "name": "python", "version": version, "features": features, "pipelining": True}
             else:
                 if event["event"] == "start":
                     nodes[event["slot"]] = Raft(event, fixed)

@@ -8,6 +8,8 @@ type Declaration struct {
 	Features    []Feature    `json:"features,omitempty"`
 	Differences []Difference `json:"differences,omitempty"`
 	Conventions []Convention `json:"conventions,omitempty"`
+	// Pipelining promises that nodes share no state, not even a random generator. `fuzz` then mixes several runs, which is faster.
+	Pipelining bool `json:"pipelining,omitempty"`
 }
 
 // A Feature is something that a node can do beyond elections and replication. Seaworthy uses only the declared ones.

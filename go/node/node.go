@@ -10,6 +10,7 @@ package node
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,7 +22,10 @@ import (
 	"slices"
 )
 
-const protocolVersion = 1
+const (
+	protocolVersion = 1
+	bufferSize      = 64 << 10
+)
 
 // A Node is one member of the cluster, from its start to its crash.
 type Node interface {
@@ -52,17 +56,30 @@ func Serve(in io.Reader, out io.Writer, declaration Declaration, start StartFunc
 	if slices.Contains(declaration.Conventions, IDsFromOne) {
 		s.none = 0
 	}
-	lines := bufio.NewScanner(in)
-	lines.Buffer(make([]byte, 64<<10), math.MaxInt)
+	answers := bufio.NewWriterSize(out, bufferSize)
+	lines := bufio.NewScanner(flushing{in, answers})
+	lines.Buffer(make([]byte, bufferSize), math.MaxInt)
 	for lines.Scan() {
 		if err := s.serve(lines.Bytes()); err != nil {
 			return err
 		}
-		if _, err := out.Write(s.answer.Bytes()); err != nil {
-			return fmt.Errorf("cannot write an answer: %w", err)
-		}
+		// The next flush reports an error.
+		_, _ = answers.Write(s.answer.Bytes())
 	}
-	return lines.Err()
+	return cmp.Or(lines.Err(), answers.Flush())
+}
+
+// flushing sends all answers before it waits for more events. So a batch of events costs one write.
+type flushing struct {
+	events  io.Reader
+	answers *bufio.Writer
+}
+
+func (f flushing) Read(bytes []byte) (int, error) {
+	if err := f.answers.Flush(); err != nil {
+		return 0, err
+	}
+	return f.events.Read(bytes)
 }
 
 type server struct {

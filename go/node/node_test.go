@@ -58,9 +58,10 @@ func read(t *testing.T, path string) string {
 }
 
 func TestHelloGetsTheDeclaration(t *testing.T) {
-	declaration := Declaration{"mine", "0.1", []Feature{Reads}, []Difference{AlwaysNoop}, []Convention{Ticks}}
+	declaration := Declaration{"mine", "0.1", []Feature{Reads}, []Difference{AlwaysNoop}, []Convention{Ticks}, true}
 	equal(t, serve(t, declaration, nil, `{"event":"hello","protocol":1}`)[0],
-		`{"protocol":1,"name":"mine","version":"0.1","features":["reads"],"differences":["always_noop"],"conventions":["ticks"]}`)
+		`{"protocol":1,"name":"mine","version":"0.1","features":["reads"],"differences":["always_noop"],`+
+			`"conventions":["ticks"],"pipelining":true}`)
 }
 
 func TestEveryNameThatSeaworthyDeclaresHasAConstant(t *testing.T) {
@@ -251,4 +252,15 @@ func TestAPipeCarriesBytesAndReportsItsEndAndErrors(t *testing.T) {
 	if _, err := newPipe(readEnd).Write(bytes); err == nil {
 		t.Error("the wrong end took a write")
 	}
+}
+
+func TestAnAnswerLeavesBeforeTheNextEventComes(t *testing.T) {
+	events, toNode := io.Pipe()
+	fromNode, answers := io.Pipe()
+	go Serve(events, answers, Declaration{}, nil)
+	defer toNode.Close()
+	fmt.Fprintln(toNode, `{"event":"hello"}`)
+	var hello struct{ Protocol int }
+	equal(t, json.NewDecoder(fromNode).Decode(&hello), nil)
+	equal(t, hello.Protocol, 1)
 }

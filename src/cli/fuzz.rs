@@ -3,7 +3,7 @@
 use crate::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults, Chunk, FailedRun};
 use crate::cli::args::Fuzz;
 use crate::cli::campaign::{self, Context, Extent, scenario_of};
-use crate::cli::nodes::Nodes;
+use crate::cli::nodes::{self, Nodes};
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::progress::{Progress, Watch, rate};
 use crate::cli::project::{Accepted, failed_run};
@@ -56,6 +56,15 @@ struct Plan<'a> {
     seed: u64,
     /// The number of runs; none if the campaign has a time limit instead.
     bound: Option<u64>,
+}
+
+/// What a chunk needs of one run.
+struct Ran {
+    outcome: execute::Outcome,
+    ends_live: bool,
+    failed: Option<FailedRun>,
+    /// The states that it reached, with `--coverage`.
+    states: Option<States>,
 }
 
 impl Plan<'_> {
@@ -134,36 +143,42 @@ impl Plan<'_> {
 
     /// Runs a chunk, until it has `--max-fail` new failures or `clock` ends it.
     fn chunk(&self, number: u64, length: u64, clock: &Clock<'_>) -> Result<(Chunk, States), Unavailable> {
-        let (mut tally, mut failed, mut states) = (Tally::default(), Vec::new(), States::default());
-        let (mut runs, mut new) = (0, 0);
-        while runs < length && new < self.args.max_fail {
-            if runs > 0 && clock.is_urgent() {
-                break;
+        let mut chunk = Chunk { number, runs: 0, tally: Tally::default(), failed: Vec::new() };
+        let (mut states, mut new, mut error) = (States::default(), 0, None);
+        let run = |offset| {
+            let ran = (offset == 0 || !clock.is_urgent()).then(|| self.run(number * CHUNK + offset))?;
+            interrupt::unless_abandoned(ran).transpose()
+        };
+        nodes::run_in_order(length, run, |ran| {
+            let Ok(ran) = ran.map_err(|unavailable| error = Some(unavailable)) else { return Flow::Stop };
+            ran.states.iter().for_each(|reached| states.add(reached));
+            match ran.failed {
+                None => chunk.tally.add(&ran.outcome, ran.ends_live),
+                Some(found) => {
+                    new += self.count_new([&found]);
+                    chunk.failed.push(found);
+                }
             }
-            let run = number * CHUNK + runs;
-            let seed = self.seed_of(run);
-            let (scenario, limits) = scenario_of(&self.campaign, self.args.strategy, seed);
-            let outcome = if self.args.coverage {
-                let mut coverage = Coverage::new(scenario.nodes);
-                let outcome =
-                    execute::Run::new(&scenario).seed(seed).limits(limits).observer(&mut coverage).run();
-                states.add(&coverage.states());
-                outcome
-            } else {
-                execute::Run::new(&scenario).seed(seed).limits(limits).run()
-            };
-            let Some(outcome) = interrupt::unless_abandoned(outcome)? else { break };
-            if outcome.verdict.as_expected() {
-                tally.add(&outcome, matches!(scenario.end, End::Live(_)));
-            } else {
-                let found = failed_run(run, &scenario, limits, &outcome, self.campaign.mutation.is_some());
-                let Some(found) = interrupt::unless_abandoned(found)? else { break };
-                new += self.count_new([&found]);
-                failed.push(found);
-            }
-            runs += 1;
-        }
-        Ok((Chunk { number, runs, tally, failed }, states))
+            chunk.runs += 1;
+            if new < self.args.max_fail { Flow::Continue } else { Flow::Stop }
+        });
+        error.map_or(Ok((chunk, states)), Err)
+    }
+
+    fn run(&self, run: u64) -> Result<Ran, Unavailable> {
+        let seed = self.seed_of(run);
+        let (scenario, limits) = scenario_of(&self.campaign, self.args.strategy, seed);
+        let plain = execute::Run::new(&scenario).seed(seed).limits(limits);
+        let (outcome, states) = if self.args.coverage {
+            let mut coverage = Coverage::new(scenario.nodes);
+            (plain.observer(&mut coverage).run()?, Some(coverage.states()))
+        } else {
+            (plain.run()?, None)
+        };
+        let failed = (!outcome.verdict.as_expected())
+            .then(|| failed_run(run, &scenario, limits, &outcome, self.campaign.mutation.is_some()))
+            .transpose()?;
+        Ok(Ran { outcome, ends_live: matches!(scenario.end, End::Live(_)), failed, states })
     }
 }
 

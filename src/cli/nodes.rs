@@ -5,12 +5,13 @@ use crate::cli::project::{Accepted, NodeCommand, Project};
 use crate::cli::{Exit, Failure};
 use crate::execute::{adapt_written, build, skip_reason};
 use crate::node::{BUILTIN, Declaration, Implementation};
+use crate::parallel::{Flow, in_order};
 use crate::report::{argument, quoted};
 use crate::scenario::{Expect, Scenario};
 use crate::text::diagnostics::did_you_mean;
 use crate::text::escaped;
 use clap::Args;
-use seaworthy_process::Program;
+use seaworthy_process::{Pipeline, Program};
 use serde_json::{Value, json};
 use sim_core::Span;
 use std::collections::BTreeMap;
@@ -160,6 +161,26 @@ pub(crate) fn print_json(mut document: Value, output: &mut Output) -> std::io::R
         document["lost_processes"] = json!(lost_processes());
     }
     output.json(&document)
+}
+
+/// Makes `count` independent runs, and passes their results to `take` as [`in_order`] does. A program that declares `pipelining`
+/// serves several at once. If it fails there, the remaining ones are made one by one.
+pub(crate) fn run_in_order<R: Send>(
+    count: u64,
+    run: impl Fn(u64) -> Option<R> + Sync,
+    mut take: impl FnMut(R) -> Flow,
+) {
+    let (mut taken, mut flow) = (0, Flow::Continue);
+    if let Some(pipeline) = CONNECTED.get().and_then(|(program, _)| program.pipeline()) {
+        let shared = |index| pipeline.run(|| run(index)).flatten();
+        in_order(count, Pipeline::RUNS, shared, |_, result| {
+            (taken, flow) = (taken + 1, take(result));
+            flow
+        });
+    }
+    if flow == Flow::Continue {
+        in_order(count - taken, 1, |index| run(taken + index), |_, result| take(result));
+    }
 }
 
 /// Ends the processes of `--node-command`.

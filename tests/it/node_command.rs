@@ -357,6 +357,42 @@ fn a_second_answer_to_one_event_is_named() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn pipelining_mixes_runs_and_changes_no_result_even_if_the_process_fails() {
+    // The script runs only after the shortest sleep. The first seeds, which `fuzz` tries alone, do not draw that.
+    let sleeps = [3, 4, 1, 2].map(|time| format!(r#"{{ "steps": [{{ "sleep": "{time}ms" }}] }}"#)).join(",");
+    let steps = &format!(r#"{{ "choose": [{sleeps}] }}, {{ "campaign": 1 }}"#);
+    for (script, code, gives_up) in [
+        ("echo debug >&2", 0, false),
+        (r#"echo trace >&2; echo '{"panic":"no"}'; continue"#, 1, false),
+        ("exit 7", 1, true),
+        ("echo debug", 1, true),
+        (r"printf '{}\n{}\n'; continue", 1, true),
+    ] {
+        let mock = Mock::new("pipelining", &format!(r#"case $line in *:1000000,*) {script};; esac"#), steps);
+        let fuzz = "fuzz scenario.json --seeds 7..47 --max-fail 3 --no-capsule --jobs 1 --format json --node-timeout 60s";
+        let report = |out: &str| {
+            let report: Value = serde_json::from_str(out).unwrap();
+            let failures = report["failures"].as_array().unwrap().iter();
+            let failures: Vec<_> =
+                failures.map(|kind| [kind["signature"].clone(), kind["seeds"].clone()]).collect();
+            (report["runs_done"].as_u64().unwrap(), failures)
+        };
+        let alone = report(&mock.run(fuzz, code).0);
+        assert!(!mock.read("events").contains(r#""slot":2"#));
+        // The delay lets all runs begin.
+        let again = format!("do case $line in *hello*) {HELLO}; continue;; esac; sleep 0.002; echo");
+        let node = mock.read("node.sh").replace("do echo", &again);
+        fs::write(mock.0.join("node.sh"), node.replace(r#""1"}"#, r#""1","pipelining":true}"#)).unwrap();
+        let (out, errors) = mock.run(fuzz, code);
+        assert_eq!(report(&out), alone, "{script}");
+        assert!(mock.read("events").contains(r#""slot":2"#), "{script}");
+        assert_eq!(errors.contains("continuing without `pipelining`"), gives_up, "{errors}");
+        mock.assert_no_process_is_left();
+    }
+}
+
+#[test]
 fn fuzz_refuses_a_node_that_is_not_deterministic() {
     let counts = r#"n=$((n + 1)); echo "{\"actions\":[{\"term\":{\"term\":$n}}]}"; continue"#;
     let (_, errors) = Mock::new("counting", counts, CAMPAIGN).run("fuzz scenario.json --runs 5", 5);

@@ -3,6 +3,7 @@
 use crate::affinity::{self, Affinity};
 use crate::group::Group;
 use crate::pipes::{Pipes, Received};
+use crate::wire::Answer;
 use std::io;
 use std::path::Path;
 use std::process::ExitStatus;
@@ -116,6 +117,12 @@ impl Child {
         }
     }
 
+    /// Exchanges a line, and parses the answer.
+    pub(crate) fn ask(&mut self, line: &[&[u8]], limit: Duration) -> Result<Answer, Fault> {
+        let line = self.exchange(line, limit)?;
+        Answer::parse(line).map_err(|what| Fault::Invalid(what, line.to_vec()))
+    }
+
     /// Closes the input, and waits until the program ends or the time is over.
     pub(crate) fn finish(&mut self, mut left: Duration) {
         self.pipes.close_input();
@@ -123,6 +130,11 @@ impl Child {
             && self.unread().len() <= LINE_MAX
             && (self.wait(&mut left) || self.exit().is_none())
         {}
+    }
+
+    /// Returns the core for the threads that talk to the process.
+    pub(crate) fn core(&self) -> Option<usize> {
+        self.affinity.core()
     }
 
     /// Returns the output after the last line that was read.

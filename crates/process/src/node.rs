@@ -7,6 +7,7 @@ use crate::affinity;
 use crate::child::{Child, Fault};
 use crate::console::details;
 use crate::loss::{LOSSES_MAX, Loss};
+use crate::pipeline::Pipeline;
 use crate::program::{Problem, Program, Worker, lock};
 use crate::wire::{self, Answer, Message, excerpt};
 use seaworthy_node::{Event, Host, MessageFacts, Node, NodeId, Start, Term};
@@ -20,6 +21,8 @@ const JOURNAL_MAX: usize = 32 << 20;
 pub(crate) struct ProcessNode {
     program: Arc<Program>,
     worker: Arc<Mutex<Worker>>,
+    /// The pipeline that has the worker's process, if any. The node then keeps no events.
+    pipeline: Option<Arc<Pipeline>>,
     id: NodeId,
     slot: usize,
     /// The beginning of each line, which names the slot.
@@ -43,22 +46,33 @@ struct Failed {
 
 impl ProcessNode {
     fn step(&mut self, event: &str, host: &mut impl Host<Message>) {
-        self.history.text(event);
-        let known = lock(&self.program.losses).get(&self.history.value()).cloned();
-        match known.map_or_else(|| self.ask(event), Err) {
+        let answer = match &self.pipeline {
+            // The caller of the pipeline discards a run with this message.
+            Some(pipeline) => pipeline.ask(&self.line(event)).ok_or_else(|| "the pipeline failed".into()),
+            None => self.ask_once(event),
+        };
+        match answer.and_then(|(answer, errors)| self.unless_panicked(answer, event, &errors)) {
             Ok(answer) => self.leader = answer.perform(host),
             Err(message) => {
                 std::panic::resume_unwind(Box::new(PanicReport { message, place: location(event) }))
             }
         }
+    }
+
+    /// Asks, unless these events have cost a process before. Keeps the event.
+    fn ask_once(&mut self, event: &str) -> Result<(Answer, Vec<u8>), String> {
+        self.history.text(event);
+        let known = lock(&self.program.losses).get(&self.history.value()).cloned();
+        let answer = known.map_or_else(|| self.ask(event), Err)?;
         self.journal.take_if(|journal| journal.len() + event.len() > JOURNAL_MAX);
         if let Some(journal) = &mut self.journal {
             journal.extend([event, "\n"]);
         }
+        Ok(answer)
     }
 
-    /// Returns the answer to an event, or the text of the finding.
-    fn ask(&mut self, event: &str) -> Result<Answer, String> {
+    /// Returns the answer to an event and the standard error, or the text of the finding.
+    fn ask(&mut self, event: &str) -> Result<(Answer, Vec<u8>), String> {
         let mut result = self.attempt(event);
         if self.journal.is_some()
             && let Err(Failed { problem: (what, details), is_doubtful: true, .. }) = result
@@ -72,7 +86,7 @@ impl ProcessNode {
                 );
             }
         }
-        let (answer, errors) = result.map_err(|Failed { problem: (what, details), loss, .. }| {
+        result.map_err(|Failed { problem: (what, details), loss, .. }| {
             // The run ends with the error of the program, so this is no finding.
             if self.program.is_out() {
                 return what;
@@ -84,15 +98,19 @@ impl ProcessNode {
                 losses.insert(self.history.value(), what.clone());
             }
             what
-        })?;
+        })
+    }
+
+    /// Shows the standard error of an event. Returns the answer, or the text of its panic.
+    fn unless_panicked(&self, answer: Answer, event: &str, errors: &[u8]) -> Result<Answer, String> {
         if let Some(message) = answer.panic() {
             if !errors.is_empty() {
-                self.show(&format!("panicked: {message}"), event, &details(&[], &errors));
+                self.show(&format!("panicked: {message}"), event, &details(&[], errors));
             }
             return Err(message);
         }
         if !errors.is_empty() {
-            lock(&self.program.console).ordinary(&format!("node {}", self.id), &errors);
+            lock(&self.program.console).ordinary(&format!("node {}", self.id), errors);
         }
         Ok(answer)
     }
@@ -145,16 +163,19 @@ impl ProcessNode {
     }
 
     fn exchange(&self, child: &mut Child, event: &str) -> Result<Answer, Fault> {
-        let fields = event.strip_prefix('{').expect("an event is an object");
-        let line =
-            child.exchange(&[self.prefix.as_bytes(), fields.as_bytes(), b"\n"], self.program.timeout)?;
-        let answer = Answer::parse(line).map_err(|what| Fault::Invalid(what, line.to_vec()))?;
+        let answer = child.ask(&self.line(event), self.program.timeout)?;
         // A further line would be taken for the answer to the next event.
         if child.unread().contains(&b'\n') {
             let what = "wrote more than one line for an event: write debug output to standard error";
             return Err(Fault::Invalid(what.into(), child.unread().to_vec()));
         }
         Ok(answer)
+    }
+
+    /// Returns the parts of the line for an event.
+    fn line<'a>(&'a self, event: &'a str) -> [&'a [u8]; 3] {
+        let fields = event.strip_prefix('{').expect("an event is an object");
+        [self.prefix.as_bytes(), fields.as_bytes(), b"\n"]
     }
 
     fn show(&self, what: &str, event: &str, details: &str) {
@@ -179,7 +200,8 @@ impl Node for ProcessNode {
     type Settings = Arc<Program>;
 
     fn start(program: &Arc<Program>, start: &Start, host: &mut impl Host<Message>) -> Self {
-        let worker = program.worker();
+        let pipeline = Pipeline::current(program);
+        let worker = pipeline.as_ref().map_or_else(|| program.worker(), |shared| Arc::clone(&shared.worker));
         let (slot, generation) = {
             let Worker { slots, generation, .. } = &mut *lock(&worker);
             let slot = slots.iter().position(|is_used| !is_used).unwrap_or(slots.len());
@@ -190,6 +212,7 @@ impl Node for ProcessNode {
         let mut node = Self {
             program: Arc::clone(program),
             worker,
+            pipeline,
             id: start.id,
             slot,
             prefix: format!("{{\"slot\":{slot},"),

@@ -3,10 +3,12 @@
 use crate::child::{Child, Fault};
 use crate::console::{Console, details};
 use crate::node::ProcessNode;
-use crate::wire;
-use seaworthy_node::{Declaration, Implementation};
+use crate::pipeline::Pipeline;
+use crate::wire::{self, Greeting};
+use seaworthy_node::Implementation;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::ThreadId;
 use std::time::Duration;
@@ -21,7 +23,9 @@ const GRACE: Duration = Duration::from_secs(1);
 pub struct Program {
     command: String,
     directory: Option<PathBuf>,
-    declaration: Declaration,
+    pub(crate) greeting: Greeting,
+    /// Set once a pipeline has failed. No other is made.
+    pub(crate) cannot_pipeline: AtomicBool,
     pub(crate) timeout: Duration,
     workers: Mutex<Vec<(ThreadId, Arc<Mutex<Worker>>)>>,
     pub(crate) console: Mutex<Console>,
@@ -78,15 +82,16 @@ impl Program {
         timeout: Duration,
         print: fn(&str),
     ) -> Result<Arc<Self>, String> {
-        let (mut child, declaration) =
+        let (mut child, greeting) =
             greet(command, directory, timeout).map_err(|(what, details)| what + &details)?;
         let mut console = Console::new(print);
-        console.ordinary(declaration.name(), &child.take_errors());
+        console.ordinary(greeting.declaration.name(), &child.take_errors());
         let worker = Worker { child: Some(child), ..Worker::default() };
         Ok(Arc::new(Self {
             command: command.to_string(),
             directory: directory.map(Path::to_path_buf),
-            declaration,
+            greeting,
+            cannot_pipeline: AtomicBool::new(false),
             timeout,
             workers: Mutex::new(vec![(this_thread(), Arc::new(Mutex::new(worker)))]),
             console: Mutex::new(console),
@@ -99,8 +104,22 @@ impl Program {
     /// Returns the implementation whose nodes run in this program.
     #[must_use]
     pub fn implementation(self: &Arc<Self>) -> Implementation {
-        Implementation::new::<ProcessNode>(self.declaration.clone(), Arc::clone(self))
+        Implementation::new::<ProcessNode>(self.greeting.declaration.clone(), Arc::clone(self))
             .in_child_process(Arc::clone(&self.outage))
+    }
+
+    /// Lends this thread's process to several runs at once. Returns `None` unless the program declares `pipelining` and has never
+    /// failed. Only on Linux do the runs share a core, and so save time.
+    #[must_use]
+    pub fn pipeline(self: &Arc<Self>) -> Option<Arc<Pipeline>> {
+        let has_failed = self.cannot_pipeline.load(Ordering::Relaxed) || !lock(&self.lost).is_empty();
+        if !self.greeting.pipelining || has_failed || !cfg!(target_os = "linux") {
+            return None;
+        }
+        let worker = self.worker();
+        let running = lock(&worker).child.take();
+        let child = running.or_else(|| self.spawn().ok())?;
+        Some(Arc::new(Pipeline::new(Arc::clone(self), worker, child)))
     }
 
     /// Returns how many processes were lost so far, by cause, such as "the program exited with code 1". This includes the losses
@@ -136,7 +155,7 @@ impl Program {
         children.iter_mut().for_each(|child| child.finish(Duration::ZERO));
         for mut child in children {
             child.finish(GRACE);
-            lock(&self.console).ordinary(self.declaration.name(), &child.take_errors());
+            lock(&self.console).ordinary(self.greeting.declaration.name(), &child.take_errors());
         }
     }
 
@@ -159,7 +178,7 @@ impl Program {
         if !self.is_out() {
             let start = || greet(&self.command, self.directory.as_deref(), self.timeout);
             let why = match start().or_else(|_| start()) {
-                Ok((mut child, declaration)) if declaration == self.declaration => {
+                Ok((mut child, greeting)) if greeting == self.greeting => {
                     // The first process has shown the same.
                     child.take_errors();
                     return Ok(child);
@@ -185,19 +204,15 @@ impl Worker {
 pub(crate) type Problem = (String, String);
 
 /// Starts a process, and exchanges the first lines.
-fn greet(
-    command: &str,
-    directory: Option<&Path>,
-    timeout: Duration,
-) -> Result<(Child, Declaration), Problem> {
+fn greet(command: &str, directory: Option<&Path>, timeout: Duration) -> Result<(Child, Greeting), Problem> {
     let mut child = Child::spawn(command, directory)
         .map_err(|error| (format!("cannot start a shell: {error}"), String::new()))?;
     let limit = timeout.saturating_mul(HELLO_FACTOR);
     let answer = child.exchange(&[wire::hello().as_bytes()], limit);
     let fault = match answer
-        .and_then(|line| wire::declaration(line).map_err(|what| Fault::Invalid(what, line.to_vec())))
+        .and_then(|line| wire::greeting(line).map_err(|what| Fault::Invalid(what, line.to_vec())))
     {
-        Ok(declaration) => return Ok((child, declaration)),
+        Ok(greeting) => return Ok((child, greeting)),
         Err(fault) => fault,
     };
     let what = match &fault {

@@ -1,6 +1,7 @@
 //! Builds and checks `examples/etcd`, and the Go module that it uses.
 
 use super::REFERENCE;
+use super::python::TAMPERINGS;
 use crate::builds;
 use crate::job::{Job, output};
 use crate::options::Size;
@@ -39,15 +40,12 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     };
     guarded.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([3, 10, 10])))?;
     guarded.campaign(job.size.pick([10, 60, 5_000]))?;
-    guarded.finds(
-        500,
-        &["tamper_ack_before_write", "tamper_vote_not_persisted", "tamper_stale_vote_accepted"],
-    )?;
+    guarded.finds(500, &[&TAMPERINGS[..], &["tamper_read_without_quorum", "tamper_old_configuration_in_snapshot"]].concat())?;
 
     let unguarded = with_options(job, "--unguarded")?;
     unguarded.passes("run examples/etcd/fixed")?;
-    // Of the findings that `etcd` can run, only `mixed_check_quorum` has no guard.
     unguarded.shows_findings("etcd")?;
+    // The other stale reads need features that the guarded node lacks.
     ensure!(guarded.prevented_findings("etcd")? == 1, "the guard does not prevent its finding");
     Ok(())
 }

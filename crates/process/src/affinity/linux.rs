@@ -1,16 +1,18 @@
 //! Binds a thread and a process group to one core, and lets the scheduler choose that core again in each period.
 
-use rustix::thread::{CpuSet, Pid, sched_getaffinity, sched_getcpu, sched_setaffinity};
+use rustix::thread::{CpuSet, Pid, sched_getaffinity, sched_setaffinity};
 use std::cell::Cell;
+use std::fmt::Display;
 use std::process::Child;
+use std::str::FromStr;
 use std::sync::OnceLock;
 use std::time::Duration;
 
 /// The exchanges of one period: about a tenth of a second.
-const PERIOD: u32 = 2_048;
+const PERIOD: u32 = 4_096;
 
 /// The thread is free during the first exchanges of a period. If its core is contended, the scheduler moves it to an idle one.
-const FREE: u32 = 8;
+const FREE: u32 = 32;
 
 /// A program that takes longer for an average answer gains little, and may have use for several cores.
 const ANSWER_MAX: Duration = Duration::from_micros(500);
@@ -36,15 +38,24 @@ fn bind(thread: Option<Pid>, core: Option<usize>) {
     let _ = sched_setaffinity(thread, &cores);
 }
 
-fn bind_thread(core: Option<usize>) {
+/// Does the same for the calling thread.
+pub(crate) fn bind_thread(core: Option<usize>) {
     if BOUND.replace(core) != core {
         bind(None, core);
     }
 }
 
-/// Frees the calling thread. Threads and processes that it starts would inherit its core.
-pub(crate) fn release_thread() {
-    bind_thread(None);
+/// Lets the running thread or process finish its turn when the calling thread wakes up (`SCHED_BATCH`).
+pub(crate) fn wake_without_preempting() {
+    use thread_priority::{NormalThreadSchedulePolicy::Batch, ThreadPriority, ThreadSchedulePolicy::Normal};
+    // The library also sets the niceness, from a scale on which 99 is -20 and 0 is 19. It must stay as it is.
+    let priority = status::<i32>("thread-self", NICENESS).map(|nice| 99 - ((nice + 20) * 99 + 38) / 39);
+    if let Some(priority) =
+        priority.and_then(|value| ThreadPriority::try_from(u8::try_from(value).ok()?).ok())
+    {
+        let thread = thread_priority::thread_native_id();
+        let _ = thread_priority::set_thread_priority_and_policy(thread, priority, Normal(Batch));
+    }
 }
 
 /// Returns the ids in a directory of `/proc`.
@@ -53,11 +64,20 @@ fn ids_in(directory: &str) -> impl Iterator<Item = Pid> + use<> {
     entries.filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?))
 }
 
-/// Returns the group of a process. `rustix::process::getpgid` aborts for a kernel thread, whose group is 0.
+/// Fields of a `stat` file, numbered as in proc(5).
+const GROUP: usize = 5;
+const NICENESS: usize = 19;
+const CORE: usize = 39;
+
+/// Reads a field of `/proc/TASK/stat`. In rustix, `getpgid` aborts for a kernel thread, and `sched_getcpu` under Valgrind.
+fn status<T: FromStr>(task: impl Display, field: usize) -> Option<T> {
+    let line = std::fs::read(format!("/proc/{task}/stat")).ok()?;
+    // The second field is the name, which may hold any byte.
+    String::from_utf8_lossy(&line).rsplit_once(')')?.1.split_whitespace().nth(field - 3)?.parse().ok()
+}
+
 fn group_of(process: Pid) -> Option<Pid> {
-    let status = std::fs::read_to_string(format!("/proc/{}/stat", process.as_raw_pid())).ok()?;
-    // The name may hold any character. The state and the parent follow it.
-    Pid::from_raw(status.rsplit_once(')')?.1.split_whitespace().nth(2)?.parse().ok()?)
+    Pid::from_raw(status(process.as_raw_pid(), GROUP)?)
 }
 
 /// The core of one child, and of the processes that it has started.
@@ -80,7 +100,7 @@ impl Affinity {
         let group =
             group.filter(|_| std::fs::read_link("/proc/self").is_ok_and(|link| link.as_os_str() == &*own));
         // The first period is short, and ends once the program has warmed up.
-        Self { group, members: None, core: None, exchanges: PERIOD - PERIOD / 8, waited: Duration::ZERO }
+        Self { group, members: None, core: None, exchanges: PERIOD - PERIOD / 16, waited: Duration::ZERO }
     }
 
     /// Puts the calling thread and the child on the same core, if that pays.
@@ -88,9 +108,14 @@ impl Affinity {
         self.exchanges = (self.exchanges + 1) % PERIOD;
         if self.exchanges == FREE {
             let is_fast = core::mem::take(&mut self.waited) < ANSWER_MAX * PERIOD;
-            self.move_to(Some(sched_getcpu()).filter(|core| is_fast && *core < CpuSet::MAX_CPU));
+            self.move_to(status("thread-self", CORE).filter(|core| is_fast && *core < CpuSet::MAX_CPU));
         }
-        bind_thread(self.core.filter(|_| self.exchanges >= FREE));
+        bind_thread(self.core());
+    }
+
+    /// Returns the core for the threads that talk to the child.
+    pub(crate) fn core(&self) -> Option<usize> {
+        self.core.filter(|_| self.exchanges >= FREE)
     }
 
     /// Counts time that the child took.
@@ -131,11 +156,21 @@ mod tests {
             }
         };
         let [thread, child] = exchange_until(FREE, Duration::ZERO);
-        assert!(thread == child && thread.count() == 1 && thread.is_set(sched_getcpu()));
-        release_thread();
+        assert!(
+            thread == child && thread.count() == 1 && thread.is_set(status("thread-self", CORE).unwrap())
+        );
+        bind_thread(None);
         assert!(cores() == [all, child]);
         assert!(exchange_until(FREE + 1, Duration::ZERO) == [child, child]);
         assert!(exchange_until(0, 2 * ANSWER_MAX) == [all, child]);
         assert!(exchange_until(FREE, Duration::ZERO) == [all, all]);
+    }
+
+    #[test]
+    fn a_thread_keeps_its_niceness_with_the_batch_policy() {
+        const POLICY: usize = 41;
+        let niceness: i32 = status("thread-self", NICENESS).unwrap();
+        wake_without_preempting();
+        assert_eq!([NICENESS, POLICY].map(|field| status("thread-self", field)), [Some(niceness), Some(3)]);
     }
 }

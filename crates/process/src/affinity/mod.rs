@@ -7,7 +7,7 @@
 mod linux;
 
 #[cfg(target_os = "linux")]
-pub(crate) use linux::{Affinity, release_thread};
+pub(crate) use linux::{Affinity, bind_thread, wake_without_preempting};
 
 /// Does nothing: other systems place the processes themselves.
 #[cfg(not(target_os = "linux"))]
@@ -21,8 +21,20 @@ impl Affinity {
 
     pub(crate) const fn before_exchange(&mut self) {}
 
+    pub(crate) const fn core(&self) -> Option<usize> {
+        None
+    }
+
     pub(crate) const fn waited(&mut self, _: std::time::Duration) {}
 }
 
 #[cfg(not(target_os = "linux"))]
-pub(crate) const fn release_thread() {}
+pub(crate) const fn bind_thread(_: Option<usize>) {}
+
+#[cfg(not(target_os = "linux"))]
+pub(crate) const fn wake_without_preempting() {}
+
+/// Frees the calling thread. Threads and processes that it starts would inherit its core.
+pub(crate) fn release_thread() {
+    bind_thread(None);
+}

@@ -29,6 +29,15 @@ struct Hello {
     conventions: List<String>,
     #[serde(default)]
     differences: List<String>,
+    pipelining: Option<bool>,
+}
+
+/// What a program says about itself.
+#[derive(PartialEq)]
+pub(crate) struct Greeting {
+    pub(crate) declaration: Declaration,
+    /// Whether it may get the events of several runs at once.
+    pub(crate) pipelining: bool,
 }
 
 /// Returns the first line for a process.
@@ -37,14 +46,16 @@ pub(crate) fn hello() -> String {
 }
 
 /// Reads the answer to [`hello`]. An error continues the sentence "the program …".
-pub(crate) fn declaration(line: &[u8]) -> Result<Declaration, String> {
+pub(crate) fn greeting(line: &[u8]) -> Result<Greeting, String> {
     let Version { protocol } = parse(line)?;
     if protocol != PROTOCOL {
         return Err(format!("speaks version {protocol} of the protocol: expected version {PROTOCOL}"));
     }
-    parse::<Hello>(line)?
+    let hello: Hello = parse(line)?;
+    let declaration = hello
         .declaration()
-        .map_err(|error| format!("wrote an invalid declaration: {}", error.replace('\n', "; ")))
+        .map_err(|error| format!("wrote an invalid declaration: {}", error.replace('\n', "; ")))?;
+    Ok(Greeting { declaration, pipelining: hello.pipelining.unwrap_or(false) })
 }
 
 impl Hello {

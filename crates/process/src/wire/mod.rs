@@ -11,7 +11,7 @@ mod values;
 
 pub(crate) use answer::Answer;
 pub(crate) use event::{event, start};
-pub(crate) use hello::{declaration, hello};
+pub(crate) use hello::{Greeting, greeting, hello};
 pub(crate) use message::Message;
 
 use parse::{parse, reason};

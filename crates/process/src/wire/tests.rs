@@ -265,7 +265,7 @@ fn a_damaged_line_is_read_or_gets_a_short_and_inert_error() {
             answer.perform(&mut host);
             text
         });
-        for text in text.into_iter().chain(declaration(&line).err()) {
+        for text in text.into_iter().chain(greeting(&line).err()) {
             let is_active = |c: char| c.is_control() || c == '\u{202e}';
             assert!(text.chars().count() < 1_000 && !text.contains(is_active), "seed {seed}: {text:?}");
         }
