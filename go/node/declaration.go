@@ -72,6 +72,7 @@ const (
 	SlowStart            Difference = "slow_start"             // A new leader refuses requests until a quorum has answered.
 	StickyLeader         Difference = "sticky_leader"          // A follower with a leader refuses votes, even without CheckQuorum.
 	PausesWithoutQuorum  Difference = "pauses_without_quorum"  // A leader without a quorum refuses proposals and stays leader.
+	AlwaysJoint          Difference = "always_joint"           // Even a change of one voter uses a joint configuration.
 )
 
 // A Convention says how a node works. Seaworthy adapts to it.

@@ -145,6 +145,8 @@ table! {
         StickyLeader "sticky_leader" "refuses votes while it has a leader";
         /// A leader that has lost its quorum refuses proposals, and stays leader even with CheckQuorum.
         PausesWithoutQuorum "pauses_without_quorum" "pauses instead of stepping down without a quorum";
+        /// Even a change of one voter goes through a joint configuration, as in the Raft paper.
+        AlwaysJoint "always_joint" "uses joint consensus for every change";
     }
 }
 

@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc};
 fn main() -> std::process::ExitCode {
     let declaration = Declaration::new("noraft", "0.7.1")
         .with_features([Snapshots, ConfigurationChanges, JointConsensus, Learners, SetTerm])
-        .with_differences([Difference::AlwaysNoop])
+        .with_differences([Difference::AlwaysNoop, Difference::AlwaysJoint])
         .with_conventions([BlockingStorage, LateAnswers]);
     seaworthy::main([Implementation::new::<Adapter>(declaration, ())])
 }
