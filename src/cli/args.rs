@@ -6,6 +6,7 @@ mod explore;
 pub(crate) use batch::{Fuzz, Merge, Regress, ReportOptions, Run};
 pub(crate) use explore::Explore;
 
+use crate::cli::check_node::CheckNode;
 use crate::cli::init::Init;
 use crate::cli::nodes::NodeArgs;
 use crate::cli::score::ScoreArgs;
@@ -83,8 +84,10 @@ pub(crate) enum Format {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Write a first scenario, or a first property test
+    /// Write a first scenario, adapter or property test
     Init(Init),
+    /// Find the mistakes in the adapter of your Raft
+    CheckNode(CheckNode),
     /// Run scenarios, and check every property of Raft
     Run(Run),
     /// Search for failures with random scenarios or seeds
@@ -291,6 +294,9 @@ pub(crate) struct Explain {
     /// Capsule; folder, for its newest capsule; scenario; or seed, which is shrunk first
     #[arg(value_name = "CAPSULE|FOLDER|SCENARIO|SEED", default_value = Explain::FOLDER)]
     pub(crate) file: PathBuf,
+    /// Skip the search for the point of no return, which repeats the run many times
+    #[arg(long)]
+    pub(crate) quick: bool,
     #[command(flatten)]
     pub(crate) run: SubjectArgs,
 }

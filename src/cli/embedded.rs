@@ -2,7 +2,7 @@
 
 use crate::cli::output::Output;
 use crate::cli::run::program;
-use crate::cli::{Exit, Failure};
+use crate::cli::{Exit, Failure, check_node};
 use crate::report::quoted;
 use crate::text::diagnostics::did_you_mean;
 use crate::text::escaped;
@@ -44,14 +44,17 @@ pub(crate) fn group(path: &Path) -> Vec<PathBuf> {
 }
 
 /// Returns the text of the example that an argument names, or `None` if it names a file.
-pub(crate) fn example(path: &Path) -> Option<Result<&'static str, String>> {
+pub(crate) fn example(path: &Path) -> Option<Result<String, String>> {
     let wanted = name_in(path)?;
+    if let Some(step) = check_node::example(wanted) {
+        return Some(Ok(step));
+    }
     let is_it = |name: &str| name == wanted || name.rsplit('/').next() == Some(wanted);
     let found = EXAMPLES
         .iter()
         .find(|(name, _)| *name == wanted)
         .or_else(|| EXAMPLES.iter().find(|(name, _)| is_it(name)));
-    Some(found.map(|(_, text)| *text).ok_or_else(|| {
+    Some(found.map(|(_, text)| text.to_string()).ok_or_else(|| {
         if !group(path).is_empty() {
             return "this is a group of examples, expected one scenario".to_string();
         }

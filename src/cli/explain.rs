@@ -57,7 +57,8 @@ pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failu
         }
         (Some(violation), _) => violation,
     };
-    let point = point(&scenario, &outcome, &subject, output).map_err(unknown)?;
+    let point =
+        if args.quick { None } else { point(&scenario, &outcome, &subject, output).map_err(unknown)? };
     let options = ExplainOptions { is_minimal, is_verbose: output.verbose, point: point.as_ref() };
     let explanation = kept.records().explanation(Some(violation), options);
 

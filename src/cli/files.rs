@@ -71,7 +71,7 @@ fn collect(folder: &Path, found: &mut Vec<PathBuf>) {
 /// Reads the text of a scenario or a capsule, from a file or from the examples.
 pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
     if let Some(example) = embedded::example(path) {
-        return example.map(str::to_string).map_err(|why| Failure::file(path, why));
+        return example.map_err(|why| Failure::file(path, why));
     }
     text_file::read_text(path, CAPSULE_MAX).map_err(|error| {
         let program = quoted(&program());

@@ -6,7 +6,7 @@ use clap::{Command, CommandFactory};
 
 /// The commands as `--help` groups them.
 const GROUPS: [(&str, &[&str]); 4] = [
-    ("Run and search", &["init", "run", "fuzz", "explore", "merge", "score"]),
+    ("Run and search", &["init", "check-node", "run", "fuzz", "explore", "merge", "score"]),
     ("Work on a failure", &["replay", "explain", "shrink", "debug", "show", "diff"]),
     ("Check files", &["validate", "check-history", "check-events", "import"]),
     ("Look up", &["list", "mutations", "nodes", "schema", "manual", "man", "completions"]),
@@ -19,6 +19,8 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("", "fuzz --mutation commit_not_capped", "find an injected bug"),
     ("init", "", "write scenarios/first.jsonc"),
     ("init", "--proptest", "write the package raft-tests"),
+    ("init", "--adapter python", "write an adapter into my-raft"),
+    ("check-node", "--node-command ./my-raft", "check an adapter"),
     ("run", "scenarios/first.jsonc", "draw one run"),
     ("run", "scenarios --seeds 0..100", "run a directory with 100 seeds"),
     ("run", "example:all", "run all examples"),

@@ -1,15 +1,15 @@
-//! `seaworthy init`: writes a first scenario, or a first property test. It never replaces a file that people write.
+//! `seaworthy init`: writes a first scenario, adapter or property test. It never replaces a file that people write.
 
 use crate::cli::output::{Output, shown};
 use crate::cli::run::program;
 use crate::cli::{Exit, Failure, embedded};
 use crate::report::{Replay, quoted};
-use clap::Args;
+use clap::{Args, ValueEnum};
 use std::path::{Path, PathBuf};
 
 #[derive(Args, Debug)]
 pub(crate) struct Init {
-    /// Directory for the files [default: scenarios; with --proptest, raft-tests]
+    /// Directory for the files [default: scenarios; with --adapter, my-raft; with --proptest, raft-tests]
     #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
     /// Copy this example in place of the first scenario, such as example:figure_8
@@ -18,64 +18,99 @@ pub(crate) struct Init {
     /// Write a Cargo package with a property test in place of a scenario
     #[arg(long)]
     proptest: bool,
+    /// Write an adapter for your Raft in place of a scenario, around a small Raft for you to replace
+    #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
+    adapter: Option<Language>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Language {
+    Rust,
+    Python,
+}
+
+/// Returns the text of a file in `templates/`.
+macro_rules! template {
+    ($path:literal) => {
+        include_str!(concat!("../../templates/", $path)).to_string()
+    };
+}
+
+/// The name of the node in the templates.
+const NODE: &str = "my-raft";
+
+/// Returns the names and the texts of the files of an adapter. The project file is the first.
+fn adapter(language: Language) -> Vec<(&'static str, String)> {
+    let accept = template!("accept.toml");
+    match language {
+        Language::Rust => {
+            let package = package(NODE, "[dependencies]", r#"["cli", "mutations"]"#);
+            vec![
+                ("seaworthy.toml", accept),
+                ("Cargo.toml", format!("{package}\n{}", template!("rust/profile.toml"))),
+                ("src/main.rs", template!("rust/main.rs")),
+                ("src/adapter.rs", template!("rust/adapter.rs")),
+                ("src/raft.rs", template!("rust/raft.rs")),
+            ]
+        }
+        Language::Python => vec![
+            ("seaworthy.toml", format!("[node.{NODE}]\ncommand = \"python3 adapter.py\"\n\n{accept}")),
+            ("adapter.py", template!("python/adapter.py")),
+            ("raft.py", template!("python/raft.py")),
+            ("seaworthy_node.py", template!("python/seaworthy_node.py")),
+        ],
+    }
 }
 
 /// The file of the JSON schema, next to the scenarios. It is generated, so a newer program replaces it.
 const SCHEMA: &str = "scenario.schema.json";
 
-/// Returns the manifest of a package that depends on this version.
-fn manifest() -> String {
-    format!(
-        r#"[package]
-name = "raft-tests"
-edition = "2024"
-
-# A workspace of its own, so that it builds inside another one.
-[workspace]
-
-[dev-dependencies]
-proptest = "1"
-# To share this package, name a version or a git repository here that others can reach too.
-{}
-
-# The simulator is many times faster when it is optimized.
-[profile.dev.package."*"]
-opt-level = 1
-"#,
-        dependency()
-    )
-}
-
-/// Returns the dependency on the library: on the sources of this program if they are still there, or else on its version.
-fn dependency() -> String {
+/// Returns the beginning of a manifest. It names the sources of this program if they are still there, or else its version.
+fn package(name: &str, section: &str, features: &str) -> String {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR"));
     let source = if sources.join("Cargo.toml").is_file() {
         format!("path = {}", serde_json::Value::from(env!("CARGO_MANIFEST_DIR")))
     } else {
         format!("version = \"{}\"", env!("CARGO_PKG_VERSION"))
     };
-    format!(r#"seaworthy = {{ {source}, default-features = false, features = ["strategy", "mutations"] }}"#)
+    format!(
+        r#"[package]
+name = "{name}"
+edition = "2024"
+
+# A workspace of its own, so that it builds inside another one.
+[workspace]
+
+{section}
+# To share this package, name a version or a git repository here that others can reach too.
+seaworthy = {{ {source}, default-features = false, features = {features} }}
+"#
+    )
+}
+
+/// Returns the names and the texts of the files of a property test. The manifest is the first.
+fn property_test() -> Vec<(&'static str, String)> {
+    let package =
+        package("raft-tests", "[dev-dependencies]\nproptest = \"1\"", r#"["strategy", "mutations"]"#);
+    let profile = "# The simulator is many times faster when it is optimized.\n[profile.dev.package.\"*\"]\nopt-level = 1\n";
+    vec![("Cargo.toml", format!("{package}\n{profile}")), ("tests/first.rs", template!("first_test.rs"))]
 }
 
 pub(crate) fn init(args: &Init, output: &mut Output) -> Result<Exit, Failure> {
-    let default = if args.proptest { "raft-tests" } else { "scenarios" };
-    let folder = args.folder.as_deref().unwrap_or_else(|| Path::new(default));
-    let files = match &args.from {
-        _ if args.proptest => {
-            vec![
-                ("Cargo.toml".into(), manifest()),
-                ("tests/first.rs".into(), include_str!("init/first_test.rs").into()),
-            ]
-        }
-        Some(example) => vec![copy_of(example)?],
-        None => vec![("first.jsonc".to_string(), include_str!("init/first.jsonc").to_string())],
+    let copy = args.from.as_deref().map(copy_of).transpose()?;
+    let (default, files) = match (args.adapter, &copy) {
+        (Some(language), _) => (NODE, adapter(language)),
+        _ if args.proptest => ("raft-tests", property_test()),
+        (_, Some((name, text))) => ("scenarios", vec![(name.as_str(), text.clone())]),
+        (_, None) => ("scenarios", vec![("first.jsonc", template!("first.jsonc"))]),
     };
+    let folder = args.folder.as_deref().unwrap_or_else(|| Path::new(default));
     let mut files: Vec<(PathBuf, String)> =
         files.into_iter().map(|(name, text)| (folder.join(name), text)).collect();
     if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
         return Err(Failure::file(path, "this file exists already; remove it, or name another directory"));
     }
-    if !args.proptest {
+    if !args.proptest && args.adapter.is_none() {
         files.push((folder.join(SCHEMA), format!("{:#}\n", crate::scenario::schema())));
     }
     for (path, text) in &files {
@@ -87,10 +122,16 @@ pub(crate) fn init(args: &Init, output: &mut Output) -> Result<Exit, Failure> {
         }
     }
     let first = files.swap_remove(0).0;
-    output.next(&if args.proptest {
-        format!("cargo test --manifest-path {}", quoted(&first.to_string_lossy()))
-    } else {
-        Replay { program: program(), scenario: Some(first), ..Replay::default() }.command("run", None)
+    let word = |path: &Path| quoted(&path.to_string_lossy());
+    output.next(&match args.adapter {
+        Some(Language::Rust) => format!("cd {} && cargo run --release -- check-node", word(folder)),
+        Some(Language::Python) => {
+            format!("{} check-node --node {NODE} --project {}", quoted(&program()), word(&first))
+        }
+        None if args.proptest => format!("cargo test --manifest-path {}", word(&first)),
+        None => {
+            Replay { program: program(), scenario: Some(first), ..Replay::default() }.command("run", None)
+        }
     })?;
     Ok(Exit::Clean)
 }

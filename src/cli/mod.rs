@@ -6,6 +6,7 @@ mod args;
 mod campaign;
 mod capsules;
 mod check_history;
+mod check_node;
 mod debug;
 mod diff;
 mod embedded;
@@ -159,6 +160,7 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
     match &cli.command {
         Command::Init(args) => init::init(args, output),
         Command::Manual { page } => embedded::manual(page.as_deref(), output),
+        Command::CheckNode(args) => check_node::check_node(args, output),
         Command::Run(args) => run::run(args, output),
         Command::Fuzz(args) => fuzz::fuzz(args, output),
         Command::Explore(args) => explore::explore(args, output),

@@ -17,6 +17,7 @@ use sim_core::Span;
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -65,9 +66,26 @@ pub(super) fn timeout(text: &str) -> Result<Span, String> {
 /// The program of a node's command, and the arguments that connect to it. Like the registry, it outlives every [`Nodes`].
 static CONNECTED: OnceLock<(Arc<Program>, Vec<String>)> = OnceLock::new();
 
+/// Whether the standard error of nodes is dropped.
+static IS_MUTED: AtomicBool = AtomicBool::new(false);
+
+fn print_errors(text: &str) {
+    if !IS_MUTED.load(Ordering::Relaxed) {
+        let _ = writeln!(std::io::stderr().lock(), "{text}");
+    }
+}
+
+/// Drops the standard error of nodes during experiments that the user has not asked for.
+pub(super) fn muted<T>(experiments: impl FnOnce() -> T) -> T {
+    IS_MUTED.store(true, Ordering::Relaxed);
+    let result = experiments();
+    IS_MUTED.store(false, Ordering::Relaxed);
+    result
+}
+
 fn launch(directory: Option<&Path>, command: &str, timeout: Option<Span>) -> Result<Arc<Program>, String> {
     let limit = Duration::from_nanos(timeout.unwrap_or(TIMEOUT_DEFAULT).nanos());
-    Program::connect_in(directory, command, limit, |text| _ = writeln!(std::io::stderr().lock(), "{text}"))
+    Program::connect_in(directory, command, limit, print_errors)
 }
 
 /// Starts the program of `--node-command`.

@@ -102,6 +102,7 @@ impl<'a> Paths<'a> {
             Command::Show(args) => paths.input(Some(&args.file)),
             Command::CheckHistory(args) => Self { inputs: args.files.clone(), ..paths },
             Command::Check(_)
+            | Command::CheckNode(_)
             | Command::Init(_)
             | Command::Manual { .. }
             | Command::List(_)

@@ -5,7 +5,7 @@ use crate::execute::{Outcome, Verdict};
 use crate::fuzz::{Strategy, Warnings};
 use crate::scenario::{Scenario, Seed};
 use crate::text::{escaped, time};
-use crate::violation::{RuleId, Violation};
+use crate::violation::{Facts, RuleId, Violation};
 
 /// Returns the verdict of a run and its replay line as text.
 #[must_use]
@@ -81,6 +81,10 @@ fn failure(
     lines.extend(finding(violation));
     lines.extend(location.map(|location| format!("  the step is at {location}")));
     lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
+    if matches!(violation.facts.as_deref(), Some(Facts::Panicked { message, .. }) if message.starts_with("invalid action"))
+    {
+        lines.push("  this is a mistake in the adapter: `seaworthy check-node` says what to change".into());
+    }
     let others: Vec<&str> =
         outcome.violations[1..].iter().take(4).map(|other| other.property.name()).collect();
     if !others.is_empty() {

@@ -38,7 +38,7 @@ class Raft:
         self.role = "follower"
         self.leader: int | None = None
         self.commit = 0
-        self.ticks = 0  # Since the last heartbeat, vote or election.
+        self.ticks = 0  # Since the last heartbeat, vote or change of role.
         self.votes: set[int] = set()
         self.sent: dict[int, int] = {}  # For a leader: the last index that it has sent to each peer.
         self.matched: dict[int, int] = {}  # For a leader: the last index that each peer has stored.
@@ -47,7 +47,7 @@ class Raft:
         self.ticks += 1
         if self.role == "leader" and self.ticks >= self.config.heartbeat_ticks:
             self._broadcast()
-        elif self.role != "leader" and self.ticks >= self.config.election_ticks:
+        elif self.role != "leader" and self.ticks > self.config.election_ticks:
             self._campaign()
 
     def propose(self, command: str) -> int | None:
@@ -86,7 +86,7 @@ class Raft:
     def _campaign(self) -> None:
         self._save(self.term + 1, self.config.id)
         self._become("candidate", None)
-        self.ticks, self.votes = 0, set()
+        self.votes = set()
         last_term, last_index = self._last()
         for peer in self.peers:
             self._send(peer, "RequestVote", last_log_index=last_index, last_log_term=last_term)
@@ -139,6 +139,7 @@ class Raft:
     def _become(self, role: str, leader: int | None) -> None:
         if role != self.role or role == "candidate":
             self.server.role_changed(role, self.term)
+            self.ticks = 0
         self.role, self.leader = role, leader
 
     def _save(self, term: int, vote: int | None) -> None:

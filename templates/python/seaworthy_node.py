@@ -115,7 +115,7 @@ def serve(
     for line in sys.stdin.buffer:
         try:
             text = encode(answer(decode(line.decode())[0]))
-        except Exception as error:
+        except Exception as error:  # noqa: BLE001 - any failure of a node is a finding.
             traceback.print_exc()
             text = encode({"panic": repr(error)})
         output.write(text.encode() + b"\n")

@@ -36,7 +36,7 @@ impl Project {
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("ci_guide").join(name);
         let _ = fs::remove_dir_all(&directory);
         fs::create_dir_all(directory.join("scenarios")).expect("a directory can be made");
-        let scenario = include_str!("../../src/cli/init/first.jsonc").to_string();
+        let scenario = include_str!("../../templates/first.jsonc").to_string();
         fs::write(directory.join("scenarios/mine.json"), scenario).expect("it can be written");
         Self(directory)
     }

@@ -63,6 +63,20 @@ impl Implementation {
         &self.declaration
     }
 
+    /// Replaces the declaration, to try the same nodes with other conventions.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_declaration(self, declaration: Declaration) -> Self {
+        Self { declaration: Arc::new(declaration), ..self }
+    }
+
+    pub(crate) fn with_start(
+        self,
+        start: impl Fn(&Start, &mut Actions<Envelope>) -> Box<dyn AnyNode> + Send + Sync + 'static,
+    ) -> Self {
+        Self { start: Arc::new(start), ..self }
+    }
+
     /// Returns whether its nodes can be in one cluster with those of `other`: both have the same type of message.
     #[must_use]
     pub fn can_talk_to(&self, other: &Self) -> bool {

@@ -67,6 +67,8 @@ mod implementation;
 mod node;
 mod registry;
 mod tampering;
+#[doc(hidden)]
+pub mod transcript;
 
 pub use actions::{Action, Actions};
 pub use builtin::BUILTIN;

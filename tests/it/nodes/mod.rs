@@ -1,5 +1,7 @@
 //! Other Raft implementations behind the trait: the small Raft of `docs/your-raft.md`, and the built-in node as a guest.
 
+#[cfg(unix)]
+mod adapter_mistakes;
 mod command_line;
 mod conventions;
 mod elect;

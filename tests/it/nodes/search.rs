@@ -62,10 +62,7 @@ fn every_bug_around_a_node_is_found() {
 
 #[test]
 fn a_capsule_tells_whether_the_next_version_fixes_the_bug() {
-    let release = |version, commits_earlier_terms| {
-        let settings = raft::Settings { commits_earlier_terms };
-        register(Implementation::new::<raft::SmallRaft>(Declaration::new("evolving", version), settings));
-    };
+    let release = |version, has_bug| register(raft::implementation("evolving", version, has_bug));
     release("1", true);
     let scenario = drawn("evolving", 500).find(|scenario| run(scenario).violation().is_some()).unwrap();
     let capsule = Capsule::with_reproduction(&scenario, &run(&scenario), LIMITS).unwrap().unwrap();

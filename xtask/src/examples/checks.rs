@@ -7,9 +7,11 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 impl Program<'_> {
-    /// Runs example scenarios. At least `passes_min` pass, and only those fail that the project file accepts.
-    /// None is skipped for the empty entry of a new leader, or for an injected bug. Returns how many pass, are known to fail, and are skipped.
+    /// Checks the adapter, and runs example scenarios. At least `passes_min` pass, and only those fail that the project file
+    /// accepts. None is skipped for the empty entry of a new leader, or for an injected bug.
+    /// Returns how many pass, are known to fail, and are skipped.
     pub(super) fn scenarios(&self, paths: &str, seeds: u64, passes_min: usize) -> Result<[usize; 3]> {
+        self.job.say(format!("check-node: {} steps pass", self.passes("check-node")?.lines("PASS ").count()));
         let ran = self.passes(&format!("run {paths} --seeds 0..{seeds}"))?;
         let [passed, known, skipped] = ["PASS ", "KNOWN ", "SKIP "].map(|word| ran.lines(word).count());
         ran.check(passed >= passes_min, &format!("{passed} scenarios pass, expected at least {passes_min}"))?;
