@@ -22,7 +22,7 @@ enum Habit {
     LowersCommit,
     /// Sends its last entries again with each heartbeat.
     Repeats,
-    /// Appends a proposal only with the next heartbeat.
+    /// Appends a proposal or a change only with the next heartbeat.
     Batches,
     /// Panics on every feature.
     Plain,
@@ -83,7 +83,7 @@ impl Node for Unusual {
         actions.now = host.now();
         match (self.habit, &event) {
             (Habit::Stuck, Propose(_)) => return host.refuse(Refusal::TooMuchUncommitted),
-            (Habit::Batches, Propose(_)) => return self.proposals.push(event),
+            (Habit::Batches, Propose(_) | Event::Change(_)) => return self.proposals.push(event),
             (Habit::Batches, Event::Timer(Timer::Heartbeat)) => {
                 self.proposals.drain(..).for_each(|proposal| self.inner.handle(proposal, &mut actions));
                 actions.list.retain(|action| !matches!(action, Action::Accept(..) | Action::Refuse(_)));
@@ -122,8 +122,9 @@ impl Node for Unusual {
 
 fn with(habit: Habit, scenario: Scenario) -> Scenario {
     let name = format!("{habit:?}");
+    let changes = (habit == Habit::Batches).then_some(Feature::ConfigurationChanges);
     register(Implementation::new::<Unusual>(
-        Declaration::new(&name, "1").with_features([Feature::OptionalNoop]),
+        Declaration::new(&name, "1").with_features([Feature::OptionalNoop]).with_features(changes),
         habit,
     ));
     on(&name, scenario)
@@ -185,6 +186,16 @@ fn the_liveness_check_and_the_drills_wait_for_a_leader_that_appends_later() {
     let outcome = play(&drilled);
     assert_eq!((outcome.violations, outcome.skipped_drills), (vec![], vec![]));
     assert_eq!(play(&one_write(Habit::Batches)).violations, []);
+}
+
+#[test]
+fn a_quorum_is_not_blamed_if_a_waiting_change_needs_another_node() {
+    let fields = r#""members": { "voters": [0] }, "raft": { "noop_on_election": true },
+        "steps": [{ "sleep": "1s" }, { "change": { "to": 0, "changes": "+1", "expect": "any" } }],
+        "end": { "live": { "core": "quorum", "within": "5s" } }"#;
+    let outcome = play(&with(Habit::Batches, scenario(fields)));
+    assert_eq!(outcome.violations, []);
+    assert!(outcome.healed_instead.unwrap().ends_with("a change that was still waiting needs another node"));
 }
 
 #[cfg(feature = "mutations")]

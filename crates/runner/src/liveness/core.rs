@@ -35,6 +35,8 @@ pub(super) struct NodeFacts {
     pub(super) is_guarded: bool,
     /// Whether it is a leader, or a candidate, which may win with votes that it got before the healing.
     pub(super) may_lead: bool,
+    /// Whether it waits for a write, with input that may still change its log or role.
+    pub(super) is_blocked: bool,
     /// Whether it can start from its disk.
     pub(super) boots: bool,
 }
@@ -216,6 +218,9 @@ impl Survey {
         }
         if nodes.iter().any(|node| !self.facts(*node).unapplied.is_empty()) {
             return Core { instead: Some("a node has a configuration that it has not applied"), ..full };
+        }
+        if nodes.iter().any(|node| self.facts(*node).is_blocked) {
+            return Core { instead: Some("a node has input that waits for its disk"), ..full };
         }
         let mut order = nodes;
         for _ in 0..TRIES {

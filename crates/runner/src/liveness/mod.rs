@@ -16,13 +16,13 @@ pub(crate) use probe::Probe;
 
 use crate::adapter;
 use crate::build::membership;
-use crate::kind::Recovered;
+use crate::kind::{Recovered, RunningNode, running};
 use crate::step_path::StepPath;
 use crate::{Halt, Runner, all_nodes};
 use core::{Core, EVERY_NODE, NodeFacts, Survey};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, node_list};
-use seaworthy_node::Difference;
+use seaworthy_node::{BUILTIN, Difference};
 use seaworthy_scenario::{Connectivity, Core as Asked, End, Live};
 use sim_core::{Fault, ProcessId, Span};
 use std::sync::Arc;
@@ -38,11 +38,15 @@ const fn shape(connectivity: Connectivity) -> &'static str {
     }
 }
 
+fn not_only_a_quorum(why: &str) -> String {
+    format!("all nodes were healed at the end, not only a quorum: {why}")
+}
+
 /// Returns what is healed instead of a quorum with the requested links, and why.
 fn healed_instead(core: &Core, asked: Connectivity) -> Option<String> {
     let why = core.instead?;
     if why == EVERY_NODE {
-        return Some(format!("all nodes were healed at the end, not only a quorum: {why}"));
+        return Some(not_only_a_quorum(why));
     }
     // `any` leaves the choice of the links to the run.
     let is_asked = asked != Connectivity::Any;
@@ -60,38 +64,59 @@ impl Runner<'_> {
                 self.path = StepPath::named("end");
                 self.crash_nodes_with_failed_syncs()?;
                 let core = self.core(live)?;
-                // Messages and writes that are slow now are still in progress after healing.
-                let stragglers = self.longest_delay();
-                self.heal(&core)?;
-                let refused: Vec<ProcessId> =
-                    core.nodes.iter().copied().filter(|node| !self.sim.is_up(*node)).collect();
-                if self.is_excused(&core, &refused) {
-                    return Ok(());
-                }
-                // If convergence is waived, the run goes on only for the remaining properties.
-                let divisor = if self.is_waived(Property::Convergence) { 16 } else { 1 };
-                let budget = live
-                    .within
-                    .unwrap_or_else(|| Span::from_nanos(self.budget().nanos() / divisor).plus(stragglers));
-                match self.check_progress(&core, &refused, budget) {
-                    // Input that waited at a paused node may have contained a configuration that needs a node whose disk is
-                    // corrupt. Nodes that stopped later are no excuse.
-                    Err(Halt::Failed(violation)) if violation.property == Property::Convergence => {
-                        if self.is_excused(&core, &refused) { Ok(()) } else { Err(Halt::Failed(violation)) }
-                    }
-                    Err(halt) => Err(halt),
-                    Ok(())
-                        if matches!(
-                            core.connectivity,
-                            Connectivity::Bridge | Connectivity::Chain | Connectivity::Ring
-                        ) =>
+                match self.check_core(live, &core) {
+                    Err(Halt::Failed(violation))
+                        if violation.property == Property::Convergence && self.is_outgrown(&core) =>
                     {
-                        self.skip_drills(&live.drills, "it needs links between all healed nodes");
-                        Ok(())
+                        let why = "a change that was still waiting needs another node";
+                        self.annotate(format_args!("end: heal everything: {why}"));
+                        self.healed_instead = Some(not_only_a_quorum(why));
+                        self.check_core(live, &self.survey().all_nodes())
                     }
-                    Ok(()) => self.drills(&live.drills, &core.nodes),
+                    result => result,
                 }
             }
+        }
+    }
+
+    /// Returns whether a configuration has come into force that the core was not chosen for. Another Raft may keep a change or
+    /// entries in a queue, where no record shows them.
+    fn is_outgrown(&self, core: &Core) -> bool {
+        self.kinds.declarations().any(|node| node.name() != BUILTIN)
+            && self.survey().without_quorum(&core.nodes).is_some()
+    }
+
+    /// Heals a core, and checks that it makes progress and passes the drills.
+    fn check_core(&mut self, live: &Live, core: &Core) -> Result<(), Halt> {
+        // Messages and writes that are slow now are still in progress after healing.
+        let stragglers = self.longest_delay();
+        self.heal(core)?;
+        let refused: Vec<ProcessId> =
+            core.nodes.iter().copied().filter(|node| !self.sim.is_up(*node)).collect();
+        if self.is_excused(core, &refused) {
+            return Ok(());
+        }
+        // If convergence is waived, the run goes on only for the remaining properties.
+        let divisor = if self.is_waived(Property::Convergence) { 16 } else { 1 };
+        let budget =
+            live.within.unwrap_or_else(|| Span::from_nanos(self.budget().nanos() / divisor).plus(stragglers));
+        match self.check_progress(core, &refused, budget) {
+            // Input that waited at a paused node may have contained a configuration that needs a node whose disk is
+            // corrupt. Nodes that stopped later are no excuse.
+            Err(Halt::Failed(violation)) if violation.property == Property::Convergence => {
+                if self.is_excused(core, &refused) { Ok(()) } else { Err(Halt::Failed(violation)) }
+            }
+            Err(halt) => Err(halt),
+            Ok(())
+                if matches!(
+                    core.connectivity,
+                    Connectivity::Bridge | Connectivity::Chain | Connectivity::Ring
+                ) =>
+            {
+                self.skip_drills(&live.drills, "it needs links between all healed nodes");
+                Ok(())
+            }
+            Ok(()) => self.drills(&live.drills, &core.nodes),
         }
     }
 
@@ -166,6 +191,7 @@ impl Runner<'_> {
             priority: raft.priority,
             is_guarded: raft.pre_vote && raft.check_quorum,
             may_lead: false,
+            is_blocked: running(&self.sim, node).is_some_and(RunningNode::is_blocked),
             boots: true,
         };
         let state = &self.sim.observer().judge.cluster().nodes[node.index()];

@@ -21,6 +21,7 @@ fn cluster(lasts: &[(u64, u64)]) -> Survey {
         priority: 0,
         is_guarded: true,
         may_lead: false,
+        is_blocked: false,
         boots: true,
     };
     Survey { nodes: lasts.iter().map(facts).collect(), committed: 0, settled: vec![members.clone()] }
@@ -248,4 +249,13 @@ fn a_core_needs_a_quorum_of_an_unapplied_configuration_in_any_of_its_logs() {
 fn a_core_with_an_unapplied_configuration_gets_every_link() {
     let cores = draws(&with_unapplied_removal(), Connectivity::Chain);
     assert!(cores.iter().all(|core| core.connectivity == Connectivity::Full && core.instead.is_some()));
+}
+
+#[test]
+fn a_core_with_a_blocked_node_gets_every_link() {
+    let mut survey = cluster(&[(1, 1); 5]);
+    survey.nodes[2].is_blocked = true;
+    for core in draws(&survey, Connectivity::Chain) {
+        assert_eq!(core.connectivity == Connectivity::Full, core.contains(ProcessId(2)));
+    }
 }
