@@ -15,10 +15,10 @@ fn code_in_the_guides_is_tested() {
     let read = |path: &str| fs::read_to_string(root.join(path)).expect(path);
     let here = ["cluster", "lock", "machine", "voter"].map(|name| read(&format!("tests/it/guide/{name}.rs")));
     let small =
-        ["examples/small-raft/src/main.rs", "examples/small-raft/src/raft.rs", "tests/it/nodes/search.rs"];
+        ["templates/rust/main.rs", "templates/rust/adapter.rs", "tests/it/nodes/search.rs"];
     for (page, programs, count) in [
         ("docs/testing-your-code.md", here.join("\n"), 5),
-        ("docs/your-raft.md", small.map(read).join("\n"), 6),
+        ("docs/your-raft.md", small.map(read).join("\n"), 5),
     ] {
         let guide = read(page);
         let blocks: Vec<&str> =
