@@ -71,7 +71,6 @@ const (
 	InheritedCommitIndex Difference = "inherited_commit_index" // A leader passes on the commit index of an earlier one.
 	SlowStart            Difference = "slow_start"             // A new leader refuses requests until a quorum has answered.
 	StickyLeader         Difference = "sticky_leader"          // A follower with a leader refuses votes, even without CheckQuorum.
-	PausesWithoutQuorum  Difference = "pauses_without_quorum"  // A leader without a quorum stays, and refuses proposals.
 	PausesWithoutQuorum  Difference = "pauses_without_quorum"  // A leader without a quorum refuses proposals and stays leader.
 	AlwaysJoint          Difference = "always_joint"           // Even a change of one voter uses a joint configuration.
 )
