@@ -66,6 +66,23 @@ fn init_writes_a_scenario_that_passes_with_its_schema_and_replaces_nothing() {
     assert_eq!(read("first.jsonc"), "mine");
 }
 
+/// `cargo xtask package` builds the package, and `nodes::adapter_mistakes` runs the adapter in Python.
+#[test]
+fn init_writes_a_rust_package_that_cargo_reads_and_replaces_nothing() {
+    let directory = directory_with("installed/adapter", &[]);
+    let wrote = printed(&directory, "init --adapter rust", 0);
+    assert!(wrote.ends_with("next: cd my-raft && cargo run --release -- check-node\n"), "{wrote}");
+    let mut cargo = std::process::Command::new(env!("CARGO"));
+    let read =
+        cargo.args(["metadata", "--no-deps", "--format-version=1"]).current_dir(directory.join("my-raft"));
+    let package = &serde_json::from_slice::<Value>(&read.output().unwrap().stdout).unwrap()["packages"][0];
+    assert_eq!(package["targets"][0]["kind"][0], "bin");
+    assert_eq!(package["dependencies"][0]["features"], serde_json::json!(["cli", "mutations"]));
+    printed(&directory, "nodes --project my-raft/seaworthy.toml", 0);
+    assert!(printed(&directory, "init --adapter python", 3).contains("exists already"));
+    assert!(!directory.join("my-raft/adapter.py").exists());
+}
+
 #[test]
 fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
     let empty = directory_with("installed/manual", &[]);

@@ -67,7 +67,12 @@ static TASKS: &[Task] = &[
     task("scenarios", When::Night, scenarios::many_seeds, "the example scenarios pass with many seeds"),
     task("determinism", When::Night, scenarios::determinism, "builds and thread counts give equal digests"),
     task("install", When::Night, install::run, "the commands of docs/install.md"),
-    task("package", When::Night, package::run, "another package builds from `cargo package` and from git"),
+    task(
+        "package",
+        When::Night,
+        package::run,
+        "the package of `init` builds from `cargo package` and from git",
+    ),
     task("oldest-rust", When::Night, lints::oldest_rust, "the workspace compiles with its `rust-version`"),
     task("features", When::Night, lints::features, "clippy without the default features"),
     task("fuzz-targets", When::Night, lints::fuzz_targets, "tests/fuzz compiles"),

@@ -240,7 +240,8 @@ pub(super) fn applies_keep_window(evidence: &Evidence) -> Option<Finding> {
             }
             for action in exchange.actions() {
                 let Action::Apply(index, _) = action else { continue };
-                let waiting = index.0.saturating_sub(*applied.get_or_insert(index.0.saturating_sub(1)));
+                let waiting =
+                    index.0.saturating_sub(*applied.get_or_insert_with(|| index.0.saturating_sub(1)));
                 if waiting > window {
                     let what = format!(
                         "node {} let {waiting} entries wait, but the limit is {window} entries",

@@ -14,8 +14,7 @@ fn code_in_the_guides_is_tested() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let read = |path: &str| fs::read_to_string(root.join(path)).expect(path);
     let here = ["cluster", "lock", "machine", "voter"].map(|name| read(&format!("tests/it/guide/{name}.rs")));
-    let small =
-        ["templates/rust/main.rs", "templates/rust/adapter.rs", "tests/it/nodes/search.rs"];
+    let small = ["templates/rust/main.rs", "templates/rust/adapter.rs", "tests/it/nodes/search.rs"];
     for (page, programs, count) in [
         ("docs/testing-your-code.md", here.join("\n"), 5),
         ("docs/your-raft.md", small.map(read).join("\n"), 5),

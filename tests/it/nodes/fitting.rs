@@ -89,7 +89,7 @@ fn a_scenario_that_duplicates_or_reorders_a_message_is_skipped_for_an_ordered_tr
     ] {
         let expected = is_skipped.then(|| "tcp has an ordered transport".to_owned());
         assert_eq!(skip_reason(&scenario(fields), &tcp), expected, "{fields}");
-        assert_eq!(skip_reason(&scenario(fields), &node("small")), None, "{fields}");
+        assert_eq!(skip_reason(&scenario(fields), &Declaration::new("plain", "1")), None, "{fields}");
     }
 }
 

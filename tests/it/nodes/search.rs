@@ -4,7 +4,7 @@ use super::{on, raft};
 use proptest::prelude::*;
 use seaworthy::capsule::{Answer, Capsule};
 use seaworthy::fuzz::{LIMITS, draw, run_seed};
-use seaworthy::node::{Declaration, Implementation, register};
+use seaworthy::node::register;
 use seaworthy::violation::Property;
 use seaworthy::{Outcome, Run, Scenario};
 
