@@ -3,13 +3,13 @@
 //! noraft asks its user to finish each write before the messages that follow it, so the node declares blocking storage.
 
 use noraft::{ClusterConfig, Log, LogEntries, LogEntry, LogPosition, Message::*};
-use seaworthy::node::{Convention::*, EntryKind::*, Feature::*, *};
+use seaworthy::node::{Convention::*, Difference::*, EntryKind::*, Feature::*, *};
 use std::{collections::BTreeMap, sync::Arc};
 
 fn main() -> std::process::ExitCode {
     let declaration = Declaration::new("noraft", "0.7.1")
         .with_features([Snapshots, ConfigurationChanges, JointConsensus, Learners, SetTerm])
-        .with_differences([Difference::AlwaysNoop, Difference::AlwaysJoint])
+        .with_differences([AlwaysNoop, AlwaysJoint, PanicsAfterDataLoss])
         .with_conventions([BlockingStorage, LateAnswers]);
     seaworthy::main([Implementation::new::<Adapter>(declaration, ())])
 }
@@ -56,7 +56,8 @@ impl Node for Adapter {
             Event::Message { message: Message(message, commands, snapshot), .. } => {
                 raft.handle_message(&message).expect("the leader's log agrees with the snapshot");
                 self.commands.extend(commands);
-                new = snapshot.filter(|snapshot| snapshot.index.0 > raft.commit_index().get());
+                let is_current = message.term() == raft.current_term();
+                new = snapshot.filter(|new| is_current && new.index.0 > raft.commit_index().get());
             }
             Event::Timer(Timer::Heartbeat) => _ = raft.heartbeat(),
             Event::Timer(Timer::Election) | Event::Campaign if !leads => raft.handle_election_timeout(),

@@ -34,6 +34,7 @@ pub(super) fn program<'a>(job: &'a Job) -> Result<Program<'a>> {
 pub(crate) fn check(job: &Job) -> Result<()> {
     let program = program(job)?;
     program.shows_findings("noraft")?;
+    program.passes("run examples/noraft/scenarios")?.prints("4 scenarios passed")?;
     for (scenario, rule) in NOTES {
         let run = format!("run examples/noraft/scenarios/{scenario}.json --view none");
         program.passes(&run)?.prints(&format!("note {rule} "))?;
