@@ -297,9 +297,11 @@ impl Runner<'_> {
         let raft = |node: ProcessId| self.scenario.options_of(node.0);
         let undisturbed = core.neighbours(leadership.leader).all(|node| raft(node).check_quorum);
         let disturbs = |node: &ProcessId| {
-            let own = &state_of(&self.sim, *node).members;
+            let own = state_of(&self.sim, *node);
+            // Another Raft may campaign without a vote, or may have dropped its removal from its memory only.
+            let campaigns = own.role == Role::Candidate && self.sim.observer().judge.is_lenient(*node);
             !members.contains(*node)
-                && own.is_voter(*node)
+                && (own.members.is_voter(*node) || campaigns)
                 && !raft(*node).pre_vote
                 && *node != leadership.leader
         };
