@@ -40,7 +40,10 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     };
     guarded.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([3, 10, 10])))?;
     guarded.campaign(job.size.pick([10, 60, 5_000]))?;
-    guarded.finds(500, &[&TAMPERINGS[..], &["tamper_read_without_quorum", "tamper_old_configuration_in_snapshot"]].concat())?;
+    guarded.finds(
+        500,
+        &[&TAMPERINGS[..], &["tamper_read_without_quorum", "tamper_old_configuration_in_snapshot"]].concat(),
+    )?;
 
     let unguarded = with_options(job, "--unguarded")?;
     unguarded.passes("run examples/etcd/fixed")?;
