@@ -40,7 +40,9 @@ pub(crate) fn check(job: &Job) -> Result<()> {
         program.passes(&run)?.prints(&format!("note {rule} "))?;
         program.fails(&format!("{run} --strict --format json"))?.prints(rule)?;
     }
-    program.repeats(&format!("run {REFERENCE} --seeds 0..{}", job.size.pick([1, 5, 1_000])))?.prints("PASS")?;
+    program
+        .repeats(&format!("run {REFERENCE} --seeds 0..{}", job.size.pick([1, 5, 1_000])))?
+        .prints("PASS")?;
     program.finds(5_000, &BUGS)?;
     program.campaign(job.size.pick([50, 5_000, 100_000]))?;
     if job.size >= Size::Night {
