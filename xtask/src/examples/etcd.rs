@@ -34,9 +34,9 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let some =
         "scenarios/clock scenarios/eliben scenarios/end scenarios/kv scenarios/mutations scenarios/tour";
     match job.size {
-        Size::Gate => guarded.scenarios("scenarios/eliben", 1, 15)?,
+        Size::Gate => guarded.scenarios("scenarios/eliben", 1, 30)?,
         Size::Night => guarded.scenarios(some, 1, 55)?,
-        Size::Full => guarded.scenarios("scenarios", 3, 160)?,
+        Size::Full => guarded.scenarios("scenarios", 3, 265)?,
     };
     guarded.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([3, 10, 10])))?;
     guarded.campaign(job.size.pick([10, 60, 5_000]))?;

@@ -46,7 +46,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     program.finds(5_000, &BUGS)?;
     program.campaign(job.size.pick([50, 5_000, 100_000]))?;
     if job.size >= Size::Night {
-        program.scenarios("scenarios", job.size.pick([1, 1, 20]), 100)?;
+        program.scenarios("scenarios", job.size.pick([1, 1, 20]), 215)?;
         program.repeats("fuzz --seed 2 --runs 200")?;
     }
     Ok(())

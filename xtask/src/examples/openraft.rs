@@ -46,7 +46,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     let node = program.with_node("openraft");
     node.finds(5_000, &BUGS)?;
     if job.size >= Size::Night {
-        program.scenarios("scenarios", job.size.pick([1, 1, 20]), 140)?;
+        program.scenarios("scenarios", job.size.pick([1, 1, 20]), 245)?;
         node.repeats("fuzz --seed 2 --runs 50")?;
         node.campaign(job.size.pick([500, 500, 100_000]))?;
         tools_work_without_clones(&node)?;

@@ -35,7 +35,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     match job.size {
         Size::Gate => fixed.scenarios(REFERENCE, 2, 1)?,
         Size::Night => fixed.scenarios(&some, 1, 55)?,
-        Size::Full => fixed.scenarios("scenarios", 1, 140)?,
+        Size::Full => fixed.scenarios("scenarios", 1, 170)?,
     };
     fixed.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([2, 5, 5])))?;
     fixed.campaign(job.size.pick([5, 50, 1_000]))?;

@@ -29,7 +29,7 @@ pub(super) fn unguarded<'a>(job: &'a Job) -> Result<Program<'a>> {
 
 pub(crate) fn check(job: &Job) -> Result<()> {
     let program = program(job)?;
-    program.scenarios("scenarios", job.size.pick([1, 3, 100]), 175)?;
+    program.scenarios("scenarios", job.size.pick([1, 3, 100]), 275)?;
 
     let findings = program.shows_findings("raft-rs")?;
     let prevented = program.with_node("raft-rs").prevented_findings("raft-rs")?;

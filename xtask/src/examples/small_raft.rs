@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 
 pub(crate) fn check(job: &Job) -> Result<()> {
     let program = Program::new(job, &builds::example(job, "small-raft")?);
-    program.scenarios("scenarios", job.size.pick([1, 2, 100]), 105)?;
+    program.scenarios("scenarios", job.size.pick([1, 2, 100]), 165)?;
     program.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([20, 300, 300])))?;
     program.campaign(job.size.pick([100, 5_000, 100_000]))?;
     let bugs = [
