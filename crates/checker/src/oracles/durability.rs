@@ -36,8 +36,8 @@ pub struct Durability {
     damaged: BTreeSet<ProcessId>,
     /// The nodes whose disks have lost durable data since they last started.
     incomplete: BTreeSet<ProcessId>,
-    /// The committed entry that each node has just removed, and whether it may have left its memory long ago. The node may append
-    /// the entry again before it acts.
+    /// The committed entry that each node has just removed, and whether that is harmless. The node may append the entry again
+    /// before it acts.
     removed: BTreeMap<ProcessId, (u64, bool)>,
     /// Whether a truncation may be only the first part of a write that restores the entries.
     pub(super) has_split_writes: bool,
@@ -69,7 +69,10 @@ impl Durability {
         let Some(node) = seen.mirror.node(process) else { return };
         let is_settled = seen.canon.committed_in(index).is_some_and(|term| term <= node.term);
         if node.life > 1 && index > node.commit && is_settled && seen.canon.agrees(&node.log, index) {
-            self.removed.insert(process, (index, late_truncation::may_be_gone(process, index, seen)));
+            // Other nodes have committed what conflicts with this log, so a quorum of them stores all before it too.
+            let conflicts = !seen.canon.agrees(&node.log, node.log.last_index().min(seen.canon.last_index()));
+            self.removed
+                .insert(process, (index, conflicts || late_truncation::may_be_gone(process, index, seen)));
         }
     }
 

@@ -65,6 +65,14 @@ impl LogMatching {
         }
     }
 
+    #[cold]
+    fn replace(&mut self, index: u64, term: u64, seen: FirstSeen) {
+        match self.others.get_mut(&(index, term)) {
+            Some(known) => *known = seen,
+            None => self.first.replace(index, (term, seen)),
+        }
+    }
+
     #[inline]
     fn append(
         &mut self,
@@ -95,7 +103,17 @@ impl LogMatching {
             });
         }
         match known {
-            Some(known) if known.prefix != prefix => Err(differs(process, (index, term), known, cluster)),
+            Some(known) if known.prefix != prefix => {
+                let facts = differs(process, (index, term), known, cluster);
+                let is_own = known.node == process && node.life > 1 && node.leader_of == Some(term);
+                if !is_own || is_held(index, known, cluster) {
+                    return Err(facts);
+                }
+                // If the lost entry is still in a message, it will differ from this one when it arrives.
+                self.replace(index, term, FirstSeen { prefix, node: process });
+                violations.add_case(stamp, process, *facts, true);
+                Ok(())
+            }
             None if index > self.first.base() && node.leader_of != Some(term) => {
                 if let Some(leader) = cluster.winner(term).and_then(|winner| cluster.node(winner)) {
                     let has_other = leader.term == term && leader.leads() && leader.log.last_index() >= index;
@@ -152,6 +170,16 @@ impl LogMatching {
     pub(super) fn size(&self) -> usize {
         self.first.room() + self.others.len()
     }
+}
+
+/// Returns whether any node has an entry in memory or on its disk, or may have it in a snapshot.
+#[cold]
+fn is_held(index: u64, entry: FirstSeen, cluster: &ClusterState) -> bool {
+    let holds = |node: &NodeState| {
+        let mut logs = [&node.log, &node.durable.log].into_iter();
+        logs.any(|log| log.base() >= index || log.prefix_at(index) == Some(entry.prefix))
+    };
+    cluster.those(holds).next().is_some()
 }
 
 #[cold]

@@ -53,6 +53,17 @@ impl<T> LogWindow<T> {
         }
     }
 
+    /// Replaces the item at an index. Does nothing if there is none.
+    pub(super) fn replace(&mut self, index: u64, item: T) {
+        if index <= self.base {
+            return;
+        }
+        let own = usize::try_from(index - self.begin).ok().and_then(|offset| self.items.get_mut(offset));
+        if let Some(old) = own.or_else(|| self.after_gap.get_mut(&index)) {
+            *old = item;
+        }
+    }
+
     /// Adds an item. Does nothing if the index has an item or is forgotten.
     #[inline]
     pub(super) fn insert(&mut self, index: u64, item: T) {

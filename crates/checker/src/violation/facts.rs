@@ -112,7 +112,7 @@ rules! {
         /// The node has an entry of `term` at `index` that the leader of that term did not create.
         EntryWithoutLeader "entry_without_leader" LATE_WRITE { index: u64, term: u64 }
         /// The node had the entry of `term` at `index` before, but after different entries.
-        LogChanged "log_changed" Safety { index: u64, term: u64, mismatch: Option<Mismatch> }
+        LogChanged "log_changed" LOST_ENTRY { index: u64, term: u64, mismatch: Option<Mismatch> }
         /// The node and `other` have the entry of `term` at `index`, but after different entries.
         LogsDiffer "logs_differ" Safety { index: u64, term: u64, other: ProcessId, mismatch: Option<Mismatch> }
     }
@@ -236,7 +236,7 @@ rules! {
         /// The node does not start from its undamaged disk, and reports this `error`.
         CannotStart "cannot_start" Liveness { error: String }
         /// After a restart, the node removed the committed entry at `index` from its log.
-        DroppedAfterRestart "dropped_after_restart" LATE_TRUNCATION { index: u64 }
+        DroppedAfterRestart "dropped_after_restart" CONFLICTING_LOG { index: u64 }
         /// The last index that the node `found` on its disk is not the `durable` one.
         RecoveredOtherLength "recovered_other_length" Safety { found: u64, durable: u64 }
         /// The log up to `index` that the node found on its disk is not the durable one.

@@ -50,6 +50,18 @@ pub(super) const LATE_TRUNCATION: Necessity = Necessity::Partly {
     reason: "The node may have removed them from its memory then, and overwrites its disk only now.",
 };
 
+pub(super) const CONFLICTING_LOG: Necessity = Necessity::Partly {
+    case: "The entries conflict with the log of an earlier leader, and were not committed in its term; or a later entry of \
+        the log conflicts with a committed one.",
+    reason: "The node may have removed them from its memory then; or a quorum of other nodes stores them, and a snapshot may \
+        replace the whole log (Raft §7).",
+};
+
+pub(super) const LOST_ENTRY: Necessity = Necessity::Partly {
+    case: "A leader has restarted and leads the same term again, and no node holds the earlier entry.",
+    reason: "The entry was lost before it had any effect. A sole voter can lose its term in the same crash.",
+};
+
 pub(super) const LATE_TERM: Necessity = Necessity::Custom {
     reason: "A node may write entries before their term. It must only not acknowledge them before the term is durable.",
 };

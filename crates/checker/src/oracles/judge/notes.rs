@@ -127,6 +127,23 @@ fn logs(cases: &mut Cases) {
     let start = || run(5).boot_all().elect(0, 1, &[1, 2]).lead(0, "a").replicate(0, 4, 1);
     cases.legal(dropped(start().elect(3, 2, &[1, 2])), &[DroppedAfterRestart]);
     cases.illegal(dropped(start()), DroppedAfterRestart);
+    // Node 0 has committed index 1. Its index 2 conflicts with what the others commit, so it may drop its whole log.
+    let deposed = |has_conflict: bool| {
+        let run = replicated().commit(0, 1);
+        let run = if has_conflict { run.lead(0, "lost") } else { run };
+        let run = run.elect(1, 2, &[2]).lead(1, "b").replicate(1, 2, 2).commit(1, 2);
+        run.follows(0, 2).persist_hard(0).durable(0).restart(0).truncate(0, 1).send(0, 1, accepted(2, 0))
+    };
+    cases.legal(deposed(true), &[DroppedAfterRestart]);
+    cases.illegal(deposed(false), DroppedAfterRestart);
+
+    // The only voter loses its term and an entry, and then leads that term again.
+    let leads = |run: Run| run.candidacy(0, 1).vote(0, 1, 0).role(0, Role::Leader, 1);
+    let unwritten = || leads(run(2).boot_all().begin(&[0])).append(0, 1, "lost");
+    let again = cases.legal(leads(unwritten().restart(0)).append(0, 1, "a"), &[LogChanged]);
+    cases.legal(again.clone().follows(1, 1).append(1, 1, "a"), &[LogChanged]);
+    cases.illegal(again.follows(1, 1).append(1, 1, "lost"), LogsDiffer);
+    cases.illegal(leads(unwritten().receive(0, 1, 1).restart(0)).append(0, 1, "a"), LogChanged);
 
     cases.legal(replicated().append(2, 1, "a"), &[EntryFromFutureTerm]);
     cases.illegal(replicated().append(2, 1, "other"), LogsDiffer);
