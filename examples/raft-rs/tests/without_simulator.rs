@@ -182,6 +182,18 @@ fn removed_leader_commits() {
 }
 
 #[test]
+fn removed_leader_reads() {
+    let mut cluster = Cluster::new(&[1, 2], &[], |_| {});
+    cluster.node(1).propose_conf_change(Vec::new(), removal(1)).unwrap();
+    cluster.settle();
+    cluster.campaign(2);
+    assert_eq!(cluster.node(2).raft.raft_log.committed, 3);
+    cluster.node(1).read_index("new".into());
+    cluster.settle();
+    assert_eq!(cluster.reads, [2]);
+}
+
+#[test]
 fn sole_voter_sends_before_write() {
     let voter = || start(1, &[1], &[2], |config| config.max_size_per_msg = raft::NO_LIMIT);
     let (mut first_life, mut learner) = (voter(), start(2, &[1], &[2], |_| {}));
