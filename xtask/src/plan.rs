@@ -58,6 +58,7 @@ static TASKS: &[Task] = &[
     task("openraft", When::Both, examples::openraft::check, "the example with openraft"),
     task("etcd", When::Both, examples::etcd::check, "the Go module, and the example with etcd's Raft"),
     task("python", When::Both, examples::python::check, "the example in Python"),
+    task("pysyncobj", When::Both, examples::pysyncobj::check, "the example with PySyncObj"),
     task("raft-rs", When::Both, examples::raft_rs::check, "the example with TiKV's raft crate"),
     task("noraft", When::Both, examples::noraft::check, "the example with the noraft crate"),
     task("small-raft", When::Both, examples::small_raft::check, "the example of docs/your-raft.md"),

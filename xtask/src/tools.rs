@@ -69,8 +69,20 @@ pub(crate) fn program(job: &Job, name: &str, package: &str) -> Result<PathBuf> {
     debian(job, package, || which(name))
 }
 
-/// Returns the directory for a package from conda-forge. Clones share it.
-fn conda_prefix(package: &str) -> PathBuf {
+/// Returns a directory for `PYTHONPATH` that holds one version of a Python package.
+pub(crate) fn python_package(job: &Job, name: &str, version: &str) -> Result<PathBuf> {
+    let (python, package) = (program(job, "python3", "python3")?, format!("{name}=={version}"));
+    debian(job, "python3-pip", || output(&mut job.command(&python, "-m pip --version")).ok())?;
+    let directory = prefix_of(&package);
+    let install = || {
+        let arguments = format!("-m pip install --quiet {package} --target");
+        output(job.command(&python, &arguments).arg(&directory)).map(drop)
+    };
+    provide(job, &package, || existing(directory.join(name)).map(|_| directory.clone()), install)
+}
+
+/// Returns the directory for a package from conda-forge or pip. Clones share it.
+fn prefix_of(package: &str) -> PathBuf {
     let cache = env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
     let cache = cache.unwrap_or_else(|| env::home_dir().unwrap_or_default().join(".cache"));
     cache.join("seaworthy/tools").join(package.replace(['=', ' '], "-"))
@@ -78,7 +90,7 @@ fn conda_prefix(package: &str) -> PathBuf {
 
 fn conda_install(job: &Job, package: &str) -> Result<()> {
     let arguments = format!("create --quiet --yes --channel conda-forge {package} --prefix");
-    output(job.command("micromamba", &arguments).arg(conda_prefix(package)))?;
+    output(job.command("micromamba", &arguments).arg(prefix_of(package)))?;
     job.say(format!("installed {package} from conda-forge"));
     Ok(())
 }
@@ -89,7 +101,7 @@ fn existing(path: PathBuf) -> Option<PathBuf> {
 
 /// Returns the path of a program that conda-forge has under the same name.
 pub(crate) fn conda(job: &Job, name: &str) -> Result<PathBuf> {
-    let find = || which(name).or_else(|| existing(conda_prefix(name).join("bin").join(name)));
+    let find = || which(name).or_else(|| existing(prefix_of(name).join("bin").join(name)));
     provide(job, name, find, || conda_install(job, name))
 }
 
@@ -98,7 +110,7 @@ pub(crate) fn go(job: &Job) -> Result<PathBuf> {
     const PACKAGE: &str = "go-nocgo=1.26";
     // This fails if Go cannot build a module that asks for 1.26.
     let fits = |go: &PathBuf| output(&mut job.command(go, "-C go list ./...")).is_ok();
-    let find = || which("go").filter(fits).or_else(|| existing(conda_prefix(PACKAGE).join("bin/go")));
+    let find = || which("go").filter(fits).or_else(|| existing(prefix_of(PACKAGE).join("bin/go")));
     provide(job, "Go 1.26", find, || conda_install(job, PACKAGE))
 }
 
@@ -118,7 +130,7 @@ pub(crate) fn wasm_toolchain(job: &Job) -> Result<Option<PathBuf>> {
     let packages = format!("rust-std-{WASM} rust");
     let has_target = |sysroot: &Path| sysroot.join("lib/rustlib").join(WASM).is_dir();
     let find = || {
-        let prefix = conda_prefix(&packages);
+        let prefix = prefix_of(&packages);
         let other = has_target(&prefix).then(|| Some(prefix.join("bin")));
         has_target(Path::new(sysroot.trim())).then_some(None).or(other)
     };
@@ -142,7 +154,7 @@ pub(crate) fn toolchain(job: &Job, version: &str) -> Result<PathBuf> {
         let mut rustup = job.command("rustup", &format!("which --toolchain {version} cargo"));
         let cargo =
             output(rustup.env("RUSTUP_AUTO_INSTALL", "0")).ok().map(|path| PathBuf::from(path.trim()));
-        Some(cargo.or_else(|| existing(conda_prefix(&package).join("bin/cargo")))?.parent()?.to_path_buf())
+        Some(cargo.or_else(|| existing(prefix_of(&package).join("bin/cargo")))?.parent()?.to_path_buf())
     };
     let arguments = format!("toolchain install {version} --profile minimal --no-self-update");
     provide(job, &format!("Rust {version}"), find, || {

@@ -15,7 +15,8 @@ impl Program<'_> {
         let ran = self.passes(&format!("run {paths} --seeds 0..{seeds}"))?;
         let [passed, known, skipped] = ["PASS ", "KNOWN ", "SKIP "].map(|word| ran.lines(word).count());
         ran.check(passed >= passes_min, &format!("{passed} scenarios pass, expected at least {passes_min}"))?;
-        let is_our_fault = |line: &&str| line.contains(" always appends ") || line.contains(" exists only in the built-in ");
+        let is_our_fault =
+            |line: &&str| line.contains(" always appends ") || line.contains(" exists only in the built-in ");
         let unfit: Vec<&str> = ran.lines("SKIP ").filter(is_our_fault).collect();
         ran.check(unfit.is_empty(), &format!("these scenarios should fit any Raft: {unfit:?}"))?;
         let counts = format!("{passed} pass, {known} are known to fail, {skipped} do not apply");

@@ -5,6 +5,7 @@ pub(crate) mod etcd;
 pub(crate) mod figures;
 pub(crate) mod noraft;
 pub(crate) mod openraft;
+pub(crate) mod pysyncobj;
 pub(crate) mod python;
 pub(crate) mod raft_rs;
 pub(crate) mod small_raft;
