@@ -75,6 +75,18 @@ impl<P: Process> Effects<'_, P> {
         self.world.timers[index].armed = false;
     }
 
+    /// Returns a process to which a link of this one has broken and works again, once for each break. Only a link that
+    /// [keeps its order](crate::Simulation::keep_order) breaks: when it loses a message, or its receiver crashes.
+    #[inline]
+    pub fn take_reconnected(&mut self) -> Option<ProcessId> {
+        let (network, status) = (&mut self.world.network, &self.world.status);
+        let works = |&(from, to): &(ProcessId, ProcessId)| {
+            from == self.process && network.link(from, to).open && status[to.index()].up
+        };
+        let position = network.broken.iter().position(works)?;
+        Some(network.broken.remove(position).1)
+    }
+
     /// Returns what this process's clock shows. It is exact unless a [`Fault::SetClock`](crate::Fault::SetClock)
     /// changed it.
     #[inline]

@@ -47,6 +47,29 @@ impl Link {
     }
 }
 
+/// Why a message was not delivered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+pub enum DropReason {
+    /// The link lost it at random.
+    Loss,
+    /// The link was cut when the message was sent.
+    Cut,
+    /// The link was cut while the message was in flight.
+    CutInFlight,
+    /// The receiver was down.
+    Down,
+    /// A fault dropped it ([`Fault::DropPending`](crate::Fault::DropPending),
+    /// [`Fault::DropAfter`](crate::Fault::DropAfter)), or a [`MessagePin`].
+    Ordered,
+    /// The receiver was paused, and too many messages were already waiting for it.
+    Overflow,
+    /// It arrived corrupted, and the receiver's checksum detected it.
+    Corrupt,
+    /// Its link had delivered it before, or a later message ([`Process::position`](crate::Process::position)).
+    Overtaken,
+}
+
 /// What happens to a pinned message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
@@ -118,6 +141,8 @@ pub(crate) struct Network {
     /// The processes under a [`Fault::DropAfter`](crate::Fault::DropAfter), with the number of messages that they can
     /// still send.
     send_limits: Vec<(ProcessId, u32)>,
+    /// The links that keep their order and have lost something, until their sender learns of it.
+    pub(crate) broken: Vec<(ProcessId, ProcessId)>,
     /// The highest [`MessageId::copy`] used so far, for messages that were copied by a fault.
     pub(crate) copies: BTreeMap<MessageId, u8>,
 }
@@ -149,6 +174,7 @@ impl Network {
             bystanders,
             pins: Vec::new(),
             send_limits: Vec::new(),
+            broken: Vec::new(),
             copies: BTreeMap::new(),
         };
         network.clear_groups();
@@ -176,6 +202,13 @@ impl Network {
     pub(crate) fn link_mut(&mut self, from: ProcessId, to: ProcessId) -> &mut Link {
         let index = self.index(from, to);
         &mut self.links[index]
+    }
+
+    /// Notes that a link has lost a message, or its receiver has crashed.
+    pub(crate) fn note_loss(&mut self, from: ProcessId, to: ProcessId) {
+        if self.link(from, to).keeps_order && from != to && !self.broken.contains(&(from, to)) {
+            self.broken.push((from, to));
+        }
     }
 
     /// Returns the number of the next message of this kind and epoch on a link.

@@ -49,8 +49,8 @@ pub trait Process: Clone + Debug + Sized {
     /// Returns what observers and the digest see of a message.
     fn facts(message: &Self::Message) -> Self::Facts;
 
-    /// Returns the position of a message among those on its link, for a transport that never reorders or duplicates. The link drops
-    /// a message unless its position is above all that it has delivered. The default is 0: the message has no position.
+    /// Returns the position of a message on its link, for a transport that never reorders or duplicates. The link drops a
+    /// message unless its position is above all that it has delivered. The default is 0: the message has no position.
     #[inline(always)]
     fn position(message: &Self::Message) -> u64 {
         let _ = message;

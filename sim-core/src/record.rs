@@ -1,30 +1,7 @@
 //! The records of a run, and the observers that receive them.
 
-pub use crate::panics::PanicReport;
 use crate::{Digest, DiskError, Encode, Fault, FileId, MessageId, ProcessId, TimerId, VirtualTime, WriteId};
-
-/// Why a message was not delivered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
-pub enum DropReason {
-    /// The link lost it at random.
-    Loss,
-    /// The link was cut when the message was sent.
-    Cut,
-    /// The link was cut while the message was in flight.
-    CutInFlight,
-    /// The receiver was down.
-    Down,
-    /// A fault dropped it ([`Fault::DropPending`], [`Fault::DropAfter`]), or a pin
-    /// ([`MessagePin`](crate::MessagePin)).
-    Ordered,
-    /// The receiver was paused, and too many messages were already waiting for it.
-    Overflow,
-    /// It arrived corrupted, and the receiver's checksum detected it.
-    Corrupt,
-    /// Its link had delivered it before, or a later message ([`Process::position`](crate::Process::position)).
-    Overtaken,
-}
+pub use crate::{network::DropReason, panics::PanicReport};
 
 /// Something that happened in a run.
 ///

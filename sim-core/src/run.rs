@@ -88,6 +88,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         status.up = false;
         status.paused = false;
         let backlog = core::mem::take(&mut status.backlog);
+        ProcessId::all(world.count).for_each(|from| world.network.note_loss(from, process));
         for timer in world.timers_of(process) {
             timer.armed = false;
         }

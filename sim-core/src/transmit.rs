@@ -227,6 +227,10 @@ impl<P: Process> World<P> {
 
     pub(crate) fn drop_message(&mut self, observer: DynObserver<'_, P>, id: MessageId, reason: DropReason) {
         self.stats.dropped += 1;
+        // A copy may go missing. An original that a copy has overtaken counts as lost, to be safe.
+        if id.copy == 0 {
+            self.network.note_loss(id.from, id.to);
+        }
         self.emit(observer, Record::Dropped { id, reason });
     }
 }

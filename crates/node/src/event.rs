@@ -132,7 +132,8 @@ pub enum Event<M> {
     /// One tick has passed ([`Convention::Ticks`]).
     Tick,
     /// The connection to a node broke, and there is a new one ([`Convention::OrderedTransport`]): messages in either direction
-    /// were lost, or that node has restarted. Comes right before the first message from it that shows this.
+    /// were lost, or that node has restarted. The sender of a lost message gets this at its next timer or message once the link
+    /// works, and the receiver right before the next message.
     Reconnected(NodeId),
 }
 

@@ -108,22 +108,20 @@ pub struct Envelope {
     pub bytes: u32,
     /// On an ordered transport, a number that rises with each message on the link; otherwise 0.
     pub position: u64,
-    /// On an ordered transport, how often the sender has missed messages from the receiver.
-    pub(crate) gaps: u32,
     message: Arc<dyn Any + Send + Sync>,
 }
 
 impl Envelope {
     pub(crate) fn seal<N: Node>(message: N::Message) -> Self {
         let (facts, bytes) = (N::describe(&message), N::size(&message));
-        Self { facts, bytes, position: 0, gaps: 0, message: Arc::new(message) }
+        Self { facts, bytes, position: 0, message: Arc::new(message) }
     }
 
     fn with_term<N: Node>(self, term: Term) -> Self {
-        let (position, gaps) = (self.position, self.gaps);
+        let position = self.position;
         let mut message = self.open::<N>();
         N::set_term(&mut message, term);
-        Self { position, gaps, ..Self::seal::<N>(message) }
+        Self { position, ..Self::seal::<N>(message) }
     }
 
     fn open<N: Node>(self) -> N::Message {

@@ -5,7 +5,7 @@ use crate::support::{bulk, play, scenario};
 use seaworthy::Run;
 use seaworthy::node::{
     Action, Actions, Builtin, BuiltinSettings, Convention, Declaration, Event, Feature, Host, Implementation,
-    MessageFacts, Node, NodeId, Payload, PersistId, Refusal, Start, register,
+    MessageFacts, Node, NodeId, Payload, PersistId, Refusal, Start, Timer, register,
 };
 use std::collections::BTreeMap;
 
@@ -115,7 +115,8 @@ const ROUGH: &str = r#""network": { "latency": { "uniform": ["1ms", "40ms"] }, "
     "steps": [
         { "until": { "that": "single_leader", "within": "30s" } },
         { "propose": { "command": "a", "expect": "accepted" } }, { "propose": { "command": "b", "expect": "accepted" } },
-        { "hold": "all" }, { "sleep": "120ms" }, { "duplicate_pending": {} }, { "release": "all" }, { "provoke": { "length": 4 } }]"#;
+        { "hold": "all" }, { "sleep": "120ms" }, { "duplicate_pending": {} }, { "release": "all" },
+        { "provoke": { "length": 4 } }]"#;
 
 #[test]
 fn a_node_passes_only_with_the_conventions_that_it_relies_on() {
@@ -140,4 +141,53 @@ fn a_late_refusal_sends_a_client_to_the_leader_before_its_timeout() {
     let fields = r#""steps": [{ "campaign": 2 }, { "sleep": "200ms" },
         { "call": { "op": { "put": { "key": "k", "value": "v" } }, "within": "150ms", "expect": "ok" } }]"#;
     assert_eq!(play(&on(&without(None), scenario(fields))).violation(), None);
+}
+
+/// Node 0 sends one message to node 1 at its start, and another one whenever it learns that their connection broke.
+struct Patient(Start);
+
+impl Node for Patient {
+    type Message = ();
+    type Settings = ();
+
+    fn start((): &(), start: &Start, host: &mut impl Host<()>) -> Self {
+        host.set_timer(Timer::Heartbeat, start.heartbeat());
+        let mut node = Self(start.clone());
+        node.handle(Event::Reconnected(NodeId(1)), host);
+        node
+    }
+
+    fn handle(&mut self, event: Event<()>, host: &mut impl Host<()>) {
+        match event {
+            Event::Timer(timer) => host.rearm_timer(timer),
+            Event::Reconnected(NodeId(1)) if self.0.id == NodeId(0) => host.send(NodeId(1), ()),
+            _ => {}
+        }
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        None
+    }
+
+    fn describe((): &()) -> MessageFacts {
+        MessageFacts::other("Hello", 0)
+    }
+}
+
+#[test]
+fn a_sender_learns_of_a_loss_once_the_link_works_although_nothing_comes_back() {
+    let node = Declaration::new("patient", "1").with_conventions([Convention::OrderedTransport]);
+    register(Implementation::new::<Patient>(node, ()));
+    for (faults, sent) in [
+        (r#"{ "note": "none" }"#, 1),
+        (r#"{ "drop_pending": {} }"#, 2),
+        (r#"{ "drop_pending": {} }, { "isolate": 1 }"#, 1),
+        (r#"{ "drop_pending": {} }, { "isolate": 1 }, { "sleep": "1s" }, { "reconnect": 1 }"#, 2),
+        (r#"{ "sleep": "1s" }, { "crash": 1 }"#, 1),
+        (r#"{ "sleep": "1s" }, { "crash": 1 }, { "sleep": "1s" }, { "restart": 1 }"#, 2),
+    ] {
+        let fields = format!(r#""end": {{ "stop": "no Raft" }}, "steps": [{faults}, {{ "sleep": "1s" }}]"#);
+        let run = play(&on("patient", scenario(&fields)));
+        assert_eq!((run.violation(), run.stats.traffic(None, None).messages), (None, sent), "{faults}");
+    }
 }

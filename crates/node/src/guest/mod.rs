@@ -128,8 +128,9 @@ impl Guest {
             | Event::Durable(_)
             | Event::Propose(_)
             | Event::Campaign
-            | Event::Applied(_) => true,
-            Event::Tick | Event::Reconnected(_) => false,
+            | Event::Applied(_)
+            | Event::Reconnected(_) => true,
+            Event::Tick => false,
             Event::Read { .. } => {
                 self.has(Feature::Reads) && (self.inference.leads() || self.has(Feature::FollowerReads))
             }

@@ -210,6 +210,7 @@ impl Process for AnyProcess {
             Message::Raft(_) => {}
             Message::Guest(message) => {
                 if let Self::Guest(node) = self {
+                    node.reconnect(fx);
                     node.on_message(from, message, fx);
                 }
             }
@@ -229,7 +230,10 @@ impl Process for AnyProcess {
     fn on_timer(&mut self, timer: TimerId, fx: &mut Effects<'_, Self>) {
         match self {
             Self::Node(node) => node.on_timer(timer, fx),
-            Self::Guest(node) => node.on_timer(timer, fx),
+            Self::Guest(node) => {
+                node.on_timer(timer, fx);
+                node.reconnect(fx);
+            }
             Self::Client(client) => client.on_timer(timer, fx),
             Self::Refused => {}
         }

@@ -171,6 +171,14 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         self.step(Event::Message { from: node_id(from), message }, fx);
     }
 
+    /// Tells the node which of its broken connections work again.
+    #[inline]
+    pub(super) fn reconnect(&mut self, fx: &mut Effects<'_, AnyProcess>) {
+        while let Some(node) = fx.take_reconnected() {
+            self.step_rarely(Event::Reconnected(node_id(node)), fx);
+        }
+    }
+
     pub(super) fn on_timer(&mut self, timer: TimerId, fx: &mut Effects<'_, AnyProcess>) {
         let timer = match timer {
             ELECTION => Timer::Election,

@@ -1,7 +1,6 @@
-//! Numbers the messages on an ordered transport, and notices broken connections.
+//! Numbers the messages on an ordered transport, and notices a gap in them.
 //!
-//! The network drops a message unless its number is above all that its link has delivered. So the receiver sees a loss as a gap
-//! in the numbers, and the sender learns of it with the next message in the other direction.
+//! The network drops a message unless its number is above all that its link has delivered, and tells the sender of each loss.
 
 use crate::{Envelope, NodeId};
 
@@ -9,36 +8,29 @@ use crate::{Envelope, NodeId};
 #[derive(Clone, Debug)]
 pub(super) struct Connections(Vec<Connection>);
 
+/// The positions of the last messages. Each has the life of its sender in the upper half, and a count in the lower.
 #[derive(Clone, Copy, Debug)]
 struct Connection {
-    /// The position of the last message sent: this node's life, and a count in the lower half.
     sent: u64,
-    /// The position of the last message received, and the gaps that its sender had seen.
-    received: Option<(u64, u32)>,
-    gaps: u32,
+    received: Option<u64>,
 }
 
 impl Connections {
     pub(super) fn new(nodes: u16, life: u32) -> Self {
-        Self(vec![Connection { sent: u64::from(life) << 32, received: None, gaps: 0 }; nodes.into()])
+        Self(vec![Connection { sent: u64::from(life) << 32, received: None }; nodes.into()])
     }
 
     pub(super) fn send(&mut self, to: NodeId, message: &mut Envelope) {
         // The contract refuses a message to a node that does not exist.
         if let Some(connection) = self.0.get_mut(usize::from(to.0)) {
             connection.sent += 1;
-            (message.position, message.gaps) = (connection.sent, connection.gaps);
+            message.position = connection.sent;
         }
     }
 
     /// Returns whether a message shows that the connection broke.
     pub(super) fn receive(&mut self, from: NodeId, message: &Envelope) -> bool {
-        let connection = &mut self.0[usize::from(from.0)];
-        let life_begins = message.position >> 32 << 32;
-        let (last, gaps) = connection.received.unwrap_or((life_begins, 0));
-        connection.received = Some((message.position, message.gaps));
-        let has_gap = message.position != last + 1;
-        connection.gaps += u32::from(has_gap);
-        has_gap || message.gaps != gaps
+        let last = self.0[usize::from(from.0)].received.replace(message.position);
+        message.position != last.unwrap_or(message.position >> 32 << 32) + 1
     }
 }

@@ -376,27 +376,26 @@ fn numbers_outside_a_convention_are_named() {
 }
 
 #[test]
-fn both_ends_learn_of_a_lost_message_and_of_a_restart() {
-    let end = |id, life| {
-        let start = Start { id: NodeId(id), ..first_start() };
-        let react: React = if id == 0 {
-            |event, out, _| out.extend((*event == Event::Campaign).then_some(Action::Send(NodeId(1), PING)))
-        } else {
-            |event, out, _| out.extend((*event == Event::Campaign).then_some(Action::Send(NodeId(0), PING)))
-        };
-        Rig::from(&[OrderedTransport], react, &start, life)
+fn the_receiver_learns_of_a_lost_message_and_of_a_restart() {
+    let sender = |life| {
+        Rig::from(
+            &[OrderedTransport],
+            |_, out, _| out.push(Action::Send(NodeId(1), PING)),
+            &first_start(),
+            life,
+        )
     };
-    let breaks = |sender: &mut Rig, receiver: &mut Rig| {
+    let mut receiver =
+        Rig::from(&[OrderedTransport], |_, _, _| {}, &Start { id: NodeId(1), ..first_start() }, 1);
+    let mut breaks = |sender: &mut Rig| {
         let Some(Action::Send(_, message)) = sender.handle(Event::Campaign).pop() else { panic!("it sends") };
-        let from = sender.start().id;
-        receiver.handle(Event::Message { from, message });
-        receiver.take_seen().contains(&Event::Reconnected(from))
+        receiver.handle(Event::Message { from: NodeId(0), message });
+        receiver.take_seen().contains(&Event::Reconnected(NodeId(0)))
     };
-    let (a, b) = (&mut end(0, 1), &mut end(1, 1));
-    assert_eq!([breaks(a, b), breaks(b, a), breaks(a, b)], [false; 3]);
-    a.handle(Event::Campaign);
-    assert_eq!([breaks(a, b), breaks(b, a), breaks(a, b), breaks(b, a)], [true, true, false, false]);
-    assert!(breaks(&mut end(0, 2), b));
+    let first = &mut sender(1);
+    assert_eq!([breaks(first), breaks(first)], [false; 2]);
+    first.handle(Event::Campaign);
+    assert_eq!([breaks(first), breaks(first), breaks(&mut sender(2))], [true, false, true]);
 }
 
 #[test]
