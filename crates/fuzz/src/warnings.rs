@@ -243,7 +243,10 @@ impl Warnings {
             ));
         }
         if let Some(Runs { runs, seed }) = self.node_stayed_down {
-            lines.push(format!("a node never started again in {}, such as seed {seed}", in_runs(runs)));
+            lines.push(format!(
+                "a node with a damaged disk never started again in {}, such as seed {seed}",
+                in_runs(runs)
+            ));
         }
         let mut notes = Vec::from_iter(&self.notes);
         notes.sort_by_key(|(_, runs)| Reverse(**runs));

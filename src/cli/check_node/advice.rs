@@ -167,8 +167,10 @@ mistakes! {
         of your Raft holds the founding configuration, or is a placeholder, declare {Convention founding_entry}.";
     Described "message_described_wrongly" "Correct {description}. The terms are those of the Raft paper: the previous index is \
         the one before the first entry of the message, and the match index is the last one that matches, not the next one.";
-    NoFailover "no_failover" "Let a deposed leader report its role with {role}, and set {election_timer} again. When your Raft \
-        replaces entries, pass them to {persist} from the first replaced index on.";
+    NoFailover "no_failover" "A leader must keep sending to a follower that has missed messages. If your Raft expects that none \
+        is lost, declare {Convention ordered_transport}, and reset that peer when it reconnects. Let a deposed leader report its \
+        role with {role}, and restart its election timeout. When your Raft replaces entries, pass them to {persist} from the \
+        first replaced index on.";
     NotAlone "single_node" "A single node gets no messages. Let it count its own vote and its own log once they are durable, \
         and pass on what your Raft does after every event.";
     Configuration "configuration_not_reported" "Pass each configuration to {persist} as a complete entry, and report it with \

@@ -160,7 +160,9 @@ pub(crate) fn check_node(args: &CheckNode, output: &mut Output) -> Result<Exit, 
     } else if !has_failed {
         nodes::warning().into_iter().for_each(|warning| output.warn(&warning));
         if !output.quiet {
-            output.line(&format!("\n{} passed {}", node.label(), counted(passed, "step")))?;
+            let skipped = Some(rows.len() - passed).filter(|count| *count > 0);
+            let skipped = skipped.map(|count| format!("; {count} skipped")).unwrap_or_default();
+            output.line(&format!("\n{} passed {}{skipped}", node.label(), counted(passed, "step")))?;
         }
         if node.name() == BUILTIN && !args.node.is_used() {
             output.warn("warning: this is Seaworthy's own node; choose yours with --node or --node-command");

@@ -56,6 +56,8 @@ pub(crate) struct Accepted {
     /// The project file, for messages.
     pub(super) file: String,
     pub(super) findings: Vec<Finding>,
+    /// The findings of other nodes, in case a name is misspelled.
+    others: Vec<Finding>,
     /// None for random scenarios.
     pub(super) scenario: Option<String>,
     /// The node for new entries. None for the built-in node without a project file: its failures are for us to fix.
@@ -67,21 +69,25 @@ pub(crate) struct Accepted {
 impl Project {
     /// Returns what the file accepts for a node with these names, the declared one first.
     pub(crate) fn accepted(&self, names: &[&str], scenario: Option<&str>, has_bug: bool) -> Accepted {
-        let applies = |finding: &&Finding| {
-            names.contains(&finding.node.as_str())
-                && finding.scenario.as_deref().is_none_or(|only| Some(only) == scenario)
-        };
+        let applies =
+            |finding: &&Finding| finding.scenario.as_deref().is_none_or(|only| Some(only) == scenario);
+        let (own, others): (Vec<_>, Vec<_>) = self
+            .findings
+            .iter()
+            .filter(applies)
+            .cloned()
+            .partition(|finding| names.contains(&finding.node.as_str()));
         let mut findings: Vec<Finding> = Vec::new();
-        for finding in self.findings.iter().filter(applies) {
+        for finding in own {
             // An entry may have both names of the node.
             if !findings.iter().any(|other| (other.line, &other.pattern) == (finding.line, &finding.pattern))
             {
-                findings.push(finding.clone());
+                findings.push(finding);
             }
         }
         let node = names.first().filter(|name| **name != BUILTIN || self.path.is_some());
         let (node, scenario) = (node.map(|name| (*name).to_string()), scenario.map(str::to_string));
-        Accepted { file: self.name(), findings, scenario, node, has_bug }
+        Accepted { file: self.name(), findings, others, scenario, node, has_bug }
     }
 }
 
@@ -156,6 +162,11 @@ impl Accepted {
             all => lines.push(format!("signature = [{}]", all.join(", "))),
         }
         lines.push("reason = \"\"".to_string());
+        let covers_new =
+            |other: &&Finding| self.new_signatures(run).iter().any(|new| other.pattern.covers(Some(new)));
+        if let Some(Finding { line, node, .. }) = self.others.iter().find(covers_new) {
+            lines.push(format!("# The entry in line {line} accepts this only for {}.", toml_string(node)));
+        }
         Some(lines.join("\n"))
     }
 

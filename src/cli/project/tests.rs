@@ -114,6 +114,17 @@ fn a_run_with_a_second_violation_is_new_and_its_first_is_not_called_absent() {
 }
 
 #[test]
+fn the_printed_entry_points_to_one_for_another_node() {
+    let project = parse(&entry("rule = 'stale_read'")).unwrap();
+    let printed =
+        |signature| project.accepted(&["A"], None, false).entry_for(&failure(&[signature])).unwrap();
+    assert!(
+        printed("read_safety: stale_read").ends_with("\n# The entry in line 1 accepts this only for \"a\".")
+    );
+    assert!(!printed("linearizability").contains('#'));
+}
+
+#[test]
 fn a_rule_reports_each_signature_that_it_accepts() {
     let accepted = accepted("rule = 'no_progress'", None, false);
     let mut known = Known::new(&accepted);
