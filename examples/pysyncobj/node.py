@@ -3,7 +3,7 @@
 import logging
 import random
 
-from pysyncobj import SyncObj, SyncObjConf, journal, node, syncobj, transport  # type: ignore
+from pysyncobj import journal, node, syncobj, transport  # type: ignore
 from seaworthy_node import Host, Json, serve
 
 TICK = 0.05  # Seconds on the library's clock.
@@ -41,13 +41,13 @@ class Server(journal.MemoryJournal, transport.Transport):
         super().setCurrentTerm(start["term"], start["vote"])
         for entry in decode(start["entries"], 1):
             super().add(*entry)
-        conf = SyncObjConf(autoTick=False, onStateChanged=self.state_changed, **LIMITS)
+        conf = syncobj.SyncObjConf(autoTick=False, onStateChanged=self.state_changed, **LIMITS)
         conf.raftMinTimeout = start["options"]["election_ticks"] * TICK
         conf.raftMaxTimeout = conf.connectionTimeout = 2 * conf.raftMinTimeout
         conf.appendEntriesPeriod = TICK / 2
         peers = [node.Node(peer) for peer in start["configuration"]["voters"] if peer != self.id]
         self.enter()
-        self.raft = SyncObj(node.Node(self.id), peers, conf, transport=self)
+        self.raft = syncobj.SyncObj(node.Node(self.id), peers, conf, transport=self)
         self.raft._SyncObj__doApplyCommand = self.apply  # The public hook leaves out empty entries.
         for peer in peers:
             self._onNodeConnected(peer)

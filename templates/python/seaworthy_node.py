@@ -117,6 +117,8 @@ def serve(
             text = encode(answer(decode(line.decode())[0]))
         except Exception as error:  # noqa: BLE001 - any failure of a node is a finding.
             traceback.print_exc()
-            text = encode({"panic": repr(error)})
+            # Failures are grouped by this text. The source tells bare assertions apart, and survives edits above it.
+            place = traceback.extract_tb(error.__traceback__)[-1]
+            text = encode({"panic": f"{error!r} in {place.name}: {place.line}"})
         output.write(text.encode() + b"\n")
         output.flush()

@@ -386,7 +386,8 @@ fn pipelining_mixes_runs_and_changes_no_result_even_if_the_process_fails() {
         fs::write(mock.0.join("node.sh"), node.replace(r#""1"}"#, r#""1","pipelining":true}"#)).unwrap();
         let (out, errors) = mock.run(fuzz, code);
         assert_eq!(report(&out), alone, "{script}");
-        assert!(mock.read("events").contains(r#""slot":2"#), "{script}");
+        // A process may fail before a second run has begun. The warning then shows that there was a pipeline.
+        assert!(gives_up || mock.read("events").contains(r#""slot":2"#), "{script}");
         assert_eq!(errors.contains("continuing without `pipelining`"), gives_up, "{errors}");
         mock.assert_no_process_is_left();
     }

@@ -169,7 +169,7 @@ mistakes! {
         the one before the first entry of the message, and the match index is the last one that matches, not the next one.";
     NoFailover "no_failover" "A leader must keep sending to a follower that has missed messages. If your Raft expects that none \
         is lost, declare {Convention ordered_transport}, and reset that peer when it reconnects. Let a deposed leader report its \
-        role with {role}, and restart its election timeout. When your Raft replaces entries, pass them to {persist} from the \
+        role with {role}, and restart its election timeout. Pass entries that replace others to {persist} from the \
         first replaced index on.";
     NotAlone "single_node" "A single node gets no messages. Let it count its own vote and its own log once they are durable, \
         and pass on what your Raft does after every event.";

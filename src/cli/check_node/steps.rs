@@ -180,6 +180,10 @@ const BASIC: &[Step] = &[
         r#"{ "isolate": 2 }, { "cut": { "from": 1, "to": 0 } }, { "campaign": 0 }, { "sleep": "200ms" },
         { "crash": 0 }, { "reboot": 1 }, "heal", { "sleep": "50ms" }, { "campaign": 2 }, { "sleep": "200ms" }"#,
     ),
+    Step::new("own_vote", "a restarted leader keeps its vote for itself", Mistake::NotRestored).with(LONG_TIMEOUTS).run(
+        r#"{ "isolate": 2 }, { "campaign": 0 }, { "sleep": "200ms" },
+        { "crash": 1 }, { "reboot": 0 }, "heal", { "sleep": "50ms" }, { "campaign": 2 }, { "sleep": "200ms" }"#,
+    ),
     Step::new("timeouts", "the scenario sets the timeouts", Mistake::OwnTimeouts)
         .with(r#""raft": { "heartbeat": "500ms", "election_timeout": ["3s", "6s"] },"#)
         .run(

@@ -183,6 +183,11 @@ fn mistakes_with_the_disk_are_named() {
             (&[&[("start[\"term\"], start[\"vote\"]", "0, None")]], "not_restored", "`term`, `vote`"),
             (&[&[("for entry in start[\"entries\"]", "for entry in []")]], "not_restored", "`entries`"),
             (&[&[("start[\"vote\"]", "None")]], "not_restored", "`vote`"),
+            (
+                &[&[("vote=vote)", "vote=None if vote == self.raft.config.id else vote)")]],
+                "not_restored",
+                "`vote`",
+            ),
         ],
     );
 }

@@ -139,7 +139,8 @@ impl DurableVote {
             .then_some((Facts::SentTwoVotes { term, first, second: candidate }, has_given_up || is_decided));
         let is_late = ballot.durable.is_none() && node.durable.term > term;
         let is_durable = node.durable.term >= term && ballot.durable == Some(candidate);
-        let early = (!is_durable && !(is_late && node.differences.late_sends)).then(|| {
+        let is_safe = is_durable || (is_late && node.differences.late_sends);
+        let early = (!is_safe).then(|| {
             let disk = match ballot.durable {
                 _ if node.durable.term < term => DiskVote::OlderTerm(node.durable.term),
                 Some(other) => DiskVote::OtherVote(other),

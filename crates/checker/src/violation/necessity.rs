@@ -28,8 +28,8 @@ pub enum Necessity {
 }
 
 pub(super) const OWN_VOTE: Necessity = Necessity::Partly {
-    case: "Only the leader's own vote is missing, and it has voted for no other node; or it resumes a term that it has won; \
-        or it may have removed the last configuration from its memory.",
+    case: "Only the leader's own vote is missing, and it has voted for no other node. Or it resumes a term that it has won. \
+        Or it may have removed the last configuration from its memory.",
     reason: "The node has a quorum in fact, so no second node can get one.",
 };
 
@@ -42,7 +42,7 @@ pub(super) const MOVED_VOTE: Necessity = Necessity::Partly {
 pub(super) const EARLY_REQUEST: Necessity = Necessity::Partly {
     case: "A candidate asks for votes while it writes its own, with a durable log or term; or the vote can no longer change \
         the election.",
-    reason: "A candidate needs its own vote only to lead, and a disk with a later term rules out a second vote.",
+    reason: "A vote does harm only if a second one follows, which fails. A disk with a later term rules that out.",
 };
 
 pub(super) const LATE_TRUNCATION: Necessity = Necessity::Partly {
@@ -51,9 +51,9 @@ pub(super) const LATE_TRUNCATION: Necessity = Necessity::Partly {
 };
 
 pub(super) const CONFLICTING_LOG: Necessity = Necessity::Partly {
-    case: "The entries conflict with the log of an earlier leader, and were not committed in its term; or a later entry of \
+    case: "The entries conflict with the log of an earlier leader, and were not committed in its term. Or a later entry of \
         the log conflicts with a committed one.",
-    reason: "The node may have removed them from its memory then; or a quorum of other nodes stores them, and a snapshot may \
+    reason: "The node may have removed them from its memory then. Or a quorum of other nodes stores them, and a snapshot may \
         replace the whole log (Raft §7).",
 };
 
@@ -122,9 +122,9 @@ pub(super) const LONGER_LOG: Necessity = Necessity::Partly {
 };
 
 pub(super) const SAME_QUORUMS: Necessity = Necessity::Partly {
-    case: "The new configuration is joint or changes only learners, or the pending one changes only learners, or the commit \
+    case: "The new configuration is joint or changes only learners. Or the pending one changes only learners. Or the commit \
         is only unreported.",
-    reason: "Every quorum still contains one of the old voters. The rule repairs changes of single voters.",
+    reason: "Every quorum still contains one of the old voters. Only changes of single voters need the rule.",
 };
 
 pub(super) const OVERLAP: Necessity = Necessity::Partly {

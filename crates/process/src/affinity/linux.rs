@@ -127,7 +127,10 @@ impl Affinity {
         let Some(group) = self.group.filter(|_| core != self.core) else { return };
         self.core = core;
         let is_member = |process: &Pid| group_of(*process) == Some(group);
-        let members = self.members.get_or_insert_with(|| ids_in("/proc").filter(is_member).collect());
+        // A program that has chosen its own cores keeps them.
+        let is_free = |process: &Pid| sched_getaffinity(Some(*process)).ok().as_ref() == allowed();
+        let members =
+            self.members.get_or_insert_with(|| ids_in("/proc").filter(is_member).filter(is_free).collect());
         // The id of a process that has ended may belong to a stranger by now.
         members.retain(is_member);
         for process in members {
@@ -164,6 +167,17 @@ mod tests {
         assert!(exchange_until(FREE + 1, Duration::ZERO) == [child, child]);
         assert!(exchange_until(0, 2 * ANSWER_MAX) == [all, child]);
         assert!(exchange_until(FREE, Duration::ZERO) == [all, all]);
+    }
+
+    #[test]
+    fn a_child_that_chose_its_core_stays_there() {
+        let group = Group::spawn("exec cat", None).unwrap();
+        let (child, mut affinity) = (Some(Pid::from_child(&group.shell)), Affinity::of(&group.shell));
+        let mut cores = (0..CpuSet::MAX_CPU).filter(|core| allowed().is_some_and(|all| all.is_set(*core)));
+        bind(child, cores.next());
+        let chosen = sched_getaffinity(child).unwrap();
+        affinity.move_to(cores.next());
+        assert!(sched_getaffinity(child).unwrap() == chosen);
     }
 
     #[test]
