@@ -52,7 +52,7 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Op
 
 /// Returns a note in one line, with its rule.
 pub(crate) fn note(note: &Violation) -> String {
-    let rule = note.rule_id().map_or(note.property.name(), RuleId::name);
+    let rule = note.rule_id().map_or_else(|| note.property.name(), RuleId::name);
     format!("note {rule} (legal): {}", note.what_without_step())
 }
 

@@ -273,7 +273,9 @@ fn a_failure_has_a_command_that_shows_its_run_and_can_be_skipped() {
     assert!(
         explains("-v").contains("Point of no return") && !explains("--quick").contains("Point of no return")
     );
-    assert!(printed(&directory, "check-node --node my-raft --skip vote", 0).contains("\nSKIP vote "));
+    assert!(
+        printed(&directory, "check-node --node my-raft --skip vote,own_vote", 0).contains("\nSKIP vote ")
+    );
     assert!(printed(&directory, "check-node --skip votes", 2).contains("did you mean `vote`"));
 }
 

@@ -85,7 +85,7 @@ impl Evaluator<'_> {
             }
             let (mut wanted, mut found) = (commands.iter().rev(), 0);
             for index in (1..=end).rev() {
-                if count.map_or(wanted.len() == 0, |count| !explain && found > count) {
+                if count.map_or_else(|| wanted.len() == 0, |count| !explain && found > count) {
                     break;
                 }
                 let compacted = || self.sim.observer().requests.command_at(index);
@@ -103,7 +103,7 @@ impl Evaluator<'_> {
                     no!(explain, "node {node} has another entry than {command:?} at index {index}");
                 }
             }
-            let bounds = count.map_or(Count::at_least(commands.len() as u64), Count::exactly);
+            let bounds = count.map_or_else(|| Count::at_least(commands.len() as u64), Count::exactly);
             if !bounds.holds(found) {
                 no!(explain, "the number of entries up to the {what} index of node {node} is {found}, expected {bounds}";
                     outside(&bounds, found));

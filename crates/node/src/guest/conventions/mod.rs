@@ -104,9 +104,8 @@ impl Adapted {
                 return self.release(out);
             }
             Event::Message { from, message } => {
-                if self.connections.as_mut().is_some_and(|all| all.receive(*from, message)) {
-                    self.inbox.push_back(Event::Reconnected(*from));
-                }
+                let has_broken = self.connections.as_mut().is_some_and(|all| all.receive(*from, message));
+                self.inbox.extend(has_broken.then_some(Event::Reconnected(*from)));
             }
             _ => {}
         }
