@@ -1,6 +1,6 @@
 //! Measures the figures of `docs/other-rafts/` again, and writes them between the markers of each page.
 
-use super::{etcd, openraft, raft_rs};
+use super::{etcd, noraft, openraft, pysyncobj, raft_rs};
 use crate::job::{Job, files, read, write};
 use crate::program::{Program, array, number};
 use anyhow::{Context, Result, ensure};
@@ -19,12 +19,14 @@ struct Node {
     runs: u64,
 }
 
-/// With release builds, all together take about eight minutes of processor time.
+/// With release builds, all together take about eleven minutes of processor time.
 const NODES: &[Node] = &[
-    Node { name: "raft-rs", program: raft_rs::program, seeds: 5, runs: 50_000 },
-    Node { name: "raft-rs-unguarded", program: raft_rs::unguarded, seeds: 0, runs: 20_000 },
-    Node { name: "openraft", program: openraft::program, seeds: 5, runs: 20_000 },
+    Node { name: "raft-rs", program: raft_rs::program, seeds: 5, runs: 20_000 },
+    Node { name: "raft-rs-unguarded", program: raft_rs::unguarded, seeds: 0, runs: 10_000 },
+    Node { name: "openraft", program: openraft::program, seeds: 5, runs: 10_000 },
     Node { name: "etcd", program: etcd::program, seeds: 1, runs: 2_000 },
+    Node { name: "noraft", program: noraft::program, seeds: 5, runs: 100_000 },
+    Node { name: "pysyncobj", program: pysyncobj::program, seeds: 1, runs: 5_000 },
 ];
 
 pub(crate) fn run(job: &Job) -> Result<()> {
@@ -62,7 +64,11 @@ fn measure(job: &Job, node: &Node) -> Result<String> {
         block += &format!(
             "- `run scenarios --seeds 0..{seeds}`: {passed} example scenarios pass, {skipped} are skipped, "
         );
-        block += &format!("and {known} fail in a known way.\n");
+        block += &match known {
+            0 => "and none fails.\n".to_string(),
+            1 => "and 1 fails in a known way.\n".to_string(),
+            _ => format!("and {known} fail in a known way.\n"),
+        };
     }
     Ok(block + &campaign(&report)?)
 }
