@@ -396,6 +396,15 @@ fn the_receiver_learns_of_a_lost_message_and_of_a_restart() {
     assert_eq!([breaks(first), breaks(first)], [false; 2]);
     first.handle(Event::Campaign);
     assert_eq!([breaks(first), breaks(first), breaks(&mut sender(2))], [true, false, true]);
+
+    let position = |sender: &mut Rig| match sender.handle(Event::Campaign).pop() {
+        Some(Action::Send(_, message)) => message.position,
+        other => panic!("{other:?}"),
+    };
+    assert!(
+        position(first) < position(&mut sender(2)),
+        "the link would drop the messages of a restarted node"
+    );
 }
 
 #[test]
