@@ -138,9 +138,54 @@ fn runs_with_conventions_pass_and_repeat() {
 
 #[test]
 fn a_late_refusal_sends_a_client_to_the_leader_before_its_timeout() {
-    let fields = r#""steps": [{ "campaign": 2 }, { "sleep": "200ms" },
-        { "call": { "op": { "put": { "key": "k", "value": "v" } }, "within": "150ms", "expect": "ok" } }]"#;
-    assert_eq!(play(&on(&without(None), scenario(fields))).violation(), None);
+    // Whichever node the client asks first, it is a follower in two of the runs.
+    for leader in 0..3 {
+        let fields = r#""steps": [{ "elect": LEADER }, { "sleep": "200ms" },
+            { "call": { "op": { "put": { "key": "k", "value": "v" } }, "within": "150ms", "expect": "ok" } }]"#;
+        let scenario = scenario(&fields.replace("LEADER", &leader.to_string()));
+        assert_eq!(play(&on(&without(None), scenario)).violation(), None, "leader {leader}");
+    }
+}
+
+/// The built-in node, which sees each proposal only at its next event.
+struct Slow(Builtin, Vec<Event<Raft>>);
+
+impl Node for Slow {
+    type Message = Raft;
+    type Settings = ();
+
+    fn start((): &(), start: &Start, host: &mut impl Host<Raft>) -> Self {
+        Self(Builtin::start(&BuiltinSettings::default(), start, host), Vec::new())
+    }
+
+    fn handle(&mut self, event: Event<Raft>, host: &mut impl Host<Raft>) {
+        let waits = matches!(event, Event::Propose(_));
+        self.1.push(event);
+        if !waits {
+            self.1.drain(..).for_each(|event| self.0.handle(event, host));
+        }
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.0.leader()
+    }
+
+    fn describe(message: &Raft) -> MessageFacts {
+        Builtin::describe(message)
+    }
+}
+
+#[test]
+fn a_step_that_expects_or_binds_an_acceptance_waits_for_a_late_one() {
+    register(Implementation::new::<Slow>(
+        Declaration::new("slow-answers", "1").with_conventions([Convention::LateAnswers]),
+        (),
+    ));
+    for field in [r#""expect": "accepted""#, r#""bind": "taker""#] {
+        let fields =
+            format!(r#""steps": [{{ "elect": 0 }}, {{ "propose": {{ "command": "a", {field} }} }}]"#);
+        assert_eq!(play(&on("slow-answers", scenario(&fields))).violation(), None, "{field}");
+    }
 }
 
 /// Node 0 sends one message to node 1 at its start, and another one whenever it learns that their connection broke.

@@ -35,15 +35,20 @@ impl Program<'_> {
         Ok(report)
     }
 
-    /// Checks that the search finds each injected bug, in a run that passes without it. The gate tries only the first.
-    pub(super) fn finds(&self, runs: u64, bugs: &[&str]) -> Result<()> {
-        let count = if self.job.size == Size::Gate { 1 } else { bugs.len() };
-        bugs[..count]
-            .iter()
-            .try_for_each(|bug| self.find(runs, bug).with_context(|| format!("{bug} is not found")))
+    /// Checks that the search finds each `tamper_` bug that fits the node, of which there are `count`. The gate tries only one.
+    pub(super) fn finds_tamperings(&self, runs: u64, count: usize) -> Result<()> {
+        let listed = self.passes("mutations")?;
+        let mut bugs: Vec<&str> =
+            listed.lines("  tamper_").filter_map(|line| line.split_whitespace().next()).collect();
+        listed.check(bugs.len() == count, &format!("{} bugs fit the node, expected {count}", bugs.len()))?;
+        if self.job.size == Size::Gate {
+            bugs = vec!["tamper_ack_before_write"];
+        }
+        bugs.iter().try_for_each(|bug| self.find(runs, bug))
     }
 
-    fn find(&self, runs: u64, bug: &str) -> Result<()> {
+    /// Checks that the search finds an injected bug, in a run that passes without it.
+    pub(super) fn find(&self, runs: u64, bug: &str) -> Result<()> {
         // The first failure of a campaign may be in a run that has another one without the bug.
         for campaign in 1..=5 {
             let options = format!("--seed {campaign} --runs {runs} --jobs 1 --no-capsule --format json");
@@ -56,7 +61,7 @@ impl Program<'_> {
                 return Ok(());
             }
         }
-        bail!("the runs that fail with it fail without it too")
+        bail!("the runs that fail with {bug} fail without it too")
     }
 
     /// Checks that every finding of an example occurs, and returns their number.

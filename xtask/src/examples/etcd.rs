@@ -1,7 +1,6 @@
 //! Builds and checks `examples/etcd`, and the Go module that it uses.
 
 use super::REFERENCE;
-use super::python::TAMPERINGS;
 use crate::builds;
 use crate::job::{Job, output};
 use crate::options::Size;
@@ -40,10 +39,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     };
     guarded.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([3, 10, 10])))?;
     guarded.campaign(job.size.pick([10, 60, 5_000]))?;
-    guarded.finds(
-        500,
-        &[&TAMPERINGS[..], &["tamper_read_without_quorum", "tamper_old_configuration_in_snapshot"]].concat(),
-    )?;
+    guarded.finds_tamperings(500, 11)?;
 
     let unguarded = with_options(job, "--unguarded")?;
     unguarded.passes("run examples/etcd/fixed")?;

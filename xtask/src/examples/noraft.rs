@@ -14,19 +14,6 @@ const NOTES: [(&str, &str); 3] = [
     ("late_truncation", "leader_dropped_entries"),
 ];
 
-const BUGS: [&str; 10] = [
-    "tamper_ack_before_write",
-    "tamper_vote_not_persisted",
-    "tamper_term_not_persisted",
-    "tamper_vote_before_write",
-    "tamper_vote_forgotten",
-    "tamper_last_entry_forgotten",
-    "tamper_replay_skips_entry",
-    "tamper_stale_vote_accepted",
-    "tamper_stale_append_accepted",
-    "tamper_old_configuration_in_snapshot",
-];
-
 pub(super) fn program<'a>(job: &'a Job) -> Result<Program<'a>> {
     Ok(Program::new(job, &builds::example(job, "seaworthy-noraft")?).of_example("noraft"))
 }
@@ -43,7 +30,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     program
         .repeats(&format!("run {REFERENCE} --seeds 0..{}", job.size.pick([1, 5, 1_000])))?
         .prints("PASS")?;
-    program.finds(5_000, &BUGS)?;
+    program.finds_tamperings(5_000, 10)?;
     program.campaign(job.size.pick([50, 5_000, 100_000]))?;
     if job.size >= Size::Night {
         program.scenarios("scenarios", job.size.pick([1, 1, 20]), 215)?;

@@ -9,17 +9,6 @@ use anyhow::Result;
 
 const FINDINGS: &str = "examples/openraft/findings";
 
-const BUGS: [&str; 8] = [
-    "tamper_ack_before_write",
-    "tamper_vote_not_persisted",
-    "tamper_term_not_persisted",
-    "tamper_vote_before_write",
-    "tamper_last_entry_forgotten",
-    "tamper_replay_skips_entry",
-    "tamper_read_without_quorum",
-    "tamper_old_configuration_in_snapshot",
-];
-
 pub(super) fn program<'a>(job: &'a Job) -> Result<Program<'a>> {
     Ok(Program::new(job, &builds::example(job, "seaworthy-openraft")?).of_example("openraft"))
 }
@@ -44,7 +33,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
         ran.check(ran.lines("PASS").count() == 4, &format!("{name} does not pass all four scenarios"))?;
     }
     let node = program.with_node("openraft");
-    node.finds(5_000, &BUGS)?;
+    node.finds_tamperings(5_000, 9)?;
     if job.size >= Size::Night {
         program.scenarios("scenarios", job.size.pick([1, 1, 20]), 245)?;
         node.repeats("fuzz --seed 2 --runs 50")?;

@@ -1,7 +1,6 @@
 //! Checks `examples/pysyncobj`.
 
 use super::REFERENCE;
-use super::python::TAMPERINGS;
 use crate::builds;
 use crate::job::Job;
 use crate::options::Size;
@@ -25,5 +24,5 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     };
     program.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([2, 5, 5])))?;
     program.campaign(job.size.pick([5, 200, 5_000]))?;
-    program.finds(1_000, &TAMPERINGS)
+    program.finds_tamperings(1_000, 9)
 }

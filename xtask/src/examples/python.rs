@@ -8,19 +8,6 @@ use crate::program::Program;
 use crate::tools;
 use anyhow::{Result, ensure};
 
-/// The injected bugs that fit a node without reads and snapshots.
-pub(super) const TAMPERINGS: [&str; 9] = [
-    "tamper_ack_before_write",
-    "tamper_vote_not_persisted",
-    "tamper_term_not_persisted",
-    "tamper_vote_before_write",
-    "tamper_vote_forgotten",
-    "tamper_last_entry_forgotten",
-    "tamper_replay_skips_entry",
-    "tamper_stale_vote_accepted",
-    "tamper_stale_append_accepted",
-];
-
 pub(crate) fn check(job: &Job) -> Result<()> {
     tools::program(job, "python3", "python3")?;
     let program = Program::new(job, &builds::seaworthy(job)?);
@@ -39,7 +26,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     };
     fixed.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([2, 5, 5])))?;
     fixed.campaign(job.size.pick([5, 50, 1_000]))?;
-    fixed.finds(200, &TAMPERINGS)?;
+    fixed.finds_tamperings(200, 9)?;
     ensure!(fixed.prevented_findings("python")? > 0, "--fixed has the bug too");
 
     let faulty = program.with_node_command("python3 examples/python/raft.py");

@@ -5,20 +5,6 @@ use crate::job::Job;
 use crate::program::{Program, number};
 use anyhow::{Result, ensure};
 
-const BUGS: [&str; 11] = [
-    "tamper_ack_before_write",
-    "tamper_vote_not_persisted",
-    "tamper_term_not_persisted",
-    "tamper_vote_before_write",
-    "tamper_vote_forgotten",
-    "tamper_last_entry_forgotten",
-    "tamper_replay_skips_entry",
-    "tamper_stale_vote_accepted",
-    "tamper_stale_append_accepted",
-    "tamper_read_without_quorum",
-    "tamper_old_configuration_in_snapshot",
-];
-
 pub(super) fn program<'a>(job: &'a Job) -> Result<Program<'a>> {
     Ok(Program::new(job, &builds::example(job, "seaworthy-raft-rs")?).of_example("raft-rs"))
 }
@@ -38,7 +24,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     program.passes("run examples/raft-rs/tests/join_after_snapshot.json")?;
     program.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([20, 300, 300])))?;
     program.campaign(job.size.pick([100, 5_000, 1_000_000]))?;
-    program.finds(20_000, &BUGS)?;
+    program.finds_tamperings(20_000, 11)?;
 
     let report = unguarded(job)?.campaign(job.size.pick([100, 500, 20_000]))?;
     ensure!(number(&report, "accepted_runs")? > 0, "the search finds nothing without the guards");

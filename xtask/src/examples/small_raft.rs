@@ -10,13 +10,8 @@ pub(crate) fn check(job: &Job) -> Result<()> {
     program.scenarios("scenarios", job.size.pick([1, 2, 100]), 165)?;
     program.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([20, 300, 300])))?;
     program.campaign(job.size.pick([100, 5_000, 100_000]))?;
-    let bugs = [
-        "tamper_ack_before_write",
-        "tamper_vote_not_persisted",
-        "tamper_stale_vote_accepted",
-        "retry_applied",
-    ];
-    program.finds(2_000, &bugs)?;
+    program.finds_tamperings(2_000, 9)?;
+    program.find(2_000, "retry_applied")?;
     the_bug_is_found_and_reproduced(&program)?;
     an_injected_bug_is_not_blamed(&program)?;
     results_belong_to_one_node(&program)

@@ -141,6 +141,32 @@ fn a_message_keeps_its_own_fields_even_with_another_term() {
 }
 
 #[test]
+fn the_fields_of_an_entry_come_back_in_a_start() {
+    let entries = json!([{ "term": 1 }, { "term": 1, "fields": { "id": 7 } }]);
+    let mut begin = Start::new(NodeId(0), Configuration::default(), Options::default());
+    begin.durable.base = (LogIndex(4), Term(1));
+    for action in
+        actions(&answer(&json!({ "persist": { "first": 5, "entries": entries } }).to_string())).unwrap()
+    {
+        match action {
+            Action::SetEntryFields(index, bytes) => _ = begin.entry_fields.insert(index, bytes),
+            Action::Persist(write) => begin.durable.apply(write),
+            other => panic!("{other:?}"),
+        }
+    }
+    assert_eq!(serde_json::from_str::<Value>(&start(LocalTime(0), &begin)).unwrap()["entries"], entries);
+}
+
+#[test]
+fn a_refusal_may_name_its_command_and_a_message_its_own_kind() {
+    let one = |action: &str| actions(&answer(action)).unwrap().remove(0);
+    let refusal = one(r#"{"refuse":{"reason":"busy","command":"eA=="}}"#);
+    assert!(matches!(refusal, Action::RefuseProposal(command, Refusal::Busy) if command.as_slice() == b"x"));
+    let own = MessageFacts::other("Ping", 0);
+    assert!(matches!(one(&send(r#"{"type":"Ping"}"#)), Action::Send(_, message) if message.facts == own));
+}
+
+#[test]
 fn an_invalid_action_gets_its_reason() {
     for (action, reason) in [
         (r#"{"sned":{}}"#, "column 19: unknown variant `sned`"),

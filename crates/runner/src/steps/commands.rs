@@ -46,10 +46,10 @@ impl Runner<'_> {
             self.memory.padded.remove(command);
         }
         self.annotate(format_args!("propose {command:?} to node {node}"));
-        if propose.bind.is_some() {
-            self.await_unblocked(node, Answer::Accepted)?;
-        }
-        let response = self.ask_leader(node, || Request::propose_as(&bytes, command), propose.expect)?;
+        // Only an acceptance can be bound, so it is worth waiting for.
+        let binds = propose.bind.is_some() && propose.expect == Answer::Any;
+        let awaited = if binds { Answer::Accepted } else { propose.expect };
+        let response = self.ask_leader(node, || Request::propose_as(&bytes, command), awaited)?;
         self.expect(node, format_args!("{command:?}"), response, propose.expect)?;
         Ok(response == Response::Replied(NodeReply::Accepted))
     }

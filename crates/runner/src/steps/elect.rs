@@ -46,7 +46,7 @@ impl Runner<'_> {
                 self.await_votes(node)?;
             }
             if self.kinds[node].declaration().differs(Difference::SlowStart) {
-                self.await_quiet(node)?;
+                self.await_node(node, is_quiet)?;
             }
             if is_elected(&self.sim, node) {
                 return Ok(());
@@ -75,7 +75,7 @@ impl Runner<'_> {
         if let Some(next) = heartbeats.max().filter(|next| *next >= self.sim.now()) {
             self.run_to(next, |_| false)?;
         }
-        self.await_quiet(node)?;
+        self.await_node(node, is_quiet)?;
         let nodes: Vec<ProcessId> = reached(&self.sim, node)
             .filter(|other| of_leaders || !state_of(&self.sim, *other).leads())
             .collect();
@@ -98,15 +98,6 @@ impl Runner<'_> {
         let earliest = self.sim.now().after(options.heartbeat).min(deadline);
         if !self.run_to(earliest, |sim| is_elected(sim, node))? && !is_quiet(&self.sim) {
             self.run_to(deadline, |sim| is_elected(sim, node) || is_quiet(sim))?;
-        }
-        Ok(())
-    }
-
-    /// Waits until the cluster is quiet, at most for the shortest election timeout of `node`.
-    fn await_quiet(&mut self, node: ProcessId) -> Result<(), Halt> {
-        if !is_quiet(&self.sim) {
-            let deadline = self.sim.now().after(self.scenario.options_of(node.0).election_timeout.0);
-            self.run_to(deadline, is_quiet)?;
         }
         Ok(())
     }

@@ -21,7 +21,7 @@ pub(super) use reads::read_kind;
 use crate::adapter::Request;
 use crate::kind::{RunningNode, running};
 use crate::request_tracker::NodeReply;
-use crate::{Halt, Runner};
+use crate::{Cluster, Halt, Runner};
 use core::fmt;
 use seaworthy_checker::record::wording::named_processes;
 use seaworthy_checker::record::{Directive, Refusal};
@@ -146,35 +146,29 @@ impl Runner<'_> {
         }
     }
 
-    /// Waits until a node with blocking storage takes requests, if its answer matters. Gives up after an election timeout.
+    /// Waits until a node with blocking storage takes requests, if its answer matters.
     fn await_unblocked(&mut self, node: ProcessId, expected: Answer) -> Result<(), Halt> {
-        let is_free = |run: &Self| !running(&run.sim, node).is_some_and(RunningNode::is_blocked);
-        if expected == Answer::Any { Ok(()) } else { self.await_at_most_a_timeout(node, is_free) }
+        self.await_node(node, |sim| {
+            expected == Answer::Any || !running(sim, node).is_some_and(RunningNode::is_blocked)
+        })
     }
 
     /// Waits for the late answer of a leader, if it matters. A request that stays unanswered counts as refused.
     fn await_answer(&mut self, node: ProcessId, expected: Answer) -> Result<Response, Halt> {
-        let reply = |run: &Self| run.sim.observer().requests.reply(node);
+        let reply = |sim: &Cluster<'_>| sim.observer().requests.reply(node);
         if expected != Answer::Any && self.evaluator().node(node).leads() {
-            self.await_at_most_a_timeout(node, |run| reply(run).is_some())?;
+            self.await_node(node, |sim| reply(sim).is_some())?;
         }
         let implied =
             expected.is_refusal().then(|| NodeReply::Refused(refusal(expected).unwrap_or(Refusal::Busy)));
-        Ok(reply(self).or(implied).map_or(Response::Silent, Response::Replied))
+        Ok(reply(&self.sim).or(implied).map_or(Response::Silent, Response::Replied))
     }
 
-    fn await_at_most_a_timeout(
-        &mut self,
-        node: ProcessId,
-        is_done: impl Fn(&Self) -> bool,
-    ) -> Result<(), Halt> {
-        if is_done(self) {
-            return Ok(());
-        }
-        let timeout = self.scenario.options_of(node.0).election_timeout.0;
-        let (end, pause) = (self.sim.now().after(timeout), Span::from_nanos(timeout.nanos().div_ceil(1000)));
-        while !is_done(self) && self.sim.now() < end {
-            self.advance(pause)?;
+    /// Waits until `is_done`, at most for the shortest election timeout of `node`.
+    fn await_node(&mut self, node: ProcessId, is_done: impl Fn(&Cluster<'_>) -> bool) -> Result<(), Halt> {
+        if !is_done(&self.sim) {
+            let deadline = self.sim.now().after(self.scenario.options_of(node.0).election_timeout.0);
+            self.run_to(deadline, is_done)?;
         }
         Ok(())
     }
