@@ -189,6 +189,17 @@ impl<P: Process> Effects<'_, P> {
         latency.sample(self.world.chance.process(self.process, purpose, which))
     }
 
+    /// Returns the [notebook](crate::Simulation::notebook) of the run.
+    pub fn notebook<T: Clone + Default + Send + Sync + 'static>(&mut self) -> &mut T {
+        self.world.notebook.get_mut()
+    }
+
+    /// Returns whether this process has stopped, so that the rest of its handler has no effect.
+    #[must_use]
+    pub const fn has_stopped(&self) -> bool {
+        self.world.halted.is_some()
+    }
+
     /// Stops this process as a crash would. It stays down until it is restarted.
     pub fn stop(&mut self) {
         self.world.halt(None, false);

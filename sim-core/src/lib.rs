@@ -29,6 +29,7 @@ mod inject;
 pub mod inspect;
 mod latency;
 pub mod network;
+mod notebook;
 mod ordinals;
 mod panics;
 mod pending;

@@ -177,6 +177,22 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.queue.push(Key::new(at, tie, SLAB | slot));
     }
 
+    /// Returns the notebook of the run, if it has one: a value that all processes share, and that outlasts their crashes. It is
+    /// for code that watches or disturbs a protocol from inside its processes. A protocol itself must not use it.
+    ///
+    /// # Panics
+    ///
+    /// If the notebook has another type.
+    #[must_use]
+    pub fn notebook<T: 'static>(&self) -> Option<&T> {
+        self.world.notebook.get()
+    }
+
+    /// Returns the [notebook](Self::notebook) to change it. The first call creates it.
+    pub fn notebook_mut<T: Clone + Default + Send + Sync + 'static>(&mut self) -> &mut T {
+        self.world.notebook.get_mut()
+    }
+
     /// Adds a [`Record::Marked`] to the run, for example to name the current phase of a test.
     pub fn mark(&mut self, text: impl Into<String>) {
         self.world.emit(&mut self.observer, Record::Marked { text: text.into() });

@@ -5,6 +5,7 @@ use crate::clock::Clocks;
 use crate::disk::Disk;
 use crate::latency::multiply_high;
 use crate::network::Network;
+use crate::notebook::Notebook;
 use crate::queue::Queue;
 use crate::record::{encode_message_record, encode_noted, encode_sent};
 use crate::simulation::Settings;
@@ -118,6 +119,7 @@ pub(crate) struct World<P: Process> {
     pub(crate) digest_on: bool,
     /// The number of scheduled requests.
     pub(crate) requests: u32,
+    pub(crate) notebook: Notebook,
 }
 
 impl<P: Process> World<P> {
@@ -145,6 +147,7 @@ impl<P: Process> World<P> {
             checkpoints: Checkpoints::default(),
             digest_on: true,
             requests: 0,
+            notebook: Notebook::default(),
         }
     }
 
