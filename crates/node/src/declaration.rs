@@ -1,6 +1,6 @@
 //! What an implementation says about itself: its name, its features and conventions, and how it differs from the Raft paper.
 
-use crate::{BUILTIN, Transition};
+use crate::{BUILTIN, Program, Transition};
 #[cfg(doc)]
 use crate::{Event, Host, Options, Start};
 use core::fmt;
@@ -147,6 +147,8 @@ table! {
         PausesWithoutQuorum "pauses_without_quorum" "pauses instead of stepping down without a quorum";
         /// Even a change of one voter goes through a joint configuration, as in the Raft paper.
         AlwaysJoint "always_joint" "uses joint consensus for every change";
+        /// A leader that has lost its quorum steps down, even without CheckQuorum.
+        AlwaysChecksQuorum "always_checks_quorum" "always steps down without a quorum";
     }
 }
 
@@ -189,6 +191,7 @@ pub struct Declaration {
     features: Vec<Feature>,
     conventions: Vec<Convention>,
     differences: Vec<Difference>,
+    program: Option<Program>,
 }
 
 impl Declaration {
@@ -218,7 +221,14 @@ impl Declaration {
             }
         }
         let (features, conventions, differences) = Default::default();
-        Ok(Self { name: name.into(), version: version.into(), features, conventions, differences })
+        Ok(Self {
+            name: name.into(),
+            version: version.into(),
+            features,
+            conventions,
+            differences,
+            program: None,
+        })
     }
 
     /// Adds features.
@@ -240,6 +250,19 @@ impl Declaration {
     pub fn with_differences(mut self, differences: impl IntoIterator<Item = Difference>) -> Self {
         self.differences.extend(differences);
         self
+    }
+
+    /// Declares the node to be a whole program.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_program(self, program: Program) -> Self {
+        Self { program: Some(program), ..self }
+    }
+
+    /// Returns what a whole program declares, or `None` if the node is a state machine.
+    #[must_use]
+    pub const fn program(&self) -> Option<&Program> {
+        self.program.as_ref()
     }
 
     /// Returns the name, which `--node` takes.

@@ -15,6 +15,8 @@ pub struct Implementation {
     message_type: TypeId,
     /// For nodes in a child process: why that process can no longer be started.
     outage: Option<Arc<OnceLock<String>>>,
+    /// For a whole program: what the runner starts in place of a [`Node`].
+    program: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 type StartFn = dyn Fn(&Start, &mut Actions<Envelope>) -> Box<dyn AnyNode> + Send + Sync;
@@ -32,7 +34,29 @@ impl Implementation {
             with_term: Envelope::with_term::<N>,
             message_type: TypeId::of::<N::Message>(),
             outage: None,
+            program: None,
         }
+    }
+
+    /// Creates the implementation of a whole program. Only the runner knows the type `P`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_program<P: Any + Send + Sync>(declaration: Declaration, program: P) -> Self {
+        Self {
+            declaration: Arc::new(declaration),
+            start: Arc::new(|_, _| unreachable!("the runner starts a program itself")),
+            with_term: |message, _| message,
+            message_type: TypeId::of::<P>(),
+            outage: None,
+            program: Some(Arc::new(program)),
+        }
+    }
+
+    /// Returns what [`Implementation::of_program`] got.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn program<P: Any + Send + Sync>(&self) -> Option<Arc<P>> {
+        self.program.clone()?.downcast().ok()
     }
 
     /// Marks the nodes as running in a child process. Searches then make fewer runs. Once `outage` is set, every run ends with

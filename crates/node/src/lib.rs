@@ -65,6 +65,7 @@ mod guest;
 mod host;
 mod implementation;
 mod node;
+mod program;
 mod registry;
 mod tampering;
 #[doc(hidden)]
@@ -77,6 +78,7 @@ pub use event::{Event, Start, Ticks};
 pub use host::Host;
 pub use implementation::Implementation;
 pub use node::Node;
+pub use program::{Program, Recognition, Setting};
 pub use registry::{find, register, registered};
 pub use tampering::Tampering;
 

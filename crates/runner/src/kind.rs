@@ -2,11 +2,12 @@
 //!
 //! Steps, disk faults, the liveness check and drills ask [`NodeKind`] what runs on a node and how it uses its disk, ask
 //! [`RunningNode`] what records do not show, and act through a [`Request`](crate::adapter::Request). They know neither our server
-//! nor our log format, so a program with its own storage only has to implement these traits in `adapter/`.
+//! nor our log format, which a whole program does not use.
 
 use crate::adapter::{Durable, NodeConfig, ProcessConfig};
 use crate::{Cluster, Unavailable};
 use core::ops::Index;
+use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
@@ -45,8 +46,8 @@ pub(crate) trait NodeKind: Send + Sync {
     fn files_with(&self, state: &Durable, salt: u32) -> Vec<(FileId, Vec<u8>)>;
 
     /// Returns what a node would start with from these files, or `None` if it would refuse to start. `initial` is its
-    /// configuration if they hold none.
-    fn recover(&self, files: Files<'_>, initial: Members) -> Option<Recovered>;
+    /// configuration if they hold none, and `known` what the records say about it.
+    fn recover(&self, files: Files<'_>, initial: Members, known: &NodeState) -> Option<Recovered>;
 
     /// Returns the log and the snapshot in these files, if they can be read. The checks need them after a loss of data.
     fn contents(&self, _: Files<'_>) -> Option<InitialDisk> {

@@ -49,6 +49,7 @@ mod liveness;
 mod observers;
 mod outcome;
 mod predicates;
+mod programs;
 mod provoke;
 mod request_tracker;
 mod run;

@@ -181,6 +181,7 @@ impl Runner<'_> {
         let failure = match self.play() {
             Err(Halt::Failed(violation)) => {
                 self.annotate(format_args!("{}: {}", violation.property, violation.what));
+                self.show_threads();
                 Some(violation)
             }
             Ok(()) | Err(Halt::Found | Halt::Stopped) => None,

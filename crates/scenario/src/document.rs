@@ -6,6 +6,7 @@ use crate::initial::{InitialMembers, InitialState};
 use crate::name::Name;
 use crate::network::NetworkOptions;
 use crate::node_key::NodeKey;
+use crate::program::ProgramOptions;
 use crate::raft::{RaftChange, RaftOptions};
 use crate::round::InRounds;
 use crate::seed::Seed;
@@ -54,6 +55,9 @@ pub struct Scenario {
     /// The options of single nodes, by number: `{"2": {"heartbeat": "40ms"}}`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node_options: BTreeMap<NodeKey, RaftChange>,
+    /// The options of nodes that are whole programs.
+    #[serde(default, skip_serializing_if = "ProgramOptions::is_default")]
+    pub program: ProgramOptions,
     /// How links treat messages.
     #[serde(default)]
     pub network: NetworkOptions,
@@ -132,6 +136,7 @@ impl Scenario {
             seed: Seed::default(),
             raft: RaftOptions::default(),
             node_options: BTreeMap::new(),
+            program: ProgramOptions::default(),
             network: NetworkOptions::default(),
             storage: StorageOptions::default(),
             clocks: BTreeMap::new(),

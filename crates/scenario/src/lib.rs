@@ -42,6 +42,7 @@ mod node_key;
 mod path;
 mod predicate;
 mod preset;
+mod program;
 mod raft;
 mod read;
 mod reference;
@@ -76,6 +77,7 @@ pub use predicate::{
     Messages, NotCommitted, Of, Predicate, Reads, RoleIs, SingleLeader, TermIs, ValueIs, VoteIs, Which,
     WithoutService,
 };
+pub use program::ProgramOptions;
 pub use raft::{RaftChange, RaftOptions};
 pub use read::SIZE_MAX;
 pub use read::{ExtraCheck, Spelling, document, line_of_step, without_mark};

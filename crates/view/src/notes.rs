@@ -97,6 +97,7 @@ impl Words {
                 many(*cut_bytes, "byte"),
                 many(*repaired_frames, "write")
             ),
+            Note::Program(note) => format!("{note:?}"),
             Note::AwaitsSession { waits: true } => "waits for a session".to_string(),
             Note::AwaitsSession { waits: false } => "stops waiting for a session".to_string(),
             Note::Submitted { number, .. } => format!("submits call {number}"),

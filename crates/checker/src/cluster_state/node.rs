@@ -3,7 +3,7 @@
 use super::Differences;
 use super::disk::{DiskState, Finding, FoundState, PendingWrites, Survival};
 use super::log::LogState;
-use crate::record::{Hash64, Members, Note, Role, SnapshotFacts};
+use crate::record::{Hash64, Members, Note, ProgramNote, Role, SnapshotFacts};
 use sim_core::{ProcessId, WriteId};
 use std::sync::Arc;
 
@@ -202,6 +202,7 @@ impl NodeState {
                 self.pending.add_compaction(write, base);
                 false
             }
+            Note::Program(ref note) => self.note_of_program(note),
             Note::Proposed { .. }
             | Note::Accepted { .. }
             | Note::Refused { .. }
@@ -218,6 +219,20 @@ impl NodeState {
             | Note::Call(_)
             | Note::Return(_) => false,
         }
+    }
+
+    #[cold]
+    fn note_of_program(&mut self, note: &ProgramNote) -> bool {
+        match *note {
+            ProgramNote::Kept => {
+                (self.durable.term, self.durable.vote) = (self.term, self.vote);
+                self.durable.log.copy_from(&self.log);
+                self.durable.snapshot.clone_from(&self.snapshot);
+            }
+            ProgramNote::Rewound { index, state } => (self.applied, self.state) = (index, state),
+            _ => return false,
+        }
+        true
     }
 
     /// Marks a write as durable. Returns whether any readable state changed.

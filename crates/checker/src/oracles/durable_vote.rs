@@ -208,7 +208,7 @@ impl Oracle for DurableVote {
                 (*process, self.decide(*process, *term, *candidate, seen.mirror, is_lenient))
             }
             Record::WriteDurable { process, .. }
-            | Record::Noted { process, note: Note::Recovered { .. } } => {
+            | Record::Noted { process, note: Note::Recovered { .. } | Note::Program(_) } => {
                 let Some(durable) = seen.mirror.node(*process).map(|node| &node.durable) else { return };
                 // A term without a vote needs a ballot only if a vote was removed.
                 let last = self.ballots[process.index()].list.last();

@@ -4,7 +4,7 @@ use super::config_safety::keeps_quorums;
 use super::flow_control::FlowControl;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
 use crate::cluster_state::{ClusterState, Differences, DiskState};
-use crate::record::{Note, Record};
+use crate::record::{Note, ProgramNote, Record};
 use crate::violation::{Facts, Property, Violation};
 use data_loss::Losses;
 pub use data_loss::LostEntry;
@@ -242,6 +242,13 @@ impl Judge {
             }
             Note::Append { .. } | Note::Apply { .. } | Note::Persist { .. } | Note::Commit { .. } => {
                 unreachable!("`note` handles frequent notes")
+            }
+            Note::Program(note) => {
+                self.cluster.apply(stamp, record);
+                if **note == ProgramNote::Kept {
+                    show!(self, stamp, record, AfterWrite);
+                    self.forget();
+                }
             }
             Note::AwaitsSession { .. } | Note::Directive(_) => {}
             Note::Submitted { .. } | Note::Call(_) | Note::Return(_) => {

@@ -41,8 +41,8 @@ impl Oracle for MonotonicDurableTerm {
 
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
-        let (Record::WriteDurable { process, .. } | Record::Noted { process, note: Note::Recovered { .. } }) =
-            record
+        let (Record::WriteDurable { process, .. }
+        | Record::Noted { process, note: Note::Recovered { .. } | Note::Program(_) }) = record
         else {
             return;
         };

@@ -17,6 +17,8 @@ pub struct Violations {
     notes: Vec<Violation>,
     /// The nodes that must keep only the rules that Raft needs, in ascending order.
     lenient: Vec<ProcessId>,
+    /// Whether notes are kept.
+    takes_notes: bool,
     /// The properties, as bits, that accept no more reports: violated before, or disabled.
     closed: u64,
     /// The properties, as bits, whose violations are tolerated.
@@ -31,7 +33,17 @@ impl Default for Violations {
     fn default() -> Self {
         let (violations, tolerated, notes, lenient, final_counts) = Default::default();
         let checks = [0; Property::ALL.len()];
-        Self { violations, tolerated, notes, lenient, closed: 0, waived: 0, checks, final_counts }
+        Self {
+            violations,
+            tolerated,
+            notes,
+            lenient,
+            takes_notes: true,
+            closed: 0,
+            waived: 0,
+            checks,
+            final_counts,
+        }
     }
 }
 
@@ -43,6 +55,7 @@ impl Hash for Violations {
             tolerated: _,
             notes: _,
             lenient: _,
+            takes_notes: _,
             closed,
             waived,
             checks: _,
@@ -67,6 +80,11 @@ impl Violations {
     /// Holds these nodes, which are in ascending order, only to the rules that Raft needs.
     pub(super) fn set_lenient(&mut self, nodes: Vec<ProcessId>) {
         self.lenient = nodes;
+    }
+
+    /// Keeps no notes, because the reports of a node are too inexact for them.
+    pub(super) const fn take_no_notes(&mut self) {
+        self.takes_notes = false;
     }
 
     /// Returns whether a node must keep only the rules that Raft needs.
@@ -195,7 +213,7 @@ impl Violations {
     /// After a waiver, a breach may come from the fault, and says nothing about the node.
     fn wants_note(&self, rule: RuleId) -> bool {
         let is_same = |note: &Violation| note.facts.as_ref().is_some_and(|facts| facts.rule_id() == rule);
-        !self.is_waived(rule.property()) && !self.notes.iter().any(is_same)
+        self.takes_notes && !self.is_waived(rule.property()) && !self.notes.iter().any(is_same)
     }
 
     /// Reports a violation that has only a text, as [`Violations::add`] does. For checks of your own.

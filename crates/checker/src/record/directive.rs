@@ -3,7 +3,7 @@
 use crate::cluster_state::{Differences, DiskState, LogState};
 use crate::external::EventKind;
 use crate::oracles::SendLimits;
-use crate::record::{Hash64, Note, Record, SnapshotFacts};
+use crate::record::{Hash64, Note, Recognition, Record, SnapshotFacts};
 use crate::violation::{Property, RuleId, Violation};
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId};
@@ -118,6 +118,9 @@ pub struct NodeRules {
     /// Whether it must keep only the rules that Raft [needs](crate::violation::Necessity). Other breaches are then notes.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub is_lenient: bool,
+    /// For a whole program, what was recognised in it. Its reports are inferred, so it gets no notes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub program: Option<Recognition>,
 }
 
 /// The contents of a disk before its node starts.
@@ -234,5 +237,7 @@ impl Encode for NodeRules {
             digest.pair(messages, bytes);
             digest.word(overdue.nanos());
         }
+        let unchecked = self.program.iter().flat_map(|program| &program.unchecked);
+        unchecked.flat_map(|(properties, _)| properties).for_each(|property| digest.word(*property as u64));
     }
 }

@@ -9,6 +9,7 @@ mod facts;
 mod kind_name;
 mod members;
 mod note;
+mod program;
 pub mod timers;
 pub mod wording;
 
@@ -18,6 +19,7 @@ pub use facts::{MESSAGE_KINDS, MessageFacts, Reply, STANDARD_KINDS};
 pub use kind_name::KindName;
 pub use members::Members;
 pub use note::{Effect, Note, Refusal, SnapshotFacts};
+pub use program::{Frame, ProgramNote, Recognition, Site, Stall, Thread};
 
 use core::fmt;
 use core::str::FromStr;

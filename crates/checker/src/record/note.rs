@@ -1,6 +1,6 @@
 //! What a process notes about itself, when it happens.
 
-use crate::record::{Call, Directive, Hash64, Members, ReadKind, Return, Role};
+use crate::record::{Call, Directive, Hash64, Members, ProgramNote, ReadKind, Return, Role};
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId, WriteId};
 
@@ -211,6 +211,14 @@ pub enum Note {
     },
     /// Not a note of a process: what the runner tells the oracles.
     Directive(Box<Directive>),
+    /// What only a whole program notes.
+    Program(Box<ProgramNote>),
+}
+
+impl From<ProgramNote> for Note {
+    fn from(note: ProgramNote) -> Self {
+        Self::Program(Box::new(note))
+    }
 }
 
 /// The description of a snapshot.
@@ -328,6 +336,7 @@ impl Encode for Note {
             | Self::RecoveredBase { .. }
             | Self::InvalidSnapshot { .. }
             | Self::Directive(_)
+            | Self::Program(_)
             | Self::Return(_) => self.encode_rare(digest),
         }
     }
@@ -416,6 +425,10 @@ impl Note {
             Self::Directive(directive) => {
                 digest.word(31);
                 directive.encode(digest);
+            }
+            Self::Program(note) => {
+                digest.word(32);
+                note.encode(digest);
             }
             Self::Submitted { client, number, command } => {
                 digest.pair(25 | client << 8, *number);

@@ -173,6 +173,8 @@ impl ClientProcess {
             | Request::Compact { .. }
             | Request::SendSnapshot { .. }
             | Request::Unreachable { .. }
+            | Request::EndStalls
+            | Request::ShowThreads
             | Request::HoldApplies(_)
             | Request::ApplyOne => {}
         }

@@ -50,6 +50,9 @@ fn rare_label(message: &Message) -> Label {
         Message::Guest(Envelope { facts, bytes, .. }) => {
             Label { kind: facts.kind(), epoch: facts.term(), bytes: *bytes }
         }
+        Message::Program(packet) => {
+            Label { kind: packet.facts().kind(), epoch: packet.facts().term(), bytes: packet.size() }
+        }
         Message::Asked(request) => {
             let bytes = match &request.body {
                 Body::Log(command) => u32::try_from(command.encode().len()).unwrap_or(u32::MAX),
@@ -73,6 +76,7 @@ fn rare_facts(message: &Message) -> MessageFacts {
     match message {
         Message::Raft(message) => Builtin::describe(message),
         Message::Guest(envelope) => envelope.facts,
+        Message::Program(packet) => packet.facts(),
         Message::Asked(request) => MessageFacts::ClientRequest {
             number: request.id.request,
             read: matches!(request.body, Body::Read { .. }),

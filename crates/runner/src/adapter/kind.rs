@@ -7,6 +7,7 @@ use super::{
 };
 use crate::kind::{Files, NodeKind, Recovered, RunningNode};
 use raft_node::wal::Wal;
+use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
@@ -81,7 +82,7 @@ impl NodeKind for InServer {
         super::files(state, salt)
     }
 
-    fn recover(&self, files: Files<'_>, initial: Members) -> Option<Recovered> {
+    fn recover(&self, files: Files<'_>, initial: Members, _: &NodeState) -> Option<Recovered> {
         let (log, tail, snapshot) = (files(LOG), files(TAIL), files(SNAPSHOT));
         let found = recover_state(log, tail, snapshot).ok()?;
         if self.declaration().differs(Difference::ConfigurationOnApply) {

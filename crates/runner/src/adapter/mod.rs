@@ -2,7 +2,8 @@
 //!
 //! It turns simulator events into events of a node (`node.rs`), and the node's actions into effects and records (`server.rs`).
 //! Around the node it adds a state machine (`service.rs`) and files (`store.rs`). Clients are processes too (`client.rs`). It
-//! decides nothing about Raft. `kind.rs` is all that the rest of the runner sees of the server.
+//! decides nothing about Raft. `kind.rs` is all that the rest of the runner sees of the server. A Raft that brings its own
+//! server runs through [`program`] instead.
 
 mod client;
 mod facts;
@@ -11,6 +12,8 @@ mod kind;
 mod mutations;
 mod node;
 mod notes;
+#[doc(hidden)]
+pub mod program;
 mod recovered;
 mod request;
 mod server;
@@ -40,12 +43,14 @@ pub use raft_node::{
 pub use crate::compat::adapter::*;
 
 use crate::kind::RunningNode;
+use program::{Packet, ProgramConfig, ProgramProcess};
 use raft_node::{Entries, Message as Raft};
 pub use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, GIVE_UP, HEARTBEAT, THINK, TIMEOUT};
 use seaworthy_checker::record::{MESSAGE_KINDS, MessageFacts, Note};
 use seaworthy_kv as kv;
 use seaworthy_node::{BuiltinSettings, Envelope, Guest, GuestSettings};
 use sim_core::{DiskError, DiskView, Effects, Label, Process, ProcessId, TimerId, WriteId};
+use std::sync::Arc;
 
 /// A message between processes.
 #[derive(Clone, Debug)]
@@ -58,6 +63,8 @@ pub enum Message {
     Answered(Box<Answered>),
     /// A message between nodes of another implementation.
     Guest(Envelope),
+    /// A call between programs, or its reply.
+    Program(Arc<Packet>),
 }
 
 impl From<raft_node::Message> for Message {
@@ -93,6 +100,8 @@ pub enum ProcessConfig {
     Client(Box<ClientConfig>),
     /// A node of another implementation.
     Guest(Box<(NodeConfig, GuestSettings)>),
+    /// A node that is a whole program.
+    Program(Arc<ProgramConfig>),
 }
 
 /// A process of the simulation. Nodes come first, then clients.
@@ -110,6 +119,8 @@ pub enum AnyProcess {
     Client(Box<ClientProcess>),
     /// A node of another implementation.
     Guest(Box<NodeProcess<Guest>>),
+    /// A node that is a whole program.
+    Program(Box<ProgramProcess>),
 }
 
 impl AnyProcess {
@@ -118,7 +129,7 @@ impl AnyProcess {
     pub const fn node(&self) -> Option<&RaftProcess> {
         match self {
             Self::Node(node) => Some(node),
-            Self::Refused | Self::Client(_) | Self::Guest(_) => None,
+            Self::Refused | Self::Client(_) | Self::Guest(_) | Self::Program(_) => None,
         }
     }
 
@@ -127,6 +138,7 @@ impl AnyProcess {
         match self {
             Self::Node(node) => Some(node),
             Self::Guest(node) => Some(&**node),
+            Self::Program(node) => Some(&**node),
             Self::Refused | Self::Client(_) => None,
         }
     }
@@ -136,7 +148,7 @@ impl AnyProcess {
     pub const fn client(&self) -> Option<&ClientProcess> {
         match self {
             Self::Client(client) => Some(client),
-            Self::Node(_) | Self::Refused | Self::Guest(_) => None,
+            Self::Node(_) | Self::Refused | Self::Guest(_) | Self::Program(_) => None,
         }
     }
 }
@@ -187,6 +199,9 @@ impl Process for AnyProcess {
                     .map(Box::new)
                     .map_or(Self::Refused, Self::Guest)
             }
+            ProcessConfig::Program(config) => {
+                Self::Program(Box::new(ProgramProcess::boot(life, config, disk, fx)))
+            }
             ProcessConfig::Client(config) => Self::Client(Box::new(ClientProcess::boot(config, fx))),
         }
     }
@@ -214,7 +229,13 @@ impl Process for AnyProcess {
                     node.on_message(from, message, fx);
                 }
             }
+            Message::Program(packet) => {
+                if let Self::Program(node) = self {
+                    node.on_packet(from, &packet, fx);
+                }
+            }
             Message::Asked(request) => match self {
+                Self::Program(node) => node.on_client(from, &request, fx),
                 Self::Node(node) => node.on_client(from, *request, fx),
                 Self::Guest(node) => node.on_client(from, *request, fx),
                 Self::Refused | Self::Client(_) => {}
@@ -234,6 +255,7 @@ impl Process for AnyProcess {
                 node.on_timer(timer, fx);
                 node.reconnect(fx);
             }
+            Self::Program(node) => node.on_timer(fx),
             Self::Client(client) => client.on_timer(timer, fx),
             Self::Refused => {}
         }
@@ -244,6 +266,8 @@ impl Process for AnyProcess {
         if let Self::Node(node) = self {
             node.on_durable(write, fx);
         } else if let Self::Guest(node) = self {
+            node.on_durable(write, fx);
+        } else if let Self::Program(node) = self {
             node.on_durable(write, fx);
         }
     }
@@ -258,6 +282,7 @@ impl Process for AnyProcess {
         match self {
             Self::Node(node) => node.on_request(request, fx),
             Self::Guest(node) => node.on_request(request, fx),
+            Self::Program(node) => node.on_request(request, fx),
             Self::Client(client) => client.on_request(&request, fx),
             Self::Refused => {}
         }

@@ -311,7 +311,8 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
                 }
             }
             Request::ApplyOne => self.catch_up(1, fx),
-            Request::Call(_) | Request::Start | Request::Stop => {}
+            Request::Call(_) | Request::Start | Request::Stop | Request::EndStalls | Request::ShowThreads => {
+            }
         }
     }
 }

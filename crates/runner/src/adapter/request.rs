@@ -55,6 +55,10 @@ pub enum Request {
     Start,
     /// Let a client finish its current operation and begin no other.
     Stop,
+    /// Let the threads of a program that stall go on now.
+    EndStalls,
+    /// Record what the threads of a program do.
+    ShowThreads,
 }
 
 /// A read without a log entry.

@@ -2,6 +2,7 @@
 
 use super::names::{self, Unavailable};
 use crate::adapter::InServer;
+use crate::adapter::program::ProgramKind;
 use crate::kind::{Kinds, NodeKind};
 use seaworthy_node::{Builtin, GuestSettings, Implementation};
 use seaworthy_scenario::Scenario;
@@ -12,16 +13,19 @@ use std::sync::Arc;
 pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result<Kinds, Unavailable> {
     let bug = names::mutation(scenario)?;
     let tampering = bug.and_then(names::tampering);
-    let guest = |implementation| -> Arc<dyn NodeKind> {
+    let guest = |implementation| -> Result<Arc<dyn NodeKind>, Unavailable> {
+        if let Some(program) = ProgramKind::of(&implementation, scenario)? {
+            return Ok(Arc::new(program));
+        }
         let nodes = scenario.nodes;
-        Arc::new(InServer::Guest(GuestSettings {
+        Ok(Arc::new(InServer::Guest(GuestSettings {
             implementation,
             nodes,
             tampering,
             may_be_cloned: false,
             life: 1,
             is_repairing: false,
-        }))
+        })))
     };
     let usual = match names::implementation(scenario)? {
         Some(named) => named,
@@ -32,7 +36,7 @@ pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) ->
             return Ok(Kinds(vec![builtin; scenario.nodes.into()]));
         }
     };
-    let mut kinds = vec![guest(usual.clone()); scenario.nodes.into()];
+    let mut kinds = vec![guest(usual.clone())?; scenario.nodes.into()];
     let first = own.get(&0).unwrap_or(&usual);
     let others = (0..scenario.nodes).map(|node| own.get(&node).unwrap_or(&usual));
     if let Some((node, other)) = (0..).zip(others).find(|(_, other)| !other.can_talk_to(first)) {
@@ -50,7 +54,7 @@ pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) ->
             return Err(Unavailable { name, message });
         };
         bug.map_or(Ok(()), |bug| names::check_bug(bug, implementation.declaration()))?;
-        *kind = guest(implementation.clone());
+        *kind = guest(implementation.clone())?;
     }
     Ok(Kinds(kinds))
 }

@@ -100,7 +100,8 @@ fn machine_options(raft: &RaftOptions) -> kv::Config {
 fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) -> NodeRules {
     let node = kind.declaration();
     NodeRules {
-        is_lenient: !is_strict && node.name() != BUILTIN,
+        is_lenient: (!is_strict && node.name() != BUILTIN) || node.program().is_some(),
+        program: node.program().map(|program| program.recognition.clone()),
         unreported: kind.unreported().to_vec(),
         differences: Differences {
             configuration_on_apply: node.differs(Difference::ConfigurationOnApply),

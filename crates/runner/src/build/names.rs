@@ -38,8 +38,21 @@ pub fn injected_bug(name: &str) -> Result<Bug, Unavailable> {
     bug.map_err(|message| Unavailable { name: name.to_owned(), message })
 }
 
-/// Returns the injected bug that a scenario names, if its node can have it.
+/// Returns the injected bug that a scenario names, if its node can have it. A program has only its own bugs, and switches them on
+/// itself.
 pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
+    if let Some(name) = &scenario.mutation
+        && let Some(node) = implementation(scenario)?
+        && let Some(program) = node.declaration().program()
+    {
+        let names = || program.bugs.iter().map(|(name, _)| name.as_str());
+        if names().any(|own| own == name) {
+            return Ok(None);
+        }
+        let (node, hint) = (node.declaration().name(), did_you_mean(name, names()));
+        let message = escaped(&format!("{node} is a whole program, and has no injected bug `{name}`{hint}"));
+        return Err(Unavailable { name: name.clone(), message });
+    }
     let bug = scenario.mutation.as_deref().map(injected_bug).transpose()?;
     if let Some(bug) = bug
         && let Some(implementation) = implementation(scenario)?
@@ -115,6 +128,10 @@ pub fn unknown_name(scenario: &Scenario) -> Option<(&'static str, String)> {
     if let Some(error) = scenario.needs.iter().find_map(|name| name.parse::<Feature>().err()) {
         return Some(("needs", error));
     }
-    let unknown = injected_bug(scenario.mutation.as_deref()?).err()?;
+    // Another implementation may be a program with bugs of its own. That is checked once it is running.
+    let is_builtin = |label: &str| label.split('@').next() == Some(BUILTIN);
+    let name = scenario.mutation.as_deref()?;
+    let unknown =
+        injected_bug(name).err().filter(|_| scenario.implementation.as_deref().is_none_or(is_builtin))?;
     cfg!(feature = "mutations").then_some(("mutation", unknown.message))
 }

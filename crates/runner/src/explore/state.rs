@@ -53,7 +53,10 @@ impl Parts {
         match sim.process(process) {
             Some(AnyProcess::Node(node)) => node.hash(&mut hasher),
             // A process is a function of its inputs and their times, so these can stand for a state that we cannot read.
-            Some(AnyProcess::Guest(_) | AnyProcess::Client(_) | AnyProcess::Refused) | None => {
+            Some(
+                AnyProcess::Guest(_) | AnyProcess::Program(_) | AnyProcess::Client(_) | AnyProcess::Refused,
+            )
+            | None => {
                 (*own, input, sim.now()).hash(&mut hasher);
             }
         }
@@ -65,7 +68,7 @@ impl Parts {
                     Message::Raft(message) => hash(message),
                     Message::Asked(request) => hash(request),
                     Message::Answered(answer) => hash(answer),
-                    Message::Guest(_) => hash((*own, id.epoch, id.ordinal)),
+                    Message::Guest(_) | Message::Program(_) => hash((*own, id.epoch, id.ordinal)),
                 };
                 self.messages.push((id, hash((process, to, id.kind, contents))));
             }

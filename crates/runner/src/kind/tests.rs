@@ -3,6 +3,7 @@
 use super::{Files, Kinds, NodeKind, Recovered};
 use crate::adapter::{Durable, InServer, LOG, NodeConfig, ProcessConfig};
 use crate::{DynObserver, Limits, Outcome, Runner, build};
+use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{Damage, Directive, Members, Record};
 use seaworthy_checker::violation::Property;
@@ -47,7 +48,7 @@ impl NodeKind for OnlyLog {
         InServer::Builtin.files_with(state, salt)
     }
 
-    fn recover(&self, _: Files<'_>, _: Members) -> Option<Recovered> {
+    fn recover(&self, _: Files<'_>, _: Members, _: &NodeState) -> Option<Recovered> {
         None
     }
 }

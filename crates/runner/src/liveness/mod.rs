@@ -208,7 +208,7 @@ impl Runner<'_> {
             }
             return facts;
         }
-        match kind.recover(&|file| self.sim.file(node, file), self.first_members(node)) {
+        match kind.recover(&|file| self.sim.file(node, file), self.first_members(node), state) {
             Some(Recovered { configuration: (members_index, members), unapplied, last }) => {
                 NodeFacts { members: Arc::new(members), members_index, unapplied, last, ..facts }
             }

@@ -184,6 +184,7 @@ impl StatsCollector {
             | Note::StorageFailed { .. }
             | Note::InvalidSnapshot { .. }
             | Note::Directive(_)
+            | Note::Program(_)
             | Note::StorageCorrupt { .. }
             | Note::Mending { .. }
             | Note::RecoveredBase { .. }

@@ -63,6 +63,13 @@ impl Judge {
         for (node, rules) in self.cluster.nodes.iter_mut().zip(nodes) {
             node.differences = rules.differences;
         }
+        for program in nodes.iter().filter_map(|rules| rules.program.as_ref()) {
+            self.violations.take_no_notes();
+            for (properties, because) in &program.unchecked {
+                self.waive(properties, Cause::MissingReports, because);
+                properties.iter().for_each(|property| self.disable(*property));
+            }
+        }
         for (node, rules) in nodes.iter().enumerate().filter(|(_, rules)| !rules.unreported.is_empty()) {
             for property in Self::SAFETY {
                 if let Some(lack) = property.lacks(Reports::ALL.without(&rules.unreported)) {

@@ -227,6 +227,7 @@ impl Node {
             | Note::StorageFailed { .. }
             | Note::InvalidSnapshot { .. }
             | Note::Directive(_)
+            | Note::Program(_)
             | Note::StorageCorrupt { .. }
             | Note::AwaitsSession { .. }
             | Note::Submitted { .. }

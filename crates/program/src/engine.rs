@@ -1,0 +1,77 @@
+//! What an engine offers: instances of a compiled program that run one step at a time.
+
+use crate::{Frame, Stall, Stalls, Thread};
+
+/// A compiled program.
+pub trait Module: Send + Sync {
+    /// Returns an instance whose initialisers have run. It is a function of `variant`, which decides the randomness and the
+    /// time that they see. The first step of an instance has a later time than they do.
+    ///
+    /// # Errors
+    ///
+    /// If the program dies in an initialiser.
+    fn start(&self, variant: u8) -> Result<Box<dyn Instance>, Death>;
+}
+
+impl dyn Module {
+    /// The number of variants that [`Module::start`] is asked for.
+    pub const VARIANTS: u8 = 8;
+}
+
+/// A running program. All that it does is a function of its variant and of its steps.
+pub trait Instance: Send {
+    /// Runs all threads until none can run, and adds what they do to `outputs`, in order. Each thread that reaches a stall
+    /// point [visits](Stalls::visit) `stalls`. Returns the time of the program's next timer, if it has one.
+    ///
+    /// # Errors
+    ///
+    /// If the program dies. `outputs` has what it did until then, and the instance must not be used again.
+    fn step(
+        &mut self,
+        input: Input<'_>,
+        stalls: &mut Stalls,
+        outputs: &mut Vec<Output>,
+    ) -> Result<Option<u64>, Death>;
+
+    /// Returns a copy that continues exactly like this instance.
+    fn copy(&self) -> Box<dyn Instance>;
+
+    /// Returns the threads that have the program's own code on their stacks, oldest first. This changes nothing.
+    fn threads(&self) -> Vec<Thread>;
+}
+
+/// What a program gets in one step.
+#[derive(Clone, Copy, Debug)]
+pub struct Input<'a> {
+    /// Its clock, in nanoseconds. It never goes back, and stands still during the step.
+    pub now: u64,
+    /// The source of all its randomness in this step. Earlier steps have no influence on what it draws.
+    pub random: u64,
+    /// The frames for it, one after the other. There are none if only a timer is due.
+    pub frames: &'a [u8],
+}
+
+/// Something that a program did in a step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Output {
+    /// It sent a frame to the simulator.
+    Frame(Vec<u8>),
+    /// It printed a line, here without its end.
+    Line(String),
+    /// A thread stalled. It waits until a frame names its `id`.
+    Stalled {
+        /// The number of the stall, which is unique in this instance.
+        id: u32,
+        /// Where and how long.
+        stall: Stall,
+    },
+}
+
+/// The end of a program: a panic, an exit, an endless loop or runaway memory.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Death {
+    /// What happened, in one line without addresses.
+    pub message: String,
+    /// The program's own frames of the thread that was running, innermost first.
+    pub stack: Vec<Frame>,
+}

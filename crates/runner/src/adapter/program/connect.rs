@@ -1,0 +1,153 @@
+//! Asks a program what it is, and decides which properties can be checked in it.
+
+use super::frames::{FromProgram, ToProgram};
+use super::methods::{Kind, Method};
+use super::value::Value;
+use seaworthy_checker::violation::Property;
+use seaworthy_node::{
+    BUILTIN, Convention, Declaration, Difference, Implementation, Program, Recognition, Setting, TimeoutRange,
+};
+use seaworthy_program::{Death, Input, Module, Output, Stalls};
+use seaworthy_text::escaped;
+use std::sync::Arc;
+
+/// A program that is ready to run.
+pub(super) struct Connected {
+    pub(super) module: Arc<dyn Module>,
+    pub(super) methods: Vec<Method>,
+    /// What its indexes lack to count from 1.
+    pub(super) shift: i64,
+    pub(super) shows: Shows,
+}
+
+/// What a program shows of itself, besides the entries that it applies.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Shows {
+    /// It says what its writes mean.
+    pub(super) stores: bool,
+    /// It reports its role.
+    pub(super) status: bool,
+    /// Its requests for votes, and their replies, are recognised.
+    pub(super) votes: bool,
+    /// The entries in its calls are recognised.
+    pub(super) entries: bool,
+}
+
+/// Returns the implementation whose nodes are instances of a program.
+///
+/// # Errors
+///
+/// If the program dies, declares nothing or something invalid, or does not show its leaders.
+pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String> {
+    let outputs = describe(&*module).map_err(|Death { message, stack }| {
+        let place = stack.first().map(|frame| format!(" at {frame}")).unwrap_or_default();
+        escaped(&format!("the program ended before its start{place}: {message}"))
+    })?;
+    let frame = outputs
+        .iter()
+        .find_map(|output| if let Output::Frame(frame) = output { Value::parse(frame) } else { None });
+    let Some(FromProgram::Description(it)) = frame.as_ref().and_then(|frame| FromProgram::read(frame, 0))
+    else {
+        return Err(
+            "the program registers no Raft: call `sim.Register` or `hashicorp.Register` in an `init`".into(),
+        );
+    };
+    let field = |position: usize| it.at(&[position]);
+    let methods: Vec<Method> = field(2).items().iter().map(Method::new).collect();
+    let shows = Shows {
+        stores: field(4).is_true(),
+        status: field(5).is_true(),
+        votes: methods.iter().any(|method| method.kind == Kind::Vote) && doubt(&methods).is_none(),
+        entries: methods.iter().any(Method::shows_entries),
+    };
+    if !shows.status && methods.iter().all(|method| method.kind != Kind::Append) {
+        return Err("no method is recognised as AppendEntries, so no leader can be seen: give it the fields `Term` and \
+             `PrevLogIndex`, or set `Program.Status`"
+            .into());
+    }
+    let mut program = Program::default();
+    program.recognition = recognition(&methods, shows);
+    let timing = |position: usize| field(8).at(&[position]).number();
+    program.timing = match (timing(0), timing(1), timing(2)) {
+        (0, 0, 0) => None,
+        (heartbeat, min_ns, max_ns) if 0 < heartbeat && heartbeat < min_ns && min_ns <= max_ns => {
+            Some((heartbeat, TimeoutRange { min_ns, max_ns }))
+        }
+        _ => {
+            return Err("invalid `Program.Timing`: expected 0 < Heartbeat < ElectionMin <= ElectionMax".into());
+        }
+    };
+    for setting in field(9).items() {
+        let (name, values) = (setting.at(&[0]).text(), texts(setting.at(&[1])));
+        if values.is_empty() {
+            return Err(format!("the setting `{}` has no values", escaped(&name)));
+        }
+        program.settings.push(Setting { name, values });
+    }
+    program.bugs = field(10).items().iter().map(|bug| (bug.at(&[0]).text(), bug.at(&[1]).text())).collect();
+    let declaration = Declaration::try_new(&field(0).text(), &field(1).text())?
+        .with_features(texts(field(6)).iter().map(|name| name.parse()).collect::<Result<Vec<_>, _>>()?)
+        .with_differences(texts(field(7)).iter().map(|name| name.parse()).collect::<Result<Vec<_>, _>>()?)
+        // Threads send and answer late.
+        .with_differences([Difference::LateSends])
+        .with_conventions([Convention::LateAnswers])
+        .with_program(program);
+    if declaration.name() == BUILTIN {
+        return Err(format!("the name `{BUILTIN}` belongs to Seaworthy's own node"));
+    }
+    let shift = field(3).is_true().into();
+    Ok(Implementation::of_program(declaration, Connected { module, methods, shift, shows }))
+}
+
+fn describe(module: &dyn Module) -> Result<Vec<Output>, Death> {
+    let (mut frames, mut outputs) = (Vec::new(), Vec::new());
+    ToProgram::Describe.write(&mut frames, []);
+    module.start(0)?.step(
+        Input { now: 0, random: 0, frames: &frames },
+        &mut Stalls::default(),
+        &mut outputs,
+    )?;
+    Ok(outputs)
+}
+
+fn texts(list: &Value<'_>) -> Vec<String> {
+    list.items().iter().map(Value::text).collect()
+}
+
+fn doubt(methods: &[Method]) -> Option<&str> {
+    methods.iter().find_map(|method| method.doubt.as_deref())
+}
+
+/// Lists what is recognised, and leaves out every check that would rest on a guess.
+fn recognition(methods: &[Method], shows: Shows) -> Recognition {
+    use Property::*;
+    let mut recognised: Vec<String> =
+        methods.iter().filter_map(Method::recognised).map(|text| escaped(&text)).collect();
+    recognised.extend(shows.stores.then(|| "terms, votes, entries and snapshots in its writes".to_string()));
+    recognised.extend(shows.status.then(|| "roles and commits in its status".to_string()));
+    recognised.push("commands in the entries that it applies".to_string());
+    let racing = [
+        CommitLegality,
+        CommitMonotonic,
+        MessageSanity,
+        ConfigSafety,
+        StateOrder,
+        Durability,
+        CandidateIsVoter,
+    ];
+    let mut unchecked =
+        vec![(racing.to_vec(), "the threads of a program act before any call or write shows it".to_string())];
+    if !shows.stores {
+        let stored = vec![LeaderAppendOnly, MonotonicDurableTerm, NoTruncationBelowCommit];
+        unchecked.push((stored, "the program does not say what its writes mean".to_string()));
+        if !shows.entries {
+            let why = "no call has the fields `PrevLogIndex`, `PrevLogTerm` and `Entries` with a `Term`, and a reply with `Success`";
+            unchecked.push((vec![LogMatching, LeaderCompleteness], why.to_string()));
+        }
+        if !shows.votes {
+            let why = doubt(methods).unwrap_or("no method is recognised as RequestVote");
+            unchecked.push((vec![DurableVote], escaped(why)));
+        }
+    }
+    Recognition { recognised, unchecked }
+}

@@ -1,0 +1,210 @@
+//! The frames between the simulator and a program. Each is a list that begins with the number of its kind.
+//!
+//! The program carries the other end, `go/sim/frames.go`, so the two never differ in version.
+
+use super::value::Value;
+use seaworthy_checker::record::{Hash64, Members};
+use sim_core::ProcessId;
+
+/// The kinds of frame that a program gets.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum ToProgram {
+    /// No fields.
+    Describe,
+    /// See [`ProgramConfig::start`](super::ProgramConfig::start).
+    Start,
+    /// The number by which to reply, the method and the arguments.
+    Request,
+    /// The number of a call, whether it succeeded, and the reply or the error.
+    Reply,
+    /// The number of a write that is durable, or of a snapshot that it wanted, and then its bytes.
+    Done,
+    /// The number by which to refuse, and the command.
+    Propose,
+    /// The number by which to answer.
+    Read,
+    /// The number by which to refuse, and the node.
+    Transfer,
+    /// The number by which to refuse, the kind of change, and the node.
+    Change,
+    /// No fields.
+    Snapshot,
+    /// The number of a stall.
+    Continue,
+}
+
+impl ToProgram {
+    pub(super) fn write<'a>(self, out: &mut Vec<u8>, fields: impl IntoIterator<Item = Value<'a>>) {
+        Value::list([Value::from(self as u64)].into_iter().chain(fields)).write(out);
+    }
+}
+
+/// A frame from a program. Indexes count from 1.
+#[derive(Debug)]
+pub(super) enum FromProgram<'a> {
+    Description(&'a Value<'a>),
+    /// A call. The receiver handles it only once it has answered the call `after`, unless that is 0.
+    Call {
+        number: u64,
+        to: ProcessId,
+        method: u64,
+        after: u64,
+        arguments: &'a [u8],
+    },
+    /// The reply to a request, or the text of an error.
+    Reply {
+        number: u64,
+        is_ok: bool,
+        reply: &'a [u8],
+    },
+    /// A write: pairs of a key and a value or `Nil`, and what they mean.
+    Write {
+        number: u64,
+        pairs: &'a [Value<'a>],
+        meanings: Vec<Stored>,
+    },
+    /// `state` is the hash of the program's own state machine.
+    Applied {
+        index: u64,
+        command: Option<Vec<u8>>,
+        state: u64,
+    },
+    WantsSnapshot {
+        number: u64,
+    },
+    Restored {
+        index: u64,
+        snapshot: &'a [u8],
+        state: u64,
+    },
+    Refused {
+        number: u64,
+        is_not_leader: bool,
+    },
+    ReadReady {
+        number: u64,
+        index: u64,
+    },
+    Status(Status),
+}
+
+/// What a program says about itself, if it can.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Status {
+    pub(super) term: u64,
+    pub(super) leads: bool,
+    pub(super) campaigns: bool,
+    pub(super) commit: u64,
+}
+
+/// What a write means.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Stored {
+    Term(u64),
+    Vote { term: u64, candidate: ProcessId },
+    Entry { index: u64, term: u64, command: Hash64, members: Option<Members> },
+    Removed { first: u64, last: u64 },
+    Snapshot { index: u64 },
+}
+
+fn node(value: &Value<'_>) -> Option<ProcessId> {
+    let Value::Number(number) = value else { return None };
+    u16::try_from(*number).ok().map(ProcessId)
+}
+
+impl<'a> FromProgram<'a> {
+    /// Reads a frame. `shift` is what its indexes lack to count from 1.
+    pub(super) fn read(frame: &'a Value<'a>, shift: i64) -> Option<Self> {
+        let field = |position: usize| frame.at(&[position]);
+        let (number, index) = (field(1).number(), field(1).shifted(shift));
+        Some(match field(0).number() {
+            0 => Self::Description(field(1)),
+            1 => Self::Call {
+                number,
+                to: node(field(2))?,
+                method: field(3).number(),
+                after: field(4).number(),
+                arguments: field(5).bytes(),
+            },
+            2 => Self::Reply { number, is_ok: field(2).is_true(), reply: field(3).bytes() },
+            3 => {
+                let meanings = field(3).items().iter().map(|meaning| Stored::read(meaning, shift));
+                Self::Write { number, pairs: field(2).items(), meanings: meanings.collect::<Option<_>>()? }
+            }
+            4 => Self::Applied { index, command: command_in(field(2).bytes()), state: field(3).number() },
+            5 => Self::WantsSnapshot { number },
+            6 => Self::Restored { index, snapshot: field(2).bytes(), state: field(3).number() },
+            7 => Self::Refused { number, is_not_leader: field(2).is_true() },
+            8 => Self::ReadReady { number, index: field(2).shifted(shift) },
+            9 => Self::Status(Status {
+                term: number,
+                leads: field(2).is_true(),
+                campaigns: field(3).is_true(),
+                commit: field(4).shifted(shift),
+            }),
+            _ => return None,
+        })
+    }
+}
+
+impl Stored {
+    fn read(meaning: &Value<'_>, shift: i64) -> Option<Self> {
+        let field = |position: usize| meaning.at(&[position]);
+        let (term, index) = (field(1).number(), field(1).shifted(shift));
+        let nodes = |position: usize| {
+            let mut nodes = field(position).items().iter().map(node).collect::<Option<Vec<_>>>()?;
+            nodes.sort_unstable();
+            Some(nodes)
+        };
+        Some(match field(0).number() {
+            0 => Self::Term(term),
+            1 => Self::Vote { term, candidate: node(field(2))? },
+            2 => Self::Entry { index, term: field(2).number(), command: hash_in(field(3)), members: None },
+            3 => {
+                let members = Members { voters: nodes(3)?, learners: nodes(4)?, ..Members::default() };
+                let command =
+                    Hash64::of_command(format!("{:?} {:?}", members.voters, members.learners).as_bytes());
+                Self::Entry { index, term: field(2).number(), command, members: Some(members) }
+            }
+            4 => Self::Removed { first: index, last: field(2).shifted(shift) },
+            5 => Self::Snapshot { index },
+            _ => return None,
+        })
+    }
+}
+
+/// Returns a command as a program gets it: plain text, which survives any encoding, with a prefix by which we find it again.
+pub(super) fn command_text(command: &[u8]) -> String {
+    match str::from_utf8(command) {
+        Ok(text) if text.bytes().all(|byte| (b' '..=b'~').contains(&byte)) => format!("cmd:{text}"),
+        _ => {
+            let digits = command.iter().flat_map(|byte| [byte >> 4, byte & 15]);
+            "hex:".chars().chain(digits.filter_map(|digit| char::from_digit(digit.into(), 16))).collect()
+        }
+    }
+}
+
+/// Returns the command in a [`command_text`]. Anything else is the program's own, such as an empty entry.
+fn command_in(text: &[u8]) -> Option<Vec<u8>> {
+    if let Some(plain) = text.strip_prefix(b"cmd:") {
+        return Some(plain.to_vec());
+    }
+    let pairs = text.strip_prefix(b"hex:")?.chunks(2);
+    pairs.map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok()).collect()
+}
+
+/// Returns the hash of the command anywhere in a log entry.
+pub(super) fn hash_in(entry: &Value<'_>) -> Hash64 {
+    entry.find(&command_in).map_or(Hash64::NOOP, |command| Hash64::of_command(&command))
+}
+
+#[test]
+fn a_command_is_found_wherever_an_entry_holds_it() {
+    for command in [&b"x = 1"[..], b"", b"\xff\0\n", "é".as_bytes()] {
+        let text = command_text(command);
+        assert!(text.is_ascii() && !text.contains(['\0', '\n']));
+        let entry = Value::list([Value::from(3), "noop".into(), Value::list([text.as_str()])]);
+        assert_eq!(hash_in(&entry), Hash64::of_command(command));
+    }
+    assert_eq!(hash_in(&Value::list(["noop", "hex:zz"])), Hash64::NOOP);
+}

@@ -1,0 +1,198 @@
+//! A program as a kind of node: all that the rest of the runner sees of it.
+
+use super::ProgramProcess;
+use super::connect::Connected;
+use super::frames::ToProgram;
+use super::journal::Pairs;
+use super::value::Value;
+use crate::Unavailable;
+use crate::adapter::{self, Durable, LOG, NodeConfig, ProcessConfig};
+use crate::kind::{Files, NodeKind, Recovered, RunningNode};
+use core::fmt;
+use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::external::EventKind;
+use seaworthy_checker::record::Members;
+use seaworthy_kv::Machine;
+use seaworthy_node::{Declaration, Implementation};
+use seaworthy_scenario::{File, Scenario};
+use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_text::escaped;
+use sim_core::{FileId, Span};
+use std::sync::Arc;
+
+/// A program with the settings of one scenario.
+#[derive(Clone)]
+pub(crate) struct ProgramKind {
+    implementation: Implementation,
+    pub(super) program: Arc<Connected>,
+    pub(super) nodes: u16,
+    /// The value of each setting, in the order of the declaration.
+    settings: Vec<String>,
+    bug: String,
+    call_timeout: Option<Span>,
+}
+
+impl ProgramKind {
+    /// Returns the kind of an implementation, if that is a program.
+    ///
+    /// # Errors
+    ///
+    /// If the scenario has a setting that the program lacks, or initial disks.
+    pub(crate) fn of(
+        implementation: &Implementation,
+        scenario: &Scenario,
+    ) -> Result<Option<Self>, Unavailable> {
+        let node = implementation.declaration();
+        let Some((program, declared)) = implementation.program().zip(node.program()) else { return Ok(None) };
+        let refuse =
+            |why: String| Unavailable { name: node.label(), message: format!("{} {why}", node.name()) };
+        if !scenario.initial.is_empty() {
+            return Err(refuse("has its own format on disk, so a scenario cannot set `initial`".into()));
+        }
+        let chosen = &scenario.program.settings;
+        for (name, value) in chosen {
+            let Some(setting) = declared.settings.iter().find(|setting| setting.name == *name) else {
+                let hint = did_you_mean(name, declared.settings.iter().map(|setting| setting.name.as_str()));
+                return Err(refuse(escaped(&format!("has no setting `{name}`{hint}"))));
+            };
+            if !setting.values.contains(value) {
+                let values = setting.values.join(", ");
+                return Err(refuse(escaped(&format!(
+                    "has no value `{value}` for `{name}`: expected one of {values}"
+                ))));
+            }
+        }
+        let settings =
+            declared.settings.iter().map(|one| chosen.get(&one.name).unwrap_or(&one.values[0]).clone());
+        Ok(Some(Self {
+            implementation: implementation.clone(),
+            program,
+            nodes: scenario.nodes,
+            settings: settings.collect(),
+            bug: scenario.mutation.clone().unwrap_or_default(),
+            call_timeout: scenario.program.call_timeout,
+        }))
+    }
+}
+
+/// The configuration of a node that is a program.
+#[derive(Clone)]
+pub struct ProgramConfig {
+    pub(super) kind: ProgramKind,
+    pub(super) node: NodeConfig,
+}
+
+impl fmt::Debug for ProgramConfig {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.kind.implementation.fmt(f)
+    }
+}
+
+impl ProgramConfig {
+    /// Returns the nanoseconds after which a call without a reply fails.
+    pub(super) fn call_timeout(&self) -> u64 {
+        self.kind.call_timeout.map_or(self.node.raft.options.election_timeout_ns.0, Span::nanos)
+    }
+
+    /// Returns the initial configuration of the cluster.
+    pub(super) fn founders(&self) -> Members {
+        adapter::members(&self.node.raft.membership)
+    }
+
+    /// Writes the frame that starts the node with these contents of its storage.
+    pub(super) fn start(&self, stored: &Pairs, out: &mut Vec<u8>) {
+        let (options, founders) = (&self.node.raft.options, self.founders());
+        let numbers = [
+            self.node.raft.id.0.into(),
+            self.kind.nodes.into(),
+            options.heartbeat_ns,
+            options.election_timeout_ns.0,
+            options.election_timeout_ns.1,
+            options.pre_vote.into(),
+            options.check_quorum.into(),
+            options.noop_on_election.into(),
+            options.entries_per_append_max.into(),
+            self.node.service.snapshot_after.unwrap_or(0),
+            options.snapshot_keep,
+        ];
+        let rest = [
+            Value::list(founders.voters),
+            Value::list(founders.learners),
+            Value::list(self.kind.settings.iter().map(String::as_str)),
+            self.kind.bug.as_str().into(),
+            Value::list(stored.iter().map(|(key, value)| Value::list([&key[..], &value[..]]))),
+        ];
+        ToProgram::Start.write(out, numbers.map(Value::from).into_iter().chain(rest));
+    }
+}
+
+impl NodeKind for ProgramKind {
+    fn declaration(&self) -> &Declaration {
+        self.implementation.declaration()
+    }
+
+    fn unreported(&self) -> &[EventKind] {
+        let shows = self.program.shows;
+        if shows.votes || shows.stores { &[] } else { &[EventKind::Vote] }
+    }
+
+    fn process(&self, node: NodeConfig, _: bool) -> ProcessConfig {
+        ProcessConfig::Program(Arc::new(ProgramConfig { kind: self.clone(), node }))
+    }
+
+    fn outage(&self) -> Option<&str> {
+        None
+    }
+
+    /// Its storage is ours, so damage to it would show nothing about the program.
+    fn file(&self, _: File) -> Option<FileId> {
+        None
+    }
+
+    fn files(&self) -> &[FileId] {
+        &[LOG]
+    }
+
+    fn may_overlook(&self, _: &[FileId]) -> bool {
+        true
+    }
+
+    fn files_with(&self, _: &Durable, _: u32) -> Vec<(FileId, Vec<u8>)> {
+        unreachable!("`ProgramKind::of` refuses initial disks")
+    }
+
+    fn recover(&self, _: Files<'_>, _: Members, known: &NodeState) -> Option<Recovered> {
+        let (log, configuration) = (&known.durable.log, (known.members_index, (*known.members).clone()));
+        Some(Recovered { configuration, unapplied: Vec::new(), last: (log.last_term(), log.last_index()) })
+    }
+}
+
+impl RunningNode for ProgramProcess {
+    fn store(&self) -> Option<&Machine> {
+        Some(self.machine.store())
+    }
+
+    fn unapplied(&self) -> usize {
+        0
+    }
+
+    fn is_held(&self) -> bool {
+        false
+    }
+
+    fn is_blocked(&self) -> bool {
+        false
+    }
+
+    fn waiting_reads(&self) -> usize {
+        self.asked.reads()
+    }
+
+    fn will_leave_joint(&self) -> bool {
+        false
+    }
+
+    fn configuration_at(&self, _: u64) -> Option<Members> {
+        None
+    }
+}

@@ -1,0 +1,54 @@
+//! Runs a Raft that is a whole program, with its own threads, timers and storage.
+//!
+//! An engine runs the program ([`Module`]); this module gives it a network, a disk and a state machine, and infers its records.
+//!
+//! | file | job |
+//! |---|---|
+//! | `value.rs`, `frames.rs` | the protocol; `go/sim` is its other end |
+//! | `connect.rs`, `methods.rs` | what a program declares, and what is recognised in it |
+//! | `process.rs`, `requests.rs` | turn events into frames, and frames into effects |
+//! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
+//! | `witness/` | infers terms, votes, leaders and entries from what the program does |
+
+mod calls;
+mod connect;
+mod frames;
+mod journal;
+mod kind;
+mod machine;
+mod methods;
+mod process;
+mod requests;
+#[cfg(test)]
+mod tests;
+mod value;
+mod witness;
+
+pub use calls::Packet;
+pub use connect::implementation;
+pub use kind::ProgramConfig;
+pub(crate) use kind::ProgramKind;
+pub use process::ProgramProcess;
+#[cfg(doc)]
+use seaworthy_program::Module;
+
+use seaworthy_program::Stalls;
+use sim_core::ProcessId;
+use witness::Witness;
+
+/// What outlasts the crashes of the programs in a run, besides their disks.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Notebook {
+    witness: Witness,
+    stalls: Vec<Stalls>,
+}
+
+impl Notebook {
+    /// Returns the stalls that are still to come on a node.
+    pub(crate) fn stalls(&mut self, node: ProcessId) -> &mut Stalls {
+        if self.stalls.len() <= node.index() {
+            self.stalls.resize_with(node.index() + 1, Stalls::default);
+        }
+        &mut self.stalls[node.index()]
+    }
+}

@@ -1,0 +1,382 @@
+//! A program as a process of the simulator: turns events into frames, and what the program does into effects and records.
+
+use super::calls::{Calls, Packet, PacketKind};
+use super::frames::{FromProgram, ToProgram};
+use super::journal::Journal;
+use super::machine::StateMachine;
+use super::requests::Asked;
+use super::value::Value;
+use super::witness::Hearing;
+use super::{Notebook, ProgramConfig};
+use crate::adapter::{AnyProcess, LOG, Message};
+use core::fmt;
+use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::record::timers::WAKE;
+use seaworthy_checker::record::{Effect, Hash64, MessageFacts, Note, ProgramNote, Site};
+use seaworthy_kv::Answer;
+use seaworthy_program::{Death, Input, Instance, Module, Output};
+use sim_core::{DiskView, Effects, PanicReport, ProcessId, Span, WriteId};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// The purpose of the draw of [`Input::random`].
+const RANDOM: u32 = 19;
+
+/// The most steps that one event can cause. The simulator answers some frames at once, so a program could ask for ever.
+const STEPS_MAX: u32 = 10_000;
+
+pub(super) type Fx<'a, 'w> = &'a mut Effects<'w, AnyProcess>;
+
+/// A node that is a whole program.
+#[derive(Clone, Debug)]
+pub struct ProgramProcess {
+    pub(super) config: Arc<ProgramConfig>,
+    instance: Running,
+    life: u32,
+    /// The program's clock at its last step. Unlike the clock of the process, it never goes back.
+    now: u64,
+    /// How far it is ahead of the clock of the process.
+    ahead: u64,
+    /// The number of steps at that instant.
+    steps: u64,
+    /// The program's next timer.
+    timer: Option<u64>,
+    /// The time for which [`WAKE`] is set.
+    wake: Option<u64>,
+    /// The threads that stall: until when, their numbers, and where.
+    stalled: Vec<(u64, u32, Site)>,
+    /// The number of requests for votes that it has sent.
+    campaigns: u64,
+    /// The frames for its next step.
+    pub(super) frames: Vec<u8>,
+    calls: Calls,
+    journal: Journal,
+    pub(super) machine: StateMachine,
+    pub(super) asked: Asked,
+}
+
+/// An instance that threads may copy, as those of `explore` do.
+struct Running(Mutex<Box<dyn Instance>>);
+
+impl Running {
+    fn get(&self) -> MutexGuard<'_, Box<dyn Instance>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Clone for Running {
+    fn clone(&self) -> Self {
+        Self(Mutex::new(self.get().copy()))
+    }
+}
+
+impl fmt::Debug for Running {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a program")
+    }
+}
+
+/// Ends the process with a panic in the program's code.
+fn die(Death { message, stack }: Death, fx: Fx<'_, '_>) -> ! {
+    let place = stack.first().map_or_else(|| "unknown location".to_string(), ToString::to_string);
+    if !stack.is_empty() {
+        fx.note(ProgramNote::Stack(stack).into());
+    }
+    std::panic::resume_unwind(Box::new(PanicReport { message, place }))
+}
+
+/// Ends the process because the program has done what its package `sim` never does.
+fn invalid(what: &str, fx: Fx<'_, '_>) -> ! {
+    die(Death { message: format!("invalid action: {what}"), stack: Vec::new() }, fx)
+}
+
+/// Returns what the records say about the node.
+pub(super) fn known<'a>(fx: Fx<'a, '_>) -> &'a NodeState {
+    let id = fx.id();
+    fx.notebook::<Notebook>().witness.node(id)
+}
+
+impl ProgramProcess {
+    pub(in crate::adapter) fn boot(
+        life: u32,
+        config: &Arc<ProgramConfig>,
+        disk: &DiskView<'_>,
+        fx: Fx<'_, '_>,
+    ) -> Self {
+        let program = &config.kind.program;
+        // Nodes must not share what their initialisers draw.
+        let variant = (u32::from(fx.id().0) + life) % u32::from(<dyn Module>::VARIANTS);
+        let instance = program.module.start(variant.to_le_bytes()[0]).unwrap_or_else(|death| die(death, fx));
+        let (journal, contents) = Journal::open(disk.read(LOG), program.shift);
+        let mut node = Self {
+            config: config.clone(),
+            instance: Running(Mutex::new(instance)),
+            life,
+            now: 0,
+            ahead: 0,
+            steps: 0,
+            timer: None,
+            wake: None,
+            stalled: Vec::new(),
+            campaigns: 0,
+            frames: Vec::new(),
+            calls: Calls::default(),
+            journal,
+            machine: StateMachine::new(config.node.service.machine),
+            asked: Asked::default(),
+        };
+        fx.notebook::<Notebook>().witness.begin(config.kind.nodes, || config.founders());
+        node.hear(fx, |node| {
+            node.boot(life);
+            contents.writes.iter().for_each(|(number, meanings)| node.has_written(*number, meanings));
+            node.lead_if_alone();
+        });
+        config.start(&contents.pairs, &mut node.frames);
+        node.run(fx);
+        node
+    }
+
+    /// Gives the witness evidence, and records what follows from it.
+    fn hear(&mut self, fx: Fx<'_, '_>, evidence: impl FnOnce(&mut Hearing<'_>)) {
+        let id = fx.id();
+        let mut hearing = fx.notebook::<Notebook>().witness.hear(id, self.config.kind.program.shows);
+        evidence(&mut hearing);
+        for note in hearing.finish() {
+            let accepted = self.asked.accepted(&note, known(fx));
+            fx.note(note);
+            accepted.into_iter().for_each(|note| fx.note(note));
+        }
+    }
+
+    fn read_clock(&mut self, fx: Fx<'_, '_>) -> u64 {
+        let now = fx.clock().0.saturating_add(self.ahead);
+        self.ahead += self.now.saturating_sub(now);
+        if now > self.now {
+            (self.now, self.steps) = (now, 0);
+        }
+        self.now
+    }
+
+    fn next_deadline(&self) -> Option<u64> {
+        let stalls = self.stalled.iter().map(|(until, ..)| *until);
+        stalls.chain(self.timer).chain(self.calls.deadline()).min()
+    }
+
+    /// Runs the program until it waits, and sets the timer for its next deadline.
+    pub(super) fn run(&mut self, fx: Fx<'_, '_>) {
+        let now = self.read_clock(fx);
+        while let Some(number) = self.calls.expire(now) {
+            ToProgram::Reply.write(&mut self.frames, [number.into(), false.into(), Value::Nil]);
+        }
+        for (_, id, site) in self.stalled.extract_if(.., |(until, ..)| *until <= now) {
+            fx.note(ProgramNote::Continued(site).into());
+            ToProgram::Continue.write(&mut self.frames, [u64::from(id).into()]);
+        }
+        for step in 1.. {
+            self.step(fx);
+            if self.frames.is_empty() || fx.has_stopped() {
+                break;
+            } else if step == STEPS_MAX {
+                invalid("the program asks for snapshots without end", fx);
+            }
+        }
+        self.machine.serve(known(fx).applied, fx);
+        let next = self.next_deadline();
+        if next != self.wake {
+            self.wake = next;
+            match next {
+                Some(next) => fx.set_timer(WAKE, Span::from_nanos(next.saturating_sub(now).max(1))),
+                None => fx.cancel_timer(WAKE),
+            }
+        }
+    }
+
+    fn step(&mut self, fx: Fx<'_, '_>) {
+        // Keyed by the time, so that the program draws the same after an earlier event is removed.
+        let random = fx.draw(RANDOM, self.now ^ self.steps.reverse_bits(), u64::MAX);
+        self.steps += 1;
+        let (id, true_time, mut outputs) = (fx.id(), fx.now().nanos(), Vec::new());
+        let stalls = fx.notebook::<Notebook>().stalls(id);
+        stalls.set_time(true_time);
+        let result = self.instance.get().step(
+            Input { now: self.now, random, frames: &self.frames },
+            stalls,
+            &mut outputs,
+        );
+        self.frames.clear();
+        for output in outputs {
+            match output {
+                // It has crashed at a write.
+                _ if fx.has_stopped() => return,
+                Output::Frame(frame) => self.act(&frame, fx),
+                Output::Line(line) => fx.note(ProgramNote::Printed(line.into()).into()),
+                Output::Stalled { id, stall } => {
+                    self.stalled.push((self.now.saturating_add(stall.span.nanos()), id, stall.site.clone()));
+                    fx.note(ProgramNote::Stalled(stall).into());
+                }
+            }
+        }
+        self.timer = result.unwrap_or_else(|death| die(death, fx));
+    }
+
+    fn act(&mut self, bytes: &[u8], fx: Fx<'_, '_>) {
+        let (value, shift) = (Value::parse(bytes), self.config.kind.program.shift);
+        let Some(frame) = value.as_ref().and_then(|value| FromProgram::read(value, shift)) else {
+            invalid("a frame cannot be read, or names a node that cannot exist", fx)
+        };
+        let (before, leader_term) = (self.machine.state(), self.calls.leader_term());
+        match frame {
+            FromProgram::Description(_) => {}
+            FromProgram::Call { number, to, method, after, arguments } => {
+                self.call(number, to, (method, after), arguments, fx)
+            }
+            FromProgram::Reply { number, is_ok, reply } => self.reply(number, is_ok, reply, fx),
+            FromProgram::Write { number, meanings, .. } => {
+                self.journal.write((number, bytes), meanings, known(fx).term, fx)
+            }
+            FromProgram::Applied { index, command: None, .. } => {
+                self.hear(fx, |node| {
+                    node.applies((index, Hash64::NOOP), (before, before), Effect::Carried, leader_term)
+                });
+            }
+            FromProgram::Applied { index, command: Some(command), state } => {
+                let (effect, response) = self.machine.apply(index, &command, state);
+                let (hash, after) = (Hash64::of_command(&command), self.machine.state());
+                self.hear(fx, |node| node.applies((index, hash), (before, after), effect, leader_term));
+                self.machine.answer(hash, &Answer::Done(response), index, fx);
+            }
+            FromProgram::WantsSnapshot { number } => {
+                ToProgram::Done
+                    .write(&mut self.frames, [number.into(), self.machine.store().snapshot()[..].into()]);
+                if !self.config.kind.program.shows.stores {
+                    let applied = known(fx).applied;
+                    self.hear(fx, |node| node.took_snapshot(applied));
+                }
+            }
+            FromProgram::Restored { index, snapshot, state } => {
+                if !self.machine.restore(snapshot, state) {
+                    invalid("the node restores a snapshot that no state machine wrote", fx);
+                }
+                let state = self.machine.state();
+                self.hear(fx, |node| node.restores(index, state, leader_term));
+            }
+            FromProgram::Refused { number, is_not_leader } => self.on_refusal(number, is_not_leader, fx),
+            FromProgram::ReadReady { number, index } => self.on_read_ready(number, index, fx),
+            FromProgram::Status(status) => self.hear(fx, |node| node.has_status(status, before)),
+        }
+    }
+
+    fn call(
+        &mut self,
+        number: u64,
+        to: ProcessId,
+        (method, after): (u64, u64),
+        arguments: &[u8],
+        fx: Fx<'_, '_>,
+    ) {
+        let program = self.config.kind.program.clone();
+        let method = usize::try_from(method).ok().filter(|method| *method < program.methods.len());
+        let Some((method, value)) = method.zip(Value::parse(arguments)) else {
+            invalid("a call cannot be read", fx)
+        };
+        if to.0 >= self.config.kind.nodes || to == fx.id() {
+            invalid(&format!("a call to node {to}, which is not another node"), fx);
+        }
+        let said = program.methods[method].call(&value, program.shift);
+        self.campaigns +=
+            u64::from(matches!(said.facts, MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. }));
+        self.hear(fx, |node| node.calls(&said));
+        self.calls.begin(number, self.now.saturating_add(self.config.call_timeout()));
+        let kind = PacketKind::Request { method, after, said };
+        fx.send(
+            to,
+            Message::Program(Arc::new(Packet { call: (self.life, number), kind, bytes: arguments.to_vec() })),
+        );
+    }
+
+    fn reply(&mut self, number: u64, is_ok: bool, reply: &[u8], fx: Fx<'_, '_>) {
+        let Some((caller, request)) = self.calls.answer(number) else { invalid("a reply to no call", fx) };
+        let PacketKind::Request { method, said, .. } = &request.kind else {
+            unreachable!("only requests are served")
+        };
+        let program = self.config.kind.program.clone();
+        let facts = match Value::parse(reply).filter(|_| is_ok) {
+            Some(value) => program.methods[*method].reply(said.facts, &value, program.shift),
+            None => MessageFacts::other("Error", 0),
+        };
+        self.hear(fx, |node| node.replies(caller, said.facts, facts));
+        let kind = PacketKind::Reply { is_ok, facts };
+        fx.send(
+            caller,
+            Message::Program(Arc::new(Packet { call: request.call, kind, bytes: reply.to_vec() })),
+        );
+        if let Some((number, next)) = self.calls.next_after(caller, request.call) {
+            self.pass_on(number, &next);
+        }
+    }
+
+    fn pass_on(&mut self, number: u64, request: &Packet) {
+        let PacketKind::Request { method, .. } = request.kind else {
+            unreachable!("only requests are served")
+        };
+        ToProgram::Request
+            .write(&mut self.frames, [number.into(), (method as u64).into(), request.bytes[..].into()]);
+    }
+
+    pub(in crate::adapter) fn on_packet(&mut self, from: ProcessId, packet: &Arc<Packet>, fx: Fx<'_, '_>) {
+        match packet.kind {
+            PacketKind::Request { after, .. } => {
+                let Some(number) = self.calls.arrive(from, packet, after) else { return };
+                self.pass_on(number, packet);
+            }
+            PacketKind::Reply { is_ok, .. }
+                if packet.call.0 == self.life && self.calls.end(packet.call.1) =>
+            {
+                ToProgram::Reply
+                    .write(&mut self.frames, [packet.call.1.into(), is_ok.into(), packet.bytes[..].into()]);
+            }
+            PacketKind::Reply { .. } => return,
+        }
+        self.run(fx);
+    }
+
+    pub(in crate::adapter) fn on_timer(&mut self, fx: Fx<'_, '_>) {
+        self.wake = None;
+        self.run(fx);
+    }
+
+    pub(in crate::adapter) fn on_durable(&mut self, sync: WriteId, fx: Fx<'_, '_>) {
+        while let Some(write) = self.journal.take_durable(sync) {
+            self.hear(fx, |node| node.has_written(write.number, &write.meanings));
+            ToProgram::Done.write(&mut self.frames, [write.waiter.into(), Value::Nil]);
+        }
+        self.run(fx);
+    }
+
+    /// Runs the program's clock ahead until it asks for votes. It does not if it leads, has no vote, or waits for something else.
+    pub(super) fn campaign(&mut self, fx: Fx<'_, '_>) {
+        let (before, longest) = (self.campaigns, self.config.node.raft.options.election_timeout_ns.1);
+        let end = self.read_clock(fx).saturating_add(longest.saturating_mul(3));
+        while self.campaigns == before
+            && !known(fx).leads()
+            && !fx.has_stopped()
+            && !self.journal.is_writing()
+        {
+            let Some(next) = self.timer.filter(|next| *next <= end) else { break };
+            let skipped = next.saturating_sub(self.now).max(1);
+            self.ahead += skipped;
+            self.stalled.iter_mut().for_each(|(until, ..)| *until += skipped);
+            self.on_timer(fx);
+        }
+    }
+
+    pub(super) fn end_stalls(&mut self, fx: Fx<'_, '_>) {
+        if !self.stalled.is_empty() {
+            self.stalled.iter_mut().for_each(|(until, ..)| *until = 0);
+            self.run(fx);
+        }
+    }
+
+    pub(super) fn show_threads(&self, fx: Fx<'_, '_>) {
+        fx.note(Note::from(ProgramNote::Threads(self.instance.get().threads())));
+    }
+}

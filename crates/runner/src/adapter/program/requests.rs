@@ -1,0 +1,165 @@
+//! What clients and scenario steps ask of a program, and its answers.
+
+use super::frames::{ToProgram, command_text};
+use super::process::{Fx, known};
+use super::value::Value;
+use super::{Notebook, ProgramProcess};
+use crate::adapter::notes::{process, read_kind};
+use crate::adapter::service::{Reader, answer_to};
+use crate::adapter::{Answered, Change, Reading, Request};
+use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::record::{Hash64, Note, ReadKind, Refusal};
+use seaworthy_kv::{self as kv, Answer, Body};
+use sim_core::ProcessId;
+use std::collections::BTreeMap;
+
+/// The number of requests that are remembered. A program may never answer one.
+const OPEN_MAX: usize = 256;
+
+#[derive(Clone, Copy, Debug)]
+enum Open {
+    Command(Hash64),
+    Change,
+    Transfer,
+    Read(Reader),
+}
+
+/// The requests that a program has not answered, by number.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Asked {
+    open: BTreeMap<u64, Open>,
+    last: u64,
+}
+
+impl Asked {
+    fn add(&mut self, open: Open) -> u64 {
+        self.last += 1;
+        self.open.insert(self.last, open);
+        if self.open.len() > OPEN_MAX {
+            self.open.pop_first();
+        }
+        self.last
+    }
+
+    pub(super) fn reads(&self) -> usize {
+        self.open.values().filter(|open| matches!(open, Open::Read(_))).count()
+    }
+
+    /// Returns the acceptance that a note implies: a leader has a command or a change that it was asked for in its log.
+    pub(super) fn accepted(&mut self, note: &Note, node: &NodeState) -> Option<Note> {
+        let (index, command) = match *note {
+            Note::Append { index, term, command } if term == node.term => (index, Some(command)),
+            Note::Members { index, .. } => (index, None),
+            _ => return None,
+        };
+        let is_it = |open: &Open| match open {
+            Open::Command(own) => command == Some(*own),
+            Open::Change => command.is_none(),
+            Open::Transfer | Open::Read(_) => false,
+        };
+        let number = *self.open.iter().find(|(_, open)| node.leads() && is_it(open))?.0;
+        self.open.remove(&number);
+        Some(Note::Accepted { index, term: node.term })
+    }
+}
+
+fn leader(fx: Fx<'_, '_>) -> Option<ProcessId> {
+    let id = fx.id();
+    fx.notebook::<Notebook>().witness.leader_of(id)
+}
+
+impl ProgramProcess {
+    pub(in crate::adapter) fn on_client(&mut self, from: ProcessId, request: &kv::Request, fx: Fx<'_, '_>) {
+        self.machine.forget(from);
+        match &request.body {
+            Body::Log(command) => {
+                let bytes = command.encode();
+                self.machine.wait(from, request.id, Hash64::of_command(&bytes));
+                self.propose(&bytes, Some(command.to_string().into()), fx);
+            }
+            Body::Read { key, by } => {
+                self.read(Reader { client: Some((from, request.id)), key: Some(*key) }, read_kind(*by), fx);
+            }
+        }
+    }
+
+    pub(in crate::adapter) fn on_request(&mut self, request: Request, fx: Fx<'_, '_>) {
+        match request {
+            Request::Propose { command, text } => self.propose(command.as_slice(), text, fx),
+            Request::Read(Reading { key, kind }) => self.read(Reader { client: None, key }, kind, fx),
+            Request::Campaign => self.campaign(fx),
+            Request::Transfer { to } => self.ask(ToProgram::Transfer, Open::Transfer, [to.into()], fx),
+            Request::Change(request) => {
+                let (kind, node) = match request.changes[..] {
+                    [Change::AddVoter(node)] => (0, node),
+                    [Change::AddLearner(node)] => (1, node),
+                    [Change::Remove(node)] => (2, node),
+                    _ => return fx.note(Note::Refused { leader: None, why: Refusal::BadChange }),
+                };
+                self.ask(ToProgram::Change, Open::Change, [Value::Number(kind), process(node).into()], fx);
+            }
+            Request::Snapshot => {
+                ToProgram::Snapshot.write(&mut self.frames, []);
+                self.run(fx);
+            }
+            Request::EndStalls => self.end_stalls(fx),
+            Request::ShowThreads => self.show_threads(fx),
+            // A program compacts and applies by itself, and has none of the other features.
+            _ => {}
+        }
+    }
+
+    fn ask<'a>(
+        &mut self,
+        frame: ToProgram,
+        open: Open,
+        fields: impl IntoIterator<Item = Value<'a>>,
+        fx: Fx<'_, '_>,
+    ) {
+        frame.write(&mut self.frames, [self.asked.add(open).into()].into_iter().chain(fields));
+        self.run(fx);
+    }
+
+    fn propose(&mut self, command: &[u8], text: Option<Box<str>>, fx: Fx<'_, '_>) {
+        let hash = Hash64::of_command(command);
+        text.into_iter().for_each(|text| fx.note(Note::Proposed { command: hash, text }));
+        self.ask(ToProgram::Propose, Open::Command(hash), [command_text(command).as_str().into()], fx);
+    }
+
+    fn read(&mut self, reader: Reader, kind: ReadKind, fx: Fx<'_, '_>) {
+        fx.note(Note::ReadAsked { read: self.asked.last + 1, kind });
+        if kind == ReadKind::Local {
+            let (number, applied) = (self.asked.add(Open::Read(reader)), known(fx).applied);
+            self.on_read_ready(number, applied, fx);
+            self.machine.serve(applied, fx);
+        } else {
+            self.ask(ToProgram::Read, Open::Read(reader), [], fx);
+        }
+    }
+
+    pub(super) fn on_read_ready(&mut self, number: u64, index: u64, fx: Fx<'_, '_>) {
+        if let Some(Open::Read(reader)) = self.asked.open.remove(&number) {
+            fx.note(Note::ReadReady { read: number, index });
+            self.machine.read_at(index, reader);
+        }
+    }
+
+    pub(super) fn on_refusal(&mut self, number: u64, is_not_leader: bool, fx: Fx<'_, '_>) {
+        let Some(open) = self.asked.open.remove(&number) else { return };
+        let leader = leader(fx).filter(|_| is_not_leader);
+        let (why, answer) = match is_not_leader {
+            true => (Refusal::NotLeader, Answer::NotLeader { hint: leader.map(|node| node.0) }),
+            false => (Refusal::Busy, Answer::Unavailable),
+        };
+        if let Open::Read(Reader { client, .. }) = open {
+            fx.note(Note::ReadRefused { read: number });
+            return client.into_iter().for_each(|(client, id)| {
+                answer_to(client, Answered { id, answer: answer.clone(), index: 0 }, fx)
+            });
+        }
+        fx.note(Note::Refused { leader, why });
+        if let Open::Command(command) = open {
+            self.machine.answer(command, &answer, 0, fx);
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! What the state machine of a node shows: applied entries and snapshots.
+
+use super::Hearing;
+use seaworthy_checker::cluster_state::LogState;
+use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, SnapshotFacts};
+
+/// The number of committed entries that are remembered below every log, for a node that goes back to an old snapshot.
+const OLD_ENTRIES: u64 = 4_096;
+
+impl Hearing<'_> {
+    /// Returns the last index of the node's snapshot.
+    pub(super) fn covered(&self) -> u64 {
+        self.node().snapshot.as_ref().map_or(0, |snapshot| snapshot.index)
+    }
+
+    pub(super) fn commit(&mut self, index: u64) {
+        if index <= self.node().commit {
+            return;
+        }
+        self.note(Note::Commit { index });
+        let (log, committed) = (&self.all.cluster.nodes[self.id.index()].log, &mut self.all.committed);
+        let last = committed.last_index();
+        if log.prefix_at(last) == Some(committed.last_prefix()) {
+            log.run(last + 1, index.saturating_sub(last))
+                .for_each(|cell| committed.push(cell.term, cell.command));
+        }
+    }
+
+    fn note_apply(&mut self, index: u64, (term, command): (u64, Hash64), state: Hash64, effect: Effect) {
+        self.commit(index.min(self.node().log.last_index()));
+        self.note(Note::Apply { index, term, command, state, effect });
+        self.all.states.entry(index).or_insert(state);
+    }
+
+    /// Returns the term and the command at an index of the node's log, or below it.
+    fn entry(&self, index: u64) -> Option<(u64, Hash64)> {
+        let log = &self.node().log;
+        let cell = if index <= log.base() { &self.all.committed } else { log }.get(index)?;
+        Some((cell.term, cell.command))
+    }
+
+    /// Applies the entries up to `last` that have no command, which a program need not report.
+    pub(super) fn apply_empty_entries(&mut self, last: u64, state: Hash64) {
+        while (self.other().has_state || self.node().applied == 0) && self.node().applied < last {
+            let index = self.node().applied + 1;
+            let Some((term, command)) = self.entry(index) else { return };
+            if command != Hash64::NOOP && !self.all.configurations.contains_key(&(index, term)) {
+                return;
+            }
+            self.other().has_state = true;
+            self.note_apply(index, (term, command), state, Effect::Carried);
+        }
+    }
+
+    /// The node applies a command, or with [`Hash64::NOOP`] an entry without one. `states` are the hashes of its state machine
+    /// before and after. `leader_term` is the highest term of a leader whose call it handles.
+    pub(in crate::adapter::program) fn applies(
+        &mut self,
+        (index, command): (u64, Hash64),
+        states: (Hash64, Hash64),
+        effect: Effect,
+        leader_term: u64,
+    ) {
+        self.follows(leader_term);
+        if !core::mem::replace(&mut self.other().has_state, true) && self.node().applied > 0 {
+            self.note(ProgramNote::Rewound { index: 0, state: Hash64::default() });
+        }
+        if !self.shows.stores {
+            self.find_applied(index, command);
+        }
+        self.apply_empty_entries(index - u64::from(command != Hash64::NOOP && index > 0), states.0);
+        if command != Hash64::NOOP || index > self.node().applied {
+            let term = self.entry(index).map_or(self.node().term, |(term, _)| term);
+            self.note_apply(index, (term, command), states.1, effect);
+        }
+        if self.shows.stores {
+            self.apply_empty_entries(self.node().commit, states.1);
+        }
+    }
+
+    /// The node may be in the term of a leader whose call it has not answered yet. If a commit seemed to be of an earlier term,
+    /// the leaders in between would be blamed for lacking it.
+    fn follows(&mut self, leader_term: u64) {
+        if leader_term > self.node().term {
+            self.uses_term(leader_term);
+        }
+    }
+
+    /// Puts the entry that the node applies into its log. The same command can be at one index in several terms: the committed
+    /// one is in the log of the newest leader.
+    fn find_applied(&mut self, index: u64, command: Hash64) {
+        let has_it = |log: &&LogState| log.get(index).is_some_and(|cell| cell.command == command);
+        let found = [&self.all.committed].into_iter().chain(self.all.leaders.values().rev()).find(has_it);
+        if let Some(log) = found {
+            if self.node().log.prefix_at(index) != log.prefix_at(index) {
+                self.adopt(&log.clone(), index);
+            }
+        } else if index > self.all.committed.last_index() && !has_it(&&self.node().log) {
+            // No call has shown it, nor the empty entries before it.
+            let committed = self.all.committed.clone();
+            self.adopt(&committed, committed.last_index());
+            let term = self.node().term.max(self.node().log.last_term());
+            let first = self.node().log.last_index() + 1;
+            if index.saturating_sub(first) < OLD_ENTRIES {
+                (first..index).for_each(|index| self.put(index, term, Hash64::NOOP));
+                self.put(index, term, command);
+            }
+        }
+    }
+
+    fn snapshot_facts(&self, index: u64, state: Hash64) -> Box<SnapshotFacts> {
+        let committed = &self.all.committed;
+        let members =
+            self.all.configuration(committed, index).map_or(&self.all.founders, |(_, members)| members);
+        Box::new(SnapshotFacts {
+            index,
+            term: committed.term_at(index).unwrap_or(0),
+            log: committed.prefix_at(index).unwrap_or_default(),
+            state,
+            members: members.clone(),
+        })
+    }
+
+    /// The node has a snapshot of what it had applied at `index`. Its contents are checked when a node restores it.
+    pub(in crate::adapter::program) fn took_snapshot(&mut self, index: u64) {
+        let Some(state) = self.all.states.get(&index).copied().filter(|_| index > self.covered()) else {
+            return;
+        };
+        self.note(Note::Snapshot(self.snapshot_facts(index, state)));
+        let floor = self.all.cluster.floor().saturating_sub(OLD_ENTRIES);
+        if floor > self.all.committed.base() {
+            let (all, committed) = (&mut self.all.configurations, &mut self.all.committed);
+            all.retain(|(index, term), _| {
+                *index > floor || committed.term_at(*index).is_none_or(|its| its == *term)
+            });
+            committed.compact(floor);
+            self.all.states = self.all.states.split_off(&floor);
+        }
+    }
+
+    /// The node has replaced its state machine by a snapshot.
+    pub(in crate::adapter::program) fn restores(&mut self, index: u64, state: Hash64, leader_term: u64) {
+        self.follows(leader_term);
+        self.other().has_state = true;
+        let node = self.node();
+        let is_wrong = self.all.states.get(&index).is_some_and(|first| *first != state);
+        if index > node.applied.max(node.log.base()) || is_wrong {
+            self.note(Note::Installed(self.snapshot_facts(index, state)));
+            self.follow_configuration();
+        } else if (index, state) != (node.applied, node.state) {
+            self.note(ProgramNote::Rewound { index, state });
+        }
+        if self.shows.stores {
+            self.apply_empty_entries(self.node().commit, state);
+        }
+    }
+}
