@@ -1,0 +1,233 @@
+//go:build seaworthy
+
+// Package hashicorp runs github.com/hashicorp/raft inside Seaworthy, in the version that your go.mod chooses: 1.7.0 or later.
+//
+// It supplies the transport, the stores and a key-value state machine. You need it only to add your own FSM or configuration:
+//
+//	//go:build seaworthy
+//
+//	func init() {
+//		hashicorp.Register(hashicorp.Setup{
+//			NewFSM:  func() raft.FSM { return newStore() },
+//			Command: func(n uint64) []byte { return setCommand(fmt.Sprint("key", n%5), fmt.Sprint(n)) },
+//			State:   func(fsm raft.FSM) string { return fmt.Sprint(fsm.(*store).values) },
+//		})
+//	}
+//
+// See `seaworthy-go manual hashicorp`.
+package hashicorp
+
+import (
+	"errors"
+	"math"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"seaworthy/sim"
+)
+
+// Setup has what is yours. All of it is optional.
+type Setup struct {
+	// Name stands in reports. The default is "hashicorp-raft".
+	Name string
+	// NewFSM creates your state machine, at each start of a node. It gets every entry, snapshot and restore.
+	NewFSM func() raft.FSM
+	// Command returns a command for your state machine. Its argument is random, and the same one must give the same command.
+	Command func(random uint64) []byte
+	// State returns the state of your state machine, or a hash of it. It must be the same on every node after the same entry, also
+	// after a restore. Without it, only panics and hangs of your FSM are found.
+	State func(raft.FSM) string
+	// Configure changes the configuration after the scenario has set it. Leave the timeouts as they are: the checks know them.
+	Configure func(*raft.Config)
+}
+
+// node is this instance's Raft.
+type node struct {
+	Setup
+	raft      *raft.Raft
+	machine   *machine
+	store     *store
+	transport *transport
+	// timeout bounds the wait for the main loop.
+	timeout time.Duration
+	// barrierTerm is the last term in which a barrier has passed.
+	barrierTerm uint64
+}
+
+// Register makes hashicorp/raft the Raft that the simulator runs. Call it once, in an init function.
+func Register(setup Setup) {
+	if (setup.NewFSM == nil) != (setup.Command == nil) || setup.State != nil && setup.NewFSM == nil {
+		panic("hashicorp.Setup needs both NewFSM and Command, or neither of them and no State")
+	}
+	if setup.Name == "" {
+		setup.Name = "hashicorp-raft"
+	}
+	n := &node{Setup: setup, transport: &transport{requests: make(chan raft.RPC)}}
+	program := sim.Program{
+		Name: setup.Name, Version: version(),
+		Start: n.start, Methods: n.transport.methods(), Propose: n.propose,
+		Read: n.read, Transfer: n.transfer, Change: n.change,
+		TakeSnapshot:    func() { n.raft.Snapshot() },
+		Status:          n.status,
+		DescribesWrites: true,
+		Features:        []string{"pre_vote", "check_quorum", "learners", "entries_per_append"},
+		Differences:     []string{"always_noop", "sticky_leader", "always_checks_quorum"},
+		Settings: []sim.Setting{
+			{Name: "pre_vote", Values: []string{"on", "off"}},
+			{Name: "heartbeat_fast_path", Values: []string{"on", "off"}},
+			{Name: "pipelining", Values: []string{"on", "off"}},
+			{Name: "batch_apply", Values: []string{"off", "on"}},
+			{Name: "leader_lease", Values: []string{"half", "whole"}},
+			{Name: "snapshot_interval", Values: []string{"short", "long"}},
+		},
+	}
+	if setup.State != nil {
+		program.State = func() string { return setup.State(n.machine.own) }
+	}
+	sim.Register(program)
+}
+
+// version returns the version of the library in this build.
+func version() string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, module := range info.Deps {
+			if module.Path == "github.com/hashicorp/raft" && module.Replace == nil {
+				return strings.TrimPrefix(module.Version, "v")
+			}
+		}
+	}
+	return "devel"
+}
+
+func idOf(node int) raft.ServerID           { return raft.ServerID(strconv.Itoa(node)) }
+func addressOf(node int) raft.ServerAddress { return raft.ServerAddress(strconv.Itoa(node)) }
+
+// nodeOf returns the node with this id or address.
+func nodeOf[T ~string](name T) int { return must(strconv.Atoi(string(name))) }
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func configuration(options sim.Node) *raft.Config {
+	config := raft.DefaultConfig()
+	config.LocalID, config.Logger = idOf(options.ID), newLogger()
+	// The library refuses anything shorter.
+	timeout := max(options.ElectionMin, 10*time.Millisecond)
+	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = timeout, timeout, timeout/2
+	if options.Settings["leader_lease"] == "whole" {
+		config.LeaderLeaseTimeout = timeout
+	}
+	config.CommitTimeout = max(options.Heartbeat, time.Millisecond)
+	config.MaxAppendEntries = min(options.EntriesPerAppend, 1024)
+	config.BatchApplyCh = options.Settings["batch_apply"] == "on"
+	// A scenario may add a removed node again, without a restart.
+	config.ShutdownOnRemove = false
+	config.TrailingLogs, config.SnapshotThreshold = uint64(options.SnapshotKeep), math.MaxUint64
+	if options.SnapshotAfter > 0 {
+		config.SnapshotThreshold, config.SnapshotInterval = uint64(options.SnapshotAfter), timeout/2
+		if options.Settings["snapshot_interval"] == "long" {
+			config.SnapshotInterval = 3 * timeout
+		}
+	}
+	config.PreVoteDisabled = !options.PreVote && options.Settings["pre_vote"] == "off"
+	return config
+}
+
+func (n *node) start(options sim.Node) {
+	config := configuration(options)
+	if n.Configure != nil {
+		n.Configure(config)
+	}
+	n.timeout, n.store = config.ElectionTimeout, openStore()
+	n.transport.open(options)
+	snapshots := openSnapshots()
+	n.machine = new(machine)
+	if n.NewFSM != nil {
+		n.machine.own = n.NewFSM()
+	}
+	var founders raft.Configuration
+	for _, node := range slices.Concat(options.Voters, options.Learners) {
+		server := raft.Server{ID: idOf(node), Address: addressOf(node), Suffrage: raft.Nonvoter}
+		if slices.Contains(options.Voters, node) {
+			server.Suffrage = raft.Voter
+		}
+		founders.Servers = append(founders.Servers, server)
+	}
+	isFounder := slices.Contains(options.Voters, options.ID) || slices.Contains(options.Learners, options.ID)
+	if isFounder && len(sim.Keys()) == 0 {
+		// An operator would bootstrap again after a crash between these writes.
+		n.store.atOnce(func() { must(0, raft.BootstrapCluster(config, n.store, n.store, snapshots, n.transport, founders)) })
+	}
+	n.raft = must(raft.NewRaft(config, n.machine.fsm(), n.store, n.store, snapshots, n.transport))
+}
+
+func (n *node) status() sim.Status {
+	state := n.raft.State()
+	return sim.Status{Term: int(n.store.term), Leads: state == raft.Leader, Campaigns: state == raft.Candidate, Commit: int(n.raft.CommitIndex())}
+}
+
+// refusal translates the errors that say that a request has no effect.
+func refusal(err error) error {
+	switch {
+	case errors.Is(err, raft.ErrNotLeader):
+		return sim.ErrNotLeader
+	case errors.Is(err, raft.ErrEnqueueTimeout), errors.Is(err, raft.ErrLeadershipTransferInProgress):
+		return sim.ErrBusy
+	}
+	return err
+}
+
+// propose puts the simulator's command into the entry's extensions, next to the command for the user's state machine.
+func (n *node) propose(command string) error {
+	entry := raft.Log{Extensions: []byte(command)}
+	if n.Command != nil {
+		entry.Data = n.Command(hash(command))
+	}
+	return refusal(n.raft.ApplyLog(entry, n.timeout).Error())
+}
+
+// read does what Consul does for a consistent read: it waits for a barrier once in each term, and calls VerifyLeader.
+func (n *node) read() (int, error) {
+	term := n.store.term
+	if n.barrierTerm != term {
+		if err := n.raft.Barrier(n.timeout).Error(); err != nil {
+			return 0, refusal(err)
+		}
+		n.barrierTerm = term
+	}
+	index := int(n.raft.CommitIndex())
+	if err := n.raft.VerifyLeader().Error(); err != nil {
+		return 0, refusal(err)
+	}
+	if n.store.term != term {
+		return 0, sim.ErrBusy
+	}
+	return index, nil
+}
+
+func (n *node) transfer(to int) error {
+	return refusal(n.raft.LeadershipTransferToServer(idOf(to), addressOf(to)).Error())
+}
+
+func (n *node) change(change sim.Change, node int) error {
+	id := idOf(node)
+	isVoter := func(server raft.Server) bool { return server.ID == id && server.Suffrage == raft.Voter }
+	switch {
+	case change == sim.AddVoter:
+		return refusal(n.raft.AddVoter(id, addressOf(node), 0, n.timeout).Error())
+	case change == sim.Remove:
+		return refusal(n.raft.RemoveServer(id, 0, n.timeout).Error())
+	case slices.ContainsFunc(n.raft.GetConfiguration().Configuration().Servers, isVoter):
+		return refusal(n.raft.DemoteVoter(id, 0, n.timeout).Error())
+	}
+	return refusal(n.raft.AddNonvoter(id, addressOf(node), 0, n.timeout).Error())
+}

@@ -1,0 +1,280 @@
+package sim
+
+import (
+	"encoding"
+	"math"
+	"reflect"
+	"time"
+	"unsafe"
+)
+
+// codec copies the values of one type between nodes. As with encoding/gob, only exported fields travel.
+type codec struct {
+	encode func(writer, reflect.Value) writer
+	decode func(*reader, reflect.Value)
+}
+
+var codecs = map[reflect.Type]*codec{}
+
+// The kinds of type in a schema.
+const (
+	kindNumber = iota
+	kindBoolean
+	kindText
+	kindList
+	kindStruct
+	kindOther
+)
+
+func codecOf(t reflect.Type) *codec {
+	c := codecs[t]
+	if c == nil {
+		// A type may contain itself, so its codec is known before it is complete.
+		c = new(codec)
+		codecs[t] = c
+		*c = newCodec(t)
+	}
+	return c
+}
+
+func isBytes(t reflect.Type) bool {
+	return t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Uint8
+}
+
+func isMarshaler(t reflect.Type) bool {
+	pointer := reflect.PointerTo(t)
+	return pointer.Implements(reflect.TypeFor[encoding.BinaryMarshaler]()) &&
+		pointer.Implements(reflect.TypeFor[encoding.BinaryUnmarshaler]())
+}
+
+// exported returns the positions of the fields that travel.
+func exported(t reflect.Type) (fields []int) {
+	for i := range t.NumField() {
+		if field := t.Field(i); field.IsExported() && field.Type.Kind() != reflect.Func && field.Type.Kind() != reflect.Chan {
+			fields = append(fields, i)
+		}
+	}
+	return fields
+}
+
+func newCodec(t reflect.Type) codec {
+	switch zero := reflect.Zero(t); {
+	case zero.CanInt():
+		return codec{
+			func(w writer, v reflect.Value) writer { return w.number(int(v.Int())) },
+			func(r *reader, v reflect.Value) { v.SetInt(int64(r.number())) },
+		}
+	case zero.CanUint():
+		return codec{
+			func(w writer, v reflect.Value) writer { return w.number(int(v.Uint())) },
+			func(r *reader, v reflect.Value) { v.SetUint(uint64(r.number())) },
+		}
+	case zero.CanFloat():
+		return codec{
+			func(w writer, v reflect.Value) writer { return w.number(int(math.Float64bits(v.Float()))) },
+			func(r *reader, v reflect.Value) { v.SetFloat(math.Float64frombits(uint64(r.number()))) },
+		}
+	case t.Kind() == reflect.Bool:
+		return codec{
+			func(w writer, v reflect.Value) writer { return w.flag(v.Bool()) },
+			func(r *reader, v reflect.Value) { v.SetBool(r.flag()) },
+		}
+	case t.Kind() == reflect.String:
+		return codec{
+			func(w writer, v reflect.Value) writer { return w.text(v.String()) },
+			func(r *reader, v reflect.Value) { v.SetString(string(r.bytes())) },
+		}
+	case isBytes(t):
+		return nilable(codec{
+			func(w writer, v reflect.Value) writer { return w.bytes(v.Bytes()) },
+			func(r *reader, v reflect.Value) { v.SetBytes(r.bytes()) },
+		})
+	case t == reflect.TypeFor[time.Time]():
+		return nilable(codec{
+			func(w writer, v reflect.Value) writer { return w.number(int(v.Interface().(time.Time).UnixNano())) },
+			func(r *reader, v reflect.Value) { *v.Addr().Interface().(*time.Time) = time.Unix(0, int64(r.number())) },
+		})
+	case t.Kind() == reflect.Struct && len(exported(t)) == 0 && isMarshaler(t):
+		return marshalerCodec(t)
+	case t.Kind() == reflect.Struct:
+		return structCodec(t)
+	case t.Kind() == reflect.Array:
+		return listCodec(t)
+	case t.Kind() == reflect.Slice:
+		return nilable(listCodec(t))
+	case t.Kind() == reflect.Map:
+		return nilable(mapCodec(t))
+	case t.Kind() == reflect.Pointer:
+		inner := codecOf(t.Elem())
+		return nilable(codec{
+			func(w writer, v reflect.Value) writer { return inner.encode(w, v.Elem()) },
+			func(r *reader, v reflect.Value) { v.Set(reflect.New(t.Elem())); inner.decode(r, v.Elem()) },
+		})
+	case t.Kind() == reflect.Interface:
+		return nilable(codec{encodeDynamic, decodeDynamic})
+	}
+	panic("sim: a call cannot carry a value of the type " + t.String())
+}
+
+// nilable writes the zero of a type as nil.
+func nilable(c codec) codec {
+	return codec{
+		func(w writer, v reflect.Value) writer {
+			if v.IsZero() {
+				return w.none()
+			}
+			return c.encode(w, v)
+		},
+		func(r *reader, v reflect.Value) {
+			if r.takeNil() {
+				v.SetZero()
+			} else {
+				c.decode(r, v)
+			}
+		},
+	}
+}
+
+func structCodec(t reflect.Type) codec {
+	fields := exported(t)
+	inner := make([]*codec, len(fields))
+	for i, field := range fields {
+		inner[i] = codecOf(t.Field(field).Type)
+	}
+	return codec{
+		func(w writer, v reflect.Value) writer {
+			w = w.list(len(fields))
+			for i, field := range fields {
+				w = inner[i].encode(w, v.Field(field))
+			}
+			return w
+		},
+		func(r *reader, v reflect.Value) {
+			for i := range r.list() {
+				inner[i].decode(r, v.Field(fields[i]))
+			}
+		},
+	}
+}
+
+func listCodec(t reflect.Type) codec {
+	inner := codecOf(t.Elem())
+	return codec{
+		func(w writer, v reflect.Value) writer {
+			w = w.list(v.Len())
+			for i := range v.Len() {
+				w = inner.encode(w, v.Index(i))
+			}
+			return w
+		},
+		func(r *reader, v reflect.Value) {
+			n := r.list()
+			if t.Kind() == reflect.Slice {
+				v.Set(reflect.MakeSlice(t, n, n))
+			}
+			for i := range n {
+				inner.decode(r, v.Index(i))
+			}
+		},
+	}
+}
+
+func mapCodec(t reflect.Type) codec {
+	keys, values := codecOf(t.Key()), codecOf(t.Elem())
+	return codec{
+		func(w writer, v reflect.Value) writer {
+			w = w.list(2 * v.Len())
+			for pair := v.MapRange(); pair.Next(); {
+				w = values.encode(keys.encode(w, pair.Key()), pair.Value())
+			}
+			return w
+		},
+		func(r *reader, v reflect.Value) {
+			v.Set(reflect.MakeMap(t))
+			for range r.list() / 2 {
+				key, value := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
+				keys.decode(r, key)
+				values.decode(r, value)
+				v.SetMapIndex(key, value)
+			}
+		},
+	}
+}
+
+func marshalerCodec(t reflect.Type) codec {
+	return codec{
+		func(w writer, v reflect.Value) writer {
+			pointer := reflect.New(t)
+			pointer.Elem().Set(v)
+			data, err := pointer.Interface().(encoding.BinaryMarshaler).MarshalBinary()
+			if err != nil {
+				panic(err)
+			}
+			return w.bytes(data)
+		},
+		func(r *reader, v reflect.Value) {
+			if err := v.Addr().Interface().(encoding.BinaryUnmarshaler).UnmarshalBinary(r.bytes()); err != nil {
+				panic(err)
+			}
+		},
+	}
+}
+
+// address returns the word of a reflect.Type that points to the type's description. All nodes are the same program, so it means
+// the same to all of them, and no type needs to be registered.
+func address(t *reflect.Type) *unsafe.Pointer { return &(*[2]unsafe.Pointer)(unsafe.Pointer(t))[1] }
+
+// anchor is a type from which the addresses of the others are counted.
+var anchor = reflect.TypeFor[string]()
+
+func encodeDynamic(w writer, v reflect.Value) writer {
+	t := v.Elem().Type()
+	offset := int(uintptr(*address(&t))) - int(uintptr(*address(&anchor)))
+	return codecOf(t).encode(w.list(2).number(offset), v.Elem())
+}
+
+func decodeDynamic(r *reader, v reflect.Value) {
+	r.list()
+	t := anchor
+	*address(&t) = unsafe.Add(*address(&anchor), r.number())
+	value := reflect.New(t).Elem()
+	codecOf(t).decode(r, value)
+	v.Set(value)
+}
+
+// schema describes a type, so that the simulator can find fields by their names.
+func (w writer) schema(t reflect.Type, depth int) writer {
+	switch zero := reflect.Zero(t); {
+	case depth > 5:
+	case zero.CanInt() || zero.CanUint():
+		return w.list(1).number(kindNumber)
+	case t.Kind() == reflect.Bool:
+		return w.list(1).number(kindBoolean)
+	case t.Kind() == reflect.String || isBytes(t):
+		return w.list(1).number(kindText)
+	case t.Kind() == reflect.Pointer:
+		return w.schema(t.Elem(), depth+1)
+	case t.Kind() == reflect.Slice:
+		return w.list(2).number(kindList).schema(t.Elem(), depth+1)
+	case t.Kind() == reflect.Struct:
+		fields := exported(t)
+		w = w.list(2).number(kindStruct).list(len(fields))
+		for _, i := range fields {
+			w = w.list(2).text(t.Field(i).Name).schema(t.Field(i).Type, depth+1)
+		}
+		return w
+	}
+	return w.list(1).number(kindOther)
+}
+
+// encode returns the bytes of a value, or of what it points to.
+func encode(value any) []byte {
+	v := reflect.Indirect(reflect.ValueOf(value))
+	return codecOf(v.Type()).encode(make(writer, 0, 64), v)
+}
+
+// decode fills what a pointer points to. The result shares memory with data.
+func decode(data []byte, pointer any) {
+	v := reflect.ValueOf(pointer).Elem()
+	codecOf(v.Type()).decode(&reader{data}, v)
+}
