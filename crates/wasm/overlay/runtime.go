@@ -1,0 +1,276 @@
+// Seaworthy adds this file to Go's package runtime. The patches of src/overlay.rs and the package seaworthy/internal/host
+// call it, and it calls the engine.
+
+package runtime
+
+import (
+	"internal/abi"
+	"internal/runtime/sys"
+	"unsafe"
+)
+
+const (
+	simStackMax     = 4 << 20
+	simInitSleepMax = 10e9
+)
+
+// simNow is both the wall clock and the monotonic clock. The runtime does not start at time 0.
+var simNow int64 = 1
+
+var sim struct {
+	// Each use of randomness has its own stream, so that one more draw of one kind leaves the others alone.
+	selects, numbers, maps, order simStream
+	// Whether goroutines run in random order in this step, and not in the order in which they became ready.
+	shuffles bool
+	// The goroutine that the engine calls. It is nil until the first step.
+	stepper guintptr
+	// The goroutine that waits until no other can run.
+	settler guintptr
+	// The goroutine that collects garbage, and those that wait for the end of that.
+	collector guintptr
+	held      gQueue
+	stalled   *simStall
+	started   int64
+	dying     bool
+}
+
+// A simStream is the state of a SplitMix64 generator.
+type simStream uint64
+
+//go:nosplit
+func (s *simStream) next() uint64 {
+	*s += 0x9e3779b97f4a7c15
+	x := uint64(*s)
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}
+
+func (s *simStream) below(n uint32) uint32 {
+	return uint32(s.next() >> 32 * uint64(n) >> 32)
+}
+
+func simSeed(seed simStream) {
+	sim.selects = simStream(seed.next())
+	sim.numbers = simStream(seed.next())
+	sim.maps = simStream(seed.next())
+	sim.order = simStream(seed.next())
+}
+
+// simNumber is the global source of math/rand and math/rand/v2.
+//
+//go:linkname simNumber
+func simNumber() uint64 { return sim.numbers.next() }
+
+//go:wasmimport seaworthy describe
+//go:noescape
+func simDescribe(layout unsafe.Pointer)
+
+// The engine adds calls of simRefuel to the module.
+//
+//go:wasmimport seaworthy refuel
+func simRefuel(pc uint64, sp, g uint32, left int64) int64
+
+//go:wasmimport seaworthy visit
+func simVisit(pc uint64, sp, kind uint32) uint32
+
+// After simAnnounceDeath, all that the program prints is the message of simDie.
+//
+//go:wasmimport seaworthy dying
+func simAnnounceDeath()
+
+func simDying() {
+	sim.dying = true
+	simAnnounceDeath()
+}
+
+//go:wasmimport seaworthy die
+func simDie(pc uint64, sp uint32)
+
+// simInit runs before all init functions.
+func simInit() {
+	// The fields of Layout in src/engine/symbols.rs.
+	module := &firstmoduledata
+	layout := [...]uintptr{
+		uintptr(unsafe.Pointer(module.pcHeader)),
+		module.gofunc,
+		module.textAddr(0),
+		module.textAddr(1) - module.textAddr(0),
+		uintptr(abi.FuncIDWrapper),
+		uintptr(unsafe.Pointer(&allgs)),
+		unsafe.Offsetof(g0.goid),
+		unsafe.Offsetof(g0.atomicstatus),
+		unsafe.Offsetof(g0.sched) + unsafe.Offsetof(g0.sched.pc),
+		unsafe.Offsetof(g0.sched) + unsafe.Offsetof(g0.sched.sp),
+		_Gwaiting,
+	}
+	simDescribe(unsafe.Pointer(&layout))
+	// Without a call the linker would drop the import.
+	simRefuel(0, 0, 0, 0)
+
+	var now timestamp
+	clock_time_get(clockRealtime, 0, &now)
+	simNow, sim.started = int64(now), int64(now)
+	simSeed(simStream(bootstrapRand()))
+	maxstacksize, maxstackceiling = simStackMax, simStackMax
+	MemProfileRate = 0
+}
+
+//go:linkname simBegin
+func simBegin(now int64, random uint64) {
+	gp := getg()
+	sim.stepper.set(gp)
+	simNow = max(simNow, now)
+	simSeed(simStream(random))
+	// Most steps keep the order, so that a failure seldom depends on it and shrinks well.
+	sim.shuffles = sim.order.below(4) == 0
+	// This count decides when a goroutine continues after Gosched.
+	gp.m.p.ptr().schedtick = 1
+}
+
+// simSettle returns when no other goroutine can run.
+//
+//go:linkname simSettle
+func simSettle() {
+	sim.settler.set(getg())
+	gopark(nil, nil, waitReasonZero, traceBlockGeneric, 1)
+}
+
+// simCollect runs a whole collection inside the allocation that triggers it, so that it changes no order of goroutines.
+func simCollect() {
+	gp := getg()
+	if sim.collector != 0 || !simCanPark(gp) {
+		return
+	}
+	pp := gp.m.p.ptr()
+	settler, shuffles, ticks := sim.settler, sim.shuffles, pp.schedtick
+	sim.settler, sim.shuffles = 0, false
+	sim.collector.set(gp)
+	GC()
+	// Let the collector's goroutines finish, and the scheduler hold all others.
+	simSettle()
+	sim.collector, sim.settler, sim.shuffles, pp.schedtick = 0, settler, shuffles, ticks
+	systemstack(func() {
+		for !sim.held.empty() {
+			runqput(pp, sim.held.pop(), false)
+		}
+	})
+}
+
+// simHolds reports whether the scheduler must not run a goroutine yet. Then simCollect gives it back later.
+func simHolds(gp *g) bool {
+	if gp == sim.collector.ptr() || isSystemGoroutine(gp, true) {
+		return false
+	}
+	sim.held.pushBack(gp)
+	return true
+}
+
+func simCanPark(gp *g) bool {
+	return gp == gp.m.curg && gp.m.locks == 0 && gp.m.preemptoff == ""
+}
+
+// simIdle is called by the scheduler when no goroutine can run. It returns one, or asks the scheduler to look again.
+//
+//go:yeswritebarrierrec
+func simIdle() (gp *g, again bool) {
+	if gp = sim.settler.ptr(); gp != nil {
+		sim.settler = 0
+		return gp, false
+	}
+	if sim.stepper != 0 {
+		simBlocked(sim.stepper.ptr(), "the simulator's own goroutine is blocked")
+	}
+	next := simNextTimer()
+	if next == 0 || next > sim.started+simInitSleepMax {
+		simBlocked(allgs[0], "an init function waits for more than 10 s")
+	}
+	simNow = max(simNow, next)
+	return nil, true
+}
+
+func simBlocked(gp *g, message string) {
+	simDying()
+	print(message)
+	simDie(uint64(gp.sched.pc), uint32(gp.sched.sp))
+}
+
+// simNextTimer returns the time of the next timer that has an effect, or 0.
+//
+//go:linkname simNextTimer
+func simNextTimer() int64 {
+	timers := &getg().m.p.ptr().timers
+	timers.lock()
+	timers.adjust(maxWhen, false)
+	timers.cleanHead()
+	timers.updateMinWhenHeap()
+	timers.unlock()
+	return timers.wakeTime()
+}
+
+// simShuffle moves a random goroutine to the head of the run queue.
+func simShuffle(pp *p) {
+	if ready := pp.runqtail - pp.runqhead; ready > 1 {
+		const size = uint32(len(pp.runq))
+		first, other := pp.runqhead%size, (pp.runqhead+sim.order.below(ready))%size
+		pp.runq[first], pp.runq[other] = pp.runq[other], pp.runq[first]
+	}
+}
+
+// A simStall is an element of the list of stalled goroutines.
+type simStall struct {
+	id   uint32
+	gp   *g
+	next *simStall
+}
+
+// simPoint is a stall point in its caller. The kinds are those of Point in src/engine/sites.rs.
+//
+//go:linkname simPoint
+//go:noinline
+func simPoint(kind uint32) {
+	gp := getg()
+	if sim.stepper == 0 || gp == sim.stepper.ptr() || !simCanPark(gp) {
+		return
+	}
+	if id := simVisit(uint64(sys.GetCallerPC()), uint32(sys.GetCallerSP()), kind); id != 0 {
+		sim.stalled = &simStall{id, gp, sim.stalled}
+		gopark(nil, nil, waitReasonSleep, traceBlockSleep, 1)
+	}
+}
+
+//go:linkname simContinue
+func simContinue(id uint32) {
+	for link := &sim.stalled; *link != nil; link = &(*link).next {
+		if stall := *link; stall.id == id {
+			*link = stall.next
+			goready(stall.gp, 1)
+			return
+		}
+	}
+}
+
+// simMutes reports whether the runtime itself prints. It does so before a fatal error, with addresses.
+//
+//go:nosplit
+func simMutes() bool { return getg() != getg().m.curg && !sim.dying }
+
+// simFatal ends the program with a panic, or else with the message of a fatal error.
+//
+//go:nosplit
+//go:noinline
+func simFatal(panics *_panic, message string) {
+	pc, sp := sys.GetCallerPC(), sys.GetCallerSP()
+	if user := getg().m.curg; user != nil && user != getg() {
+		pc, sp = user.sched.pc, user.sched.sp
+	}
+	systemstack(func() {
+		simDying()
+		if panics != nil {
+			printpanics(panics)
+		} else {
+			print("fatal error: ", message)
+		}
+		simDie(uint64(pc), uint32(sp))
+	})
+}

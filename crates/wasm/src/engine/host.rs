@@ -1,0 +1,165 @@
+//! What a running program can reach: the state of its step, and the functions of the module `seaworthy` that it imports.
+
+use super::budget::Budget;
+use super::console::Console;
+use super::death;
+use super::memory::{bytes, words, write};
+use super::sites::{Point, Sites};
+use super::stack::{Cursor, FRAMES_MAX, Stack, Walker};
+use super::symbols::Symbols;
+use seaworthy_program::{Death, Output, Stalls};
+use std::sync::Arc;
+use wasmtime::{Caller, Global, Linker, Memory};
+
+pub(super) const MODULE: &str = "seaworthy";
+/// The functions that [`define`] adds.
+pub(super) const FUNCTIONS: [&str; 7] = ["describe", "refuel", "visit", "dying", "die", "receive", "send"];
+
+/// The units of work that a frame counts as, since the simulator has to handle it. Four bytes count as one more.
+const FRAME_UNITS: usize = 500;
+
+/// What belongs to an instance besides its memory and its globals.
+#[derive(Clone, Default)]
+pub(super) struct Kept {
+    /// The number of stalls so far.
+    stalls: u32,
+}
+
+/// The engine's side of one machine.
+pub(super) struct Host {
+    /// The memory and Go's stack pointer, once the machine exists.
+    pub(super) exports: Option<(Memory, Global)>,
+    pub(super) kept: Kept,
+    pub(super) walker: Walker,
+    sites: Sites,
+    // The rest is valid for one step.
+    /// Nanoseconds since 1970.
+    pub(super) clock: u64,
+    pub(super) random: u64,
+    pub(super) frames: Vec<u8>,
+    pub(super) stalls: Stalls,
+    pub(super) outputs: Vec<Output>,
+    pub(super) console: Console,
+    pub(super) budget: Budget,
+    pub(super) death: Option<Death>,
+}
+
+impl Host {
+    pub(super) fn new(symbols: Arc<Symbols>) -> Self {
+        Self {
+            exports: None,
+            kept: Kept::default(),
+            walker: Walker::new(symbols),
+            sites: Sites::new(),
+            clock: 0,
+            random: 0,
+            frames: Vec::new(),
+            stalls: Stalls::default(),
+            outputs: Vec::new(),
+            console: Console::default(),
+            budget: Budget::default(),
+            death: None,
+        }
+    }
+
+    /// Returns the number of the stall if the goroutine must wait, and 0 otherwise.
+    fn visit(&mut self, memory: &[u8], cursor: Cursor, point: Point) -> u32 {
+        let site = self.sites.find(&mut self.walker, memory, cursor, point);
+        let Some(stall) = site.and_then(|(key, site)| self.stalls.visit(*key, site)) else { return 0 };
+        self.kept.stalls += 1;
+        self.outputs.push(Output::Stalled { id: self.kept.stalls, stall });
+        self.kept.stalls
+    }
+}
+
+/// Why an imported function does not return.
+pub(super) enum Stop {
+    /// The program has passed memory that it does not have.
+    BadAddress,
+    Exit(u32),
+    Death(Death),
+}
+
+impl From<Death> for Stop {
+    fn from(death: Death) -> Self {
+        Self::Death(death)
+    }
+}
+
+/// Runs the body of an imported function. If that stops the program, the host has its death.
+#[inline]
+pub(super) fn serve<T>(
+    caller: &mut Caller<'_, Host>,
+    body: impl FnOnce(&mut [u8], &mut Host) -> Result<T, Stop>,
+) -> wasmtime::Result<T> {
+    let (memory, _) = caller.data().exports.expect("a machine runs only when it is complete");
+    let (memory, host) = memory.data_and_store_mut(&mut *caller);
+    body(memory, host).map_err(|reason| stop(caller, reason))
+}
+
+#[cold]
+fn stop(caller: &mut Caller<'_, Host>, reason: Stop) -> wasmtime::Error {
+    let (memory, sp) = caller.data().exports.expect("a machine runs only when it is complete");
+    let sp = sp.get(&mut *caller).unwrap_i32().cast_unsigned();
+    let (memory, host) = memory.data_and_store_mut(caller);
+    // Go calls an import through a function without a frame.
+    let cursor = Cursor::returned_to(memory, sp.into());
+    let stack = cursor.map_or_else(Stack::default, |cursor| host.walker.stack(memory, cursor, FRAMES_MAX));
+    host.death = Some(match reason {
+        Stop::BadAddress => death::fatal(death::BAD_ADDRESS, stack),
+        Stop::Exit(status) => death::exit(status, &host.console.last_line(), stack),
+        Stop::Death(death) if death.stack.is_empty() => Death { stack: stack.frames, ..death },
+        Stop::Death(death) => death,
+    });
+    wasmtime::Error::msg("the program has died")
+}
+
+/// Adds the functions that the overlay and the package `seaworthy/internal/host` import.
+pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
+    linker.func_wrap(MODULE, "describe", |mut caller: Caller<'_, Host>, address: u32| {
+        serve(&mut caller, |memory, host| {
+            let report = words(memory, address.into()).ok_or(Stop::BadAddress)?;
+            let unknown = "this version of Go is not supported: its symbol table has an unknown format";
+            host.walker.symbols.describe(report).ok_or_else(|| death::fatal(unknown, Stack::default()).into())
+        })
+    })?;
+    linker.func_wrap(
+        MODULE,
+        "refuel",
+        |mut caller: Caller<'_, Host>, pc: u64, sp: u32, goroutine: u32, left: i64| {
+            let cursor = Cursor { pc, sp: sp.into(), is_return: false };
+            serve(&mut caller, |memory, host| {
+                Ok(host.budget.refuel(&mut host.walker, memory, cursor, goroutine.into(), left)?)
+            })
+        },
+    )?;
+    linker.func_wrap(MODULE, "visit", |mut caller: Caller<'_, Host>, pc: u64, sp: u32, kind: u32| {
+        match Point::ALL.get(kind as usize).filter(|_| !caller.data().stalls.is_idle()) {
+            Some(point) => {
+                serve(&mut caller, |memory, host| Ok(host.visit(memory, Cursor::calling(pc, sp), *point)))
+            }
+            None => Ok(0),
+        }
+    })?;
+    linker.func_wrap(MODULE, "dying", |mut caller: Caller<'_, Host>| {
+        caller.data_mut().console.begin_last_words()
+    })?;
+    linker.func_wrap(MODULE, "die", |mut caller: Caller<'_, Host>, pc: u64, sp: u32| {
+        serve::<()>(&mut caller, |memory, host| {
+            let stack = host.walker.stack(memory, Cursor::calling(pc, sp), FRAMES_MAX);
+            Err(death::fatal(&host.console.last_words(), stack).into())
+        })
+    })?;
+    linker.func_wrap(MODULE, "receive", |mut caller: Caller<'_, Host>, address: u32| {
+        serve(&mut caller, |memory, host| write(memory, address, &host.frames).ok_or(Stop::BadAddress))
+    })?;
+    linker.func_wrap(MODULE, "send", |mut caller: Caller<'_, Host>, address: u32, length: u32| {
+        serve(&mut caller, |memory, host| {
+            let frame = bytes(memory, address, length).ok_or(Stop::BadAddress)?;
+            host.budget.spend(FRAME_UNITS + frame.len() / 4, memory)?;
+            host.outputs.push(Output::Frame(frame.to_vec()));
+            Ok(())
+        })
+    })?;
+    Ok(())
+}

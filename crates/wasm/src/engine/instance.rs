@@ -1,0 +1,153 @@
+//! The program and its instances. An instance is a snapshot, and borrows a machine from its first step on.
+
+use super::host::{self, Host};
+use super::machine::{Machine, Snapshot};
+use super::memory::SPARE;
+use super::pages::Tracker;
+use super::symbols::Symbols;
+use super::wasi;
+use seaworthy_program::{Death, Input, Instance, Module, Output, Stalls, Thread};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use wasmtime::{InstancePre, Linker};
+
+/// The most machines that wait for their next instance.
+const IDLE_MAX: usize = 256;
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The machines of one module.
+struct Pool {
+    linked: InstancePre<Host>,
+    symbols: Arc<Symbols>,
+    tracker: Tracker,
+    idle: Mutex<Vec<Machine>>,
+}
+
+impl Pool {
+    const HAS_MEMORY: &str = "the system has memory for another node";
+
+    fn create(&self) -> Machine {
+        Machine::new(&self.linked, self.symbols.clone()).expect(Self::HAS_MEMORY)
+    }
+
+    fn take(&self, snapshot: &Snapshot) -> Machine {
+        let idle = lock(&self.idle).pop();
+        let mut machine = idle.unwrap_or_else(|| self.create());
+        machine.restore(&self.tracker, snapshot).expect(Self::HAS_MEMORY);
+        machine
+    }
+
+    fn give_back(&self, machine: Machine) {
+        // A program could notice that its memory is larger than it has asked for.
+        let has_grown = machine.memory().len() > self.symbols.data.len() + SPARE;
+        let mut idle = lock(&self.idle);
+        if !has_grown && idle.len() < IDLE_MAX {
+            idle.push(machine);
+        }
+    }
+}
+
+/// A program whose initialisers have run, with what they have printed and sent.
+type Image = (Arc<Snapshot>, Vec<Output>);
+
+/// A compiled Go program.
+pub(super) struct Program {
+    pool: Arc<Pool>,
+    images: Mutex<BTreeMap<u8, Result<Image, Death>>>,
+}
+
+impl Program {
+    pub(super) fn new(module: &wasmtime::Module, own: Vec<String>) -> wasmtime::Result<Self> {
+        let mut linker = Linker::new(module.engine());
+        host::define(&mut linker)?;
+        wasi::define(&mut linker, module)?;
+        let linked = linker.instantiate_pre(module)?;
+        let unused = Machine::new(&linked, Arc::new(Symbols::new(Box::default(), Vec::new())))?;
+        let data = &unused.memory()[..unused.memory().len().saturating_sub(SPARE)];
+        let symbols = Arc::new(Symbols::new(data.into(), own));
+        let pool = Pool { linked, symbols, tracker: Tracker::new(), idle: Mutex::default() };
+        Ok(Self { pool: Arc::new(pool), images: Mutex::default() })
+    }
+
+    fn image(&self, variant: u8) -> Result<Image, Death> {
+        let mut machine = self.pool.create();
+        let outputs = machine.initialise(variant)?;
+        Ok((Arc::new(machine.save(&self.pool.tracker, &Snapshot::default())), outputs))
+    }
+}
+
+impl Module for Program {
+    fn start(&self, variant: u8) -> Result<Box<dyn Instance>, Death> {
+        let (snapshot, outputs) =
+            lock(&self.images).entry(variant).or_insert_with(|| self.image(variant)).clone()?;
+        Ok(Process::boxed(&self.pool, snapshot, outputs))
+    }
+}
+
+struct State {
+    /// The state if there is no machine. Otherwise an earlier one, with which the next copy shares pages.
+    snapshot: Arc<Snapshot>,
+    machine: Option<Machine>,
+}
+
+struct Process {
+    pool: Arc<Pool>,
+    /// Behind a lock because wasmtime reads a global only with exclusive access.
+    state: Mutex<State>,
+    /// What the initialisers did. The first step reports it.
+    unreported: Vec<Output>,
+}
+
+impl Process {
+    fn boxed(pool: &Arc<Pool>, snapshot: Arc<Snapshot>, unreported: Vec<Output>) -> Box<dyn Instance> {
+        Box::new(Self {
+            pool: pool.clone(),
+            state: Mutex::new(State { snapshot, machine: None }),
+            unreported,
+        })
+    }
+}
+
+impl Instance for Process {
+    fn step(
+        &mut self,
+        input: Input<'_>,
+        stalls: &mut Stalls,
+        outputs: &mut Vec<Output>,
+    ) -> Result<Option<u64>, Death> {
+        outputs.append(&mut self.unreported);
+        let State { snapshot, machine } = self.state.get_mut().unwrap_or_else(PoisonError::into_inner);
+        machine.get_or_insert_with(|| self.pool.take(snapshot)).step(input, stalls, outputs)
+    }
+
+    fn copy(&self) -> Box<dyn Instance> {
+        let State { snapshot, machine } = &mut *lock(&self.state);
+        if let Some(machine) = machine {
+            *snapshot = Arc::new(machine.save(&self.pool.tracker, snapshot));
+        }
+        Self::boxed(&self.pool, snapshot.clone(), self.unreported.clone())
+    }
+
+    fn threads(&self) -> Vec<Thread> {
+        let State { snapshot, machine } = &mut *lock(&self.state);
+        if let Some(machine) = machine {
+            return machine.threads();
+        }
+        let mut machine = self.pool.take(snapshot);
+        let threads = machine.threads();
+        self.pool.give_back(machine);
+        threads
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        // After a panic of the engine, a machine may be in the middle of a step.
+        if let Some(machine) = lock(&self.state).machine.take().filter(|_| !std::thread::panicking()) {
+            self.pool.give_back(machine);
+        }
+    }
+}

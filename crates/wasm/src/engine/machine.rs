@@ -1,0 +1,155 @@
+//! An instance of wasmtime. It runs one instance of the program after another: a snapshot replaces all of its state.
+
+use super::budget::{Budget, PORTION};
+use super::death;
+use super::host::{Host, Kept};
+use super::pages::{Pages, Tracker};
+use super::rewrite::{self, FIRST_FUNCTION};
+use super::stack::{Cursor, FRAMES_MAX};
+use super::symbols::Symbols;
+use seaworthy_program::{Death, Input, Output, Stalls, Thread};
+use std::mem::swap;
+use std::sync::Arc;
+use wasmtime::{Global, InstancePre, Memory, Store, Trap, TypedFunc, Val, WasmBacktrace, format_err};
+
+/// What the program's clock shows at time 0: the start of 2024, in nanoseconds since 1970.
+const EPOCH: u64 = 1_704_067_200_000_000_000;
+/// How long before that its initialisers run. They may sleep for 10 s.
+const INITIALISATION: u64 = 11_000_000_000;
+/// Go's time of a timer that never fires.
+const NEVER: u64 = i64::MAX as u64;
+
+/// All state of an instance between two steps.
+#[derive(Default)]
+pub(super) struct Snapshot {
+    size: usize,
+    pages: Pages,
+    globals: Vec<Val>,
+    kept: Kept,
+}
+
+pub(super) struct Machine {
+    store: Store<Host>,
+    memory: Memory,
+    /// Go's registers, the first of which is the stack pointer.
+    globals: Vec<Global>,
+    fuel: Global,
+    initialise: TypedFunc<(), ()>,
+    step: TypedFunc<(u64, u64, u32), u64>,
+    imports: u32,
+}
+
+impl Machine {
+    pub(super) fn new(linked: &InstancePre<Host>, symbols: Arc<Symbols>) -> wasmtime::Result<Self> {
+        let mut store = Store::new(linked.module().engine(), Host::new(symbols));
+        let instance = linked.instantiate(&mut store)?;
+        let memory =
+            instance.get_memory(&mut store, "memory").ok_or_else(|| format_err!("it has no memory"))?;
+        let mut globals: Vec<_> =
+            (0..).map_while(|index| instance.get_global(&mut store, &rewrite::global_name(index))).collect();
+        let (Some(fuel), Some(sp)) = (globals.pop(), globals.first()) else {
+            wasmtime::bail!("it has no globals")
+        };
+        store.data_mut().exports = Some((memory, *sp));
+        let initialise = instance.get_typed_func(&mut store, "_initialize")?;
+        let step = instance.get_typed_func(&mut store, "step")?;
+        let imports = linked.module().imports().len() as u32;
+        Ok(Self { store, memory, globals, fuel, initialise, step, imports })
+    }
+
+    pub(super) fn memory(&self) -> &[u8] {
+        self.memory.data(&self.store)
+    }
+
+    /// Starts Go's runtime and runs the initialisers. Returns what they did.
+    pub(super) fn initialise(&mut self, variant: u8) -> Result<Vec<Output>, Death> {
+        // Programs seed their generators with the time, so it differs in its lowest digits too.
+        self.begin(EPOCH - INITIALISATION + u64::from(variant) * 1_001_001, variant.into());
+        let result = self.initialise.call(&mut self.store, ());
+        self.finish(result).map(|()| std::mem::take(&mut self.store.data_mut().outputs))
+    }
+
+    pub(super) fn step(
+        &mut self,
+        input: Input<'_>,
+        stalls: &mut Stalls,
+        outputs: &mut Vec<Output>,
+    ) -> Result<Option<u64>, Death> {
+        let clock = EPOCH.saturating_add(input.now).min(NEVER - 1);
+        self.begin(clock, input.random);
+        let host = self.store.data_mut();
+        host.frames.extend_from_slice(input.frames);
+        swap(&mut host.stalls, stalls);
+        swap(&mut host.outputs, outputs);
+        let size = u32::try_from(input.frames.len()).unwrap_or(u32::MAX);
+        let result = self.step.call(&mut self.store, (clock, input.random, size));
+        let result = self.finish(result);
+        let host = self.store.data_mut();
+        swap(&mut host.stalls, stalls);
+        swap(&mut host.outputs, outputs);
+        result.map(|timer| (timer != 0 && timer < NEVER).then(|| timer.saturating_sub(EPOCH).max(input.now)))
+    }
+
+    fn begin(&mut self, clock: u64, random: u64) {
+        self.fuel.set(&mut self.store, Val::I64(PORTION)).expect("the fuel is a mutable number");
+        let host = self.store.data_mut();
+        (host.clock, host.random, host.budget) = (clock, random, Budget::default());
+        host.frames.clear();
+        host.outputs.clear();
+    }
+
+    fn finish<T>(&mut self, result: wasmtime::Result<T>) -> Result<T, Death> {
+        let host = self.store.data_mut();
+        host.console.finish(&mut host.outputs);
+        result.map_err(|error| self.store.data_mut().death.take().unwrap_or_else(|| self.trapped(&error)))
+    }
+
+    /// Describes a fault that Go has not noticed, which takes the package `unsafe`.
+    fn trapped(&mut self, error: &wasmtime::Error) -> Death {
+        let message = match error.downcast_ref::<Trap>() {
+            Some(Trap::MemoryOutOfBounds) => death::BAD_ADDRESS.to_string(),
+            Some(Trap::StackOverflow) => death::STACK_OVERFLOW.to_string(),
+            _ => format!("fatal error: {}", error.root_cause()),
+        };
+        let frame = error.downcast_ref::<WasmBacktrace>().and_then(|trace| trace.frames().first());
+        let function =
+            frame.map_or(0, |frame| FIRST_FUNCTION + frame.func_index().saturating_sub(self.imports));
+        let sp = self.globals[0].get(&mut self.store).unwrap_i32().cast_unsigned();
+        let (memory, host) = self.memory.data_and_store_mut(&mut self.store);
+        // The position in the function is unknown. Its frame exists from position 1 on, if it has one.
+        let entry = u64::from(function) << 16;
+        let has_frame =
+            host.walker.symbols.place(entry + 1, true).is_some_and(|place| place.frame_size.is_some());
+        let cursor = Cursor::calling(entry + u64::from(has_frame), sp);
+        death::fatal(&message, host.walker.stack(memory, cursor, FRAMES_MAX))
+    }
+
+    pub(super) fn threads(&mut self) -> Vec<Thread> {
+        let (memory, host) = self.memory.data_and_store_mut(&mut self.store);
+        host.walker.threads(memory)
+    }
+
+    /// Returns the current state. It shares what has not changed with an `earlier` one.
+    pub(super) fn save(&mut self, tracker: &Tracker, earlier: &Snapshot) -> Snapshot {
+        let globals = self.globals.iter().map(|global| global.get(&mut self.store)).collect();
+        let (memory, host) = (self.memory(), self.store.data());
+        let pages = Pages::save(memory, &tracker.written(memory), &host.walker.symbols.data, &earlier.pages);
+        Snapshot { size: memory.len(), pages, globals, kept: host.kept.clone() }
+    }
+
+    /// Continues from a snapshot. The memory must not have grown yet.
+    pub(super) fn restore(&mut self, tracker: &Tracker, snapshot: &Snapshot) -> wasmtime::Result<()> {
+        let written = tracker.written(self.memory());
+        let missing = snapshot.size - self.memory().len();
+        if missing > 0 {
+            self.memory.grow(&mut self.store, missing as u64 >> 16)?;
+        }
+        let (memory, host) = self.memory.data_and_store_mut(&mut self.store);
+        snapshot.pages.restore(memory, &written, &host.walker.symbols.data);
+        host.kept = snapshot.kept.clone();
+        self.globals
+            .iter()
+            .zip(&snapshot.globals)
+            .try_for_each(|(global, value)| global.set(&mut self.store, *value))
+    }
+}

@@ -1,0 +1,88 @@
+//! Runs a Go program as WebAssembly, on wasmtime. It knows nothing of Raft or of the simulator.
+//!
+//! The program is built for `wasip1`, with the [overlay](crate::overlay) and the package `seaworthy/internal/host`. Go keeps the
+//! stacks of goroutines in linear memory. So between two steps an instance is only its memory and its globals, and the engine can
+//! read any stack without running the program.
+
+mod budget;
+mod console;
+mod death;
+mod host;
+mod instance;
+mod machine;
+mod memory;
+mod pages;
+mod rewrite;
+mod sites;
+mod stack;
+mod symbols;
+#[cfg(test)]
+pub(crate) mod tests;
+mod wasi;
+
+use seaworthy_program::Module;
+use sha2::{Digest, Sha256};
+use std::fs::File;
+use std::hash::{Hash, Hasher};
+use std::num::NonZeroUsize;
+use std::sync::{Arc, LazyLock};
+use wasmtime::{Config, Engine};
+
+fn engine() -> Result<&'static Engine, String> {
+    static ENGINE: LazyLock<wasmtime::Result<Engine>> = LazyLock::new(|| {
+        let mut config = Config::new();
+        // Processors differ in the bits of a NaN.
+        config.cranelift_nan_canonicalization(true);
+        config.max_wasm_stack(budget::NATIVE_STACK).wasm_branch_hinting(true).table_lazy_init(false);
+        config.memory_guaranteed_dense_image_size(memory::SIZE_MAX as u64).memory_may_move(false);
+        // Stacks come from Go's own tables. A trap needs only its function.
+        config.wasm_backtrace_max_frames(Some(NonZeroUsize::MIN)).generate_address_map(false);
+        config.native_unwind_info(cfg!(windows));
+        Engine::new(&config)
+    });
+    ENGINE.as_ref().map_err(|error| format!("cannot run WebAssembly on this machine: {error:#}"))
+}
+
+/// Compiles a module to the bytes that [`load`] reads.
+///
+/// # Errors
+///
+/// If it is not a Go program for this engine, or if it imports something that the engine does not offer.
+pub(crate) fn compile(wasm: &[u8]) -> Result<Vec<u8>, String> {
+    let wasm = rewrite::module(wasm)?;
+    engine()?.precompile_module(&wasm).map_err(|error| format!("cannot compile the program: {error:#}"))
+}
+
+/// Returns a text for wasmtime's version, its settings and this processor. They decide what [`compile`] gives.
+pub(crate) fn version() -> String {
+    struct Bytes(Sha256);
+    impl Hasher for Bytes {
+        fn write(&mut self, bytes: &[u8]) {
+            self.0.update(bytes);
+        }
+        fn finish(&self) -> u64 {
+            self.0.clone().finalize().iter().take(8).fold(0, |word, byte| word << 8 | u64::from(*byte))
+        }
+    }
+    let mut bytes = Bytes(Sha256::new());
+    engine().map(Engine::precompile_compatibility_hash).hash(&mut bytes);
+    format!("{:016x}", bytes.finish())
+}
+
+/// Loads a file with the result of [`compile`]. The file must not change while the module exists, but may be renamed or removed.
+///
+/// `own` has the paths of the modules or packages that are the program's own code. Stacks show only their frames.
+///
+/// # Errors
+///
+/// If the file cannot be read or is from another [`version`], or if there is no memory for an instance.
+pub(crate) fn load(file: File, own: Vec<String>) -> Result<Arc<dyn Module>, String> {
+    let engine = engine()?;
+    #[expect(unsafe_code, reason = "wasmtime cannot check machine code")]
+    // SAFETY: the file is from `compile`. It is in the user's own cache, which is as trusted as the programs that they run.
+    let module = unsafe { wasmtime::Module::deserialize_open_file(engine, file) };
+    match module.and_then(|module| instance::Program::new(&module, own)) {
+        Ok(program) => Ok(Arc::new(program)),
+        Err(error) => Err(format!("cannot load the compiled program: {error:#}")),
+    }
+}

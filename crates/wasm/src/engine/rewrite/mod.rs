@@ -1,0 +1,176 @@
+//! Changes a module before it is compiled: it counts its work, runs faster, has a limited memory, and exports its globals.
+
+mod function;
+
+use super::memory::{SIZE_MAX, SPARE};
+use super::{host, wasi};
+use function::Context;
+use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
+use wasm_encoder::{
+    BranchHints, CodeSection, ConstExpr, ExportKind, ExportSection, Function, FunctionSection, GlobalSection,
+    GlobalType, MemorySection, MemoryType, RawSection, TypeSection, ValType,
+};
+use wasmparser::{FunctionBody, Parser, Payload, TypeRef};
+
+/// Go's number of the first function that is not imported.
+pub(super) const FIRST_FUNCTION: u32 = 0x1000;
+/// The globals with Go's stack pointer and its current goroutine.
+const STACK_POINTER: u32 = 0;
+const GOROUTINE: u32 = 2;
+
+type Error = Box<dyn std::error::Error>;
+
+/// Returns the name under which a global is exported. The last one has the units of work that are left of a portion.
+pub(super) fn global_name(index: u32) -> String {
+    format!("global {index}")
+}
+
+/// Returns the changed module.
+pub(super) fn module(wasm: &[u8]) -> Result<Vec<u8>, String> {
+    rewrite(wasm).map_err(|error| format!("cannot run the program: {error}"))
+}
+
+/// What is known of a module before it is changed.
+#[derive(Default)]
+struct Survey<'a> {
+    types: u32,
+    imports: u32,
+    globals: u32,
+    /// The index of the import `refuel`.
+    refuel: Option<u32>,
+    has_step: bool,
+    bodies: Vec<FunctionBody<'a>>,
+    /// The number of parameters of each type, and the type of each function.
+    parameters: Vec<u32>,
+    function_types: Vec<u32>,
+}
+
+fn unknown_import(module: &str, name: &str) -> String {
+    format!(
+        "it imports {name:?} from {module:?}, which a simulated node does not have. \
+         Leave out the code with that `go:wasmimport` when the build tag `seaworthy` is set"
+    )
+}
+
+fn survey<'a>(payloads: &[Payload<'a>]) -> Result<Survey<'a>, Error> {
+    let mut survey = Survey::default();
+    for payload in payloads {
+        match payload {
+            Payload::TypeSection(types) => {
+                survey.types = types.count();
+                for signature in types.clone().into_iter_err_on_gc_types() {
+                    survey.parameters.push(signature?.params().len() as u32);
+                }
+            }
+            Payload::ImportSection(imports) => {
+                for import in imports.clone().into_imports() {
+                    let wasmparser::Import { module, name, ty } = import?;
+                    let is_offered =
+                        module == wasi::MODULE || module == host::MODULE && host::FUNCTIONS.contains(&name);
+                    if !is_offered || !matches!(ty, TypeRef::Func(_)) {
+                        return Err(unknown_import(module, name).into());
+                    }
+                    if (module, name) == (host::MODULE, "refuel") {
+                        survey.refuel.get_or_insert(survey.imports);
+                    }
+                    survey.imports += 1;
+                }
+            }
+            Payload::FunctionSection(types) => {
+                survey.function_types = types.clone().into_iter().collect::<Result<_, _>>()?
+            }
+            Payload::GlobalSection(globals) => survey.globals = globals.count(),
+            Payload::ExportSection(exports) => {
+                survey.has_step = exports.clone().into_iter().flatten().any(|export| export.name == "step");
+            }
+            Payload::CodeSectionEntry(body) => survey.bodies.push(body.clone()),
+            _ => {}
+        }
+    }
+    Ok(survey)
+}
+
+fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
+    let payloads = Parser::new(0).parse_all(wasm).collect::<Result<Vec<_>, _>>()?;
+    let survey = survey(&payloads)?;
+    let (Some(refuel), true) = (survey.refuel, survey.has_step) else {
+        return Err("it was not built with Seaworthy's overlay and its Go module".into());
+    };
+    let (mut module, mut copier) = (wasm_encoder::Module::new(), RoundtripReencoder);
+    for payload in payloads {
+        match payload {
+            Payload::TypeSection(old) => {
+                let mut types = TypeSection::new();
+                copier.parse_type_section(&mut types, old)?;
+                types.ty().function([ValType::I32, ValType::I32], []);
+                module.section(&types);
+            }
+            Payload::FunctionSection(old) => {
+                let mut functions = FunctionSection::new();
+                copier.parse_function_section(&mut functions, old)?;
+                module.section(functions.function(survey.types));
+            }
+            Payload::MemorySection(old) => {
+                let old = old.into_iter().next().ok_or("it has no memory")??;
+                let (minimum, maximum) =
+                    (old.initial.saturating_add(SPARE as u64 >> 16), SIZE_MAX as u64 >> 16);
+                if minimum > maximum {
+                    return Err(
+                        format!("its variables need more than {} MiB", (SIZE_MAX - SPARE) >> 20).into()
+                    );
+                }
+                let memory = MemoryType { minimum, maximum: Some(maximum), ..copier.memory_type(old)? };
+                module.section(MemorySection::new().memory(memory));
+            }
+            Payload::GlobalSection(old) => {
+                let mut globals = GlobalSection::new();
+                copier.parse_global_section(&mut globals, old)?;
+                let fuel = GlobalType { val_type: ValType::I64, mutable: true, shared: false };
+                module.section(globals.global(fuel, &ConstExpr::i64_const(0)));
+            }
+            Payload::ExportSection(old) => {
+                let mut exports = ExportSection::new();
+                copier.parse_export_section(&mut exports, old)?;
+                for index in 0..=survey.globals {
+                    exports.export(&global_name(index), ExportKind::Global, index);
+                }
+                module.section(&exports);
+            }
+            Payload::CodeSectionStart { .. } => {
+                let (hints, code) = code(wasm, &survey, refuel)?;
+                module.section(&hints).section(&code);
+            }
+            // Only profilers need the names of functions.
+            Payload::CustomSection(section) if section.name() != "name" => {}
+            other => {
+                if let Some((id, range)) = other.as_section() {
+                    module.section(&RawSection { id, data: &wasm[range] });
+                }
+            }
+        }
+    }
+    Ok(module.finish())
+}
+
+fn code(wasm: &[u8], survey: &Survey<'_>, refuel: u32) -> Result<(BranchHints, CodeSection), Error> {
+    let (mut hints, mut code) = (BranchHints::new(), CodeSection::new());
+    let (imports, fuel) = (survey.imports, survey.globals);
+    let ask = imports + survey.bodies.len() as u32;
+    for ((index, body), signature) in (0..).zip(&survey.bodies).zip(&survey.function_types) {
+        let parameters = *survey.parameters.get(*signature as usize).ok_or("a function has no type")?;
+        let context = Context { number: FIRST_FUNCTION + index, parameters, imports, fuel, ask };
+        let (function, unlikely) = function::rewrite(wasm, body, context)?;
+        if !unlikely.is_empty() {
+            hints.function_hints(imports + index, unlikely);
+        }
+        code.function(&function);
+    }
+    // The function `ask` gets the next portion. Its parameters are the two halves of the caller's program counter.
+    let mut ask = Function::new([]);
+    let mut body = ask.instructions();
+    body.local_get(0).i64_extend_i32_u().i64_const(16).i64_shl().local_get(1).i64_extend_i32_u().i64_or();
+    body.global_get(STACK_POINTER).global_get(GOROUTINE).i32_wrap_i64().global_get(fuel);
+    body.call(refuel).global_set(fuel).end();
+    code.function(&ask);
+    Ok((hints, code))
+}

@@ -1,0 +1,90 @@
+//! Each way in which a program can die.
+
+use super::{Node, line, lines, load};
+use crate::engine::death::{BAD_ADDRESS, ENDLESS_LOOP, STACK_OVERFLOW};
+use crate::engine::stack::FRAMES_MAX;
+use seaworthy_program::Output;
+
+/// Checks the message and the stack of each command's death, on a new machine and on a used one.
+fn check(deaths: &[(&str, &str, &[&str])]) {
+    let module = load();
+    for (command, message, names) in deaths {
+        let death = Node::of(&module).step(command).expect_err(command);
+        let stack = names.iter().map(|name| line(name)).collect();
+        assert_eq!((&*death.message, lines(&death.stack)), (*message, stack), "{command}");
+        assert_eq!(Node::of(&module).step(command), Err(death));
+    }
+}
+
+#[test]
+fn panics_and_exits_have_their_message_and_their_stack() {
+    check(&[
+        ("index", "panic: runtime error: index out of range [-1]", &["indexes", "calls last"]),
+        ("nil", "panic: runtime error: invalid memory address or nil pointer dereference", &["dereferences"]),
+        ("error", "panic: two; lines", &["panics"]),
+        ("pointer", "panic: (*int) 0x…", &["panics with pointer"]),
+        ("unlock", "fatal error: sync: unlock of unlocked mutex", &["unlocks twice"]),
+        ("exit", "exit with status 3", &["exits"]),
+        ("fatal", "exit with status 1: term 3 is gone", &["is fatal"]),
+        ("block", "the simulator's own goroutine is blocked", &["blocks", "is idle"]),
+    ]);
+}
+
+#[test]
+fn a_death_keeps_earlier_outputs_and_prints_no_dump() {
+    let module = load();
+    for (command, outputs) in
+        [("index", vec![Output::Frame(b"before".into())]), ("descend", vec![]), ("huge", vec![])]
+    {
+        let mut node = Node::of(&module);
+        node.step(command).unwrap_err();
+        assert_eq!(node.outputs, outputs);
+    }
+}
+
+#[test]
+fn bad_addresses_are_deaths() {
+    check(&[
+        ("emit", BAD_ADDRESS, &["emits"]),
+        ("write", BAD_ADDRESS, &["writes outside"]),
+        ("wild", BAD_ADDRESS, &["is wild"]),
+    ]);
+}
+
+#[test]
+fn an_endless_loop_is_named_by_its_first_line() {
+    check(&[
+        ("spin", ENDLESS_LOOP, &["spins"]),
+        ("poll", ENDLESS_LOOP, &["polls"]),
+        ("yield", ENDLESS_LOOP, &["yields"]),
+        ("chatter", ENDLESS_LOOP, &["chatters"]),
+    ]);
+    let module = load();
+    // Other work in the same step does not move it.
+    assert_eq!(lines(&Node::of(&module).step("map print poll").unwrap_err().stack), [line("polls")]);
+    let death = Node::of(&module).step("fibonacci").unwrap_err();
+    assert_eq!((&*death.message, &*death.stack[0].function), (ENDLESS_LOOP, "fibonacci"));
+}
+
+#[test]
+fn runaway_recursion_and_memory_are_deaths() {
+    let memory = "out of memory: the program needs more than 256 MiB";
+    check(&[
+        ("descend", STACK_OVERFLOW, &["descends"; FRAMES_MAX]),
+        ("frameless", STACK_OVERFLOW, &["frameless"; FRAMES_MAX]),
+        ("huge", memory, &["allocates"]),
+        ("hoard", memory, &["hoards"]),
+    ]);
+}
+
+#[test]
+fn a_program_can_die_in_an_initialiser() {
+    let module = load();
+    for (variant, message, name) in [
+        (6, "panic: no start", "init panics"),
+        (7, "an init function waits for more than 10 s", "init sleeps"),
+    ] {
+        let death = module.start(variant).err().unwrap();
+        assert_eq!((&*death.message, lines(&death.stack)), (message, vec![line(name)]));
+    }
+}

@@ -1,0 +1,149 @@
+//! Tests of the engine with the Go program in `tests/engine`, which is built once.
+
+mod deaths;
+mod stalls;
+mod steps;
+
+use seaworthy_program::{Death, Frame, Input, Instance, Module, Output, Stalls};
+use std::collections::BTreeMap;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::{Arc, LazyLock};
+
+fn folder() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/engine")
+}
+
+fn go(arguments: &[&str]) -> String {
+    let settings =
+        [("GOOS", "wasip1"), ("GOARCH", "wasm"), ("GOWORK", "off"), ("GOFLAGS", "-buildvcs=false")];
+    let output = Command::new("go")
+        .args(arguments)
+        .envs(settings)
+        .current_dir(folder())
+        .output()
+        .expect("Go is there");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).trim().to_string()
+}
+
+pub(crate) fn goroot() -> PathBuf {
+    go(&["env", "GOROOT"]).into()
+}
+
+static WASM: LazyLock<Vec<u8>> = LazyLock::new(|| {
+    let scratch = tempfile::tempdir().expect("there is a temporary folder");
+    let path = |name: &str| scratch.path().join(name).display().to_string();
+    let write = |name: &str, text: String| {
+        std::fs::write(path(name), text).map(|()| path(name)).expect("it is writable")
+    };
+    let files = crate::overlay::files(&goroot()).expect("this Go is supported").into_iter().enumerate();
+    let files: BTreeMap<_, _> =
+        files.map(|(index, (file, text))| (file, write(&index.to_string(), text))).collect();
+    let overlay = write("overlay.json", serde_json::json!({ "Replace": files }).to_string());
+    go(&[
+        "build",
+        "-buildmode=c-shared",
+        "-trimpath",
+        "-ldflags=-s",
+        "-overlay",
+        &overlay,
+        "-o",
+        &path("wasm"),
+    ]);
+    std::fs::read(path("wasm")).expect("Go has written it")
+});
+
+/// Loads the program, without the machines and caches of other tests.
+fn load() -> Arc<dyn Module> {
+    static COMPILED: LazyLock<Vec<u8>> = LazyLock::new(|| super::compile(&WASM).expect("it compiles"));
+    let mut file = tempfile::tempfile().expect("there is a temporary file");
+    file.write_all(&COMPILED).expect("it is writable");
+    super::load(file, vec!["seaworthy/enginetest".into(), "seaworthy/in".into()]).expect("it loads")
+}
+
+/// Returns the file and line with the comment `// line NAME`.
+fn line(name: &str) -> String {
+    let find = |file: &str| {
+        let text = std::fs::read_to_string(folder().join(file)).expect("the file is there");
+        text.lines()
+            .position(|line| line.ends_with(&format!("// line {name}")))
+            .map(|index| format!("{file}:{}", index + 1))
+    };
+    ["main.go", "stalls.go", "deaths.go"].into_iter().find_map(find).expect("the comment is there")
+}
+
+fn lines(frames: &[Frame]) -> Vec<String> {
+    frames.iter().map(Frame::to_string).collect()
+}
+
+/// An instance with the inputs of its next step and the results of its last one.
+struct Node {
+    instance: Box<dyn Instance>,
+    now: u64,
+    random: u64,
+    stalls: Stalls,
+    outputs: Vec<Output>,
+    timer: Option<u64>,
+}
+
+impl Node {
+    fn new(instance: Box<dyn Instance>) -> Self {
+        Self { instance, now: 0, random: 0, stalls: Stalls::default(), outputs: Vec::new(), timer: None }
+    }
+
+    fn of(module: &Arc<dyn Module>) -> Self {
+        Self::new(module.start(0).expect("it starts"))
+    }
+
+    fn copy(&self) -> Self {
+        Self { instance: self.instance.copy(), stalls: self.stalls.clone(), outputs: Vec::new(), ..*self }
+    }
+
+    fn step(&mut self, commands: &str) -> Result<(), Death> {
+        self.outputs.clear();
+        let input = Input { now: self.now, random: self.random, frames: commands.as_bytes() };
+        self.instance.step(input, &mut self.stalls, &mut self.outputs).map(|timer| self.timer = timer)
+    }
+
+    /// Runs a step, and returns its frames.
+    fn ask(&mut self, commands: &str) -> Vec<String> {
+        self.step(commands).expect("it survives");
+        let text = |output: &Output| match output {
+            Output::Frame(frame) => Some(String::from_utf8_lossy(frame).into_owned()),
+            _ => None,
+        };
+        self.outputs.iter().filter_map(text).collect()
+    }
+
+    /// Runs steps at the next timers, and returns their frames.
+    fn wait(&mut self, steps: usize) -> Vec<String> {
+        let step = |_| {
+            self.now = self.timer.expect("it has a timer");
+            self.random += 1;
+            self.ask("")
+        };
+        (0..steps).flat_map(step).collect()
+    }
+}
+
+#[test]
+fn a_module_that_is_not_for_this_engine_is_refused() {
+    let with = |old: &[u8], new: &[u8]| {
+        let mut wasm = WASM.clone();
+        let start = wasm.windows(old.len()).position(|window| window == old).unwrap();
+        wasm[start..][..new.len()].copy_from_slice(new);
+        super::compile(&wasm).unwrap_err()
+    };
+    assert!(
+        with(b"\x09seaworthy\x04send", b"\x09elsewhere").contains(r#"it imports "send" from "elsewhere""#)
+    );
+    assert!(with(b"\x09seaworthy\x04send", b"\x09seaworthy\x04open").contains(r#"it imports "open" from"#));
+    assert!(super::compile(b"\0asm\x01\0\0\0").unwrap_err().contains("it was not built with"));
+    assert!(super::compile(&WASM[..WASM.len() / 2]).unwrap_err().contains("cannot run the program"));
+    let mut file = tempfile::tempfile().unwrap();
+    file.write_all(b"something else").unwrap();
+    assert!(super::load(file, Vec::new()).is_err_and(|error| error.starts_with("cannot load")));
+    assert_eq!(super::version(), super::version());
+}

@@ -1,0 +1,151 @@
+//! Time, randomness, output, copies, and what a program cannot reach.
+
+use super::{Node, load};
+use crate::engine::console::{LINE_MAX, LINES_MAX};
+use seaworthy_program::Output;
+use std::collections::BTreeSet;
+
+const SECOND: u64 = 1_000_000_000;
+
+#[test]
+fn the_clock_and_the_timers_follow_the_input() {
+    let mut node = Node::of(&load());
+    assert_eq!((node.ask("clock signal"), node.timer), (vec!["2024-01-01T00:00:00Z true".into()], None));
+    node.now = 5 * SECOND + 7;
+    assert_eq!(node.ask("clock sleep cancel"), ["2024-01-01T00:00:05.000000007Z true"]);
+    assert_eq!(node.timer, Some(6 * SECOND + 7));
+    node.now += SECOND - 1;
+    assert!(node.ask("").is_empty());
+    assert_eq!((node.wait(1), node.timer), (vec!["awake".into()], Some(65 * SECOND + 7)));
+    assert_eq!(node.ask("idle order").last().unwrap(), "idle");
+    node.now = u64::MAX;
+    assert_eq!((node.ask("sleep"), node.timer), (vec!["idle".into()], None));
+}
+
+#[test]
+fn a_variant_decides_what_the_initialisers_see() {
+    let seen = || {
+        let module = load();
+        [0, 1, 2, 0].map(|variant| Node::new(module.start(variant).unwrap()).ask("variant").remove(0))
+    };
+    let first = seen();
+    assert_eq!(first.iter().flat_map(|text| text.split(' ')).collect::<BTreeSet<_>>().len(), 6);
+    assert_eq!((&first[0], &first), (&first[3], &seen()));
+    let mut sleeper = Node::new(load().start(5).unwrap()).copy();
+    sleeper.ask("");
+    assert_eq!(sleeper.outputs, [Output::Line("slept for 3s".into())]);
+}
+
+#[test]
+fn the_randomness_of_a_step_comes_from_its_input_alone() {
+    let module = load();
+    let mut used = Node::of(&module);
+    used.ask("heavy rand seeded rand2 crypto map select order");
+    for command in ["rand", "seeded", "rand2", "crypto", "map", "select", "order"] {
+        let mut answers = BTreeSet::new();
+        for random in 0..24 {
+            let mut fresh = Node { random, ..Node::of(&module) };
+            used.random = random;
+            let answer = fresh.ask(command);
+            assert_eq!(answer, used.ask(command), "{command}");
+            answers.insert(answer);
+        }
+        // Most steps keep the order of goroutines.
+        assert!(
+            if command == "order" { (3..12).contains(&answers.len()) } else { answers.len() == 24 },
+            "{answers:?}"
+        );
+    }
+}
+
+#[test]
+fn a_run_repeats_on_any_machine_and_thread_and_collects_late() {
+    let module = load();
+    let run = || {
+        let mut node = Node::of(&module);
+        [node.ask("churn scribble"), node.wait(200)].concat()
+    };
+    let first = run();
+    assert_eq!(first[0], "constant");
+    assert!(first[40].ends_with(" 0") && !first[200].ends_with(" 0"), "{first:?}");
+    Node::of(&module).step("forest heavy").unwrap();
+    Node::of(&module).step("scribble descend").unwrap_err();
+    assert_eq!(run(), first);
+    std::thread::scope(|scope| {
+        for thread in [scope.spawn(run), scope.spawn(run)] {
+            assert_eq!(thread.join().unwrap(), first);
+        }
+    });
+}
+
+#[test]
+fn a_copy_continues_like_its_original() {
+    let module = load();
+    let mut node = Node::of(&module);
+    node.ask("churn");
+    for commands in ["", "scribble", "forest"] {
+        node.ask(commands);
+        let mut copy = node.copy();
+        let mut second = copy.copy();
+        assert_eq!(copy.instance.threads(), node.instance.threads());
+        let next = |node: &mut Node| [node.wait(100), node.ask("count scribble")].concat();
+        let expected = next(&mut node);
+        assert_eq!(next(&mut copy), expected);
+        drop(copy);
+        assert_eq!(next(&mut second), expected);
+    }
+}
+
+#[test]
+fn collections_do_not_change_the_order_of_goroutines() {
+    let module = load();
+    let (mut tidy, mut untidy) = (Node::of(&module), Node::of(&module));
+    untidy.ask("more");
+    for random in 0..8 {
+        (tidy.random, untidy.random) = (random, random);
+        assert_eq!(tidy.ask("litter"), untidy.ask("litter"));
+    }
+}
+
+#[test]
+fn garbage_does_not_fill_the_memory() {
+    let mut node = Node::of(&load());
+    node.ask("churn");
+    // This allocates twice the limit.
+    assert_eq!(node.wait(5_000).len(), 5_000);
+}
+
+#[test]
+fn heavy_steps_and_recovered_panics_are_no_deaths() {
+    let mut node = Node::of(&load());
+    assert_eq!(
+        node.ask("recover"),
+        ["runtime error: invalid memory address or nil pointer dereference", "twice"]
+    );
+    node.ask("forest");
+    assert_eq!(node.ask("heavy"), ["299999 33554432 1250025000 1250025000"]);
+    assert_eq!(node.ask("count"), ["1048575"]);
+}
+
+#[test]
+fn printed_text_becomes_a_limited_number_of_lines() {
+    let line = |text: &str| Output::Line(text.into());
+    let mut node = Node::of(&load());
+    node.ask("print");
+    let frame = Output::Frame(b"frame".into());
+    assert_eq!(
+        node.outputs,
+        [line("error"), line("one line"), frame, line("builtin 1"), line("\u{fffd}unfinished")]
+    );
+    node.ask("flood");
+    assert_eq!(node.outputs[0], line(&("é".repeat(LINE_MAX / 2) + "…")));
+    assert_eq!(
+        node.outputs[LINES_MAX - 1..],
+        [line("198"), line("(only the first 200 of 1001 lines are shown)")]
+    );
+}
+
+#[test]
+fn a_program_has_no_files_no_environment_and_no_input() {
+    assert_eq!(Node::of(&load()).ask("escape"), ["true true true true", "[] [node] []"]);
+}

@@ -1,0 +1,119 @@
+//! The system calls of a program (WASI preview 1). It can print, exit, and read its simulated clock and randomness.
+//!
+//! It has no environment, and no descriptor besides the standard ones. So it cannot name a file or a socket.
+
+use super::host::{Host, Stop, serve};
+use super::memory::{bytes, bytes_mut, half, write};
+use wasmtime::{Caller, Linker, Module, Val, ValType};
+
+pub(super) const MODULE: &str = "wasi_snapshot_preview1";
+
+const SUCCESS: u32 = 0;
+const BAD_DESCRIPTOR: u32 = 8;
+const NOT_IMPLEMENTED: u32 = 52;
+const CHARACTER_DEVICE: u8 = 2;
+const ARGUMENT: &[u8] = b"node\0";
+
+/// Writes the results of a call, each to its address.
+fn answer(caller: &mut Caller<'_, Host>, results: &[(u32, &[u8])]) -> wasmtime::Result<u32> {
+    serve(caller, |memory, _| {
+        let written = results.iter().try_for_each(|(address, bytes)| write(memory, *address, bytes));
+        written.map(|()| SUCCESS).ok_or(Stop::BadAddress)
+    })
+}
+
+/// Prints the buffers of a list, and returns the number of bytes.
+fn print(memory: &[u8], host: &mut Host, stream: usize, list: u32, count: u32) -> Result<u32, Stop> {
+    let mut total = 0_u32;
+    for entry in (0..count).map(|index| u64::from(list) + 8 * u64::from(index)) {
+        let buffer = half(memory, entry).zip(half(memory, entry + 4));
+        let text =
+            buffer.and_then(|(address, length)| bytes(memory, address, length)).ok_or(Stop::BadAddress)?;
+        host.budget.spend(1 + text.len() / 4, memory)?;
+        host.console.write(stream, text, &mut host.outputs);
+        total = total.saturating_add(text.len() as u32);
+    }
+    Ok(total)
+}
+
+fn fill_randomly(memory: &mut [u8], host: &mut Host, address: u32, length: u32) -> Result<u32, Stop> {
+    for chunk in bytes_mut(memory, address, length as usize).ok_or(Stop::BadAddress)?.chunks_mut(8) {
+        // SplitMix64, with another increment than the program's own streams have.
+        host.random = host.random.wrapping_add(0xd1b5_4a32_d192_ed03);
+        let word = (host.random ^ host.random >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let word = (word ^ word >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+        chunk.copy_from_slice(&(word ^ word >> 31).to_le_bytes()[..chunk.len()]);
+    }
+    host.budget.spend(length as usize / 8, memory)?;
+    Ok(SUCCESS)
+}
+
+/// Adds all system calls that a module imports.
+pub(super) fn define(linker: &mut Linker<Host>, module: &Module) -> wasmtime::Result<()> {
+    linker.allow_shadowing(true);
+    for import in module.imports().filter(|import| import.module() == MODULE) {
+        let Some(signature) = import.ty().func().cloned() else { continue };
+        let has_descriptor = ["fd_", "path_", "sock_"].iter().any(|prefix| import.name().starts_with(prefix));
+        let error = if has_descriptor { BAD_DESCRIPTOR } else { NOT_IMPLEMENTED };
+        if signature.results().all(|result| matches!(result, ValType::I32)) {
+            linker.func_new(MODULE, import.name(), signature, move |_, _, results| {
+                results.fill(Val::I32(error.cast_signed()));
+                Ok(())
+            })?;
+        }
+    }
+    linker.func_wrap(MODULE, "args_sizes_get", |mut caller: Caller<'_, Host>, count: u32, size: u32| {
+        answer(&mut caller, &[(count, &1_u32.to_le_bytes()), (size, &(ARGUMENT.len() as u32).to_le_bytes())])
+    })?;
+    linker.func_wrap(MODULE, "args_get", |mut caller: Caller<'_, Host>, list: u32, text: u32| {
+        answer(&mut caller, &[(list, &text.to_le_bytes()), (text, ARGUMENT)])
+    })?;
+    linker.func_wrap(
+        MODULE,
+        "environ_sizes_get",
+        |mut caller: Caller<'_, Host>, count: u32, size: u32| {
+            answer(&mut caller, &[(count, &[0; 4]), (size, &[0; 4])])
+        },
+    )?;
+    linker.func_wrap(
+        MODULE,
+        "clock_time_get",
+        |mut caller: Caller<'_, Host>, _: u32, _: u64, time: u32| {
+            let clock = caller.data().clock;
+            answer(&mut caller, &[(time, &clock.to_le_bytes())])
+        },
+    )?;
+    linker.func_wrap(MODULE, "random_get", |mut caller: Caller<'_, Host>, address: u32, length: u32| {
+        serve(&mut caller, |memory, host| fill_randomly(memory, host, address, length))
+    })?;
+    linker.func_wrap(MODULE, "sched_yield", || SUCCESS)?;
+    linker.func_wrap(MODULE, "proc_exit", |mut caller: Caller<'_, Host>, status: u32| {
+        serve::<()>(&mut caller, |_, _| Err(Stop::Exit(status)))
+    })?;
+    linker.func_wrap(
+        MODULE,
+        "fd_fdstat_get",
+        |mut caller: Caller<'_, Host>, descriptor: u32, status: u32| {
+            let mut device = [0; 24];
+            device[0] = CHARACTER_DEVICE;
+            if descriptor <= 2 { answer(&mut caller, &[(status, &device)]) } else { Ok(BAD_DESCRIPTOR) }
+        },
+    )?;
+    linker.func_wrap(
+        MODULE,
+        "fd_read",
+        |mut caller: Caller<'_, Host>, descriptor: u32, _: u32, _: u32, read: u32| {
+            if descriptor == 0 { answer(&mut caller, &[(read, &[0; 4])]) } else { Ok(BAD_DESCRIPTOR) }
+        },
+    )?;
+    let fd_write = |mut caller: Caller<'_, Host>, descriptor: u32, list: u32, count: u32, written: u32| {
+        if !matches!(descriptor, 1 | 2) {
+            return Ok(BAD_DESCRIPTOR);
+        }
+        let total =
+            serve(&mut caller, |memory, host| print(memory, host, descriptor as usize - 1, list, count))?;
+        answer(&mut caller, &[(written, &total.to_le_bytes())])
+    };
+    linker.func_wrap(MODULE, "fd_write", fd_write)?;
+    Ok(())
+}

@@ -1,0 +1,227 @@
+//! Adapts Go's standard library to the engine, for `go build -overlay`.
+//!
+//! The patches apply to the sources of the user's own Go, so that one table serves many versions. The code that they call is in
+//! the folder `overlay`.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+/// A change at an anchor: a text that its file has exactly once.
+enum Patch {
+    /// Replaces the anchor.
+    Replace(&'static str, &'static str),
+    /// Adds a statement after the anchor.
+    After(&'static str, &'static str),
+    /// Gives a new body to the function whose first line is the anchor.
+    Body(&'static str, &'static str),
+    /// Lets the compiler inline all functions that write no pointer.
+    Inline,
+}
+use Patch::{After, Body, Inline, Replace};
+
+const ADDED: &[(&str, &str)] = &[
+    ("runtime/seaworthy.go", include_str!("../overlay/runtime.go")),
+    ("sync/seaworthy.go", include_str!("../overlay/sync.go")),
+];
+
+const NEEDED: &[(&str, &[Patch])] = &[
+    (
+        "runtime/proc.go",
+        &[
+            After("\tmainStarted = true", "simInit()"),
+            Replace("\tclose(main_init_done)", "simSettle(); close(main_init_done)"),
+            Replace(
+                "\n\tif sched.disable.user && !schedEnabled(gp) {",
+                "\nif sim.collector != 0 && simHolds(gp) { goto top } else if sched.disable.user && !schedEnabled(gp) {",
+            ),
+            After("func runqget(pp *p) (gp *g, inheritTime bool) {", "if sim.shuffles { simShuffle(pp) }"),
+        ],
+    ),
+    ("runtime/lock_wasip1.go", &[Body("func beforeIdle(int64, int64) (*g, bool) {", "return simIdle()")]),
+    (
+        "runtime/os_wasip1.go",
+        &[
+            Body("func nanotime1() int64 {", "return simNow"),
+            Body("func walltime1() (sec int64, nsec int32) {", "return simNow / 1e9, int32(simNow % 1e9)"),
+            After("func write1(fd uintptr, p unsafe.Pointer, n int32) int32 {", "if simMutes() { return n }"),
+        ],
+    ),
+    ("runtime/netpoll_wasip1.go", &[Body("func netpoll(delay int64) (gList, int32) {", "return gList{}, 0")]),
+    (
+        "runtime/panic.go",
+        &[
+            After("func throw(s string) {", "simFatal(nil, s)"),
+            After("func fatal(s string) {", "simFatal(nil, s)"),
+            After("func fatalpanic(msgs *_panic) {", "simFatal(msgs, \"\")"),
+        ],
+    ),
+    (
+        "runtime/stack.go",
+        // The engine sets this guard to empty the native stack: see `budget.rs`.
+        &[After(
+            "\tthisg.m.morebuf.g = 0",
+            "if gp.stackguard0 == gp.stack.hi { gp.stackguard0 = gp.stack.lo + stackGuard; gogo(&gp.sched) }",
+        )],
+    ),
+    ("runtime/rand.go", &[Body("func rand() uint64 {", "return sim.maps.next()")]),
+    ("runtime/select.go", &[Replace("cheaprandn(", "sim.selects.below(")]),
+    (
+        "runtime/mgc.go",
+        &[After(
+            "func gcStart(trigger gcTrigger) {",
+            "if trigger.kind == gcTriggerHeap { simCollect(); return }",
+        )],
+    ),
+    // Most runs end before the first collection.
+    ("runtime/mgcpacer.go", &[Replace("defaultHeapMinimum = ", "defaultHeapMinimum = 4<<20 + ")]),
+    // It has timers, and WebAssembly cannot give memory back.
+    ("runtime/mgcscavenge.go", &[Body("func bgscavenge(c chan int) {", "c <- 1")]),
+    // It would wait for a signal in a busy loop.
+    ("runtime/sigqueue.go", &[After("func signal_recv() uint32 {", "block()")]),
+    (
+        "math/rand/rand.go",
+        &[
+            Replace("runtime_rand runtime.rand", "runtime_rand runtime.simNumber"),
+            // A seeded source would carry randomness from one step to the next.
+            Body("func Seed(seed int64) {", ""),
+            Replace("randautoseed.Value() == \"0\"", "false"),
+        ],
+    ),
+    ("math/rand/v2/rand.go", &[Replace("runtime_rand runtime.rand", "runtime_rand runtime.simNumber")]),
+    (
+        "sync/mutex.go",
+        &[
+            After("func (m *Mutex) Lock() {", "simPoint(simBeforeLock)"),
+            After("\tm.mu.Unlock()", "simPoint(simAfterUnlock)"),
+        ],
+    ),
+    (
+        "sync/rwmutex.go",
+        // `Lock` and `Unlock` have the points of the mutex inside.
+        &[
+            After("func (rw *RWMutex) RLock() {", "simPoint(simBeforeLock)"),
+            After("\t\trw.rUnlockSlow(r)\n\t}", "simPoint(simAfterUnlock)"),
+        ],
+    ),
+];
+
+/// Patches that only save time, most of them because there is one thread. A Go that lacks an anchor does without that patch.
+const FASTER: &[(&str, &[Patch])] = &[
+    (
+        "runtime/proc.go",
+        &[
+            Body("func wakep() {", ""),
+            Body("func casgstatus(gp *g, oldval, newval uint32) {", "gp.atomicstatus.Store(newval)"),
+            Replace(
+                "if mp.spinning || 2*sched.nmspinning.Load() < gomaxprocs-sched.npidle.Load() {",
+                "if false {",
+            ),
+        ],
+    ),
+    (
+        "runtime/lock_wasip1.go",
+        &[
+            Body("func lock2(l *mutex) {", "getg().m.locks++"),
+            Body("func unlock2(l *mutex) {", "getg().m.locks--"),
+        ],
+    ),
+    ("runtime/stack.go", &[Replace("stackMin = 2048", "stackMin = 8192")]),
+    ("internal/runtime/atomic/atomic_wasm.go", &[Inline]),
+    // A module for Go 1.22 or older keeps its buffered timers, but a timer that no goroutine waits for causes no step.
+    ("time/sleep.go", &[Replace("if asynctimerchan.Value() == \"1\" {", "if false {")]),
+];
+
+impl Patch {
+    /// Returns the changed text, or the anchor that is missing.
+    fn apply(&self, text: &str) -> Result<String, &'static str> {
+        let (anchor, new) = match *self {
+            Replace(anchor, new) => (anchor, new.to_string()),
+            After(anchor, statement) => (anchor, format!("{anchor}\n{statement}\n")),
+            // The old body stays, without a name, so that its imports are still used.
+            Body(anchor, body) => {
+                let (_, signature) = anchor.split_once('(').expect("a function has parameters");
+                (anchor, format!("{anchor} {body} }}\n\nfunc _({signature}"))
+            }
+            Inline => {
+                let inline = |item: &str| match item.contains("new unsafe.Pointer") {
+                    true => item.to_string(),
+                    false => item.replace("//go:noinline\n", ""),
+                };
+                return Ok(text.split_inclusive("\n\n").map(inline).collect());
+            }
+        };
+        if text.matches(anchor).count() == 1 { Ok(text.replace(anchor, &new)) } else { Err(anchor) }
+    }
+}
+
+/// Returns the files below `goroot` to replace or add, each with its text.
+///
+/// # Errors
+///
+/// If the sources cannot be read, or are those of an unsupported version.
+pub(crate) fn files(goroot: &Path) -> Result<Vec<(PathBuf, String)>, String> {
+    let path = |name: &str| name.split('/').fold(goroot.join("src"), |path, part| path.join(part));
+    let unsupported = |reason: String| {
+        let version = std::fs::read_to_string(goroot.join("VERSION")).unwrap_or_default();
+        let version = version.lines().next().unwrap_or("unknown version");
+        format!("the Go in {} ({version}) is not supported: {reason}", goroot.display())
+    };
+    let mut texts: BTreeMap<_, _> = ADDED.iter().map(|(name, text)| (*name, text.to_string())).collect();
+    for (table, is_needed) in [(NEEDED, true), (FASTER, false)] {
+        for (name, patches) in table {
+            let mut text = match texts.remove(name).map_or_else(|| std::fs::read_to_string(path(name)), Ok) {
+                Ok(text) => text.replace("\r\n", "\n"),
+                Err(error) if is_needed => {
+                    return Err(unsupported(format!("cannot read src/{name}: {error}")));
+                }
+                Err(_) => continue,
+            };
+            for patch in *patches {
+                match patch.apply(&text) {
+                    Ok(patched) => text = patched,
+                    Err(anchor) if is_needed => {
+                        return Err(unsupported(format!("src/{name} should have {:?} once", anchor.trim())));
+                    }
+                    Err(_) => {}
+                }
+            }
+            texts.insert(name, text);
+        }
+    }
+    Ok(texts.into_iter().map(|(name, text)| (path(name), text)).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::tests::goroot;
+
+    #[test]
+    fn the_installed_go_gets_all_patches_that_save_time() {
+        for (name, patches) in FASTER {
+            let text = std::fs::read_to_string(goroot().join("src").join(name)).unwrap();
+            for patch in *patches {
+                assert_eq!(patch.apply(&text).map(|patched| patched != text), Ok(true), "{name}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_go_without_an_anchor_is_refused() {
+        let other = tempfile::tempdir().unwrap();
+        assert!(
+            files(other.path()).unwrap_err().contains("is not supported: cannot read src/runtime/proc.go")
+        );
+        for (name, _) in NEEDED {
+            let path = other.path().join("src").join(name);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            let text = std::fs::read_to_string(goroot().join("src").join(name)).unwrap();
+            std::fs::write(path, text.replace('\n', "\r\n")).unwrap();
+        }
+        assert_eq!(files(other.path()).unwrap().len(), ADDED.len() + NEEDED.len());
+        std::fs::write(other.path().join("src/runtime/select.go"), "package runtime\n").unwrap();
+        std::fs::write(other.path().join("VERSION"), "go1.99.0\ntime 2060\n").unwrap();
+        let error = files(other.path()).unwrap_err();
+        assert!(error.contains("(go1.99.0) is not supported: src/runtime/select.go should have"), "{error}");
+    }
+}

@@ -1,0 +1,53 @@
+//go:build wasip1
+
+// Command enginetest is the program of the engine's tests. Each word that it receives starts a goroutine with that name.
+// The tests find lines by the comments that begin with "line".
+package main
+
+import (
+	"fmt"
+	"math/rand"
+	"strconv"
+	"strings"
+	"time"
+
+	"seaworthy/internal/host"
+)
+
+var commands = map[string]func(){}
+
+var (
+	started   = time.Now()
+	firstDraw = rand.Int63()
+	onIdle    = func() {}
+)
+
+func say(values ...any) { host.Emit([]byte(fmt.Sprint(values...))) }
+
+func receive(frames []byte) {
+	for _, word := range strings.Fields(string(frames)) {
+		if id, err := strconv.Atoi(word); err == nil {
+			host.Continue(uint32(id))
+		} else {
+			go commands[word]()
+		}
+	}
+}
+
+func init() {
+	host.Handle(receive, func() { onIdle() }) // line is idle
+	// The tests ask for the variants by number. Their clocks differ by 1,001,001 ns.
+	switch started.Nanosecond() / 1_000_000 {
+	case 5:
+		time.Sleep(3 * time.Second)
+		mutex.Lock()
+		fmt.Println("slept for", time.Since(started))
+		mutex.Unlock()
+	case 6:
+		panic("no start") // line init panics
+	case 7:
+		time.Sleep(time.Hour) // line init sleeps
+	}
+}
+
+func main() {}

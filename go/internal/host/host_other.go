@@ -1,0 +1,7 @@
+//go:build !wasip1
+
+package host
+
+func emit([]byte)   {}
+func point(uint32)  {}
+func resume(uint32) {}

@@ -1,0 +1,47 @@
+package host
+
+import "unsafe"
+
+// Seaworthy adds the functions of package runtime that this file names when it builds the program.
+
+//go:linkname begin runtime.simBegin
+func begin(now int64, random uint64)
+
+//go:linkname settle runtime.simSettle
+func settle()
+
+//go:linkname nextTimer runtime.simNextTimer
+func nextTimer() int64
+
+//go:linkname point runtime.simPoint
+func point(kind uint32)
+
+//go:linkname resume runtime.simContinue
+func resume(id uint32)
+
+//go:wasmimport seaworthy receive
+//go:noescape
+func receive(frames unsafe.Pointer)
+
+//go:wasmimport seaworthy send
+//go:noescape
+func send(frame unsafe.Pointer, size uint32)
+
+func emit(frame []byte) {
+	send(unsafe.Pointer(unsafe.SliceData(frame)), uint32(len(frame)))
+}
+
+// step runs one step with size bytes of frames. It returns the time of the next timer, or 0.
+//
+//go:wasmexport step
+func step(now int64, random uint64, size uint32) int64 {
+	begin(now, random)
+	if size > 0 {
+		frames := make([]byte, size)
+		receive(unsafe.Pointer(&frames[0]))
+		onReceive(frames)
+	}
+	settle()
+	onIdle()
+	return nextTimer()
+}
