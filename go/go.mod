@@ -1,3 +1,3 @@
 module seaworthy
 
-go 1.26
+go 1.24

@@ -355,8 +355,11 @@ pub(crate) struct Diff {
     pub(crate) html: Option<PathBuf>,
 }
 
-/// Checks that this build has the injected bug.
+/// Checks that this build has the injected bug. The bugs of a Go package are known only once it is built.
 pub(crate) fn injected_bug(name: &str) -> Result<String, Unavailable> {
+    if super::go::GO.get().is_some() {
+        return Ok(name.to_string());
+    }
     build::injected_bug(name).map(|_| name.to_string())
 }
 

@@ -2,7 +2,8 @@
 
 use crate::cli::Exit;
 use crate::cli::args::Cli;
-use clap::{Command, CommandFactory};
+use crate::cli::go::{program_name, with_program_name};
+use clap::{Arg, Command, CommandFactory};
 
 /// The commands as `--help` groups them.
 const GROUPS: [(&str, &[&str]); 4] = [
@@ -20,6 +21,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("init", "", "write scenarios/first.jsonc"),
     ("init", "--proptest", "write the package raft-tests"),
     ("init", "--adapter python", "write an adapter into my-raft"),
+    ("init", "--adapter go", "add an adapter to this Go package"),
     ("check-node", "--node-command ./my-raft", "check an adapter"),
     ("run", "scenarios/first.jsonc", "draw one run"),
     ("run", "scenarios --seeds 0..100", "run a directory with 100 seeds"),
@@ -27,6 +29,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("fuzz", "--time 5min", "search random scenarios"),
     ("fuzz", "mine.json --runs 1000", "search seeds of one scenario"),
     ("fuzz", "--node-command ./my-raft", "search on your own Raft"),
+    ("fuzz", "--go ./raft", "search on a Go package"),
     ("explore", "mine.json --depth 6", "try all orders of six events"),
     ("merge", "a.ndjson b.ndjson", "report on two shards"),
     ("score", "--with pre_vote=false", "measure what an option costs"),
@@ -59,17 +62,25 @@ options. `--color auto` respects NO_COLOR and CLICOLOR_FORCE.";
 /// Returns the examples of a command as a part of its help.
 fn examples(name: &str) -> String {
     let rows = EXAMPLES.iter().filter(|(command, ..)| *command == name);
-    let line =
-        |arguments: &str| ["seaworthy", name, arguments].join(" ").replace("  ", " ").trim_end().to_string();
+    let line = |arguments: &str| {
+        [program_name(), name, arguments].join(" ").replace("  ", " ").trim_end().to_string()
+    };
     let width = rows.clone().map(|(_, arguments, _)| line(arguments).len()).max().unwrap_or(0);
     rows.fold("Examples:".to_string(), |text, (_, arguments, what)| {
         format!("{text}\n  {:<width$}  {what}", line(arguments))
     })
 }
 
+fn for_this_program(option: Arg) -> Arg {
+    match option.get_help().map(|help| with_program_name(&help.to_string())) {
+        Some(help) => option.help(help),
+        None => option,
+    }
+}
+
 /// Returns the command line with its help.
 pub(crate) fn command() -> Command {
-    let mut command = Cli::command();
+    let mut command = Cli::command().name(program_name());
     let styles = command.get_styles().clone();
     let (header, literal) = (styles.get_header(), styles.get_literal());
     let mut template = "{about-with-newline}{usage-heading} {usage}\n".to_string();
@@ -83,16 +94,17 @@ pub(crate) fn command() -> Command {
             );
             command = command.mut_subcommand(name, |command| {
                 let before = command.get_after_help().map(|text| format!("{text}\n\n")).unwrap_or_default();
-                command.after_help(before + &examples(name))
+                command.after_help(before + &examples(name)).mut_args(for_this_program)
             });
         }
     }
     // Every command lists the global options.
     template = format!("{}{{after-help}}", template.trim_end());
-    let more = "`seaworthy COMMAND --help` lists options, and `--version` prints the version.";
+    let more = "`seaworthy COMMAND --help` lists options; `--version` prints the version.";
     command.help_template(template).after_help(format!(
-        "{}\n\n{more}\n{ENVIRONMENT}\n\n{}",
+        "{}\n\n{}\n{ENVIRONMENT}\n\n{}",
         examples(""),
+        with_program_name(more),
         Exit::TABLE
     ))
 }

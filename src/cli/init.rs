@@ -2,14 +2,15 @@
 
 use crate::cli::output::{Output, shown};
 use crate::cli::run::program;
-use crate::cli::{Exit, Failure, embedded};
-use crate::report::{Replay, quoted};
+use crate::cli::{Exit, Failure, embedded, go};
+use crate::report::{Replay, argument, quoted};
 use clap::{Args, ValueEnum};
 use std::path::{Path, PathBuf};
 
 #[derive(Args, Debug)]
 pub(crate) struct Init {
-    /// Directory for the files [default: scenarios; with --adapter, my-raft; with --proptest, raft-tests]
+    /// Directory for the files [default: scenarios; with --adapter, my-raft, or . for Go; with --proptest, raft-tests;
+    /// with --go-module, .seaworthy-go]
     #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
     /// Copy this example in place of the first scenario, such as example:figure_8
@@ -18,15 +19,20 @@ pub(crate) struct Init {
     /// Write a Cargo package with a property test in place of a scenario
     #[arg(long)]
     proptest: bool,
-    /// Write an adapter for your Raft in place of a scenario, around a small Raft for you to replace
+    /// Write an adapter for your Raft in place of a scenario, around a small Raft for you to replace. For Go, write one file
+    /// into your package; seaworthy-go does that by default in a Go package
     #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
     adapter: Option<Language>,
+    /// Write or update the Go module that adapters import, for your editor; a build does not need it
+    #[arg(long, conflicts_with_all = ["from", "proptest", "adapter"])]
+    go_module: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Language {
     Rust,
     Python,
+    Go,
 }
 
 /// Returns the text of a file in `templates/`.
@@ -39,10 +45,10 @@ macro_rules! template {
 /// The name of the node in the templates.
 const NODE: &str = "my-raft";
 
-/// Returns the names and the texts of the files of an adapter. The project file is the first.
-fn adapter(language: Language) -> Vec<(&'static str, String)> {
+/// Returns the names and the texts of the files of an adapter. The project file, if any, is the first.
+fn adapter(language: Language, folder: &Path) -> Result<Vec<(&'static str, String)>, Failure> {
     let accept = template!("accept.toml");
-    match language {
+    Ok(match language {
         Language::Rust => {
             let package = package(NODE, "[dependencies]", r#"["cli", "mutations"]"#);
             vec![
@@ -59,7 +65,11 @@ fn adapter(language: Language) -> Vec<(&'static str, String)> {
             ("raft.py", template!("python/raft.py")),
             ("seaworthy_node.py", template!("python/seaworthy_node.py")),
         ],
-    }
+        Language::Go => {
+            let text = (go::support("--adapter go")?.adapter)(folder);
+            vec![("seaworthy.go", text.map_err(|why| go::failure(&shown(folder), &why))?)]
+        }
+    })
 }
 
 /// The file of the JSON schema, next to the scenarios. It is generated, so a newer program replaces it.
@@ -97,9 +107,17 @@ fn property_test() -> Vec<(&'static str, String)> {
 }
 
 pub(crate) fn init(args: &Init, output: &mut Output) -> Result<Exit, Failure> {
+    if args.go_module {
+        return go_module(args.folder.as_deref().unwrap_or_else(|| Path::new(".seaworthy-go")), output);
+    }
     let copy = args.from.as_deref().map(copy_of).transpose()?;
-    let (default, files) = match (args.adapter, &copy) {
-        (Some(language), _) => (NODE, adapter(language)),
+    let package = args.folder.as_deref().unwrap_or_else(|| Path::new("."));
+    let is_go = copy.is_none() && !args.proptest && go::is_package(package);
+    let language = args.adapter.or_else(|| is_go.then_some(Language::Go));
+    let (default, files) = match (language, &copy) {
+        (Some(language), _) => {
+            (if language == Language::Go { "." } else { NODE }, adapter(language, package)?)
+        }
         _ if args.proptest => ("raft-tests", property_test()),
         (_, Some((name, text))) => ("scenarios", vec![(name.as_str(), text.clone())]),
         (_, None) => ("scenarios", vec![("first.jsonc", template!("first.jsonc"))]),
@@ -110,29 +128,52 @@ pub(crate) fn init(args: &Init, output: &mut Output) -> Result<Exit, Failure> {
     if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
         return Err(Failure::file(path, "this file exists already; remove it, or name another directory"));
     }
-    if !args.proptest && args.adapter.is_none() {
+    if !args.proptest && language.is_none() {
         files.push((folder.join(SCHEMA), format!("{:#}\n", crate::scenario::schema())));
     }
     for (path, text) in &files {
-        let written =
-            path.parent().map_or(Ok(()), std::fs::create_dir_all).and_then(|()| std::fs::write(path, text));
-        written.map_err(|error| Failure::file(path, error))?;
+        write(path, text)?;
         if !output.quiet {
             output.line(&format!("wrote {}", shown(path)))?;
         }
     }
     let first = files.swap_remove(0).0;
     let word = |path: &Path| quoted(&path.to_string_lossy());
-    output.next(&match args.adapter {
+    output.next(&match language {
         Some(Language::Rust) => format!("cd {} && cargo run --release -- check-node", word(folder)),
         Some(Language::Python) => {
             format!("{} check-node --node {NODE} --project {}", quoted(&program()), word(&first))
         }
+        Some(Language::Go) => format!("{} nodes --go {}", quoted(&program()), quoted(&argument(folder))),
         None if args.proptest => format!("cargo test --manifest-path {}", word(&first)),
         None => {
             Replay { program: program(), scenario: Some(first), ..Replay::default() }.command("run", None)
         }
     })?;
+    Ok(Exit::Clean)
+}
+
+fn write(path: &Path, text: &str) -> Result<(), Failure> {
+    let created = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    created.and_then(|()| std::fs::write(path, text)).map_err(|error| Failure::file(path, error))
+}
+
+/// Writes the Go module into a directory that is empty, or holds an earlier copy.
+fn go_module(folder: &Path, output: &mut Output) -> Result<Exit, Failure> {
+    let files = go::support("--go-module")?.module;
+    let is_empty = folder.read_dir().map_or(true, |mut entries| entries.next().is_none());
+    let manifest = std::fs::read_to_string(folder.join("go.mod")).unwrap_or_default();
+    if !is_empty && manifest.lines().next() != Some("module seaworthy") {
+        return Err(Failure::file(folder, "this directory has other files; name an empty one"));
+    }
+    for (name, text) in files {
+        write(&folder.join(name), text)?;
+    }
+    if !output.quiet {
+        output.line(&format!("wrote the Go module seaworthy to {}", shown(folder)))?;
+        output.line("let your editor build with -tags=seaworthy, and add the module to a go.work")?;
+    }
+    output.next(&format!("go work init . {}", quoted(&argument(folder))))?;
     Ok(Exit::Clean)
 }
 

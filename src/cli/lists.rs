@@ -3,8 +3,9 @@
 use crate::cli::args::{Format, List};
 use crate::cli::nodes::{NodeArgs, Nodes};
 use crate::cli::output::{Output, counted, shown};
+use crate::cli::project::{NamedNode, Source};
 use crate::cli::{Exit, Failure, embedded, files};
-use crate::node::{Difference, Feature};
+use crate::node::{Declaration, Difference, Feature};
 use crate::scenario::{Expect, Scenario};
 use crate::text::{escaped, wrap};
 use indexmap::IndexMap;
@@ -64,8 +65,17 @@ pub(crate) fn scenarios(args: &List, output: &mut Output) -> Result<Exit, Failur
 #[cfg(feature = "mutations")]
 pub(crate) fn mutations(args: &NodeArgs, output: &mut Output) -> Result<Exit, Failure> {
     use crate::adapter::Mutation;
+    let nodes = Nodes::new(args, output)?;
+    if let Some(program) = nodes.declaration().program() {
+        output.line(&format!("In {} ({}):", nodes.declaration().label(), program.bugs.len()))?;
+        for (name, what) in &program.bugs {
+            output.line(&escaped(&format!("  {name:<42} {what}")))?;
+        }
+        output.line(&format!("{} for --mutation", counted(program.bugs.len(), "bug")))?;
+        return Ok(Exit::Clean);
+    }
     let mut scenario = Scenario::new("any", 1);
-    scenario.implementation = Nodes::new(args, output)?.declaration().label_in_files();
+    scenario.implementation = nodes.declaration().label_in_files();
     let mut groups: IndexMap<&str, Vec<Mutation>> = IndexMap::new();
     for bug in Mutation::every() {
         scenario.mutation = Some(bug.name().to_string());
@@ -102,6 +112,25 @@ pub(crate) fn mutations(args: &NodeArgs, output: &mut Output) -> Result<Exit, Fa
     Err(Failure::new(Exit::NothingSelected, message))
 }
 
+/// Returns what `nodes` says about a whole program besides its features, each text with its label.
+fn rows_of_program(node: &Declaration) -> Vec<(&'static str, String)> {
+    let Some(program) = node.program() else { return Vec::new() };
+    let mut rows = Vec::new();
+    for setting in &program.settings {
+        let values = setting.values.iter().enumerate();
+        let values =
+            values.map(|(at, value)| if at == 0 { format!("{value} (default)") } else { value.clone() });
+        rows.push(("setting", format!("{}: {}", setting.name, values.collect::<Vec<_>>().join(", "))));
+    }
+    rows.push(("bugs", program.bugs.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ")));
+    rows.extend(program.recognition.recognised.iter().map(|what| ("recognised", what.clone())));
+    for (properties, why) in &program.recognition.unchecked {
+        let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
+        rows.push(("unchecked", format!("{}: {why}", names.join(", "))));
+    }
+    rows.into_iter().map(|(label, text)| (label, escaped(&text))).collect()
+}
+
 pub(crate) fn nodes(args: &NodeArgs, output: &mut Output) -> Result<Exit, Failure> {
     const LABEL: usize = 12;
     let nodes = Nodes::new(args, output)?;
@@ -116,20 +145,27 @@ pub(crate) fn nodes(args: &NodeArgs, output: &mut Output) -> Result<Exit, Failur
         let differences =
             differences.map(|difference| ("differs", format!("{}: {difference}", difference.name())));
         let rows = [("supports", features(true)), ("lacks", features(false))].into_iter().chain(differences);
-        for (mut label, text) in rows.filter(|(_, text)| !text.is_empty()) {
-            for line in wrap(&[text], output.width.min(80) - LABEL) {
+        let rows: Vec<_> = rows.chain(rows_of_program(node)).filter(|(_, text)| !text.is_empty()).collect();
+        let indent = rows.iter().map(|(label, _)| label.len() + 4).fold(LABEL, usize::max);
+        for (mut label, text) in rows {
+            for line in wrap(&[text], output.width.min(80) - indent) {
                 output.line(&format!(
-                    "{:<LABEL$}{}",
+                    "{:<indent$}{}",
                     format!("  {}", core::mem::take(&mut label)),
                     line.trim()
                 ))?;
             }
         }
     }
-    for node in nodes.project.commands.iter().filter(|_| !args.is_used()) {
-        output.line(&format!("{}  (in {})", node.name, nodes.project.name()))?;
-        output.line(&format!("{:<LABEL$}{}", "  command", escaped(&node.command)))?;
+    for NamedNode { name, source } in nodes.project.nodes.iter().filter(|_| !args.is_used()) {
+        let (label, text) = match source {
+            Source::Command { command, .. } => ("  command", command),
+            Source::Go(package) => ("  go", package),
+        };
+        output.line(&format!("{name}  (in {})", nodes.project.name()))?;
+        output.line(&format!("{label:<LABEL$}{}", escaped(text)))?;
     }
-    output.next(&format!("{} manual node-protocol", crate::report::quoted(&crate::cli::run::program())))?;
+    let page = if nodes.declaration().program().is_some() { "go" } else { "node-protocol" };
+    output.next(&format!("{} manual {page}", crate::report::quoted(&crate::cli::run::program())))?;
     Ok(Exit::Clean)
 }

@@ -1,6 +1,6 @@
 //! `seaworthy man`: one manual page with every command and its options.
 
-use crate::cli::help;
+use crate::cli::{go, help};
 use clap_mangen::Man;
 use std::io::{self, Write};
 
@@ -20,7 +20,7 @@ pub(crate) fn render(page: &mut dyn Write) -> io::Result<()> {
 }
 
 fn render_command(command: &clap::Command, page: &mut dyn Write) -> io::Result<()> {
-    let name = format!("seaworthy {}", command.get_name());
+    let name = format!("{} {}", go::program_name(), command.get_name());
     let mut command = command.clone().bin_name(&name).disable_help_flag(true);
     writeln!(page, ".SH \"{}\"", name.to_uppercase())?;
     verbatim(&command.render_usage().to_string(), page)?;

@@ -16,6 +16,7 @@ mod explore;
 mod file_kind;
 mod files;
 mod fuzz;
+mod go;
 mod help;
 mod import;
 mod init;
@@ -46,6 +47,7 @@ mod text_file;
 mod wrap;
 
 pub use exit::Exit;
+pub use go::{Go, Progress};
 
 use crate::execute::Unavailable;
 use crate::text::escaped;
@@ -106,6 +108,13 @@ pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implemen
     main()
 }
 
+/// Runs the program `seaworthy-go`.
+#[must_use]
+pub fn main_with_go(go: Go) -> ExitCode {
+    go::GO.get_or_init(|| go);
+    main()
+}
+
 /// Runs the program.
 #[must_use]
 pub fn main() -> ExitCode {
@@ -125,7 +134,7 @@ pub fn main() -> ExitCode {
         Ok(Ok(exit)) => exit,
         Ok(Err(failure)) => {
             let failure = file_kind::redirect(&cli.command, failure);
-            output.error(&failure.message);
+            output.error(&go::with_program_name(&failure.message));
             failure.exit
         }
         Err(report) => {
@@ -183,7 +192,7 @@ fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
         Command::Nodes(args) => lists::nodes(args, output),
         Command::Completions { shell } => {
             let mut text = Vec::new();
-            clap_complete::generate(*shell, &mut help::command(), "seaworthy", &mut text);
+            clap_complete::generate(*shell, &mut help::command(), go::program_name(), &mut text);
             output.raw(&text)?;
             Ok(Exit::Clean)
         }

@@ -1,8 +1,8 @@
 //! Chooses the Raft implementation that a command runs.
 
 use crate::cli::output::{Output, counted, shown};
-use crate::cli::project::{Accepted, NodeCommand, Project};
-use crate::cli::{Exit, Failure};
+use crate::cli::project::{Accepted, NamedNode, Project, Source};
+use crate::cli::{Exit, Failure, go};
 use crate::execute::{adapt_written, build, skip_reason};
 use crate::node::{BUILTIN, Declaration, Implementation};
 use crate::parallel::{Flow, in_order};
@@ -30,6 +30,9 @@ pub(crate) struct NodeArgs {
     /// Shell command that starts a Raft implementation in any language; see `seaworthy manual node-protocol`
     #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = command)]
     node_command: Option<String>,
+    /// Directory of a Go package to build and run, with the program seaworthy-go [default there: the current one]
+    #[arg(long, value_name = "DIR", help_heading = "Raft implementation", conflicts_with = "node_command")]
+    go: Option<PathBuf>,
     /// Time limit for each answer of a node's command [default: 1s]
     #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
     #[arg(value_parser = timeout)]
@@ -40,13 +43,13 @@ pub(crate) struct NodeArgs {
 
 impl NodeArgs {
     pub(crate) const fn is_used(&self) -> bool {
-        self.node.is_some() || self.node_command.is_some()
+        self.node.is_some() || self.node_command.is_some() || self.go.is_some()
     }
 }
 
 /// The help of `--project`.
 pub(super) const PROJECT: &str =
-    "Project file with commands for --node and accepted failures [default: the nearest seaworthy.toml]";
+    "Project file with names for --node and accepted failures [default: the nearest seaworthy.toml]";
 
 const TIMEOUT_DEFAULT: Span = Span::from_secs(1);
 
@@ -63,8 +66,20 @@ pub(super) fn timeout(text: &str) -> Result<Span, String> {
     if span < Span::from_millis(1) { Err("expected at least 1ms".into()) } else { Ok(span) }
 }
 
-/// The program of a node's command, and the arguments that connect to it. Like the registry, it outlives every [`Nodes`].
-static CONNECTED: OnceLock<(Arc<Program>, Vec<String>)> = OnceLock::new();
+/// A node that this program has only because the command line asks for it.
+pub(super) struct Started {
+    pub(super) node: Implementation,
+    /// The program of its command; none for a Go package.
+    pub(super) program: Option<Arc<Program>>,
+}
+
+/// The node that was started, and the arguments that start it again. Like the registry, it outlives every [`Nodes`].
+static CONNECTED: OnceLock<(Started, Vec<String>)> = OnceLock::new();
+
+/// Returns the program of the node's command.
+fn connected() -> Option<&'static Arc<Program>> {
+    CONNECTED.get()?.0.program.as_ref()
+}
 
 /// Whether the standard error of nodes is dropped.
 static IS_MUTED: AtomicBool = AtomicBool::new(false);
@@ -83,29 +98,45 @@ pub(super) fn muted<T>(experiments: impl FnOnce() -> T) -> T {
     result
 }
 
-fn launch(directory: Option<&Path>, command: &str, timeout: Option<Span>) -> Result<Arc<Program>, String> {
+fn launch(directory: Option<&Path>, command: &str, timeout: Option<Span>) -> Result<Started, String> {
     let limit = Duration::from_nanos(timeout.unwrap_or(TIMEOUT_DEFAULT).nanos());
-    Program::connect_in(directory, command, limit, print_errors)
+    let program = Program::connect_in(directory, command, limit, print_errors)?;
+    Ok(Started { node: program.implementation(), program: Some(program) })
 }
 
 /// Starts the program of `--node-command`.
-pub(super) fn start(command: &str, timeout: Option<Span>) -> Result<Arc<Program>, Failure> {
+pub(super) fn start(command: &str, timeout: Option<Span>) -> Result<Started, Failure> {
     launch(None, command, timeout)
         .map_err(|why| Failure::new(Exit::BadInput, format!("--node-command {}: {why}", quoted(command))))
 }
 
-/// Starts the command that the project file has for `--node`, unless this program has a node of that name.
+/// Builds the package of `--go`.
+pub(super) fn start_go(directory: &Path, output: &mut Output) -> Result<Started, Failure> {
+    let what = format!("--go {}", quoted(&argument(directory)));
+    Ok(Started { node: go::load(&what, directory, output)?, program: None })
+}
+
+/// Starts the node that the project file has for `--node`, unless this program has a node of that name.
 pub(super) fn start_named(
     project: &Project,
     label: &str,
     timeout: Option<Span>,
-) -> Result<Option<Arc<Program>>, Failure> {
-    let named = project.command(label).filter(|_| crate::node::find(label).is_none());
-    let Some(NodeCommand { name, command, timeout: own }) = named else { return Ok(None) };
-    launch(project.directory(), command, timeout.or(*own)).map(Some).map_err(|why| {
-        let what = format!("--node {name}, which is {} in {}: {why}", quoted(command), project.name());
-        Failure::new(Exit::BadInput, what)
-    })
+    output: &mut Output,
+) -> Result<Option<Started>, Failure> {
+    let named = project.node(label).filter(|_| crate::node::find(label).is_none());
+    let Some(NamedNode { name, source }) = named else { return Ok(None) };
+    let what = |text: &str| format!("--node {name}, which is {} in {}", quoted(text), project.name());
+    let started = match source {
+        Source::Command { command, timeout: own } => {
+            launch(project.directory(), command, timeout.or(*own))
+                .map_err(|why| Failure::new(Exit::BadInput, format!("{}: {why}", what(command))))?
+        }
+        Source::Go(package) => {
+            let directory = project.directory().map_or_else(|| package.into(), |own| own.join(package));
+            Started { node: go::load(&what(package), &directory, output)?, program: None }
+        }
+    };
+    Ok(Some(started))
 }
 
 /// Returns a node that this program has, for `--node`.
@@ -133,25 +164,25 @@ fn name(label: &str) -> &str {
 
 /// Returns further lines for the error that a node is unknown: the nodes that the project file can start.
 fn advice(project: &Project, label: &str) -> String {
-    let names = || project.commands.iter().map(|command| command.name.as_str());
+    let names = || project.nodes.iter().map(|node| node.name.as_str());
     let options: Vec<String> = names().map(|name| format!("`--node {name}`")).collect();
     if options.is_empty() {
         return String::new();
     }
     format!(
-        "\n{} has a command for {}{}",
+        "\n{} has an entry for {}{}",
         project.name(),
         options.join(", "),
         did_you_mean(name(label), names())
     )
 }
 
-/// Registers the node of a program. `arguments` start it again.
-fn connect(program: Arc<Program>, mut arguments: Vec<String>, timeout: Option<Span>) -> Implementation {
+/// Registers a node. `arguments` start it again.
+fn connect(started: Started, mut arguments: Vec<String>, timeout: Option<Span>) -> Implementation {
     arguments.extend(timeout.iter().flat_map(|timeout| ["--node-timeout".to_string(), timeout.to_string()]));
-    let implementation = CONNECTED.get_or_init(|| (program, arguments)).0.implementation();
-    crate::node::register(implementation.clone());
-    implementation
+    let node = &CONNECTED.get_or_init(|| (started, arguments)).0.node;
+    crate::node::register(node.clone());
+    node.clone()
 }
 
 /// Returns the arguments that connect to the node, for replay lines.
@@ -161,7 +192,7 @@ pub(crate) fn connection() -> &'static [String] {
 
 /// Returns how many processes of `--node-command` were lost so far, by cause.
 fn lost_processes() -> BTreeMap<String, u64> {
-    CONNECTED.get().map(|(program, _)| program.lost_processes()).unwrap_or_default()
+    connected().map(|program| program.lost_processes()).unwrap_or_default()
 }
 
 /// Returns a warning if a process of `--node-command` was lost so far.
@@ -175,7 +206,7 @@ pub(crate) fn warning() -> Option<String> {
 
 /// Prints a JSON document, with the processes of `--node-command` that were lost so far.
 pub(crate) fn print_json(mut document: Value, output: &mut Output) -> std::io::Result<()> {
-    if CONNECTED.get().is_some() {
+    if connected().is_some() {
         document["lost_processes"] = json!(lost_processes());
     }
     output.json(&document)
@@ -189,7 +220,7 @@ pub(crate) fn run_in_order<R: Send>(
     mut take: impl FnMut(R) -> Flow,
 ) {
     let (mut taken, mut flow) = (0, Flow::Continue);
-    if let Some(pipeline) = CONNECTED.get().and_then(|(program, _)| program.pipeline()) {
+    if let Some(pipeline) = connected().and_then(|program| program.pipeline()) {
         let shared = |index| pipeline.run(|| run(index)).flatten();
         in_order(count, Pipeline::RUNS, shared, |_, result| {
             (taken, flow) = (taken + 1, take(result));
@@ -203,7 +234,7 @@ pub(crate) fn run_in_order<R: Send>(
 
 /// Ends the processes of `--node-command`.
 pub(crate) fn disconnect() {
-    if let Some((program, _)) = CONNECTED.get() {
+    if let Some(program) = connected() {
         program.close();
     }
 }
@@ -217,8 +248,10 @@ pub(crate) struct Nodes {
     pub(crate) project: Project,
     /// `--project` and its value, if the command line has them.
     project_arguments: Vec<String>,
-    /// The name by which `--node` started a command of the project file.
+    /// The name by which `--node` started a node of the project file.
     short_name: Option<String>,
+    /// The name of the node of `--go`.
+    go_name: Option<String>,
 }
 
 impl Nodes {
@@ -229,15 +262,32 @@ impl Nodes {
             crate::node::registered().into_iter().take(2).next_back().expect("there is a built-in node");
         let project = Project::open(args.project.as_deref(), output)?;
         let file = args.project.iter().flat_map(|path| ["--project".to_string(), argument(path)]);
-        let mut nodes =
-            Self { chosen: None, usual, project, project_arguments: file.collect(), short_name: None };
+        let mut nodes = Self {
+            chosen: None,
+            usual,
+            project,
+            project_arguments: file.collect(),
+            short_name: None,
+            go_name: None,
+        };
         let timeout = args.node_timeout;
-        if let Some(command) = &args.node_command {
-            let arguments = vec!["--node-command".to_string(), command.clone()];
-            let node = connect(start(command, timeout)?, arguments, timeout);
-            let started = node.declaration().name();
-            if let Some(label) = args.node.as_deref().filter(|label| name(label) != started) {
-                let message = format!("--node {}: --node-command starts the node {started}", escaped(label));
+        let started = if let Some(command) = &args.node_command {
+            Some((start(command, timeout)?, "--node-command", command.clone()))
+        } else if let Some(directory) = if args.is_used() { args.go.clone() } else { go::implied(output) } {
+            let started = start_go(&directory, output).map_err(|failure| {
+                let others = if args.is_used() { String::new() } else { advice(&nodes.project, "") };
+                Failure::new(failure.exit, failure.message + &others)
+            })?;
+            nodes.go_name = Some(started.node.declaration().name().to_string());
+            Some((started, "--go", argument(&directory)))
+        } else {
+            None
+        };
+        if let Some((started, option, value)) = started {
+            let node = connect(started, vec![option.to_string(), value], timeout);
+            let own = node.declaration().name();
+            if let Some(label) = args.node.as_deref().filter(|label| name(label) != own) {
+                let message = format!("--node {}: {option} starts the node {own}", escaped(label));
                 return Err(Failure::new(Exit::Usage, message));
             }
             nodes.chosen = Some(node);
@@ -245,7 +295,7 @@ impl Nodes {
         if let Some(label) = &args.node {
             nodes.choose(label, timeout, output)?;
         }
-        if timeout.is_some() && CONNECTED.get().is_none() {
+        if timeout.is_some() && connected().is_none() {
             let message =
                 "--node-timeout needs --node-command, or a --node that has a command in the project file";
             return Err(Failure::new(Exit::Usage, message));
@@ -253,15 +303,15 @@ impl Nodes {
         Ok(nodes)
     }
 
-    /// Chooses the node of `--node`. Nothing else starts a command of the project file.
+    /// Chooses the node of `--node`. Nothing else starts a node of the project file.
     fn choose(&mut self, label: &str, timeout: Option<Span>, output: &mut Output) -> Result<(), Failure> {
-        let Some(program) = start_named(&self.project, label, timeout)? else {
+        let Some(started) = start_named(&self.project, label, timeout, output)? else {
             self.chosen = Some(named(&self.project, label, output)?);
             return Ok(());
         };
-        let own = program.implementation().declaration().label();
+        let own = started.node.declaration().label();
         let arguments = vec!["--node".to_string(), own.replacen(name(&own), name(label), 1)];
-        let node = connect(program, [arguments, self.project_arguments.clone()].concat(), timeout);
+        let node = connect(started, [arguments, self.project_arguments.clone()].concat(), timeout);
         warn_of_version(label, &node, output);
         (self.chosen, self.short_name) = (Some(node), Some(name(label).to_string()));
         Ok(())
@@ -279,13 +329,14 @@ impl Nodes {
         self.project.accepted(&names, scenario, has_bug)
     }
 
-    /// Fails if a file needs a node that is not running, and the project file may have its command.
+    /// Fails if a file needs a node that is not running, and the project file may name it.
     pub(crate) fn check_started(&self, path: &Path, label: Option<&str>) -> Result<(), Failure> {
-        let Some(label) = label.filter(|_| !self.project.commands.is_empty()) else { return Ok(()) };
+        let Some(label) = label.filter(|_| !self.project.nodes.is_empty()) else { return Ok(()) };
         let Err(error) = build::named_implementation(label) else { return Ok(()) };
-        let message = match self.project.command(label) {
-            Some(NodeCommand { name, .. }) => format!(
-                "this needs the node {label}, and a file never starts a program\nadd `--node {name}` to run its command in {}",
+        let message = match self.project.node(label) {
+            Some(NamedNode { name, source }) => format!(
+                "this needs the node {label}, and a file never starts a program\nadd `--node {name}` to {} in {}",
+                if matches!(source, Source::Go(_)) { "build its package" } else { "run its command" },
                 self.project.name()
             ),
             None => error.message + &advice(&self.project, label),
@@ -293,7 +344,7 @@ impl Nodes {
         Err(Failure::file(path, message))
     }
 
-    /// Does the same for a command whose files may have different nodes: `--node-command` then only makes its node available.
+    /// Does the same for a command whose files may have different nodes: `--node-command` and `--go` then only add a node.
     pub(crate) fn for_any_file(args: &NodeArgs, output: &mut Output) -> Result<Self, Failure> {
         let nodes = Self::new(args, output)?;
         Ok(Self { chosen: nodes.chosen.filter(|_| args.node.is_some()), ..nodes })
@@ -361,10 +412,13 @@ impl Nodes {
     pub(crate) fn check_recorded(&self, path: &Path, recorded: Option<&str>) -> Result<(), Failure> {
         let recorded = recorded.unwrap_or(BUILTIN);
         match self.chosen.as_ref().map(|chosen| chosen.declaration().name()) {
-            Some(chosen) if name(recorded) != chosen => Err(Failure::file(
-                path,
-                format!("this was recorded with the node {recorded}, not with {chosen}"),
-            )),
+            Some(chosen) if name(recorded) != chosen => {
+                let is_go = self.go_name.is_some() && recorded == BUILTIN;
+                let advice = if is_go { "\nuse `--node builtin`, without --go" } else { "" };
+                let message =
+                    format!("this was recorded with the node {recorded}, not with {chosen}{advice}");
+                Err(Failure::file(path, message))
+            }
             _ => Ok(()),
         }
     }
@@ -373,6 +427,11 @@ impl Nodes {
     pub(crate) fn arguments(&self, implementation: Option<&str>) -> Vec<String> {
         if self.short_name.is_some() {
             return connection().to_vec();
+        }
+        if let Some(own) = &self.go_name {
+            let other = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
+            let node = if name(&other[1]) == own { connection() } else { &other[..] };
+            return [node, &self.project_arguments].concat();
         }
         let is_plain = self.chosen.is_none() && self.usual.declaration().name() == BUILTIN;
         if implementation.is_none() && is_plain {

@@ -1,6 +1,7 @@
 //! `seaworthy score`.
 
 use crate::cli::args::{Format, Jobs, SeedRange};
+use crate::cli::nodes::Started;
 use crate::cli::output::Output;
 use crate::cli::{Exit, Failure, files, text_file};
 use crate::node::{Implementation, registered};
@@ -32,7 +33,7 @@ pub(crate) struct ScoreArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) load: Vec<PathBuf>,
     /// Show only the scorecards of --load
-    #[arg(long, requires = "load", conflicts_with_all = ["files", "with", "label", "seeds", "node", "node_command"])]
+    #[arg(long, requires = "load", conflicts_with_all = ["files", "with", "label", "seeds", "node", "node_command", "go"])]
     no_run: bool,
     /// Name of the first node in the scorecard [default: its own]
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
@@ -54,6 +55,9 @@ pub(crate) struct ScoreArgs {
     /// Shell command that starts a Raft implementation to score; repeatable; see `seaworthy manual node-protocol`
     #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = super::nodes::command)]
     node_command: Vec<String>,
+    /// Directory of a Go package to score, with the program seaworthy-go; repeatable
+    #[arg(long, value_name = "DIR", help_heading = "Raft implementation")]
+    go: Vec<PathBuf>,
     /// Time limit for each answer of --node-command [default: 1s]
     #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
     #[arg(requires = "node_command", value_parser = super::nodes::timeout)]
@@ -148,9 +152,8 @@ fn nodes(
     programs: &mut Programs,
     output: &mut Output,
 ) -> Result<Vec<Implementation>, Failure> {
-    let mut register = |program: Arc<Program>| {
-        let node = program.implementation();
-        programs.0.push(program);
+    let mut register = |Started { node, program }| {
+        programs.0.extend(program);
         let name = node.declaration().name();
         if crate::node::find(name).is_some() {
             let message =
@@ -165,9 +168,14 @@ fn nodes(
     for command in &args.node_command {
         started.push(register(super::nodes::start(command, args.node_timeout)?)?);
     }
+    let names_none = args.node.is_empty() && args.node_command.is_empty() && args.go.is_empty();
+    let implied = if names_none { super::go::implied(output) } else { None };
+    for directory in args.go.iter().chain(&implied) {
+        started.push(register(super::nodes::start_go(directory, output)?)?);
+    }
     for label in &args.node {
-        let node = match super::nodes::start_named(&project, label, args.node_timeout)? {
-            Some(program) => register(program)?,
+        let node = match super::nodes::start_named(&project, label, args.node_timeout, output)? {
+            Some(named) => register(named)?,
             None => super::nodes::named(&project, label, output)?,
         };
         started.retain(|other| other.declaration() != node.declaration());

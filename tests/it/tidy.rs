@@ -208,7 +208,7 @@ fn the_changelog_names_the_current_meaning_of_seeds() {
 #[test]
 fn every_dependency_has_a_reason() {
     let folders = LAYERS.iter().map(|(folder, _)| format!("{folder}/Cargo.toml"));
-    for manifest in folders.chain(["Cargo.toml".to_owned()]) {
+    for manifest in folders.chain(["Cargo.toml", "crates/wasm/Cargo.toml"].map(String::from)) {
         let text = std::fs::read_to_string(root().join(&manifest)).expect("the manifest is there");
         let mut inside = false;
         let mut reason = false;

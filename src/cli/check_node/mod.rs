@@ -53,6 +53,9 @@ fn step_name(name: &str) -> Result<String, String> {
 /// The group of examples that holds the scenarios of the steps. `example:all` leaves it out.
 const GROUP: &str = "check-node/";
 
+/// A short scenario that every Raft passes.
+const FIRST_SCENARIO: &str = "example:leader_disconnect_reconnect_5";
+
 /// A run with more records is shown without its heartbeats, timers and writes.
 const RECORDS_IN_FULL: u64 = 300;
 
@@ -129,6 +132,16 @@ pub(crate) fn check_node(args: &CheckNode, output: &mut Output) -> Result<Exit, 
     let implementation = named_implementation(&node.label())?;
     let arguments = nodes.arguments(node.label_in_files().as_deref());
     let replay = Replay { program: program(), node: arguments, ..Replay::default() };
+    if node.program().is_some() {
+        let first = Replay { scenario: Some(FIRST_SCENARIO.into()), ..replay.clone() }.command("run", None);
+        let message = format!(
+            "check-node checks what an adapter reports, and {} is a whole program, which reports nothing\n\
+             see what is recognised in it: {}\nthen try a first run: {first}",
+            node.label(),
+            replay.command("nodes", None)
+        );
+        return Err(Failure::new(Exit::NothingSelected, message));
+    }
     let steps: Vec<&Step> = steps::all().filter(|step| step.applies_to(node)).collect();
     let width = steps.iter().map(|step| step.name.len()).max().unwrap_or(0);
     let (mut rows, mut passed, mut has_failed) = (Vec::new(), 0, false);

@@ -1,6 +1,6 @@
-//! The project file, `seaworthy.toml`: short names for the commands of nodes, and the failures that the user accepts.
+//! The project file, `seaworthy.toml`: short names for commands and Go packages, and the failures that the user accepts.
 //!
-//! Finding and reading the file starts no program. Only [`Nodes`](crate::cli::nodes::Nodes) does that, for `--node NAME`.
+//! Finding and reading the file starts and builds no program. Only [`Nodes`](crate::cli::nodes::Nodes) does, for `--node NAME`.
 
 mod accepted;
 mod known;
@@ -30,16 +30,26 @@ const ROOT_MARKS: [&str; 3] = [".git", ".hg", ".jj"];
 #[derive(Debug, Default)]
 pub(crate) struct Project {
     path: Option<PathBuf>,
-    pub(crate) commands: Vec<NodeCommand>,
+    pub(crate) nodes: Vec<NamedNode>,
     findings: Vec<Finding>,
 }
 
 /// A `[node.NAME]` table.
 #[derive(Debug)]
-pub(crate) struct NodeCommand {
+pub(crate) struct NamedNode {
     pub(crate) name: String,
-    pub(crate) command: String,
-    pub(crate) timeout: Option<Span>,
+    pub(crate) source: Source,
+}
+
+/// Where the node of a `[node.NAME]` table comes from.
+#[derive(Debug)]
+pub(crate) enum Source {
+    Command {
+        command: String,
+        timeout: Option<Span>,
+    },
+    /// The directory of a Go package, from that of the file.
+    Go(String),
 }
 
 /// Returns the file of `--project`, or else the nearest one up to the root of the repository.
@@ -76,8 +86,8 @@ impl Project {
         self.path.as_deref()?.parent().filter(|parent| !parent.as_os_str().is_empty())
     }
 
-    /// Returns the command for `name` or `name@version`.
-    pub(crate) fn command(&self, label: &str) -> Option<&NodeCommand> {
-        self.commands.iter().find(|command| label.split('@').next() == Some(&command.name))
+    /// Returns the node for `name` or `name@version`.
+    pub(crate) fn node(&self, label: &str) -> Option<&NamedNode> {
+        self.nodes.iter().find(|node| label.split('@').next() == Some(&node.name))
     }
 }

@@ -1,7 +1,7 @@
 //! Reads a project file. An error has the line and the column.
 
 use super::accepted::{Finding, Pattern};
-use super::{NodeCommand, Project};
+use super::{NamedNode, Project, Source};
 use crate::cli::nodes;
 use crate::cli::output::shown;
 use crate::node::BUILTIN;
@@ -27,20 +27,20 @@ type Text<'a> = (Range<usize>, &'a str);
 /// Reads the text of the file at `path`.
 pub(super) fn project(path: &Path, text: &str) -> Result<Project, FileError> {
     let project =
-        contents(text).map(|(commands, findings)| Project { path: Some(path.into()), commands, findings });
+        contents(text).map(|(nodes, findings)| Project { path: Some(path.into()), nodes, findings });
     project.map_err(|(span, message)| {
         let excerpt = Excerpt::new(&shown(path), text, span.start, span.end);
         FileError::new(vec![Problem::new(&message, "", excerpt)], 0)
     })
 }
 
-fn contents(text: &str) -> Result<(Vec<NodeCommand>, Vec<Finding>), Wrong> {
+fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), Wrong> {
     let root = DeTable::parse(text)
         .map_err(|error| (error.span().unwrap_or(0..0), format!("invalid TOML: {}", error.message())))?;
     let [nodes, accepted] = fields(root.get_ref(), ["node", "accept"])?;
-    let mut commands = Vec::new();
+    let mut named = Vec::new();
     for (name, value) in nodes.map(|nodes| table(nodes, "`[node.NAME]`")).transpose()?.into_iter().flatten() {
-        commands.push(command((name.span(), name.get_ref()), value)?);
+        named.push(node((name.span(), name.get_ref()), value)?);
     }
     let mut findings = Vec::new();
     if let Some(accepted) = accepted {
@@ -51,7 +51,7 @@ fn contents(text: &str) -> Result<(Vec<NodeCommand>, Vec<Finding>), Wrong> {
             add_findings(entry, line, &mut findings)?;
         }
     }
-    Ok((commands, findings))
+    Ok((named, findings))
 }
 
 fn expected(value: &Value<'_>, what: &str) -> Wrong {
@@ -103,17 +103,27 @@ fn node_name((span, name): Text<'_>) -> Result<String, Wrong> {
     Ok(name.to_string())
 }
 
-fn command(name: Text<'_>, value: &Value<'_>) -> Result<NodeCommand, Wrong> {
-    let [command, timeout] = fields(table(value, "`[node.NAME]`")?, ["command", "timeout"])?;
+fn node(name: Text<'_>, value: &Value<'_>) -> Result<NamedNode, Wrong> {
+    let [command, timeout, go] = fields(table(value, "`[node.NAME]`")?, ["command", "timeout", "go"])?;
     if name.1 == BUILTIN {
         return Err((name.0, format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
     }
-    let missing = || (name.0.clone(), "this node has no `command`".to_string());
-    let (span, command) = string(command.ok_or_else(missing)?)?;
-    let command = nodes::command(command).map_err(|why| (span, why.to_string()))?;
-    let timeout = timeout.map(string).transpose()?;
-    let timeout = timeout.map(|(span, text)| nodes::timeout(text).map_err(|why| (span, why))).transpose()?;
-    Ok(NodeCommand { name: node_name(name)?, command, timeout })
+    let source = match (go.map(string).transpose()?, command.or(timeout)) {
+        (Some(_), Some(other)) => {
+            return Err((other.span(), "a Go package has no `command` and no `timeout`".to_string()));
+        }
+        (Some((span, "")), None) => return Err((span, "expected a directory, such as \".\"".to_string())),
+        (Some((_, directory)), None) => Source::Go(directory.to_string()),
+        (None, _) => {
+            let missing = || (name.0.clone(), "this node has no `command` and no `go`".to_string());
+            let (span, command) = string(command.ok_or_else(missing)?)?;
+            let command = nodes::command(command).map_err(|why| (span, why.to_string()))?;
+            let timeout = timeout.map(string).transpose()?;
+            let timeout = timeout.map(|(span, text)| nodes::timeout(text).map_err(|why| (span, why)));
+            Source::Command { command, timeout: timeout.transpose()? }
+        }
+    };
+    Ok(NamedNode { name: node_name(name)?, source })
 }
 
 /// Reads an `[[accept]]` entry.

@@ -97,7 +97,7 @@ pub fn named_implementation(label: &str) -> Result<Implementation, Unavailable> 
         let all = seaworthy_node::registered();
         let names: Vec<&str> = all.iter().map(|one| one.declaration().name()).collect();
         let message = format!(
-            "this program has no node `{}`, only {}: add the --node-command that starts it, \
+            "this program has no node `{}`, only {}: add the --node-command or --go that starts it, \
              or use the program that registers it{}",
             escaped(label),
             names.join(", "),

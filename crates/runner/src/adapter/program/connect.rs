@@ -74,7 +74,9 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String>
             Some((heartbeat, TimeoutRange { min_ns, max_ns }))
         }
         _ => {
-            return Err("invalid `Program.Timing`: expected 0 < Heartbeat < ElectionMin <= ElectionMax".into());
+            return Err(
+                "invalid `Program.Timing`: expected 0 < Heartbeat < ElectionMin <= ElectionMax".into()
+            );
         }
     };
     for setting in field(9).items() {

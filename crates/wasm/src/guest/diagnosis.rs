@@ -1,0 +1,149 @@
+//! Turns the errors of Go into messages that say what to do.
+
+use super::{Build, HASHICORP, HASHICORP_ADAPTER, Package};
+use std::path::Path;
+
+/// The most lines of Go's output in a message.
+const LINES_MAX: usize = 20;
+
+/// How to keep code out of the build.
+const EXCLUDE: &str = "a file that begins with `//go:build !seaworthy`";
+
+/// Returns Go's errors, with paths that start where the user does: Go's start in `directory`.
+fn shown(errors: &str, directory: &Path) -> String {
+    let path = |line: &str| {
+        let file = line.split_once(".go:").map(|(file, _)| file);
+        if file.is_some_and(|file| !file.contains(':') && !file.starts_with(['\t', '/']))
+            && directory != Path::new(".")
+        {
+            directory.join(line.trim_start_matches("./")).display().to_string()
+        } else {
+            line.to_string()
+        }
+    };
+    let mut lines: Vec<String> = errors.lines().filter(|line| !line.starts_with("# ")).map(path).collect();
+    if lines.len() > LINES_MAX {
+        let more = lines.split_off(LINES_MAX - 1).len();
+        lines.push(format!("and {more} more lines"));
+    }
+    lines.join("\n")
+}
+
+/// Returns the message for errors in `go.mod`, `go.sum`, `go.work` or the vendor directory.
+pub(super) fn of_modules(errors: &str, directory: &Path) -> String {
+    // Go's own advice would add a requirement for our module, which cannot be downloaded.
+    let problems: Vec<&str> =
+        errors.lines().filter(|line| !line.trim_start().starts_with("go get seaworthy")).collect();
+    let problems = shown(&problems.join("\n").replace("; to add:", ""), directory);
+    if errors.contains("missing go.sum entry") {
+        format!("go.sum is incomplete\n{problems}\nrun `go mod tidy` in your module")
+    } else {
+        format!("Go cannot load the modules of this package\n{problems}")
+    }
+}
+
+/// Returns the message for errors in the user's code.
+pub(super) fn of_own_code(errors: &str, directory: &Path) -> String {
+    format!(
+        "your code does not compile\n{}\nit is built for GOOS=wasip1 with the tag `seaworthy`; move what needs an operating system to\n{EXCLUDE}",
+        shown(errors, directory)
+    )
+}
+
+/// Returns the shortest chain of imports from the user's package to `culprit`. Each package follows its imports in `packages`.
+fn chain<'a>(packages: &'a [Package], culprit: &'a str) -> String {
+    let mut chains: Vec<Vec<&str>> = vec![vec![culprit]];
+    for package in packages.iter().filter(|package| !package.import_path.ends_with("/seaworthy_generated")) {
+        let imported = chains.iter().filter(|chain| package.imports.iter().any(|path| path == chain[0]));
+        if let Some(shortest) = imported.min_by_key(|chain| chain.len()) {
+            chains.push([&[&*package.import_path], &shortest[..]].concat());
+        }
+    }
+    chains.pop().unwrap_or_default().join("\n  imports ")
+}
+
+/// Returns the message for a failed `go build`.
+pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String {
+    let list = |has_cgo| build.list(target, has_cgo, &mut || ()).unwrap_or_default();
+    let packages = list(false);
+    let is_named =
+        |package: &&Package| errors.lines().any(|line| line.strip_prefix("# ") == Some(&package.import_path));
+    let unloaded = packages.iter().find(|package| package.error.is_some());
+    let Some(culprit) = unloaded.or_else(|| packages.iter().find(is_named)) else {
+        return format!("`go build` failed\n{}", shown(errors, build.named));
+    };
+    let Package { import_path: path, module, .. } = culprit;
+    if !culprit.dir.is_absolute() {
+        return of_modules(errors, build.named);
+    }
+    let chain = chain(&packages, path);
+    let with_cgo = list(true);
+    if let Some(file) =
+        with_cgo.iter().find(|one| one.import_path == *path).and_then(|one| one.cgo_files.first())
+    {
+        return format!(
+            "{path} uses cgo in {file}, and WebAssembly has no cgo\n{chain}\nmove the code that needs it to {EXCLUDE}"
+        );
+    }
+    let output = shown(errors, build.named);
+    if module.path == "seaworthy" {
+        let library =
+            packages.iter().find(|one| one.import_path == HASHICORP).filter(|_| path == HASHICORP_ADAPTER);
+        return match library.map(|library| &library.module.version) {
+            Some(version) => format!(
+                "Seaworthy's adapter does not compile with this hashicorp/raft {version}\n{output}\n\
+                 run `go get {HASHICORP}@v1.7.3` in your module"
+            ),
+            None => format!("{path} does not compile with this Go\n{output}\n{}", super::toolchain::INSTALL),
+        };
+    }
+    if module.main {
+        return of_own_code(errors, build.named);
+    }
+    let why = culprit.error.as_ref().map_or(output, |error| error.err.clone());
+    let stores = if path.contains("bolt") {
+        "\nSeaworthy brings its own stores, so a simulated node needs no Bolt"
+    } else {
+        ""
+    };
+    format!(
+        "the dependency {path} does not compile for WebAssembly\n{why}\nit is imported like this: {chain}\n\
+         move the code that needs it to {EXCLUDE}, or the adapter to a package that does not import it{stores}"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_output_is_cut_and_paths_start_at_the_user() {
+        let errors = format!(
+            "# a.example/m\n./a.go:1:2: one\n../b/b.go:3:4: two\n\thave x.go:1\n{}",
+            "/c.go:5:6: more\n".repeat(30)
+        );
+        let text = shown(&errors, Path::new("my/raft"));
+        assert!(
+            text.starts_with("my/raft/a.go:1:2: one\nmy/raft/../b/b.go:3:4: two\n\thave x.go:1\n/c.go:5:6"),
+            "{text}"
+        );
+        assert!(text.ends_with("more\nand 14 more lines") && text.lines().count() == LINES_MAX, "{text}");
+    }
+
+    #[test]
+    fn the_shortest_chain_of_imports_is_named() {
+        let package = |path: &str, imports: &[&str]| Package {
+            import_path: path.into(),
+            imports: imports.iter().map(ToString::to_string).collect(),
+            ..Package::default()
+        };
+        let packages = [
+            package("bolt", &[]),
+            package("store", &["bolt"]),
+            package("detour", &["store"]),
+            package("app", &["detour", "store"]),
+            package("app/seaworthy_generated", &["app"]),
+        ];
+        assert_eq!(chain(&packages, "bolt"), "app\n  imports store\n  imports bolt");
+    }
+}

@@ -1,0 +1,256 @@
+//! Builds a Go package for WebAssembly, with the user's Go and modules. It changes none of their files.
+//!
+//! Every start runs `go build`: only Go knows all that a program depends on, and it skips what is up to date.
+
+pub(crate) mod adapter;
+mod diagnosis;
+mod modules;
+#[cfg(test)]
+mod tests;
+mod toolchain;
+
+pub(crate) use modules::MODULE;
+
+use crate::cache::Cache;
+use modules::{Module, Overlay};
+use serde::Deserialize;
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use toolchain::{Busy, Toolchain};
+
+/// Where the user learns to write an adapter.
+pub(crate) const SEE_MANUAL: &str = "see `seaworthy-go manual go`";
+
+/// The library that needs no adapter.
+const HASHICORP: &str = "github.com/hashicorp/raft";
+
+/// Our adapter for it.
+const HASHICORP_ADAPTER: &str = "seaworthy/hashicorp";
+
+/// The package that every adapter imports, directly or not.
+const HOST: &str = "seaworthy/internal/host";
+
+/// The name of the generated file, which the engine leaves out of stacks.
+const GENERATED: &str = "seaworthy_generated.go";
+
+const NO_FILES: &str = "there are no Go files in this directory";
+
+/// A package that was built.
+pub(crate) struct Guest {
+    pub(crate) wasm: Vec<u8>,
+    /// The modules whose lines are shown in stacks and stalls.
+    pub(crate) own: Vec<String>,
+    /// Whether any of the user's code is in it.
+    pub(crate) has_adapter: bool,
+}
+
+/// A package, as `go list` describes it.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Package {
+    dir: PathBuf,
+    import_path: String,
+    name: String,
+    module: Module,
+    imports: Vec<String>,
+    go_files: Vec<String>,
+    cgo_files: Vec<String>,
+    ignored_go_files: Vec<String>,
+    invalid_go_files: Vec<String>,
+    error: Option<LoadError>,
+}
+
+impl Package {
+    /// Returns the text of all its files.
+    fn source(&self) -> String {
+        let read = |name| {
+            String::from_utf8_lossy(&fs::read(self.dir.join(name)).unwrap_or_default()).into_owned() + "\n"
+        };
+        self.go_files.iter().map(read).collect()
+    }
+}
+
+fn has_adapter(imported: &[Package]) -> bool {
+    imported.iter().any(|package| package.import_path == HOST)
+}
+
+const FIELDS: &str =
+    "-json=Dir,ImportPath,Name,Module,Imports,GoFiles,CgoFiles,IgnoredGoFiles,InvalidGoFiles,Error";
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct LoadError {
+    pos: String,
+    err: String,
+}
+
+/// Returns the directory of a package as an absolute path without links.
+pub(crate) fn directory(named: &Path) -> Result<PathBuf, String> {
+    if named.is_file() {
+        return Err("this is a file, expected the directory of a Go package".to_string());
+    }
+    if !named.exists() {
+        return Err("there is no such directory; expected that of a Go package, such as ./raft".to_string());
+    }
+    // Go cannot use the form that `canonicalize` gives on Windows.
+    let path = if cfg!(windows) { std::path::absolute(named) } else { named.canonicalize() };
+    let path = path.map_err(|error| error.to_string())?;
+    path.to_str().ok_or("Go needs a path in UTF-8; move or rename the directory")?;
+    Ok(path)
+}
+
+/// A package with all that Go needs to list or build it.
+struct Build<'a> {
+    go: Toolchain,
+    /// The directory as the user named it.
+    named: &'a Path,
+    directory: PathBuf,
+    cache: &'a Cache,
+    scratch: tempfile::TempDir,
+    /// For each path in the overlay, the file with its text.
+    overlay: BTreeMap<String, String>,
+}
+
+impl<'a> Build<'a> {
+    fn new(named: &'a Path, cache: &'a Cache, busy: Busy<'_>) -> Result<Self, String> {
+        let (directory, scratch) = (directory(named)?, cache.scratch()?);
+        let mut go = Toolchain::find(&directory, busy)?;
+        go.leave_module_cache(scratch.path()).map_err(|error| cache.unusable(&error))?;
+        let modules = modules::add(&mut go, &directory, scratch.path(), busy);
+        let modules = modules.map_err(|errors| diagnosis::of_modules(&errors, named))?;
+        let mut build = Self { go, named, directory, cache, scratch, overlay: BTreeMap::new() };
+        build.add(modules)?;
+        Ok(build)
+    }
+
+    /// Adds files to the overlay.
+    fn add(&mut self, files: Overlay) -> Result<(), String> {
+        let write = || {
+            for (path, text) in files {
+                let name = path.file_name().unwrap_or_default().to_string_lossy();
+                let copy = self.scratch.path().join(format!("{}-{name}", self.overlay.len()));
+                fs::write(&copy, text)?;
+                self.overlay.insert(path.to_string_lossy().into(), copy.to_string_lossy().into());
+            }
+            fs::write(
+                self.scratch.path().join("overlay.json"),
+                json!({ "Replace": self.overlay }).to_string(),
+            )
+        };
+        write().map_err(|error| self.cache.unusable(&error))
+    }
+
+    fn command(&self, arguments: &[&str]) -> Command {
+        let tags = self.go.environment.flag("tags").unwrap_or_default();
+        let mut command = self.go.command(arguments);
+        command.args([
+            "-mod=readonly",
+            "-buildvcs=false",
+            "-pgo=off",
+            &format!("-tags=seaworthy,{tags}"),
+            "-overlay",
+        ]);
+        command.arg(self.scratch.path().join("overlay.json"));
+        command
+    }
+
+    /// Returns a package and all that it imports, each after its imports.
+    fn list(&self, target: &str, has_cgo: bool, busy: Busy<'_>) -> Result<Vec<Package>, String> {
+        let mut command = self.command(&["list", "-e", "-deps", FIELDS]);
+        command.arg(target).env("CGO_ENABLED", if has_cgo { "1" } else { "0" });
+        toolchain::values(&mut command, busy).map_err(|errors| diagnosis::of_modules(&errors, self.named))
+    }
+
+    /// Returns the user's package and, before it, all that it imports.
+    fn survey(&self, busy: Busy<'_>) -> Result<(Vec<Package>, Package), String> {
+        let mut imported = self.list(".", false, busy)?;
+        let package = imported.pop().unwrap_or_default();
+        if let Some(LoadError { pos, err }) =
+            package.error.as_ref().filter(|_| !package.invalid_go_files.is_empty())
+        {
+            return Err(diagnosis::of_own_code(format!("{pos}: {err}").trim_start_matches(": "), self.named));
+        }
+        Ok((imported, package))
+    }
+
+    fn uses_hashicorp(&self, imported: &[Package]) -> Result<bool, String> {
+        let (_, manifest) = modules::manifest(&self.go, &self.directory)?;
+        Ok(modules::uses(&manifest, HASHICORP) || imported.iter().any(|one| one.import_path == HASHICORP))
+    }
+
+    /// Generates what makes a program of the package. Returns the argument that names its main package.
+    fn generate(&mut self, package: &Package, has_adapter: bool) -> Result<&'static str, String> {
+        let mut text = "package main\n".to_string();
+        let is_main = has_adapter && package.name == "main";
+        if !has_adapter {
+            text += &format!(
+                "import \"{HASHICORP_ADAPTER}\"\nfunc init() {{ hashicorp.Register(hashicorp.Setup{{}}) }}\n"
+            );
+        } else if !is_main {
+            text += &format!("import _ {}\n", json!(package.import_path));
+        }
+        if !is_main || !package.source().lines().any(|line| line.trim_start().starts_with("func main(")) {
+            text += "func main() {}\n";
+        }
+        // Only a package below the user's may import it if it is internal.
+        let target = if is_main { "." } else { "./seaworthy_generated" };
+        let path: PathBuf = self.directory.join(target).join(GENERATED).components().collect();
+        self.add(vec![(path, text)]).map(|()| target)
+    }
+
+    /// Returns the program. The cache has the previous one as `name`, which saves Go the linking if it is up to date.
+    fn compile(&self, target: &str, name: &str, busy: Busy<'_>) -> Result<Vec<u8>, String> {
+        let unusable = |error: io::Error| self.cache.unusable(&error);
+        let (output, mut previous) = (self.scratch.path().join("program.wasm"), Vec::new());
+        if self.cache.find(name).is_some_and(|mut file| file.read_to_end(&mut previous).is_ok()) {
+            fs::write(&output, &previous).map_err(unusable)?;
+        }
+        let language = format!("-gcflags=seaworthy/...=-lang=go{}", modules::language());
+        let mut command =
+            self.command(&["build", "-v", "-trimpath", "-buildmode=c-shared", "-ldflags=-s", &language]);
+        toolchain::run(command.arg("-o").arg(&output).arg(target), busy)
+            .map_err(|errors| diagnosis::of_build(self, target, &errors))?;
+        let wasm = fs::read(output).map_err(unusable)?;
+        if wasm != previous {
+            self.cache.store(name, &wasm)?;
+        }
+        Ok(wasm)
+    }
+}
+
+/// Builds the package in a directory. `name` is its file in the cache.
+pub(crate) fn build(directory: &Path, cache: &Cache, name: &str, busy: Busy<'_>) -> Result<Guest, String> {
+    let mut build = Build::new(directory, cache, busy)?;
+    let environment = &build.go.environment;
+    let runtime =
+        crate::overlay::files(&environment.goroot).map_err(|why| format!("{why}\n{}", toolchain::INSTALL))?;
+    let (imported, package) = build.survey(busy)?;
+    let has_adapter = has_adapter(&imported);
+    if !has_adapter {
+        let is_empty = package.go_files.is_empty() && package.ignored_go_files.is_empty();
+        let uses_hashicorp = build.uses_hashicorp(&imported)?;
+        if is_empty && !(uses_hashicorp && environment.gomod.parent() == Some(&build.directory)) {
+            return Err(format!("{NO_FILES}\nname the package of your Raft with --go DIR"));
+        }
+        if !uses_hashicorp {
+            return Err(format!(
+                "this package has no adapter, and its module does not use hashicorp/raft\n\
+                 add a file with the build tag `seaworthy` whose `init` calls `sim.Register` of seaworthy/sim\n\
+                 `seaworthy-go init` in this directory writes one; {SEE_MANUAL}"
+            ));
+        }
+    }
+    build.add(runtime)?;
+    let target = build.generate(&package, has_adapter)?;
+    let wasm = build.compile(target, name, busy)?;
+
+    let modules = imported.iter().chain([&package]).map(|one| &one.module).filter(|_| has_adapter);
+    let own = modules.filter(|module| module.main || module.path.to_lowercase().contains("raft"));
+    let own: BTreeSet<&str> =
+        own.map(|module| &*module.path).filter(|path| *path != "seaworthy").chain([HASHICORP]).collect();
+    Ok(Guest { wasm, own: own.into_iter().map(String::from).collect(), has_adapter })
+}

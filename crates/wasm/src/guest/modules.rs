@@ -1,0 +1,236 @@
+//! Adds the module `seaworthy` to the user's modules, without a change to their files or to the version of any dependency.
+//!
+//! The module exists only in an overlay, below the user's. Go writes the path of a replacement into the program, so a path in the
+//! cache would give each user another program.
+
+use super::toolchain::{Busy, Toolchain, values};
+use serde::Deserialize;
+use std::fmt::Write;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// The path and the text of each file of the module.
+pub(crate) const MODULE: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/module.rs"));
+
+/// The path of the module.
+const NAME: &str = "seaworthy";
+
+/// Its directory in the user's module.
+const DIRECTORY: &str = ".seaworthy_generated";
+
+/// Files that Go sees in place of those on the disk.
+pub(super) type Overlay = Vec<(PathBuf, String)>;
+
+/// A module, as Go describes it.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+pub(super) struct Module {
+    pub(super) path: String,
+    pub(super) version: String,
+    /// Whether it is the user's module, or another one of their workspace.
+    pub(super) main: bool,
+    dir: String,
+}
+
+/// What `go work edit -json` prints.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Workspace {
+    replace: Option<Vec<Replacement>>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Replacement {
+    old: Module,
+    new: Module,
+}
+
+/// A line of `go.mod` or `go.work`.
+struct Line<'a> {
+    text: &'a str,
+    /// The directive, or that of the block around the line.
+    verb: &'a str,
+    /// The first argument; empty for the parentheses of a block.
+    subject: &'a str,
+}
+
+fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
+    let mut block = None;
+    text.lines().map(move |text| {
+        let code = text.split("//").next().unwrap_or_default().trim();
+        let mut words = code.split([' ', '\t', '(', ')', '"', '`']).filter(|word| !word.is_empty());
+        let verb = block.or_else(|| words.next()).unwrap_or_default();
+        block = (code.ends_with('(') || (block.is_some() && code != ")")).then_some(verb);
+        Line { text, verb, subject: words.next().unwrap_or_default() }
+    })
+}
+
+/// Returns a `go.mod` or `go.work` in which the unwanted lines are blank, so that the others keep their numbers.
+fn without(text: &str, is_unwanted: impl Fn(&Line<'_>) -> bool) -> String {
+    lines(text).flat_map(|line| [if is_unwanted(&line) { "" } else { line.text }, "\n"]).collect()
+}
+
+/// Returns whether a `go.mod` is that of the module `path`, or requires it.
+pub(super) fn uses(manifest: &str, path: &str) -> bool {
+    lines(manifest).any(|line| matches!(line.verb, "module" | "require") && line.subject == path)
+}
+
+/// Returns the version of Go in which our module is written, such as `1.24`.
+pub(super) fn language() -> &'static str {
+    let (_, manifest) = MODULE.iter().find(|(name, _)| *name == "go.mod").expect("a module has a go.mod");
+    lines(manifest).find(|line| line.verb == "go").expect("it has a go line").subject
+}
+
+/// Returns the path and the text of the user's `go.mod`.
+pub(super) fn manifest(go: &Toolchain, package: &Path) -> Result<(PathBuf, String), String> {
+    let named = go.environment.flag("modfile").map(|file| package.join(file));
+    let path = named.unwrap_or_else(|| go.environment.gomod.clone());
+    let text = read(&path)?;
+    Ok((path, text))
+}
+
+fn read(path: &Path) -> Result<String, String> {
+    let bytes = fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Returns a text as a string of `go.mod`.
+fn quoted(text: impl AsRef<Path>) -> String {
+    serde_json::Value::from(text.as_ref().to_string_lossy()).to_string()
+}
+
+/// Returns the path, the version and the version of Go of each module in `vendor/modules.txt`.
+fn vendored(list: &str) -> Vec<(&str, &str, Option<&str>)> {
+    let mut modules = Vec::new();
+    for line in list.lines() {
+        let mut words = line.split([' ', ';']).filter(|word| !word.is_empty());
+        match (words.next(), words.next(), words.clone().next()) {
+            (Some("#"), Some(path), Some(version)) if version != "=>" => modules.push((path, version, None)),
+            (Some("##"), first, _) => {
+                if let Some((.., language)) = modules.last_mut() {
+                    *language = first.into_iter().chain(words).skip_while(|word| *word != "go").nth(1);
+                }
+            }
+            _ => {}
+        }
+    }
+    modules.retain(|(path, ..)| *path != NAME);
+    modules
+}
+
+/// Returns the overlay that adds our module. In a workspace, it makes `go` use a copy of `go.work` in `scratch`, because Go
+/// updates the checksums next to that file.
+pub(super) fn add(
+    go: &mut Toolchain,
+    package: &Path,
+    scratch: &Path,
+    busy: Busy<'_>,
+) -> Result<Overlay, String> {
+    let environment = &go.environment;
+    let parent = |file: &Path| file.parent().unwrap_or(file).to_path_buf();
+    let workspace = environment.workspace().map(Path::to_path_buf);
+    let (ours, root) = (
+        parent(&environment.gomod).join(DIRECTORY),
+        parent(workspace.as_ref().unwrap_or(&environment.gomod)),
+    );
+    let list = read(&root.join("vendor/modules.txt")).ok().filter(|list| {
+        environment.flag("mod").is_none_or(|mode| mode == "vendor")
+            && list.starts_with("## workspace") == workspace.is_some()
+    });
+    // This also lets Go check the user's files as they are.
+    let mode = if list.is_some() { "-mod=vendor" } else { "-mod=readonly" };
+    let members: Vec<Module> = values(&mut go.command(&["list", "-m", "-json", mode]), busy)?;
+
+    let sources = MODULE.iter().filter(|(name, _)| *name != "go.mod");
+    let mut overlay: Overlay = sources.map(|(name, text)| (ours.join(name), (*text).to_string())).collect();
+    // Without a `go` line, it asks for no newer Go than the user's module does.
+    let (mut own_manifest, mut replacements) = (format!("module {NAME}\n"), String::new());
+    // No overlay can add a module to a vendor directory, so each vendored module becomes a replacement.
+    for (path, version, language) in vendored(list.as_deref().unwrap_or_default()) {
+        let language = language.map(|language| format!("go {language}\n")).unwrap_or_default();
+        let directory = root.join("vendor").join(path);
+        overlay.push((directory.join("go.mod"), format!("module {}\n{language}", quoted(path))));
+        let target = if workspace.is_some() { directory } else { format!("./vendor/{path}").into() };
+        let _ = writeln!(own_manifest, "require {} {version}", quoted(path));
+        let _ = writeln!(replacements, "replace {} => {}", quoted(path), quoted(target));
+    }
+    overlay.push((ours.join("go.mod"), own_manifest));
+
+    let Some(workspace) = workspace else {
+        let (path, text) = manifest(go, package)?;
+        let text = without(&text, |line| match line.verb {
+            "replace" if list.is_some() => true,
+            "replace" | "require" => line.subject == NAME,
+            _ => false,
+        });
+        overlay.push((
+            path,
+            format!("{text}require {NAME} v0.0.0\nreplace {NAME} => ./{DIRECTORY}\n{replacements}"),
+        ));
+        return Ok(overlay);
+    };
+    let mut text = without(&read(&workspace)?, |line| matches!(line.verb, "use" | "replace"));
+    let members = members.iter().filter(|member| member.path != NAME).map(|member| Path::new(&member.dir));
+    for directory in members.chain([&*ours]) {
+        let _ = writeln!(text, "use {}", quoted(directory));
+    }
+    if list.is_none() {
+        let parsed: Vec<Workspace> = values(&mut go.command(&["work", "edit", "-json"]), busy)?;
+        let all = parsed.iter().flat_map(|own| own.replace.iter().flatten());
+        for Replacement { old, new } in all.filter(|own| own.old.path != NAME) {
+            let target = if new.version.is_empty() { root.join(&new.path) } else { new.path.clone().into() };
+            let _ = writeln!(
+                text,
+                "replace {} {} => {} {}",
+                quoted(&old.path),
+                old.version,
+                quoted(target),
+                new.version
+            );
+        }
+    }
+    let sums = read(&workspace.with_added_extension("sum")).unwrap_or_default();
+    for (name, text) in [("go.work", text + &replacements), ("go.work.sum", sums)] {
+        fs::write(scratch.join(name), text).map_err(|error| format!("{}: {error}", scratch.display()))?;
+    }
+    go.set("GOWORK", scratch.join("go.work"));
+    Ok(overlay)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MANIFEST: &str = "module \"a.example/m\" // require b.example/comment\r\n\
+        require(\r\n\tb.example/b v1.0.0 // indirect (\r\n\r\n\t`c.example/c` v1.0.0\r\n)\r\n\
+        exclude d.example/d v1.0.0\r\nreplace ()\r\nreplace (\r\n\te.example/e => \"./x (1)\"\r\n)\r\nrequire f.example/f v1.0.0";
+
+    #[test]
+    fn a_module_uses_itself_and_what_it_requires() {
+        let used = |path: &&str| uses(MANIFEST, path);
+        assert!(["a.example/m", "b.example/b", "c.example/c", "f.example/f"].iter().all(used));
+        assert!(!["b.example/comment", "d.example/d", "e.example/e", "b.example"].iter().any(used));
+    }
+
+    #[test]
+    fn a_block_is_removed_with_its_parentheses_and_other_lines_stay_in_place() {
+        let text = without(MANIFEST, |line| line.verb == "replace");
+        assert!(
+            text.ends_with(")\nexclude d.example/d v1.0.0\n\n\n\n\nrequire f.example/f v1.0.0\n"),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn vendored_modules_keep_their_version_of_go() {
+        let list = "## workspace\n# a.example/a v1.2.0\n## explicit; go 1.21\na.example/a/x\n# b.example/b v0.1.0 => ../b\n## go 1.16\n\
+            # c.example/c v1.0.0\n## explicit\n# seaworthy v0.0.0 => ./s\n## explicit; go 1.24\n# b.example/b => ../b\n";
+        let expected = [
+            ("a.example/a", "v1.2.0", Some("1.21")),
+            ("b.example/b", "v0.1.0", Some("1.16")),
+            ("c.example/c", "v1.0.0", None),
+        ];
+        assert_eq!(vendored(list), expected);
+    }
+}

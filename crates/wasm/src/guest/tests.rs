@@ -1,0 +1,138 @@
+//! Builds modules of every layout. These tests do not compile the results to machine code, which takes much longer.
+
+#[path = "../../tests/it/package.rs"]
+mod package;
+
+use super::*;
+use package::Package as Files;
+
+const ADAPTER: &str = "//go:build seaworthy\n\npackage app\n\nimport _ \"seaworthy/sim\"\n";
+
+/// Returns a file that leaves a text in the program.
+fn marking(package: &str, text: &str) -> String {
+    format!("package {package}\n\nfunc init() {{ println({text:?}) }}\n")
+}
+
+fn holds(guest: &Guest, text: &str) -> bool {
+    String::from_utf8_lossy(&guest.wasm).contains(text)
+}
+
+/// Builds a package, and checks that no file of the user changes. The cache is new, unless one is given.
+fn built(files: &Files, directory: &str, cache: Option<&Cache>) -> Result<Guest, String> {
+    let (before, parent) = (files.files(), Files::new(&[]));
+    let own = Cache::open_in(parent.path()).expect("the directory is ours");
+    let guest = build(&files.path().join(directory), cache.unwrap_or(&own), "app.wasm", &mut || ());
+    assert!(files.files() == before, "the build changed the user's files");
+    guest
+}
+
+/// Runs Go as the user would.
+fn go(directory: &Path, arguments: &str) {
+    let mut command = Command::new("go");
+    let output = command.args(arguments.split(' ')).current_dir(directory).env("GOPROXY", "off").output();
+    let output = output.expect("Go is installed");
+    assert!(output.status.success() && output.stderr.is_empty(), "go {arguments}: {output:?}");
+}
+
+/// A module in `app` that needs a library in `lib`. Only the library's `go` line allows its loop.
+fn with_library(manifest: &str) -> Files {
+    Files::new(&[
+        (
+            "app/go.mod",
+            &format!("module example.com/app\n\ngo 1.23\n\nrequire example.com/libraft v1.0.0\n{manifest}"),
+        ),
+        ("app/seaworthy.go", ADAPTER),
+        ("app/app.go", "package app\n\nimport _ \"example.com/libraft\"\n"),
+        ("lib/go.mod", "module example.com/libraft\n\ngo 1.22\n"),
+        ("lib/loop.go", "package libraft\n\nfunc Loop() {\n\tfor range 3 {\n\t}\n}\n"),
+        ("lib/lib.go", &marking("libraft", "first library")),
+    ])
+}
+
+#[test]
+fn the_users_go_line_decides_the_language_and_the_defaults() {
+    let files = Files::new(&[("seaworthy.go", ADAPTER), ("go.mod", "module example.com/app")]);
+    assert!(holds(&built(&files, "", None).unwrap(), "panicnil=1"));
+    files.write("loop.go", "package app\n\nfunc Loop() {\n\tfor range 3 {\n\t}\n}\n");
+    files.write("go.mod", "module example.com/app\r\n\r\ngo 1.16\r\n");
+    assert!(built(&files, "", None).is_err_and(|error| error.contains("requires go1.22")));
+    files.write("go.mod", "module example.com/app\n\ngo 1.22\n");
+    assert!(!holds(&built(&files, "", None).unwrap(), "panicnil=1"));
+}
+
+#[test]
+fn the_package_may_be_internal_or_main_with_or_without_its_function() {
+    let files = Files::new(&[
+        ("go.mod", "module example.com/app\n\ngo 1.21\n"),
+        ("internal/app/seaworthy.go", ADAPTER),
+        ("internal/app/app.go", &marking("app", "internal mark")),
+        ("cmd/main.go", "package main\n\nimport _ \"example.com/app/internal/app\"\n"),
+    ]);
+    assert!(holds(&built(&files, "internal/app", None).unwrap(), "internal mark"));
+    assert!(built(&files, "cmd", None).unwrap().has_adapter);
+    files.write("cmd/serve.go", "package main\n\nfunc main() {}\n");
+    assert_eq!(built(&files, "cmd", None).unwrap().own, ["example.com/app", HASHICORP]);
+}
+
+#[test]
+fn an_edit_of_a_dependency_is_noticed_and_the_place_of_the_files_does_not_matter() {
+    let [files, copy] = [(); 2].map(|()| with_library("\nreplace example.com/libraft => ../lib\n"));
+    let parent = Files::new(&[]);
+    let cache = Cache::open_in(parent.path()).unwrap();
+    let first = built(&files, "app", Some(&cache)).unwrap();
+    assert_eq!(first.own, ["example.com/app", "example.com/libraft", HASHICORP]);
+    assert!(built(&copy, "app", None).unwrap().wasm == first.wasm);
+
+    let mut is_busy = false;
+    let again = build(&files.path().join("app"), &cache, "app.wasm", &mut || is_busy = true).unwrap();
+    assert!(again.wasm == first.wasm && !is_busy);
+    files.write("lib/lib.go", &marking("libraft", "other library"));
+    assert!(holds(&built(&files, "app", Some(&cache)).unwrap(), "other library"));
+}
+
+#[test]
+fn an_adapter_disturbs_neither_tidy_nor_vendor_and_vendored_code_is_used() {
+    let files = with_library("\nreplace example.com/libraft => ../lib\n");
+    let (app, before) = (files.path().join("app"), files.files());
+    go(&app, "mod tidy");
+    assert!(files.files() == before);
+    go(&app, "mod vendor");
+    fs::remove_dir_all(files.path().join("lib")).unwrap();
+    assert!(holds(&built(&files, "app", None).unwrap(), "first library"));
+    files.write("app/go.mod", "module example.com/app\n\ngo 1.23\n\nrequire example.com/libraft v1.1.0\n");
+    assert!(built(&files, "app", None).is_err_and(|error| error.contains("go mod vendor")));
+}
+
+#[test]
+fn a_workspace_gives_its_modules_replacements_settings_and_vendor_directory() {
+    let files = with_library("");
+    files.write(
+        "go.work",
+        "go 1.23\n\ngodebug panicnil=1\n\nuse app\n\nreplace (\n\texample.com/libraft => ./lib\n)\n",
+    );
+    let guest = built(&files, "app", None).unwrap();
+    assert!(holds(&guest, "first library") && holds(&guest, "panicnil=1"));
+    go(files.path(), "work vendor");
+    files.write("lib/lib.go", &marking("libraft", "other library"));
+    assert!(holds(&built(&files, "app", None).unwrap(), "first library"));
+    fs::remove_dir_all(files.path().join("vendor")).unwrap();
+    files.write("app/go.mod", "module example.com/app\n\ngo 1.23\n");
+    files.write("go.work", "go 1.23\n\nuse (\n\t./app\n\t./lib\n)\n");
+    assert!(holds(&built(&files, "app", None).unwrap(), "other library"));
+}
+
+#[test]
+fn a_copy_of_our_module_for_an_editor_is_not_built() {
+    let files = Files::new(&[
+        (
+            "go.mod",
+            "module example.com/app\n\ngo 1.24\n\nrequire seaworthy v0.0.0\n\nreplace seaworthy v0.0.0 => ./old\n",
+        ),
+        ("seaworthy.go", ADAPTER),
+        ("old/go.mod", "module seaworthy\n\ngo 1.24\n"),
+        ("old/sim/sim.go", "package sim\n\nvar _ int = \"outdated\"\n"),
+    ]);
+    assert!(built(&files, "", None).unwrap().has_adapter);
+    files.write("go.work", "go 1.24\n\nuse .\nuse ./old\n");
+    assert!(built(&files, "", None).unwrap().has_adapter);
+}

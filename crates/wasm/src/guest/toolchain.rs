@@ -1,0 +1,182 @@
+//! Finds the user's Go, and runs its commands for WebAssembly.
+
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use std::ffi::OsString;
+use std::io::{self, BufRead, BufReader, Read, Seek};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+/// The minor version of the first Go that can export functions to a WebAssembly host.
+const MINOR_MIN: u32 = 24;
+
+/// What to do without a Go that fits.
+pub(super) const INSTALL: &str =
+    "install Go 1.26 from go.dev, or let a Go since 1.21 download it: set GOTOOLCHAIN=go1.26.8";
+
+/// Tells the user that a step will take a while.
+pub(crate) type Busy<'a> = &'a mut dyn FnMut();
+
+/// What `go env` says in the directory of a package.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "UPPERCASE")]
+pub(super) struct Environment {
+    goversion: String,
+    pub(super) goroot: PathBuf,
+    gomodcache: PathBuf,
+    pub(super) gomod: PathBuf,
+    /// Empty or `off` outside a workspace.
+    gowork: PathBuf,
+    goflags: String,
+}
+
+impl Environment {
+    /// Returns the path of `go.work`, if the package is in a workspace.
+    pub(super) fn workspace(&self) -> Option<&Path> {
+        Some(&*self.gowork).filter(|path| path.is_absolute())
+    }
+
+    /// Returns the value that `GOFLAGS` gives to a flag.
+    pub(super) fn flag(&self, name: &str) -> Option<&str> {
+        let mut flags = self.goflags.split_whitespace().rev();
+        flags.find_map(|flag| flag.trim_start_matches('-').strip_prefix(name)?.strip_prefix('='))
+    }
+}
+
+/// The `go` command, in the directory of a package.
+pub(super) struct Toolchain {
+    program: PathBuf,
+    directory: PathBuf,
+    variables: Vec<(&'static str, OsString)>,
+    pub(super) environment: Environment,
+}
+
+impl Toolchain {
+    /// Finds the Go that builds the package in a directory. That may be another one than the first in `PATH`.
+    pub(super) fn find(directory: &Path, busy: Busy<'_>) -> Result<Self, String> {
+        let environment = Environment::default();
+        let mut go =
+            Self { program: "go".into(), directory: directory.into(), variables: Vec::new(), environment };
+        let mut command = go.command(&["env", "-json", "GOVERSION", "GOROOT", "GOMODCACHE", "GOMOD"]);
+        go.environment = values(command.args(["GOWORK", "GOFLAGS"]), busy)?.pop().unwrap_or_default();
+        let Environment { goversion, gomod, .. } = &go.environment;
+        if minor(goversion).is_none_or(|minor| minor < MINOR_MIN) {
+            let found = if goversion.is_empty() { "this Go" } else { goversion };
+            return Err(format!("{found} is too old: expected Go 1.{MINOR_MIN} or newer\n{INSTALL}"));
+        }
+        if !gomod.is_file() {
+            let advice =
+                "name the directory of your package, or run `go mod init NAME` in the root of your code";
+            return Err(format!("there is no go.mod in this directory or above it\n{advice}"));
+        }
+        Ok(go)
+    }
+
+    /// Lets overlays reach the standard library. They do not apply to the module cache, where Go keeps the versions of itself
+    /// that it downloads, so such a version gets a second path in `scratch`.
+    pub(super) fn leave_module_cache(&mut self, scratch: &Path) -> io::Result<()> {
+        let Environment { goroot, gomodcache, .. } = &mut self.environment;
+        if !gomodcache.is_absolute() || !goroot.starts_with(gomodcache) {
+            return Ok(());
+        }
+        let link = scratch.join("goroot");
+        #[cfg(unix)]
+        std::os::unix::fs::symlink(&goroot, &link)?;
+        #[cfg(windows)]
+        std::os::windows::fs::symlink_dir(&goroot, &link)?;
+        self.program = link.join("bin/go");
+        self.variables.extend([("GOROOT", link.clone().into()), ("GOTOOLCHAIN", "local".into())]);
+        *goroot = link;
+        Ok(())
+    }
+
+    /// Sets a variable of the environment for all further commands.
+    pub(super) fn set(&mut self, name: &'static str, value: impl Into<OsString>) {
+        self.variables.push((name, value.into()));
+    }
+
+    pub(super) fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(&self.program);
+        command.args(arguments).current_dir(&self.directory).env("PWD", &self.directory).stdin(Stdio::null());
+        command.envs([("GOOS", "wasip1"), ("GOARCH", "wasm"), ("CGO_ENABLED", "0"), ("GO111MODULE", "on")]);
+        command.envs(self.variables.iter().cloned());
+        command
+    }
+}
+
+/// Returns 26 for `go1.26.8`, `go1.26rc1` and `devel go1.26-5f3a`.
+fn minor(version: &str) -> Option<u32> {
+    version.split_once("go1.")?.1.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
+}
+
+/// Runs a command of Go, and returns its standard output. The error is its standard error, without the lines that only show
+/// progress.
+pub(super) fn run(command: &mut Command, busy: Busy<'_>) -> Result<String, String> {
+    let mut errors = String::new();
+    let mut attempt = || {
+        // A file never fills up while the errors are read.
+        let mut output = tempfile::tempfile()?;
+        let mut child = command.stdout(output.try_clone()?).stderr(Stdio::piped()).spawn()?;
+        for line in
+            BufReader::new(child.stderr.take().expect("it is piped")).split(b'\n').map_while(Result::ok)
+        {
+            let line = String::from_utf8_lossy(&line);
+            // `go build -v` prints the path of each package that it compiles.
+            if line.starts_with("go: downloading ") || !(line.is_empty() || line.contains([' ', '\t', ':'])) {
+                busy();
+            } else {
+                errors += &format!("{}\n", line.trim_end());
+            }
+        }
+        let (status, mut bytes) = (child.wait()?, Vec::new());
+        output.rewind()?;
+        output.read_to_end(&mut bytes)?;
+        io::Result::Ok((status, String::from_utf8_lossy(&bytes).into_owned()))
+    };
+    match attempt() {
+        Ok((status, output)) if status.success() => Ok(output),
+        Ok((status, _)) if errors.trim().is_empty() => Err(format!("`go` ended with {status}")),
+        Ok(_) => Err(errors.trim_end().to_string()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound && !has_go() => {
+            Err("there is no program `go` in PATH\ninstall Go 1.26 from go.dev".to_string())
+        }
+        Err(error) => Err(format!("cannot run `go`: {error}")),
+    }
+}
+
+fn has_go() -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    std::env::split_paths(&path)
+        .any(|own| own.join("go").with_extension(std::env::consts::EXE_EXTENSION).exists())
+}
+
+/// Runs a command of Go that prints JSON values, and returns them.
+pub(super) fn values<T: DeserializeOwned>(command: &mut Command, busy: Busy<'_>) -> Result<Vec<T>, String> {
+    let output = run(command, busy)?;
+    let values: Result<_, _> = serde_json::Deserializer::from_str(&output).into_iter().collect();
+    values.map_err(|error| format!("`go` printed something unexpected: {error}\n{INSTALL}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_form_of_a_version_is_read() {
+        let versions =
+            ["go1.26.8", "go1.24", "go1.27rc1", "devel go1.28-5f3a Mon", "go1.25.1 X:nodwarf5", ""];
+        assert_eq!(versions.map(minor), [Some(26), Some(24), Some(27), Some(28), Some(25), None]);
+    }
+
+    #[test]
+    fn the_last_value_of_a_flag_counts() {
+        let environment = Environment {
+            goflags: "-mod=mod --tags=a,b -modfile=x -mod=vendor".into(),
+            ..Environment::default()
+        };
+        assert_eq!(
+            ["mod", "tags", "race"].map(|name| environment.flag(name)),
+            [Some("vendor"), Some("a,b"), None]
+        );
+    }
+}

@@ -1,0 +1,58 @@
+//! The program `seaworthy-go`: Seaworthy's command line, with the ability to run a Go package as a node.
+//!
+//! `guest` builds the package for WebAssembly with the user's Go, `engine` compiles and runs the result, and `cache` keeps both.
+
+mod cache;
+mod engine;
+mod guest;
+mod overlay;
+
+use cache::Cache;
+use seaworthy::cli::{Go, Progress};
+use seaworthy::node::Implementation;
+use std::path::Path;
+use std::process::ExitCode;
+
+/// A digest of the engine's sources and dependencies.
+const ENGINE_DIGEST: &str = include_str!(concat!(env!("OUT_DIR"), "/engine.digest"));
+
+/// Runs the program.
+#[must_use]
+pub fn main() -> ExitCode {
+    seaworthy::cli::main_with_go(Go { load, adapter: guest::adapter::first, module: guest::MODULE })
+}
+
+/// Builds the Go package in a directory, and returns its node.
+///
+/// # Errors
+///
+/// If the package cannot be built or started. The text says what to do.
+pub fn load(directory: &Path, progress: Progress<'_>) -> Result<Implementation, String> {
+    let package = guest::directory(directory)?;
+    let cache = Cache::open()?;
+    let name = cache::name(&[package.as_os_str().as_encoded_bytes()]);
+    let _turn = cache.take_turn(&name);
+    let mut is_told = false;
+    let mut busy = || {
+        if !core::mem::replace(&mut is_told, true) {
+            progress("compiling the Go package for WebAssembly; the next start uses the result");
+        }
+    };
+    let guest = guest::build(directory, &cache, &format!("{name}.wasm"), &mut busy)?;
+
+    let code = cache::name(&[&guest.wasm, engine::version().as_bytes(), ENGINE_DIGEST.as_bytes()]) + ".code";
+    let module = match cache.find(&code).and_then(|file| engine::load(file, guest.own.clone()).ok()) {
+        Some(module) => module,
+        None => {
+            busy();
+            engine::load(cache.store(&code, &engine::compile(&guest.wasm)?)?, guest.own)?
+        }
+    };
+    cache.trim(cache::SIZE_MAX);
+    if !guest.has_adapter {
+        progress(
+            "this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine and none of your code",
+        );
+    }
+    seaworthy::adapter::program::implementation(module).map_err(|why| format!("{why}\n{}", guest::SEE_MANUAL))
+}

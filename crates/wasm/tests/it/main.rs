@@ -1,0 +1,6 @@
+//! Tests of `seaworthy-go` from outside. They need Go.
+
+mod command_line;
+mod messages;
+mod package;
+mod support;

@@ -1,0 +1,70 @@
+//! Starts the program.
+
+pub(crate) use crate::package::Package;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Returns the root of the repository.
+pub(crate) fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the package is in the repository")
+}
+
+/// Returns the size of a bulk test: the second one with `SEAWORTHY_FULL_TESTS`.
+pub(crate) fn bulk<T>(gate: T, night: T) -> T {
+    if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { night } else { gate }
+}
+
+/// Returns the cache that all tests share, so that each package is compiled once.
+fn cache() -> PathBuf {
+    std::env::var_os("SEAWORTHY_CACHE")
+        .map_or_else(|| Path::new(env!("CARGO_TARGET_TMPDIR")).join("cache"), PathBuf::from)
+}
+
+/// Returns the program, to be started in a directory. Spaces separate the arguments.
+pub(crate) fn program(directory: impl AsRef<Path>, arguments: &str) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_seaworthy-go"));
+    for name in ["FORMAT", "VIEW", "JOBS", "COLOR", "QUIET"] {
+        command.env_remove(format!("SEAWORTHY_{name}"));
+    }
+    command.env_remove("CLICOLOR_FORCE").env("SEAWORTHY_CACHE", cache());
+    command.current_dir(root().join(directory)).args(arguments.split_whitespace());
+    command
+}
+
+/// Runs the program in a directory. A relative one starts at the root of the repository.
+pub(crate) fn go(directory: impl AsRef<Path>, arguments: &str) -> Ran {
+    Ran::of(&mut program(directory, arguments))
+}
+
+/// The result of a command.
+#[derive(Debug)]
+pub(crate) struct Ran {
+    pub(crate) code: i32,
+    pub(crate) stdout: String,
+    pub(crate) stderr: String,
+}
+
+impl Ran {
+    pub(crate) fn of(command: &mut Command) -> Self {
+        let output = command.output().expect("the program starts");
+        let [stdout, stderr] =
+            [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).expect("it is UTF-8"));
+        Self { code: output.status.code().unwrap_or(-1), stdout, stderr }
+    }
+
+    /// Checks the exit code, and that one of the two outputs has each text.
+    #[track_caller]
+    pub(crate) fn ends(self, code: i32, texts: &[&str]) -> Self {
+        let missing: Vec<_> = texts
+            .iter()
+            .filter(|text| !self.stdout.contains(*text) && !self.stderr.contains(*text))
+            .collect();
+        let Self { stdout, stderr, .. } = &self;
+        assert!(
+            self.code == code && missing.is_empty(),
+            "exit code {}, without {missing:?}:\n{stdout}\n{stderr}",
+            self.code
+        );
+        self
+    }
+}
