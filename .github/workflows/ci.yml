@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-latest
     # The etcd example needs the sources in Debian 12.
     container: rust:1-bookworm
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
@@ -26,6 +26,7 @@ jobs:
         with:
           path: |
             ~/.cache/seaworthy
+            ~/.cache/go-build
             /usr/local/cargo/registry
           key: gate-${{ hashFiles('**/Cargo.lock') }}
           restore-keys: gate-

@@ -21,6 +21,11 @@ jobs:
       # The same scenario files in every archive.
       - run: git config --global core.autocrlf false
       - uses: actions/checkout@v4
+      # The task tries seaworthy-go on a package.
+      - uses: actions/setup-go@v5
+        with:
+          go-version: "1.26"
+          cache: false
       - run: cargo xtask dist --size full --output dist
       - uses: actions/upload-artifact@v4
         with:

@@ -74,6 +74,8 @@ pub(crate) fn test_arguments() -> Result<String> {
 pub(crate) struct Build {
     pub(crate) program: PathBuf,
     rlib: PathBuf,
+    /// The library of `crates/program`.
+    program_rlib: PathBuf,
 }
 
 impl Build {
@@ -85,17 +87,29 @@ impl Build {
 
     fn from_messages(messages: &str) -> Result<Self> {
         let messages: Vec<Value> = messages.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
-        let file = |kind: &str| {
+        let file = |name: &str, kind: &str| {
             let is_wanted = |message: &&Value| {
                 let target = &message["target"];
-                target["name"] == "seaworthy"
-                    && target["kind"][0] == kind
-                    && message["profile"]["test"] == false
+                target["name"] == name && target["kind"][0] == kind && message["profile"]["test"] == false
             };
             let path = messages.iter().find(is_wanted).and_then(|message| message["filenames"][0].as_str());
-            path.map(PathBuf::from).with_context(|| format!("Cargo has built no {kind} of seaworthy"))
+            path.map(PathBuf::from).with_context(|| format!("Cargo has built no {kind} of {name}"))
         };
-        Ok(Self { program: file("bin")?, rlib: file("lib")? })
+        Ok(Self {
+            program: file("seaworthy", "bin")?,
+            rlib: file("seaworthy", "lib")?,
+            program_rlib: file("seaworthy_program", "lib")?,
+        })
+    }
+
+    /// Makes Cargo lint a workspace, and link these libraries in place of the dependencies behind its default features.
+    fn lend_to(&self, command: &mut Command) {
+        let flags = [
+            format!("--extern=seaworthy={}", self.rlib.display()),
+            format!("--extern=seaworthy_program={}", self.program_rlib.display()),
+            format!("-Ldependency={}", self.program.with_file_name("deps").display()),
+        ];
+        compile_with_clippy(command.arg("--no-default-features"), &flags);
     }
 }
 
@@ -125,12 +139,35 @@ pub(crate) fn cargo_for_examples(job: &Job, subcommand: &str) -> Result<Command>
         format!("{subcommand} --quiet --locked --profile {profile} --manifest-path examples/Cargo.toml");
     let mut command = cargo_in(job, "examples", &arguments);
     if job.size != Size::Full && subcommand != "clean" {
-        let build = sized(job)?;
-        let library = format!("--extern=seaworthy={}", build.rlib.display());
-        let dependencies = format!("-Ldependency={}", build.program.with_file_name("deps").display());
-        compile_with_clippy(command.arg("--no-default-features"), &[library, dependencies]);
+        sized(job)?.lend_to(&mut command);
     }
     Ok(command)
+}
+
+/// Returns a Cargo command for `crates/wasm`. The gate links the library of its tests, as it does for the examples.
+///
+/// All sizes have the release profile: they share one build of wasmtime, which is too slow without optimisation.
+pub(crate) fn cargo_for_go(job: &Job, subcommand: &str) -> Result<Command> {
+    let arguments = format!("{subcommand} --quiet --locked --release --manifest-path crates/wasm/Cargo.toml");
+    let mut command = cargo_in(job, "go", &arguments);
+    if job.size == Size::Gate && subcommand != "clean" {
+        tools::component(job, "clippy", "clippy")?;
+        debug(job)?.lend_to(&mut command);
+    }
+    Ok(command)
+}
+
+/// Returns the program `seaworthy-go`.
+pub(crate) fn seaworthy_go(job: &Job) -> Result<&'static PathBuf> {
+    static BUILD: Shared<PathBuf> = Shared::new();
+    BUILD.get(|| {
+        if job.size == Size::Gate {
+            // Cargo does not know the libraries, so it would not notice a change of them.
+            output(cargo_for_go(job, "clean")?.arg("-pseaworthy-go"))?;
+        }
+        job.run(&mut cargo_for_go(job, "build")?)?;
+        Ok(side_target("go").join(format!("release/seaworthy-go{EXE_SUFFIX}")))
+    })
 }
 
 /// Returns the program of `--built` with this name.
@@ -191,14 +228,22 @@ mod tests {
 
     #[test]
     fn the_program_is_told_apart_from_its_tests() {
-        let message = |kind, is_test, file| {
-            let target = json!({ "name": "seaworthy", "kind": [kind] });
+        let message = |(name, kind, is_test, file)| {
+            let target = json!({ "name": name, "kind": [kind] });
             format!("{}\n", json!({ "target": target, "profile": { "test": is_test }, "filenames": [file] }))
         };
-        let messages = [("bin", true, "tests"), ("lib", false, "rlib"), ("bin", false, "program")];
-        let messages = messages.map(|(kind, is_test, file)| message(kind, is_test, file));
+        let messages = [
+            ("seaworthy_program", "lib", false, "other"),
+            ("seaworthy", "bin", true, "tests"),
+            ("seaworthy", "lib", false, "rlib"),
+            ("seaworthy", "bin", false, "program"),
+        ]
+        .map(message);
         let build = Build::from_messages(&messages.concat()).unwrap();
-        assert_eq!((build.program, build.rlib), ("program".into(), "rlib".into()));
-        assert!(Build::from_messages(&messages[..2].concat()).is_err());
+        assert_eq!(
+            [build.program, build.rlib, build.program_rlib],
+            ["program", "rlib", "other"].map(PathBuf::from)
+        );
+        assert!(Build::from_messages(&messages[..3].concat()).is_err());
     }
 }

@@ -3,7 +3,7 @@
 use crate::examples;
 use crate::job::Job;
 use crate::options::{Options, Size};
-use crate::tasks::{campaign, dist, install, lints, package, pages, playground, scenarios, scorecard};
+use crate::tasks::{campaign, dist, go, install, lints, package, pages, playground, scenarios, scorecard};
 use crate::tasks::{search, slurm, tests};
 use anyhow::{Context, Result};
 
@@ -54,6 +54,7 @@ static TASKS: &[Task] = &[
     task("rustdoc", When::Gate, lints::rustdoc, "the API documentation has no warnings"),
     task("xtask", When::Gate, lints::xtask, "the tests and lints of these tasks"),
     task("scripts", When::Gate, lints::scripts, "ruff, mypy and ESLint"),
+    task("go", When::Both, go::run, "seaworthy-go, with hashicorp/raft and the threaded Raft"),
     task("pages", When::Both, pages::browser, "HTML reports and playground in Chromium").with(Priority::High),
     task("openraft", When::Both, examples::openraft::check, "the example with openraft"),
     task("etcd", When::Both, examples::etcd::check, "the Go module, and the example with etcd's Raft"),

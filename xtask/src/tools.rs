@@ -1,7 +1,7 @@
 //! Finds the tools that tasks need, and installs them if `--install` allows it.
 
 use crate::job::{Job, output};
-use anyhow::Result;
+use anyhow::{Context, Result};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
@@ -109,9 +109,14 @@ pub(crate) fn conda(job: &Job, name: &str) -> Result<PathBuf> {
 pub(crate) fn go(job: &Job) -> Result<PathBuf> {
     const PACKAGE: &str = "go-nocgo=1.26";
     // This fails if Go cannot build a module that asks for 1.26.
-    let fits = |go: &PathBuf| output(&mut job.command(go, "-C go list ./...")).is_ok();
+    let fits = |go: &PathBuf| output(&mut job.command(go, "-C examples/etcd list -m")).is_ok();
     let find = || which("go").filter(fits).or_else(|| existing(prefix_of(PACKAGE).join("bin/go")));
     provide(job, "Go 1.26", find, || conda_install(job, PACKAGE))
+}
+
+/// Returns `PATH` with the directory of that Go in front.
+pub(crate) fn path_with_go(job: &Job) -> Result<std::ffi::OsString> {
+    path_with(go(job)?.parent().context("Go is in no directory")?)
 }
 
 /// Makes sure that Cargo has a subcommand, which rustup installs as `component`.

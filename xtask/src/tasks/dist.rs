@@ -3,6 +3,7 @@
 use crate::builds;
 use crate::job::{Job, files, output, root, write};
 use crate::program::Program;
+use crate::tools;
 use anyhow::{Context, Result};
 use sha2::{Digest as _, Sha256};
 use std::env::consts::EXE_SUFFIX;
@@ -28,7 +29,9 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     for (file, arguments) in GENERATED {
         write(content.join(file), Program::new(job, built).passes(arguments)?.stdout)?;
     }
+    let go_program = content.join(format!("seaworthy-go{EXE_SUFFIX}"));
     fs::copy(built, content.join(&program))?;
+    fs::copy(builds::seaworthy_go(job)?, &go_program)?;
     let documents = ["README.md", "CHANGELOG.md", "LICENSE"].map(|file| root().join(file));
     for path in files("scenarios", "")?.iter().chain(&documents) {
         write(content.join(path.strip_prefix(root())?), fs::read(path)?)?;
@@ -41,6 +44,9 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     fs::remove_dir_all(&content)?;
     tar(&format!("-xzf {archive}"))?;
     Program::new(job, &content.join(program)).passes(&format!("run $TMP/{name}/scenarios"))?;
+    let mut on_go =
+        job.command(go_program, "run example:leader_disconnect_reconnect_5 --go examples/threaded --quiet");
+    job.run(on_go.env("PATH", tools::path_with_go(job)?).env("SEAWORTHY_CACHE", job.temporary("cache")))?;
 
     let directory = job.options.output.clone().unwrap_or_else(|| builds::target().join("dist"));
     let bytes = fs::read(job.temporary(&archive))?;

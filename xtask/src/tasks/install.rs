@@ -53,6 +53,12 @@ pub(crate) fn run(job: &Job) -> Result<()> {
             output(shell(line).env("HOME", &home))?;
             continue;
         }
+        if line.ends_with("crates/wasm") {
+            builds::seaworthy_go(job)?;
+            job.run(shell(&format!("{line} --quiet")).env("CARGO_TARGET_DIR", builds::side_target("go")))?;
+            job.run(&mut shell("seaworthy-go --quiet run example:figure_8 --node builtin"))?;
+            continue;
+        }
         if installed.exists() {
             std::fs::remove_file(&installed)?;
         }

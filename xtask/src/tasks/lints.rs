@@ -6,7 +6,8 @@ use crate::tools;
 use anyhow::Result;
 
 /// The directories of all Cargo workspaces.
-const WORKSPACES: [&str; 6] = [".", "benches/peers", "xtask", "examples", "crates/playground", "tests/fuzz"];
+const WORKSPACES: [&str; 7] =
+    [".", "benches/peers", "xtask", "examples", "crates/playground", "crates/wasm", "tests/fuzz"];
 
 pub(crate) fn format(job: &Job) -> Result<()> {
     tools::component(job, "fmt", "rustfmt")?;
@@ -96,12 +97,16 @@ pub(crate) fn fuzz_targets(job: &Job) -> Result<()> {
 
 pub(crate) fn deny(job: &Job) -> Result<()> {
     let deny = tools::conda(job, "cargo-deny")?;
-    job.run(&mut job.command(&deny, "--locked check licenses bans sources"))?;
-    if !job.options.online {
+    let mut checks = "licenses bans sources".to_string();
+    if job.options.online {
+        checks += " advisories";
+    } else {
         job.skip("security advisories need --online");
-        return Ok(());
     }
-    job.run(&mut job.command(&deny, "--locked check advisories")).map(drop)
+    for manifest in ["Cargo.toml", "crates/wasm/Cargo.toml"] {
+        job.run(&mut job.command(&deny, &format!("--locked --manifest-path {manifest} check {checks}")))?;
+    }
+    Ok(())
 }
 
 pub(crate) fn workflows(job: &Job) -> Result<()> {

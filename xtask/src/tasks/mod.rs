@@ -2,6 +2,7 @@
 
 pub(crate) mod campaign;
 pub(crate) mod dist;
+pub(crate) mod go;
 pub(crate) mod install;
 pub(crate) mod lints;
 pub(crate) mod package;

@@ -1,0 +1,34 @@
+//! Checks `seaworthy-go`, and the Go code that runs in it. Its tests run `examples/hashicorp` and `examples/threaded`.
+
+use crate::builds;
+use crate::job::{Job, output, root};
+use crate::options::Size;
+use crate::tools;
+use anyhow::{Result, ensure};
+
+/// The Go modules.
+const MODULES: [&str; 3] = ["go", "examples/hashicorp", "examples/threaded"];
+
+pub(crate) fn run(job: &Job) -> Result<()> {
+    let go = tools::go(job)?;
+    let directories = format!("{} crates/wasm", MODULES.join(" "));
+    let unformatted = output(&mut job.command(go.with_file_name("gofmt"), &format!("-l {directories}")))?;
+    ensure!(unformatted.is_empty(), "run `gofmt -w {directories}`");
+    // Only in a workspace do the examples find our module, and our module hashicorp/raft.
+    let in_workspace = |arguments: &str| {
+        let mut command = job.command(&go, arguments);
+        command.env("GOWORK", job.temporary("go.work")).env("CGO_ENABLED", "0");
+        command
+    };
+    output(in_workspace("work init").args(MODULES.map(|module| root().join(module))))?;
+    let mut vet = in_workspace("vet -tags seaworthy");
+    vet.args(MODULES.map(|module| format!("./{module}/...")));
+    job.run(vet.env("GOOS", "wasip1").env("GOARCH", "wasm"))?;
+
+    builds::seaworthy_go(job)?;
+    let mut tests = builds::cargo_for_go(job, "test")?;
+    if job.size >= Size::Night {
+        tests.env("SEAWORTHY_FULL_TESTS", "1");
+    }
+    job.run(tests.env("PATH", tools::path_with_go(job)?)).map(drop)
+}
