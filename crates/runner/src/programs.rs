@@ -7,7 +7,7 @@ use seaworthy_program::Stalls;
 use sim_core::ProcessId;
 
 impl Runner<'_> {
-    fn is_program(&self, node: ProcessId) -> bool {
+    pub(crate) fn is_program(&self, node: ProcessId) -> bool {
         self.kinds[node].declaration().program().is_some()
     }
 

@@ -57,6 +57,7 @@ pub struct Scenario {
     pub node_options: BTreeMap<NodeKey, RaftChange>,
     /// The options of nodes that are whole programs.
     #[serde(default, skip_serializing_if = "ProgramOptions::is_default")]
+    #[schemars(extend("examples" = [{"call_timeout": "200ms"}]))]
     pub program: ProgramOptions,
     /// How links treat messages.
     #[serde(default)]

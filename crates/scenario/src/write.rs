@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 24] = [
+pub(super) const ORDER: [&str; 25] = [
     "name",
     "shows",
     "nodes",
@@ -24,6 +24,7 @@ pub(super) const ORDER: [&str; 24] = [
     "initial",
     "raft",
     "node_options",
+    "program",
     "network",
     "storage",
     "clocks",

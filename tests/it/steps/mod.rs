@@ -67,7 +67,9 @@ fn every_verb_has_an_example() {
     // These are in most other examples, or in `scenario_semantics.rs`.
     let elsewhere =
         ["sleep", "until", "assert", "always", "bind", "pick", "mark", "note", "choose", "if", "propose"];
-    let shown: Vec<&str> = EXAMPLES.into_iter().flatten().map(|(verb, _)| *verb).collect();
+    // These need a whole program. The tests of crates/wasm have one.
+    let of_programs = ["stall", "stall_randomly"];
+    let shown: Vec<&str> = EXAMPLES.into_iter().flatten().map(|(verb, _)| *verb).chain(of_programs).collect();
     let missing: Vec<&str> =
         Step::verbs().filter(|verb| !shown.contains(verb) && !elsewhere.contains(verb)).collect();
     assert_eq!(missing, [""; 0]);

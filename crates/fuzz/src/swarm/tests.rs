@@ -25,7 +25,8 @@ fn each_step(steps: &[Step], see: &mut impl FnMut(&Step)) {
 }
 
 /// Verbs that are never drawn, and why.
-const NOT_DRAWN: [(&str, &[&str]); 8] = [
+const NOT_DRAWN: [(&str, &[&str]); 9] = [
+    ("needs a whole program", &["stall", "stall_randomly"]),
     ("belongs to the strategy `reactive`", &["provoke", "hold_pending"]),
     ("checks or waits for something, which may not happen", &["until", "assert", "always", "await_clients"]),
     ("only names or describes something", &["pick", "mark", "note"]),

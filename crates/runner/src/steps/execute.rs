@@ -93,6 +93,10 @@ impl Runner<'_> {
             Step::Tick(tick) => self.tick(step, tick),
             Step::SetClock(set) => self.set_clock(step, set),
 
+            // stalls.rs
+            Step::Stall(stall) => self.stall(step, stall),
+            Step::StallRandomly(stall) => self.stall_randomly(step, stall),
+
             // elect.rs, members.rs
             Step::Elect(target) => self.elect(step, target),
             Step::Campaign(target) => self.request_each(step, target, "", |_| Request::Campaign),

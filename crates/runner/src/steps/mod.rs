@@ -15,6 +15,7 @@ mod predicate_words;
 mod processes;
 mod reads;
 mod snapshots;
+mod stalls;
 
 pub(super) use reads::read_kind;
 

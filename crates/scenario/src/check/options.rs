@@ -25,6 +25,14 @@ impl Checker {
                 });
             }
         });
+        self.under("program", |c| {
+            c.under("call_timeout", |c| c.some_time(scenario.program.call_timeout));
+            c.under("settings", |c| {
+                for (name, value) in &scenario.program.settings {
+                    c.under(name, |c| [name, value].into_iter().for_each(|text| c.line(text, 200)));
+                }
+            });
+        });
         self.under("network", |c| {
             let network = &scenario.network;
             c.under("latency", |c| c.latency(&network.latency));

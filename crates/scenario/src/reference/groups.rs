@@ -50,6 +50,8 @@ const FIELDS: &[&str] = &[
     "changes",
     "op",
     "key",
+    "before",
+    "after",
     "of",
     "which",
     "are",

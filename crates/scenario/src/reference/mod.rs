@@ -9,10 +9,11 @@ mod tests;
 mod words;
 
 use crate::steps::GROUPS;
-use crate::{Scenario, schema};
+use crate::write::one_line;
+use crate::{Scenario, Step, schema};
 use examples::Examples;
 use groups::{Group, title};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use words::{
     alternatives, description, fields, fields_table, is_required, kind, link, properties, referred, tables,
@@ -220,7 +221,12 @@ impl<'a> Page<'a> {
             let name = example.file.rsplit_once("scenarios/").map_or(example.file, |(_, name)| name);
             format!("- `{}` in [{name}]({})\n", example.text, example.file)
         });
-        let examples: String = examples.collect();
+        // The example scenarios run on the built-in node, so steps for programs bring their own examples.
+        let own = definition.and_then(|takes| takes.get("examples")?.as_array()).into_iter().flatten();
+        let own = own.map(|value| {
+            format!("- `{}`\n", one_line(&Step::from_json(&json!({ name: value }).to_string()).ok()))
+        });
+        let examples: String = examples.chain(own).collect();
         if !examples.is_empty() {
             self.text.push_str(&format!("\n{examples}"));
         }

@@ -111,6 +111,9 @@ fn object(schema: &Value) -> String {
     if let Some(value) = by_number.and_then(|patterns| patterns.values().next()) {
         return format!("by number of the node: {}", kind(value));
     }
+    if let Some(value) = schema.get("additionalProperties").filter(|value| value.is_object()) {
+        return format!("by name: {}", kind(value));
+    }
     let names: Vec<_> = fields(schema).into_iter().map(|(name, _)| format!("`{name}`")).collect();
     format!("object with {}", names.join(", "))
 }

@@ -16,6 +16,7 @@ mod provoke;
 mod reads;
 mod sleep;
 mod snapshots;
+mod stalls;
 
 pub use clients::*;
 pub use commands::Propose;
@@ -30,6 +31,7 @@ pub use provoke::*;
 pub use reads::*;
 pub use sleep::Sleep;
 pub use snapshots::*;
+pub use stalls::*;
 
 use crate::check::Checker;
 use crate::clocks::SetClock;
@@ -203,7 +205,7 @@ steps! {
         "join" Join(Links);
         /// Partitions the cluster: messages pass only within a group. Replaces an earlier partition.
         "partition" Partition(Partition);
-        /// Undoes every cut, isolation, partition, hold, clog and `drop_after`. Crashed and paused nodes stay as they are.
+        /// Undoes every cut, isolation, partition, hold, clog and `drop_after`. Crashes, pauses and stalls stay as they are.
         "heal" Heal;
         /// Stalls links for a time: messages sent meanwhile leave at its end.
         "clog" Clog(Clog);
@@ -257,6 +259,12 @@ steps! {
         "disarm" Disarm(Nodes);
         /// Changes which writes that are not durable survive a crash.
         "set_crash_mode" SetCrashMode(SetCrashMode);
+    }
+    Processes "Threads of whole programs" {
+        /// Stalls one thread at a lock, call or write.
+        "stall" Stall(StallThread);
+        /// Stalls threads at random.
+        "stall_randomly" StallRandomly(StallRandomly);
     }
     Processes "Timers and clocks" {
         /// Holds election and heartbeat timers: they fire only by `tick` until released, even after a crash.

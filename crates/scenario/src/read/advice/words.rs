@@ -16,7 +16,7 @@ const OTHERS: &[(&str, &str)] = &[
     ("restart", "start startnode boot recover revive up restartnode replicarestart startdb"),
     ("reboot", "bounce bouncenode killandrestart crashandrestart"),
     ("shutdown", "stopnode gracefulstop close exit terminate sigterm"),
-    ("pause", "freeze suspend sigstop hammertime stall pausenode startpause"),
+    ("pause", "freeze suspend sigstop hammertime pausenode startpause"),
     ("resume", "unfreeze unpause thaw sigcont continue resumenode"),
     ("isolate", "disconnect unplug cutoff isolatenode clognode partitionnode disconnectnode"),
     ("reconnect", "connect rejoin unclognode connectnode plug"),

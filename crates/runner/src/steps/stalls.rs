@@ -1,0 +1,72 @@
+//! Steps that stall threads of programs.
+
+use crate::steps::Lazy;
+use crate::{Halt, Runner};
+use seaworthy_program::{PlannedStall, RandomStalls};
+use seaworthy_scenario::{StallRandomly, StallThread, Step, Target};
+use sim_core::{ProcessId, Ratio};
+
+impl Runner<'_> {
+    pub(super) fn stall(&mut self, step: &Step, stall: &StallThread) -> Result<(), Halt> {
+        let nodes = self.programs(step, &stall.nodes)?;
+        let (list, point) = (self.listed(&nodes), Lazy(|| point(stall)));
+        self.annotate(format_args!("stall a thread of {list} for {}{point}", stall.span));
+        let call = stall.before.as_ref().or(stall.after.as_ref());
+        for node in nodes {
+            self.stalls(node).plan(PlannedStall {
+                call: call.cloned(),
+                is_after: call.map(|_| stall.after.is_some()),
+                frames: stall.at.0.clone(),
+                nth: stall.nth,
+                span: stall.span,
+            });
+        }
+        Ok(())
+    }
+
+    pub(super) fn stall_randomly(&mut self, step: &Step, stall: &StallRandomly) -> Result<(), Halt> {
+        let nodes = self.programs(step, &stall.nodes)?;
+        let (list, sites) = (self.listed(&nodes), stall.sites);
+        let longest = stall.longest.unwrap_or(self.scenario.raft.election_timeout.1.times(2));
+        match sites {
+            Ratio::ZERO => self.annotate(format_args!("end the random stalls of {list}")),
+            _ => self.annotate(format_args!(
+                "stall threads of {list} at {sites} of the sites, for up to {longest}"
+            )),
+        }
+        // Keyed by the verb, so that the step draws the same if its nodes are named in another way.
+        let mut draws = self.draws(&step.verb());
+        let (sites_seed, first) = (draws.below(u64::MAX), draws.below(u64::MAX));
+        for node in nodes {
+            let random = RandomStalls { sites_seed, seed: first ^ u64::from(node.0), sites, longest };
+            self.stalls(node).set_random((sites != Ratio::ZERO).then_some(random));
+        }
+        Ok(())
+    }
+
+    /// Returns the nodes of a step. Fails unless all of them have threads.
+    fn programs(&mut self, step: &Step, target: &Target) -> Result<Vec<ProcessId>, Halt> {
+        let nodes = self.nodes(step, target)?;
+        match nodes.iter().find(|node| !self.is_program(**node)) {
+            Some(node) => {
+                Err(self
+                    .impossible(format!("node {node} is not a whole program, and has no threads to stall")))
+            }
+            None => Ok(nodes),
+        }
+    }
+}
+
+/// Describes where a thread is to stall.
+fn point(stall: &StallThread) -> String {
+    let sides = [("before", &stall.before), ("after", &stall.after)];
+    let mut text: String =
+        sides.iter().filter_map(|(side, call)| Some(format!(" {side} `{}`", call.as_ref()?))).collect();
+    if !stall.at.0.is_empty() {
+        text += &format!(" at {}", stall.at.0.join(", called from "));
+    }
+    if stall.nth > 1 {
+        text += &format!(" (match {} from now)", stall.nth);
+    }
+    text
+}

@@ -1,0 +1,138 @@
+//! Steps that stall threads of a node that is a whole program.
+
+use crate::check::Checker;
+use crate::form::{read_forms, schema};
+use crate::steps::on_nodes;
+use crate::target::Target;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize, Serializer};
+use sim_core::{Ratio, Span};
+
+/// The most frames by which a site is known.
+const FRAMES_MAX: usize = seaworthy_checker::record::Site::FRAMES_MAX;
+
+/// Stalls one thread of each node, the next time that one reaches a lock, call or write that matches. The other threads go on.
+/// The node may be down now. Only whole programs have threads: the scenario is skipped for other nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(extend("examples" = [
+    { "nodes": "leader", "after": "StoreLogs", "for": "1s" },
+    { "nodes": 1, "before": "Lock", "at": ["state.go:96", "runLeader"], "nth": 2, "for": "420ms" },
+]))]
+pub struct StallThread {
+    /// The nodes.
+    pub nodes: Target,
+    /// The thread stalls before it calls this function, named without package and receiver.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before: Option<String>,
+    /// The thread stalls after it has called this function. Default, without `before`: on either side of any function.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<String>,
+    /// Where the program makes that call. Default: anywhere.
+    #[serde(default, skip_serializing_if = "Frames::is_empty")]
+    pub at: Frames,
+    /// Which match from now on, from 1 (default).
+    #[serde(default = "first", skip_serializing_if = "is_first")]
+    #[schemars(range(min = 1))]
+    pub nth: u32,
+    /// How long.
+    #[serde(rename = "for")]
+    pub span: Span,
+}
+
+const fn first() -> u32 {
+    1
+}
+
+const fn is_first(nth: &u32) -> bool {
+    *nth == 1
+}
+
+/// Frames of a stack, innermost first: each is a file and a line, or a function. One frame is written without a list.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Frames(pub Vec<String>);
+
+impl Frames {
+    const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+impl Serialize for Frames {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match &self.0[..] {
+            [one] => one.serialize(serializer),
+            several => several.serialize(serializer),
+        }
+    }
+}
+
+read_forms!(
+    Frames,
+    "a line such as \"raft.go:312\", a function, or a list of them",
+    text = |name| Ok(Frames(vec![name.to_owned()])),
+    list = |names| Vec::deserialize(names).map(Frames),
+);
+
+schema!(Frames, {
+    "description": "A line such as `\"raft.go:312\"`, a function such as `\"runLeader\"`, or a list of them, innermost first. \
+                    They must be among the four innermost frames of the program's own code, in this order.",
+    "anyOf": [{ "type": "string" }, { "type": "array", "items": { "type": "string" } }],
+});
+
+/// Stalls threads at random, until the next `stall_randomly` or the end. It chooses a share of the sites, the same on each node:
+/// a site is a lock, call or write with the calls that led there. The first visits of a site stall most often.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(extend("examples" = [{ "nodes": "all", "sites": "5%", "longest": "1s" }]))]
+pub struct StallRandomly {
+    /// The nodes.
+    pub nodes: Target,
+    /// The share of the sites. With `0%`, no further thread stalls at random.
+    pub sites: Ratio,
+    /// The longest stall. Default: twice the longest election timeout.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub longest: Option<Span>,
+}
+
+on_nodes!(StallRandomly, nodes, |stall, c| c.under("longest", |c| c.some_time(stall.longest)));
+on_nodes!(StallThread, nodes, |stall, c| check(stall, c));
+
+fn check(stall: &StallThread, c: &mut Checker) {
+    c.wrong_if(stall.before.is_some() && stall.after.is_some(), || {
+        "a thread stalls at one point: expected `before` or `after`, not both".to_owned()
+    });
+    for (key, call) in [("before", &stall.before), ("after", &stall.after)] {
+        let Some(call) = call else { continue };
+        c.under(key, |c| {
+            c.line(call, 200);
+            c.wrong_if(call.is_empty() || call.contains([' ', '(', ':']), || {
+                "not the name of a function: expected one such as \"Lock\"\na file and a line belong in `at`"
+                    .to_owned()
+            });
+        });
+    }
+    c.under("at", |c| {
+        let count = stall.at.0.len();
+        c.wrong_if(count > FRAMES_MAX, || {
+            format!("{count} frames: expected at most the {FRAMES_MAX} innermost")
+        });
+        match &stall.at.0[..] {
+            [one] => check_frame(one, c),
+            several => c.each(several, |c, name| check_frame(name, c)),
+        }
+    });
+    c.under("nth", |c| c.between(stall.nth.into(), 1, u32::MAX.into()));
+    c.under("for", |c| c.time(stall.span));
+}
+
+fn check_frame(name: &str, c: &mut Checker) {
+    c.line(name, 300);
+    let is_frame = match name.rsplit_once(':') {
+        Some((file, line)) => !file.is_empty() && !file.contains('/') && line.parse::<u32>().is_ok(),
+        None => !name.is_empty() && !name.ends_with(".go"),
+    };
+    c.wrong_if(!is_frame, || {
+        "not a frame: expected a function, or a file without its directory and a line, such as \"raft.go:312\"".to_owned()
+    });
+}
