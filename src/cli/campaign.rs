@@ -14,8 +14,8 @@ use crate::cli::project::{Accepted, Known};
 use crate::cli::run::program;
 use crate::cli::sweep::{all_as, look_at_warning};
 use crate::cli::{Exit, Failure, junit};
-use crate::execute::{self, Limits};
-use crate::fuzz::{CANARY, LIMITS, States, Strategy, draw_by, some_names};
+use crate::execute::Limits;
+use crate::fuzz::{CANARY, LIMITS, States, Strategy, draw_by, draw_for, some_names};
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::text::escaped;
@@ -35,17 +35,15 @@ pub(crate) const DETERMINISM: &str =
 
 /// Returns the scenario and the limits of one run of a campaign.
 pub(crate) fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) -> (Scenario, Limits) {
-    let (mut scenario, limits) = match &campaign.scenario {
-        Some(scenario) => ((**scenario).clone(), Limits::of(scenario)),
-        None => (draw_by(strategy, seed), LIMITS),
-    };
-    if let (None, Some(label)) = (&campaign.scenario, &campaign.implementation) {
-        match crate::node::find(label) {
-            Some(node) => execute::adapt(&mut scenario, node.declaration()),
-            // The run reports that this program lacks the node.
-            None => scenario.implementation = Some(label.clone()),
+    let node = campaign.implementation.as_deref().and_then(crate::node::find);
+    let (mut scenario, limits) = match (&campaign.scenario, node) {
+        (Some(scenario), _) => ((**scenario).clone(), Limits::of(scenario)),
+        (None, Some(node)) => (draw_for(strategy, seed, node.declaration()), LIMITS),
+        // If this program lacks the node, the run reports it.
+        (None, None) => {
+            (Scenario { implementation: campaign.implementation.clone(), ..draw_by(strategy, seed) }, LIMITS)
         }
-    }
+    };
     Overrides {
         mutation: campaign.mutation.clone(),
         check_anyway: campaign.check_anyway,

@@ -7,7 +7,7 @@ use crate::cli::nodes::{NodeArgs, Nodes, connection};
 use crate::cli::output::Output;
 use crate::cli::run::program;
 use crate::cli::{Exit, Failure, capsules, replay};
-use crate::execute::{self, Limits, Outcome, Unavailable, adapt};
+use crate::execute::{self, Limits, Outcome, Unavailable};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::{self, Strategy};
 use crate::report::Replay;
@@ -183,9 +183,8 @@ impl Subject {
             return Ok(Self { seed, ..Self::of_scenario(Some(path), scenario, overrides, nodes) });
         }
         let strategy = strategy.unwrap_or_default();
-        let mut scenario = fuzz::draw_by(strategy, seed);
+        let mut scenario = fuzz::draw_for(strategy, seed, nodes.declaration());
         overrides.apply(&mut scenario);
-        adapt(&mut scenario, nodes.declaration());
         let drawn = Self::of_scenario(None, fuzz::explored(strategy, seed, scenario), overrides, nodes);
         Ok(Self { seed, limits: fuzz::LIMITS, replay: Replay { strategy, ..drawn.replay }, ..drawn })
     }

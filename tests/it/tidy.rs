@@ -108,7 +108,14 @@ const LAYERS: &[(&str, &[&str])] = &[
     ),
     (
         "crates/fuzz",
-        &["sim-core", "seaworthy-checker", "seaworthy-kv", "seaworthy-runner", "seaworthy-scenario"],
+        &[
+            "sim-core",
+            "seaworthy-checker",
+            "seaworthy-kv",
+            "seaworthy-node",
+            "seaworthy-runner",
+            "seaworthy-scenario",
+        ],
     ),
     ("crates/runtime", &[]),
     ("crates/view", &["sim-core", "seaworthy-checker", "seaworthy-text"]),

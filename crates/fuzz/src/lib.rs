@@ -26,6 +26,7 @@ mod explore;
 mod plan;
 mod portfolio;
 mod priority;
+mod programs;
 mod race;
 mod reactive;
 mod splice;
@@ -38,7 +39,7 @@ pub use canary::{CANARY, CANARY_RUNS, canary, has_canary};
 pub use coverage::{Coverage, States};
 pub use explore::explored;
 pub use plan::step_of;
-pub use portfolio::{Strategy, draw, draw_by};
+pub use portfolio::{Strategy, draw, draw_by, draw_for};
 pub use splice::splice;
 pub use tally::Tally;
 #[doc(hidden)]

@@ -2,9 +2,10 @@
 //!
 //! Owns their names and shares. No strategy knows about injected bugs.
 
-use crate::{aimed, explore, priority, race, reactive, splice, stream_for, swarm};
+use crate::{aimed, explore, priority, programs, race, reactive, splice, stream_for, swarm};
 use core::fmt;
 use core::str::FromStr;
+use seaworthy_node::Declaration;
 use seaworthy_scenario::Scenario;
 
 /// How scenarios are drawn.
@@ -124,6 +125,18 @@ pub fn draw_by(strategy: Strategy, seed: u64) -> Scenario {
     scenario
 }
 
+/// Draws the scenario of a seed for a node, without what that node cannot do. For a whole program, the portfolio has scenarios of
+/// its own.
+#[must_use]
+pub fn draw_for(strategy: Strategy, seed: u64, node: &Declaration) -> Scenario {
+    let mut scenario = match node.program() {
+        Some(program) if strategy == Strategy::Portfolio => programs::draw(seed, node, program),
+        _ => draw_by(strategy, seed),
+    };
+    seaworthy_runner::adapt(&mut scenario, node);
+    scenario
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -136,7 +149,7 @@ mod tests {
             assert_eq!(strategy.name().parse(), Ok(strategy));
         }
         let error = "mutant".parse::<Strategy>().expect_err("there is no such strategy");
-        assert!(error.contains("portfolio, swarm, priority, race, aimed, splice"), "{error}");
+        assert!(error.contains("portfolio, swarm, priority, programs, race, aimed, splice"), "{error}");
         assert_eq!(Strategy::default(), Strategy::Portfolio);
     }
 

@@ -12,7 +12,7 @@ mod environment;
 pub(crate) mod faults;
 pub(crate) mod interventions;
 pub(crate) mod leads_again;
-mod members;
+pub(crate) mod members;
 mod options;
 mod service;
 pub(crate) mod work;

@@ -1,0 +1,291 @@
+//! Draws scenarios for a whole program. It knows no program, only what each declares.
+//!
+//! Such a run costs a hundred times as much as one of a state machine, so it has more faults, and a short liveness check. Its bugs
+//! need a goroutine that stalls, or a call that is late, for as long as an election takes. All times are multiples of the shortest
+//! election timeout. As in `swarm`, each run leaves out a random part of the faults.
+
+use crate::swarm::work::{self, if_any, if_follows, if_led};
+use crate::swarm::{faults, members};
+use crate::timeline::Timeline;
+use crate::{random_node, step_of, stream_for};
+use seaworthy_node::{Declaration, Feature, Program};
+use seaworthy_scenario::{
+    Answer, Change, Crash, End, Isolate, Keep, Live, MemberChange, MemberChanges, NetworkOptions, Nodes,
+    Propose, Scenario, Seed, StallRandomly, Step, Target, Transfer,
+};
+use sim_core::{Fault, InFlight, Latency, ProcessId, RandomStream, Ratio, Span};
+
+/// What can happen to a cluster at one moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Happening {
+    Partition,
+    Isolate,
+    CutOneWay,
+    Heal,
+    Crash,
+    CrashInWrite,
+    Pause,
+    Campaign,
+    Transfer,
+    Change,
+    Snapshot,
+}
+
+/// Each happening, with the feature that it needs.
+const HAPPENINGS: [(Happening, Option<Feature>); 11] = [
+    (Happening::Partition, None),
+    (Happening::Isolate, None),
+    (Happening::CutOneWay, None),
+    (Happening::Heal, None),
+    (Happening::Crash, None),
+    (Happening::CrashInWrite, None),
+    (Happening::Pause, None),
+    (Happening::Campaign, None),
+    (Happening::Transfer, Some(Feature::Transfer)),
+    (Happening::Change, Some(Feature::ConfigurationChanges)),
+    (Happening::Snapshot, Some(Feature::Snapshots)),
+];
+
+struct Drawing {
+    stream: RandomStream,
+    scenario: Scenario,
+    timeline: Timeline,
+}
+
+/// Draws the scenario of a seed.
+pub(super) fn draw(seed: u64, node: &Declaration, program: &Program) -> Scenario {
+    let mut stream = stream_for(seed, "program");
+    let mut scenario = Scenario::new("fuzz_portfolio", *stream.pick(&[3, 3, 5]));
+    scenario.seed = Seed(seed);
+    if let Some((heartbeat, timeout)) = program.timing {
+        scenario.raft.heartbeat = Span::from_nanos(heartbeat);
+        scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
+    }
+    let mut drawing = Drawing { stream, scenario, timeline: Timeline::default() };
+    let horizon = drawing.between(1_000, 3_000);
+    drawing.options(program);
+    drawing.environment();
+    drawing.stalls();
+    drawing.commands(horizon);
+    drawing.happenings(node, horizon);
+    // A program may retry less and less often while the faults last.
+    let within = Some(horizon.times(2).plus(drawing.percent(6_000)));
+    let end = End::Live(Live { within, stable_for: Some(drawing.percent(100)), ..Live::default() });
+    Scenario { steps: drawing.timeline.steps(horizon), end, ..drawing.scenario }
+}
+
+impl Drawing {
+    /// Returns a part of the shortest election timeout.
+    fn percent(&self, percent: u64) -> Span {
+        Span::from_nanos(self.scenario.raft.election_timeout.0.nanos() / 100 * percent)
+    }
+
+    fn one_of(&mut self, percents: &[u64]) -> Span {
+        let percent = *self.stream.pick(percents);
+        self.percent(percent)
+    }
+
+    fn between(&mut self, min: u64, max: u64) -> Span {
+        let percent = self.stream.between(min, max);
+        self.percent(percent)
+    }
+
+    fn node(&mut self) -> u16 {
+        random_node(&mut self.stream, self.scenario.nodes)
+    }
+
+    fn options(&mut self, program: &Program) {
+        let call_timeout = self.one_of(&[100, 100, 300, 800]);
+        let Self { stream, scenario, .. } = self;
+        scenario.program.call_timeout =
+            Some(call_timeout).filter(|span| *span != scenario.raft.election_timeout.0);
+        for setting in &program.settings {
+            if setting.values.len() > 1 && stream.below(5) < 2 {
+                scenario
+                    .program
+                    .settings
+                    .insert(setting.name.clone(), stream.pick(&setting.values[1..]).clone());
+            }
+        }
+        let raft = &mut scenario.raft;
+        (raft.pre_vote, raft.check_quorum, raft.noop_on_election) =
+            (stream.below(4) == 0, stream.coin(), stream.coin());
+        raft.entries_per_append = *stream.pick(&[2, 64]);
+        raft.snapshot_after = *stream.pick(&[None, Some(2), Some(2), Some(8)]);
+        raft.snapshot_keep = *stream.pick(&[0, 1, 3, 10]) * u64::from(raft.snapshot_after.is_some());
+    }
+
+    fn environment(&mut self) {
+        let (least, usual, slow) = (Span::from_micros(100), self.one_of(&[1, 5, 20, 50]), self.percent(350));
+        let (write, slow_write) = (self.one_of(&[1, 3, 15]), self.percent(250));
+        let Self { stream, scenario, .. } = self;
+        let mut mostly =
+            |usual: Span, slow: Span, shares: &[u32]| match Ratio::from_percent(*stream.pick(shares)) {
+                Ratio::ZERO => Latency::Uniform(least.min(usual), usual),
+                slow_share => {
+                    Latency::Bimodal { fast: (least.min(usual), usual), slow: (usual, slow), slow_share }
+                }
+            };
+        let latency = mostly(usual, slow, &[0, 3, 10, 30]);
+        scenario.storage.write = mostly(write, slow_write, &[0, 3, 3]);
+        scenario.storage.crash = *stream.pick(&[Keep::Lose, Keep::Prefix]);
+        let loss = Ratio::from_percent(*stream.pick(&[0, 1, 5, 20]));
+        scenario.network = NetworkOptions { latency, loss, ..NetworkOptions::default() };
+    }
+
+    fn stalls(&mut self) {
+        let (sites, longest) =
+            (Ratio::from_percent(*self.stream.pick(&[0, 3, 6, 12])), self.one_of(&[100, 500, 500]));
+        if sites != Ratio::ZERO {
+            self.timeline.at(
+                Span::ZERO,
+                Step::StallRandomly(StallRandomly { nodes: Target::All, sites, longest: Some(longest) }),
+            );
+        }
+    }
+
+    /// Adds proposals, also to nodes that have lost their leadership, and in some runs clients.
+    fn commands(&mut self, horizon: Span) {
+        if self.stream.below(3) == 0 {
+            let mut workload = work::workload(&mut self.stream, &self.scenario);
+            let timeout = self.between(50, 300);
+            (workload.timeout, workload.give_up, workload.operations) =
+                (timeout, timeout.times(4), 3 * workload.operations);
+            self.scenario.workload = Some(workload);
+        }
+        let (gap, mut at) = (*self.stream.pick(&[20, 60, 150, 400]), self.percent(100));
+        for number in 1.. {
+            at = at.plus(self.between(0, gap));
+            if at >= horizon {
+                break;
+            }
+            let others = Target::List(vec![Target::Followers, Target::Candidates, Target::Crashed]);
+            let leaders = Target::AllBut(Box::new(others));
+            let propose = Propose { to: leaders.clone(), ..Propose::to_leader(format!("x{number}")) };
+            self.timeline.at(at, if_any(leaders, 1, vec![Step::Propose(propose)]));
+        }
+    }
+
+    fn happenings(&mut self, node: &Declaration, horizon: Span) {
+        let weights = HAPPENINGS.map(|(happening, needs)| match happening {
+            _ if needs.is_some_and(|feature| !node.has(feature)) => 0,
+            Happening::Heal => *self.stream.pick(&[2, 4, 12]),
+            _ => *self.stream.pick(&[0, 0, 1, 2, 8]),
+        });
+        if HAPPENINGS
+            .iter()
+            .zip(weights)
+            .any(|((happening, _), weight)| *happening == Happening::Change && weight > 0)
+        {
+            self.scenario.members = members::initial(&mut self.stream, self.scenario.nodes);
+        }
+        let (gap, mut at) = (*self.stream.pick(&[50, 200, 600]), self.percent(100));
+        loop {
+            at = at.plus(self.between(0, gap));
+            if at >= horizon {
+                break;
+            }
+            let happening = HAPPENINGS[self.stream.weighted(&weights)].0;
+            self.happen(happening, at, horizon);
+        }
+    }
+
+    fn happen(&mut self, happening: Happening, at: Span, horizon: Span) {
+        let (node, hits_leader) = (self.node(), self.stream.coin());
+        let (one, nodes) = (Target::node(node), |nodes| Nodes { nodes });
+        let victim = if hits_leader { Target::Leader } else { one.clone() };
+        let aimed = |step| if hits_leader { if_led(vec![step]) } else { step };
+        let in_flight = *self.stream.pick(&[InFlight::Drop, InFlight::Keep]);
+        let longest = *self.stream.pick(&[5, 300]);
+        let mut later = at.plus(self.between(1, longest));
+        let (step, undo) = match happening {
+            Happening::Partition => {
+                let group =
+                    ProcessId::all(self.scenario.nodes).filter(|other| other.0 == node || self.stream.coin());
+                (step_of(&Fault::Partition { groups: vec![group.collect()], in_flight }), None)
+            }
+            Happening::Isolate => (Some(aimed(Step::Isolate(Isolate { nodes: victim, in_flight }))), None),
+            Happening::CutOneWay => {
+                let (from, to) = (ProcessId(node), ProcessId(self.node()));
+                ((from != to).then_some(Fault::Cut { from, to, in_flight }).as_ref().and_then(step_of), None)
+            }
+            Happening::Heal => (Some(Step::Heal), None),
+            Happening::Crash => {
+                (Some(aimed(Step::Crash(Crash::of(victim)))), Some(Step::Restart(nodes(Target::Crashed))))
+            }
+            Happening::CrashInWrite => {
+                later = later.plus(self.percent(100));
+                let crash = faults::crash_at(victim.clone(), self.stream.between(1, 8), &mut self.stream);
+                (Some(aimed(Step::CrashAt(crash))), Some(Step::Restart(nodes(Target::Crashed))))
+            }
+            Happening::Pause => {
+                later = at.plus(self.between(1, 500));
+                (Some(aimed(Step::Pause(nodes(victim)))), Some(Step::Resume(nodes(Target::All))))
+            }
+            Happening::Campaign => (Some(if_follows(one.clone(), vec![Step::Campaign(one)])), None),
+            Happening::Transfer => {
+                let transfer = Transfer { from: Target::Leader, to: one, expect: Answer::Any };
+                (Some(if_led(vec![Step::Transfer(transfer)])), None)
+            }
+            Happening::Change => {
+                let kinds = [
+                    MemberChange::AddVoter,
+                    MemberChange::AddVoter,
+                    MemberChange::AddLearner,
+                    MemberChange::Remove,
+                ];
+                let change = Change::of_leader(MemberChanges(vec![self.stream.pick(&kinds)(one)]));
+                (Some(if_led(vec![Step::Change(change)])), None)
+            }
+            Happening::Snapshot => (Some(Step::Snapshot(nodes(one))), None),
+        };
+        step.into_iter().for_each(|step| self.timeline.at(at, step));
+        undo.into_iter().filter(|_| later < horizon).for_each(|undo| self.timeline.at(later, undo));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Strategy, draw_for};
+    use seaworthy_node::{Declaration, Feature, Program, Setting, TimeoutRange};
+    use seaworthy_scenario::{Scenario, Step};
+    use sim_core::Span;
+
+    fn declaration(timing: Option<(u64, TimeoutRange)>, features: &[Feature]) -> Declaration {
+        let mut program = Program::default();
+        program.settings = vec![Setting { name: "mode".into(), values: vec!["a".into(), "b".into()] }];
+        program.timing = timing;
+        Declaration::new("some", "1").with_features(features.iter().copied()).with_program(program)
+    }
+
+    #[test]
+    fn scenarios_for_a_program_are_valid_and_reproducible_and_vary_its_settings() {
+        let node = declaration(None, Feature::ALL);
+        let (mut stalling, mut set) = (0, 0);
+        for seed in 0..200 {
+            let scenario = draw_for(Strategy::Portfolio, seed, &node);
+            assert_eq!(scenario, draw_for(Strategy::Portfolio, seed, &node));
+            let read = Scenario::parse("drawn.json", &scenario.to_json());
+            assert_eq!(read.unwrap_or_else(|error| panic!("{seed}: {}", error.render(false, 100))), scenario);
+            stalling += u32::from(matches!(scenario.steps[0], Step::StallRandomly(_)));
+            set += scenario.program.settings.len();
+        }
+        assert!((120..180).contains(&stalling) && (50..110).contains(&set), "{stalling} and {set} of 200");
+    }
+
+    #[test]
+    fn the_length_of_a_run_follows_the_timing_of_the_program() {
+        let node = declaration(
+            Some((1_000_000_000, TimeoutRange { min_ns: 5_000_000_000, max_ns: 9_000_000_000 })),
+            &[],
+        );
+        for seed in 0..20 {
+            let scenario = draw_for(Strategy::Portfolio, seed, &node);
+            let sleeps = scenario.steps.iter().filter_map(|step| match step {
+                Step::Sleep(seaworthy_scenario::Sleep::For(span)) => Some(*span),
+                _ => None,
+            });
+            assert!(sleeps.fold(Span::ZERO, Span::plus) >= Span::from_secs(50));
+        }
+    }
+}
