@@ -1,0 +1,3 @@
+module example.com/threaded
+
+go 1.24
