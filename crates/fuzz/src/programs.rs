@@ -237,7 +237,10 @@ impl Drawing {
                 let change = Change::of_leader(MemberChanges(vec![self.stream.pick(&kinds)(one)]));
                 (Some(if_led(vec![Step::Change(change)])), None)
             }
-            Happening::Snapshot => (Some(Step::Snapshot(nodes(one))), None),
+            Happening::Snapshot => (
+                Some(aimed(Step::Snapshot(nodes(if hits_leader { victim } else { Target::Followers })))),
+                None,
+            ),
         };
         step.into_iter().for_each(|step| self.timeline.at(at, step));
         undo.into_iter().filter(|_| later < horizon).for_each(|undo| self.timeline.at(later, undo));
