@@ -10,18 +10,30 @@ use std::sync::OnceLock;
 /// What `seaworthy-go` adds to the command line. An error may have several lines, which the command line escapes.
 #[derive(Clone, Copy, Debug)]
 pub struct Go {
-    /// Builds the package in a directory and returns its node. The second argument prints a line of progress.
-    pub load: fn(&Path, Progress<'_>) -> Result<Implementation, String>,
+    /// Builds the package in a directory.
+    pub load: fn(&Path, Progress<'_>) -> Result<GoNode, String>,
     /// Returns the text of a first adapter for the package in a directory.
     pub adapter: fn(&Path) -> Result<String, String>,
     /// The path and the text of each file of the Go module `seaworthy`.
     pub module: &'static [(&'static str, &'static str)],
 }
 
+/// A package that was built.
+#[derive(Debug)]
+pub struct GoNode {
+    /// Its node.
+    pub node: Implementation,
+    /// A hash of its program, which is the same on every machine that builds it.
+    pub digest: String,
+}
+
 /// Prints a line for the user who waits.
 pub type Progress<'a> = &'a mut dyn FnMut(&str);
 
 pub(super) static GO: OnceLock<Go> = OnceLock::new();
+
+/// The digest of the package that was built, if any.
+pub(super) static DIGEST: OnceLock<String> = OnceLock::new();
 
 /// Returns the name under which this program is installed.
 pub(super) fn program_name() -> &'static str {
@@ -49,11 +61,12 @@ pub(super) fn failure(what: &str, why: &str) -> Failure {
 
 /// Builds the package in a directory, and returns its node. `what` names the option that asks for it.
 pub(super) fn load(what: &str, directory: &Path, output: &mut Output) -> Result<Implementation, Failure> {
-    let node = (support(what)?.load)(directory, &mut |line| output.info(&escaped(line)))
+    let GoNode { node, digest } = (support(what)?.load)(directory, &mut |line| output.info(&escaped(line)))
         .map_err(|why| failure(what, &why))?;
     if node.declaration().name() == BUILTIN {
         return Err(failure(what, &format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
     }
+    DIGEST.get_or_init(|| digest);
     Ok(node)
 }
 

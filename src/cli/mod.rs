@@ -47,7 +47,7 @@ mod text_file;
 mod wrap;
 
 pub use exit::Exit;
-pub use go::{Go, Progress};
+pub use go::{Go, GoNode, Progress};
 
 use crate::execute::Unavailable;
 use crate::text::escaped;

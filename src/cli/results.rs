@@ -18,11 +18,12 @@ pub(super) const LINE_MAX: u64 = 1 << 30;
 /// The first bytes of every results file.
 const BEGIN: &[u8] = b"{\"campaign\":";
 
-/// Returns a hash of this program, which is the same on every machine that runs it.
+/// Returns a hash of this program and its Go package, which is the same on every machine that runs them.
 pub(crate) fn build() -> Option<String> {
     let program = std::fs::read(std::env::current_exe().ok()?).ok()?;
     let mut digest = sim_core::Digest::new();
     digest.bytes(&program);
+    super::go::DIGEST.get().into_iter().for_each(|package| digest.text(package));
     Some(format!("{:016x}", digest.value()))
 }
 

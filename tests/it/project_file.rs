@@ -203,6 +203,23 @@ fn only_node_on_the_command_line_starts_a_command() {
 }
 
 #[test]
+fn a_go_package_needs_the_other_program() {
+    let files = [("seaworthy.toml", "[node.mine]\ngo = \".\"\n"), ("go.mod", "module example.com/mine\n")];
+    let directory = directory_with("project_go", &files);
+    for arguments in
+        ["fuzz --go .", "score --go .", "fuzz --node mine", "init --adapter go", "init --go-module"]
+    {
+        let output = printed(&directory, arguments, 2);
+        assert!(
+            output.contains("need the program `seaworthy-go`")
+                && output.contains("`seaworthy manual install`"),
+            "{output}"
+        );
+    }
+    assert!(printed(&directory, "nodes", 0).contains("mine  (in seaworthy.toml)\n  go        .\n"));
+}
+
+#[test]
 fn replay_lines_work_with_a_short_name_and_a_named_file() {
     let directory = project("replay", "");
     let file = "[node.short]\ncommand = 'sh ../node.sh'\n[node.broken]\ncommand = 'exit 9'\n";

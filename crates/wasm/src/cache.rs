@@ -83,12 +83,12 @@ impl Cache {
         Ok(Self { directory, ours })
     }
 
-    /// Waits until no other process works on `name`, and keeps others waiting while the result lives. This only saves them the
-    /// same work, so a file system without locks does no harm.
-    pub(crate) fn take_turn(&self, name: &str) -> Option<File> {
-        // Names share 256 locks, which are never removed.
-        let lock = File::create(self.directory.join(format!("{}.lock", &name[..2]))).ok()?;
-        lock.lock().ok().map(|()| lock)
+    /// Does some work while no other process works on `name`. This only saves them the same work, so a file system without locks
+    /// does no harm. Calls must not be nested: names share 256 locks, which are never removed.
+    pub(crate) fn in_turn<T>(&self, name: &str, work: impl FnOnce() -> T) -> T {
+        let path = self.directory.join(format!("{}.lock", &name[..2]));
+        let _turn = File::create(path).and_then(|file| file.lock().map(|()| file));
+        work()
     }
 
     /// Returns a directory for the files of one build.

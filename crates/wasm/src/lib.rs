@@ -8,8 +8,7 @@ mod guest;
 mod overlay;
 
 use cache::Cache;
-use seaworthy::cli::{Go, Progress};
-use seaworthy::node::Implementation;
+use seaworthy::cli::{Go, GoNode, Progress};
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -19,7 +18,8 @@ const ENGINE_DIGEST: &str = include_str!(concat!(env!("OUT_DIR"), "/engine.diges
 /// Runs the program.
 #[must_use]
 pub fn main() -> ExitCode {
-    seaworthy::cli::main_with_go(Go { load, adapter: guest::adapter::first, module: guest::MODULE })
+    let adapter = |directory: &Path| guest::adapter::first(directory, &Cache::open()?);
+    seaworthy::cli::main_with_go(Go { load, adapter, module: guest::MODULE })
 }
 
 /// Builds the Go package in a directory, and returns its node.
@@ -27,32 +27,34 @@ pub fn main() -> ExitCode {
 /// # Errors
 ///
 /// If the package cannot be built or started. The text says what to do.
-pub fn load(directory: &Path, progress: Progress<'_>) -> Result<Implementation, String> {
+pub fn load(directory: &Path, progress: Progress<'_>) -> Result<GoNode, String> {
     let package = guest::directory(directory)?;
     let cache = Cache::open()?;
     let name = cache::name(&[package.as_os_str().as_encoded_bytes()]);
-    let _turn = cache.take_turn(&name);
     let mut is_told = false;
     let mut busy = || {
         if !core::mem::replace(&mut is_told, true) {
             progress("compiling the Go package for WebAssembly; the next start uses the result");
         }
     };
-    let guest = guest::build(directory, &cache, &format!("{name}.wasm"), &mut busy)?;
+    let guest =
+        cache.in_turn(&name, || guest::build(directory, &cache, &format!("{name}.wasm"), &mut busy))?;
 
-    let code = cache::name(&[&guest.wasm, engine::version().as_bytes(), ENGINE_DIGEST.as_bytes()]) + ".code";
-    let module = match cache.find(&code).and_then(|file| engine::load(file, guest.own.clone()).ok()) {
-        Some(module) => module,
-        None => {
-            busy();
-            engine::load(cache.store(&code, &engine::compile(&guest.wasm)?)?, guest.own)?
+    let digest = cache::name(&[&guest.wasm]);
+    let code = cache::name(&[&*digest, &*engine::version(), ENGINE_DIGEST].map(str::as_bytes)) + ".code";
+    let module = cache.in_turn(&code, || {
+        if let Some(module) = cache.find(&code).and_then(|file| engine::load(file, guest.own.clone()).ok()) {
+            return Ok(module);
         }
-    };
+        busy();
+        engine::load(cache.store(&code, &engine::compile(&guest.wasm)?)?, guest.own.clone())
+    })?;
     cache.trim(cache::SIZE_MAX);
     if !guest.has_adapter {
         progress(
             "this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine and none of your code",
         );
     }
-    seaworthy::adapter::program::implementation(module).map_err(|why| format!("{why}\n{}", guest::SEE_MANUAL))
+    let node = seaworthy::adapter::program::implementation(module);
+    Ok(GoNode { node: node.map_err(|why| format!("{why}\n{}", guest::SEE_MANUAL))?, digest })
 }

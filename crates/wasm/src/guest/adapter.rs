@@ -20,9 +20,8 @@ fn receiver(source: &str, fits: impl Fn(&str) -> bool) -> Option<&str> {
 }
 
 /// Returns the text of a first adapter for the package in a directory.
-pub(crate) fn first(directory: &Path) -> Result<String, String> {
-    let cache = Cache::open()?;
-    let build = Build::new(directory, &cache, &mut || ())?;
+pub(crate) fn first(directory: &Path, cache: &Cache) -> Result<String, String> {
+    let build = Build::new(directory, cache, &mut || ())?;
     let (imported, package) = build.survey(&mut || ())?;
     if package.go_files.is_empty() {
         return Err(format!("{NO_FILES}\nname the package of your Raft or of your state machine"));

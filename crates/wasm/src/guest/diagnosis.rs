@@ -37,6 +37,8 @@ pub(super) fn of_modules(errors: &str, directory: &Path) -> String {
     let problems = shown(&problems.join("\n").replace("; to add:", ""), directory);
     if errors.contains("missing go.sum entry") {
         format!("go.sum is incomplete\n{problems}\nrun `go mod tidy` in your module")
+    } else if errors.contains("cannot find module providing package") {
+        format!("go.mod is incomplete\n{problems}\nrun `go mod tidy` in your module")
     } else {
         format!("Go cannot load the modules of this package\n{problems}")
     }
@@ -86,7 +88,8 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
         );
     }
     let output = shown(errors, build.named);
-    if module.path == "seaworthy" {
+    // The standard library has no module. It fails if the changes of the engine do not fit it.
+    if matches!(&*module.path, "seaworthy" | "") {
         let library =
             packages.iter().find(|one| one.import_path == HASHICORP).filter(|_| path == HASHICORP_ADAPTER);
         return match library.map(|library| &library.module.version) {

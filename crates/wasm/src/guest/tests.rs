@@ -136,3 +136,23 @@ fn a_copy_of_our_module_for_an_editor_is_not_built() {
     files.write("go.work", "go 1.24\n\nuse .\nuse ./old\n");
     assert!(built(&files, "", None).unwrap().has_adapter);
 }
+
+#[test]
+fn the_first_adapter_for_hashicorp_raft_builds_and_names_the_users_state_machine() {
+    let example = |name| {
+        fs::read_to_string(format!("{}/../../examples/hashicorp/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    };
+    let source = "package store\n\nimport \"github.com/hashicorp/raft\"\n\ntype table struct{}\n\n\
+        func (t *table) Apply(entry *raft.Log) any { return nil }\n";
+    let files = Files::new(&[
+        ("go.mod", &example("go.mod")),
+        ("go.sum", &example("go.sum")),
+        ("store/store.go", source),
+    ]);
+    let parent = Files::new(&[]);
+    let cache = Cache::open_in(parent.path()).unwrap();
+    let text = adapter::first(&files.path().join("store"), &cache).unwrap();
+    assert!(text.contains("return an empty table here"), "{text}");
+    files.write("store/seaworthy.go", &text);
+    assert!(built(&files, "store", None).unwrap().has_adapter);
+}

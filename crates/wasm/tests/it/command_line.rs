@@ -1,1 +1,219 @@
-//! To come.
+//! How the command line chooses, names and describes a Go package.
+
+use crate::support::{Package, Ran, bulk, go, program};
+use std::process::Stdio;
+
+/// A Raft that does nothing, unless its bug is switched on.
+const IDLE: &str = r#"//go:build seaworthy
+
+package idle
+
+import "seaworthy/sim"
+
+func init() {
+	sim.Register(sim.Program{
+		Name: "idle", Version: "3",
+		Start: func(node sim.Node) {
+			if node.Bug == "dies" {
+				panic("as requested")
+			}
+		},
+		Methods:  []sim.Method{sim.Handle("Ping", func(_, _ *struct{ N int }) error { return nil })},
+		Propose:  func(string) error { return sim.ErrNotLeader },
+		Status:   func() sim.Status { return sim.Status{} },
+		Settings: []sim.Setting{{Name: "colour", Values: []string{"red", "green"}}},
+		Bugs:     []sim.Bug{{Name: "dies", Description: "It panics \x1b[2J at once."}},
+	})
+}
+"#;
+
+const SCENARIO: &str = r#"{ "name": "short", "nodes": 1, "steps": [{ "sleep": "10ms" }] }"#;
+
+/// Returns a directory that is no Go module, with the module of that Raft in `my raft`.
+fn idle() -> Package {
+    Package::new(&[
+        ("my raft/go.mod", "module example.com/idle\n\ngo 1.24\n"),
+        ("my raft/seaworthy.go", IDLE),
+        ("my raft/docs/notes.txt", ""),
+        ("short.json", SCENARIO),
+    ])
+}
+
+/// Runs the line of an output that begins with `label` in a shell, as a user would.
+#[cfg(unix)]
+fn follow(package: &Package, ran: &Ran, label: &str) -> Ran {
+    let line = ran.stdout.lines().find_map(|line| line.strip_prefix(label)).expect("the line is printed");
+    let mut shell = std::process::Command::new("sh");
+    shell.envs(program("", "").get_envs().filter_map(|(name, value)| Some((name, value?))));
+    Ran::of(shell.args(["-c", line]).current_dir(package.path()))
+}
+
+#[test]
+fn nodes_and_mutations_describe_a_program() {
+    let package = idle();
+    let module = package.path().join("my raft");
+    let rows = [
+        "idle@3\n",
+        "setting     colour: red (default), green\n",
+        "bugs        dies\n",
+        "  recognised  ",
+        "  unchecked   ",
+    ];
+    go(&module, "nodes").ends(0, &rows).ends(0, &["seaworthy-go manual go\n"]);
+    let bugs = go(&module, "mutations")
+        .ends(0, &["In idle@3 (1):\n  dies ", "It panics \\u{1b}[2J at once.\n1 bug for"]);
+    assert!(!bugs.stdout.contains("tamper_"), "{bugs:?}");
+    go(&module, "fuzz --mutation diess").ends(3, &["no injected bug `diess`", "did you mean `dies`?"]);
+    go(&module, "fuzz --node builtin --mutation dies").ends(3, &["`dies`"]);
+    go(&module, "check-node").ends(4, &["idle@3 is a whole program", "seaworthy-go nodes --go .\n"]);
+}
+
+#[test]
+fn the_built_in_node_is_never_the_default_without_notice() {
+    let package = idle();
+    let module = package.path().join("my raft");
+    go(package.path(), "run short.json").ends(0, &["the default node is Seaworthy's own; add --go DIR"]);
+    go(&module, "run ../short.json --mutation dies").ends(1, &["on idle@3", " --go . "]);
+    go(&module, "score --seeds 0..1 --jobs 1").ends(1, &["skipped: idle lacks snapshots"]);
+    go(module.join("docs"), "fuzz").ends(3, &["--go .: there are no Go files"]);
+    let ran =
+        Ran::of(program(&module, "run ../short.json --node builtin").env("PATH", "")).ends(0, &["PASS"]);
+    assert_eq!(ran.stderr, "");
+    go(&module, "run ../short.json --go . --node other").ends(2, &["--go starts the node idle"]);
+    go(&module, "run ../short.json --go . --node-command true").ends(2, &["cannot be used with"]);
+}
+
+#[cfg(unix)]
+#[test]
+fn printed_commands_build_the_package_again_and_a_file_never_does() {
+    let package = idle();
+    let mut fuzz = program(package.path(), "fuzz --mutation dies --seed 1 --runs 5 --jobs 1 --go");
+    let found = Ran::of(fuzz.arg("my raft")).ends(1, &["as requested", " --go './my raft'"]);
+    follow(&package, &found, "replay: ").ends(1, &["as requested"]);
+    follow(&package, &found, "next: ").ends(0, &["as requested"]);
+
+    let without_go = |arguments| Ran::of(program(package.path(), arguments).env("PATH", ""));
+    without_go("explain").ends(3, &["has no node `idle@3`", "--go"]);
+    package.write("conf/seaworthy.toml", "[node.idle]\ngo = \"../my raft\"\n");
+    without_go("nodes --project conf/seaworthy.toml")
+        .ends(0, &["idle  (in conf/seaworthy.toml)\n  go        ../my raft\n"]);
+    without_go("explain --project conf/seaworthy.toml").ends(3, &["add `--node idle` to build its package"]);
+    let named =
+        go(package.path(), "run short.json --mutation dies --node idle --project conf/seaworthy.toml");
+    follow(&package, &named.ends(1, &["--node idle@3 --project conf/seaworthy.toml"]), "replay: ")
+        .ends(1, &["as requested"]);
+}
+
+#[test]
+fn concurrent_first_starts_compile_once_and_a_damaged_cache_is_repaired() {
+    let package = idle();
+    let start = || {
+        let mut command = program(package.path().join("my raft"), "run ../short.json --mutation dies");
+        command
+            .env("SEAWORTHY_CACHE", package.path().join("cache"))
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        command
+    };
+    let children = [(); 3].map(|()| start().spawn().unwrap());
+    let outputs = children.map(|child| child.wait_with_output().unwrap());
+    // One of them may build the package, and another compile the result.
+    assert!(outputs.iter().any(|output| output.stderr.is_empty()), "{outputs:?}");
+    let again = Ran::of(&mut start()).ends(1, &["--digest"]);
+    assert_eq!(again.stderr, "");
+    assert!(outputs.iter().all(|output| output.stdout == again.stdout.as_bytes()), "{outputs:?}");
+
+    let mut files: Vec<_> =
+        package.path().join("cache/go").read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
+    files.retain(|path| path.extension().is_none_or(|ending| ending != "lock"));
+    assert_eq!(files.len(), 2, "{files:?}");
+    if bulk(true, false) {
+        return;
+    }
+    let code = files.iter().find(|path| path.extension().unwrap() == "code").unwrap();
+    std::fs::File::options().write(true).open(code).unwrap().set_len(5000).unwrap();
+    let repaired = Ran::of(&mut start());
+    assert!(
+        repaired.stderr.starts_with("compiling ") && repaired.stderr.lines().count() == 1,
+        "{repaired:?}"
+    );
+    assert_eq!(repaired.stdout, again.stdout);
+}
+
+#[test]
+fn an_edit_is_noticed_and_a_campaign_then_starts_again() {
+    let package = idle();
+    let fuzz = || {
+        go(
+            package.path().join("my raft"),
+            "fuzz --mutation dies --seed 1 --runs 2 --jobs 1 --results ../results",
+        )
+    };
+    fuzz().ends(1, &["as requested"]);
+    assert!(!fuzz().ends(1, &["resuming"]).stderr.contains("another build"));
+    package.write("my raft/seaworthy.go", &IDLE.replace("as requested", "as edited"));
+    fuzz().ends(1, &["results of another build", "as edited"]);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_go_in_the_module_cache_and_flags_that_would_change_go_mod_do_no_harm() {
+    let package = idle();
+    let installed = Ran::of(std::process::Command::new("go").args(["env", "GOROOT"])).stdout;
+    let modules = Package::new(&[]);
+    let downloaded = modules.path().join("toolchain@v0.0.1");
+    std::os::unix::fs::symlink(installed.trim_end(), &downloaded).unwrap();
+    package.write("my raft/go.mod", "module example.com/idle\ngo   1.24");
+    package.write("my raft/broken.go", "//go:build !mine\n\npackage idle\n\nvar _ int = nil\n");
+    let before = package.files();
+    let mut command = program(package.path().join("my raft"), "nodes");
+    command.env("GOROOT", downloaded).env("GOMODCACHE", modules.path()).env("GOFLAGS", "-mod=mod -tags=mine");
+    Ran::of(&mut command).ends(0, &["idle@3"]);
+    assert!(package.files() == before);
+}
+
+#[test]
+fn a_module_that_uses_hashicorp_raft_needs_no_adapter_and_says_so() {
+    go("examples/hashicorp", "nodes").ends(0, &["hashicorp-raft@1.7.3\n", "none of your code"]);
+}
+
+#[test]
+fn init_writes_an_adapter_that_builds_and_says_what_to_fill_in() {
+    let source = "package kv\n\ntype Core struct{}\ntype Args struct{ Term, PrevLogIndex int }\ntype Reply struct{ Term int }\n\n\
+        func (c *Core) AppendEntries(args Args, reply *Reply) error { return nil }\n";
+    let package = Package::new(&[
+        ("go.mod", "module example.com/kv\n\ngo 1.18\n"),
+        ("kv.go", source),
+        ("short.json", SCENARIO),
+    ]);
+    go(package.path(), "init").ends(0, &["wrote ./seaworthy.go\n", "seaworthy-go nodes --go .\n"]);
+    go(package.path(), "run short.json").ends(1, &["on my-raft", "seaworthy.go: create your Raft here"]);
+    go(package.path(), "init --adapter go").ends(3, &["has an adapter already"]);
+    go(package.path(), "init scenarios").ends(0, &["wrote scenarios/first.jsonc"]);
+}
+
+#[test]
+fn init_writes_the_module_for_an_editor() {
+    let package = idle();
+    let module = package.path().join("my raft");
+    go(&module, "init --go-module docs").ends(3, &["this directory has other files"]);
+    for _ in 0..2 {
+        go(&module, "init --go-module").ends(0, &["next: go work init . .seaworthy-go\n"]);
+    }
+    assert!(!package.files().keys().any(|path| path.to_string_lossy().ends_with("_test.go")));
+    for arguments in ["work init . .seaworthy-go", "vet -tags=seaworthy ."] {
+        Ran::of(std::process::Command::new("go").args(arguments.split(' ')).current_dir(&module))
+            .ends(0, &[]);
+    }
+}
+
+#[test]
+fn the_help_names_this_program() {
+    for arguments in ["--help", "fuzz --help", "init --help", "score --help"] {
+        let help = go("", arguments).ends(0, &["\n  seaworthy-go "]).stdout;
+        assert!(!help.contains("`seaworthy ") && !help.contains("  seaworthy "), "{help}");
+        assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
+    }
+    go("", "--version").ends(0, &["seaworthy-go 0."]);
+    go("", "completions bash").ends(0, &["default seaworthy-go\n"]);
+}

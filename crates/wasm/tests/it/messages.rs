@@ -70,7 +70,7 @@ fn errors_in_go_mod_and_go_sum_are_named() {
     assert!(!ran.stderr.contains("go get seaworthy"), "{ran:?}");
     let package =
         Package::new(&[MANIFEST, ADAPTER, ("app.go", "package app\n\nimport _ \"example.com/absent\"\n")]);
-    refused(&package, &["app.go:3", "go get example.com/absent"]);
+    refused(&package, &["app.go:3", "example.com/absent", "run `go mod tidy`"]);
 }
 
 #[test]
