@@ -72,7 +72,7 @@ func simDescribe(layout unsafe.Pointer)
 func simRefuel(pc uint64, sp, g uint32, left int64) int64
 
 //go:wasmimport seaworthy visit
-func simVisit(pc uint64, sp, kind uint32) uint32
+func simVisit(pc uint64, sp, depth, kind uint32) uint32
 
 // After simAnnounceDeath, all that the program prints is the message of simDie.
 //
@@ -233,7 +233,8 @@ func simPoint(kind uint32) {
 	if sim.stepper == 0 || gp == sim.stepper.ptr() || !simCanPark(gp) {
 		return
 	}
-	if id := simVisit(uint64(sys.GetCallerPC()), uint32(sys.GetCallerSP()), kind); id != 0 {
+	sp := sys.GetCallerSP()
+	if id := simVisit(uint64(sys.GetCallerPC()), uint32(sp), uint32(gp.stack.hi-sp), kind); id != 0 {
 		sim.stalled = &simStall{id, gp, sim.stalled}
 		gopark(nil, nil, waitReasonSleep, traceBlockSleep, 1)
 	}

@@ -29,7 +29,8 @@ const NEEDED: &[(&str, &[Patch])] = &[
         "runtime/proc.go",
         &[
             After("\tmainStarted = true", "simInit()"),
-            Replace("\tclose(main_init_done)", "simSettle(); close(main_init_done)"),
+            // Each instance starts from the state after this.
+            Replace("\tclose(main_init_done)", "gcBgMarkStartWorkers(); simSettle(); close(main_init_done)"),
             Replace(
                 "\n\tif sched.disable.user && !schedEnabled(gp) {",
                 "\nif sim.collector != 0 && simHolds(gp) { goto top } else if sched.disable.user && !schedEnabled(gp) {",
@@ -37,7 +38,15 @@ const NEEDED: &[(&str, &[Patch])] = &[
             After("func runqget(pp *p) (gp *g, inheritTime bool) {", "if sim.shuffles { simShuffle(pp) }"),
         ],
     ),
-    ("runtime/lock_wasip1.go", &[Body("func beforeIdle(int64, int64) (*g, bool) {", "return simIdle()")]),
+    (
+        "runtime/lock_wasip1.go",
+        &[
+            Body("func beforeIdle(int64, int64) (*g, bool) {", "return simIdle()"),
+            // With one thread, a lock of the runtime only has to prevent a switch of goroutines.
+            Body("func lock2(l *mutex) {", "getg().m.locks++"),
+            Body("func unlock2(l *mutex) {", "getg().m.locks--"),
+        ],
+    ),
     (
         "runtime/os_wasip1.go",
         &[
@@ -72,8 +81,6 @@ const NEEDED: &[(&str, &[Patch])] = &[
             "if trigger.kind == gcTriggerHeap { simCollect(); return }",
         )],
     ),
-    // Most runs end before the first collection.
-    ("runtime/mgcpacer.go", &[Replace("defaultHeapMinimum = ", "defaultHeapMinimum = 4<<20 + ")]),
     // It has timers, and WebAssembly cannot give memory back.
     ("runtime/mgcscavenge.go", &[Body("func bgscavenge(c chan int) {", "c <- 1")]),
     // It would wait for a signal in a busy loop.
@@ -119,10 +126,17 @@ const FASTER: &[(&str, &[Patch])] = &[
         ],
     ),
     (
-        "runtime/lock_wasip1.go",
+        "runtime/select.go",
+        // Channels need no order for locking.
         &[
-            Body("func lock2(l *mutex) {", "getg().m.locks++"),
-            Body("func unlock2(l *mutex) {", "getg().m.locks--"),
+            Replace(
+                "for i := range lockorder {",
+                "copy(lockorder, pollorder)\nfor i := range lockorder[:0] {",
+            ),
+            Replace(
+                "for i := len(lockorder) - 1; i >= 0; i-- {\n\t\to :=",
+                "for i := -1; i >= 0; i-- {\no :=",
+            ),
         ],
     ),
     ("runtime/stack.go", &[Replace("stackMin = 2048", "stackMin = 8192")]),

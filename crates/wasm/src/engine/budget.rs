@@ -27,6 +27,9 @@ const CLOSE_SAMPLES: i64 = 500;
 const SAMPLES: i64 = 1_000;
 const SAMPLED_FRAMES_MAX: usize = 200;
 
+/// The engine has done so much for the program that it does not wait for samples.
+pub(super) struct Overdrawn;
+
 /// The work of the current step.
 #[derive(Default)]
 pub(super) struct Budget {
@@ -43,9 +46,9 @@ impl Budget {
     }
 
     /// Counts work that the engine does for the program.
-    pub(super) fn spend(&mut self, units: usize, memory: &[u8]) -> Result<(), Death> {
-        self.spent += units as u64;
-        if self.spent > 2 * Self::limit(memory) { Err(self.endless()) } else { Ok(()) }
+    pub(super) fn spend(&mut self, units: usize, memory: &[u8]) -> Result<(), Overdrawn> {
+        self.spent = self.spent.saturating_add(units as u64);
+        if self.spent > 2 * Self::limit(memory) { Err(Overdrawn) } else { Ok(()) }
     }
 
     /// Returns the next portion for a goroutine that has `left` units, which is less than none.

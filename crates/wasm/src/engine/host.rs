@@ -1,10 +1,10 @@
 //! What a running program can reach: the state of its step, and the functions of the module `seaworthy` that it imports.
 
-use super::budget::Budget;
+use super::budget::{Budget, Overdrawn};
 use super::console::Console;
 use super::death;
 use super::memory::{bytes, words, write};
-use super::sites::{Point, Sites};
+use super::sites::{Point, Sites, Visit};
 use super::stack::{Cursor, FRAMES_MAX, Stack, Walker};
 use super::symbols::Symbols;
 use seaworthy_program::{Death, Output, Stalls};
@@ -15,7 +15,7 @@ pub(super) const MODULE: &str = "seaworthy";
 /// The functions that [`define`] adds.
 pub(super) const FUNCTIONS: [&str; 7] = ["describe", "refuel", "visit", "dying", "die", "receive", "send"];
 
-/// The units of work that a frame counts as, since the simulator has to handle it. Four bytes count as one more.
+/// The units of work that a frame counts as, since the simulator has to handle it. Two bytes count as one more.
 const FRAME_UNITS: usize = 500;
 
 /// What belongs to an instance besides its memory and its globals.
@@ -31,7 +31,7 @@ pub(super) struct Host {
     pub(super) exports: Option<(Memory, Global)>,
     pub(super) kept: Kept,
     pub(super) walker: Walker,
-    sites: Sites,
+    sites: Arc<Sites>,
     // The rest is valid for one step.
     /// Nanoseconds since 1970.
     pub(super) clock: u64,
@@ -45,12 +45,12 @@ pub(super) struct Host {
 }
 
 impl Host {
-    pub(super) fn new(symbols: Arc<Symbols>) -> Self {
+    pub(super) fn new(symbols: Arc<Symbols>, sites: Arc<Sites>) -> Self {
         Self {
             exports: None,
             kept: Kept::default(),
             walker: Walker::new(symbols),
-            sites: Sites::new(),
+            sites,
             clock: 0,
             random: 0,
             frames: Vec::new(),
@@ -63,9 +63,10 @@ impl Host {
     }
 
     /// Returns the number of the stall if the goroutine must wait, and 0 otherwise.
-    fn visit(&mut self, memory: &[u8], cursor: Cursor, point: Point) -> u32 {
-        let site = self.sites.find(&mut self.walker, memory, cursor, point);
-        let Some(stall) = site.and_then(|(key, site)| self.stalls.visit(*key, site)) else { return 0 };
+    fn visit(&mut self, memory: &[u8], visit: Visit) -> u32 {
+        let stall =
+            self.sites.find(&mut self.walker, memory, visit, |key, site| self.stalls.visit(key, site));
+        let Some(stall) = stall else { return 0 };
         self.kept.stalls += 1;
         self.outputs.push(Output::Stalled { id: self.kept.stalls, stall });
         self.kept.stalls
@@ -76,6 +77,7 @@ impl Host {
 pub(super) enum Stop {
     /// The program has passed memory that it does not have.
     BadAddress,
+    Overdrawn,
     Exit(u32),
     Death(Death),
 }
@@ -83,6 +85,12 @@ pub(super) enum Stop {
 impl From<Death> for Stop {
     fn from(death: Death) -> Self {
         Self::Death(death)
+    }
+}
+
+impl From<Overdrawn> for Stop {
+    fn from(_: Overdrawn) -> Self {
+        Self::Overdrawn
     }
 }
 
@@ -108,7 +116,7 @@ fn stop(caller: &mut Caller<'_, Host>, reason: Stop) -> wasmtime::Error {
     host.death = Some(match reason {
         Stop::BadAddress => death::fatal(death::BAD_ADDRESS, stack),
         Stop::Exit(status) => death::exit(status, &host.console.last_line(), stack),
-        Stop::Death(death) if death.stack.is_empty() => Death { stack: stack.frames, ..death },
+        Stop::Overdrawn => death::fatal(death::ENDLESS_LOOP, stack),
         Stop::Death(death) => death,
     });
     wasmtime::Error::msg("the program has died")
@@ -133,14 +141,14 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
             })
         },
     )?;
-    linker.func_wrap(MODULE, "visit", |mut caller: Caller<'_, Host>, pc: u64, sp: u32, kind: u32| {
-        match Point::ALL.get(kind as usize).filter(|_| !caller.data().stalls.is_idle()) {
-            Some(point) => {
-                serve(&mut caller, |memory, host| Ok(host.visit(memory, Cursor::calling(pc, sp), *point)))
-            }
-            None => Ok(0),
-        }
-    })?;
+    let visit = |mut caller: Caller<'_, Host>, pc: u64, sp: u32, depth: u32, kind: u32| {
+        let Some(&point) = Point::ALL.get(kind as usize).filter(|_| !caller.data().stalls.is_idle()) else {
+            return Ok(0);
+        };
+        let visit = Visit { point, cursor: Cursor::calling(pc, sp), depth };
+        serve(&mut caller, |memory, host| Ok(host.visit(memory, visit)))
+    };
+    linker.func_wrap(MODULE, "visit", visit)?;
     linker.func_wrap(MODULE, "dying", |mut caller: Caller<'_, Host>| {
         caller.data_mut().console.begin_last_words()
     })?;
@@ -156,7 +164,7 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
     linker.func_wrap(MODULE, "send", |mut caller: Caller<'_, Host>, address: u32, length: u32| {
         serve(&mut caller, |memory, host| {
             let frame = bytes(memory, address, length).ok_or(Stop::BadAddress)?;
-            host.budget.spend(FRAME_UNITS + frame.len() / 4, memory)?;
+            host.budget.spend(FRAME_UNITS + frame.len() / 2, memory)?;
             host.outputs.push(Output::Frame(frame.to_vec()));
             Ok(())
         })

@@ -4,6 +4,7 @@ use super::host::{self, Host};
 use super::machine::{Machine, Snapshot};
 use super::memory::SPARE;
 use super::pages::Tracker;
+use super::sites::Sites;
 use super::symbols::Symbols;
 use super::wasi;
 use seaworthy_program::{Death, Input, Instance, Module, Output, Stalls, Thread};
@@ -22,6 +23,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 struct Pool {
     linked: InstancePre<Host>,
     symbols: Arc<Symbols>,
+    sites: Arc<Sites>,
     tracker: Tracker,
     idle: Mutex<Vec<Machine>>,
 }
@@ -30,7 +32,8 @@ impl Pool {
     const HAS_MEMORY: &str = "the system has memory for another node";
 
     fn create(&self) -> Machine {
-        Machine::new(&self.linked, self.symbols.clone()).expect(Self::HAS_MEMORY)
+        Machine::new(&self.linked, Host::new(self.symbols.clone(), self.sites.clone()))
+            .expect(Self::HAS_MEMORY)
     }
 
     fn take(&self, snapshot: &Snapshot) -> Machine {
@@ -65,10 +68,11 @@ impl Program {
         host::define(&mut linker)?;
         wasi::define(&mut linker, module)?;
         let linked = linker.instantiate_pre(module)?;
-        let unused = Machine::new(&linked, Arc::new(Symbols::new(Box::default(), Vec::new())))?;
+        let (no_symbols, sites) = (Symbols::new(Box::default(), Vec::new()), Arc::new(Sites::new()));
+        let unused = Machine::new(&linked, Host::new(Arc::new(no_symbols), sites.clone()))?;
         let data = &unused.memory()[..unused.memory().len().saturating_sub(SPARE)];
         let symbols = Arc::new(Symbols::new(data.into(), own));
-        let pool = Pool { linked, symbols, tracker: Tracker::new(), idle: Mutex::default() };
+        let pool = Pool { linked, symbols, sites, tracker: Tracker::new(), idle: Mutex::default() };
         Ok(Self { pool: Arc::new(pool), images: Mutex::default() })
     }
 

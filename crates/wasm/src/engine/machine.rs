@@ -6,10 +6,8 @@ use super::host::{Host, Kept};
 use super::pages::{Pages, Tracker};
 use super::rewrite::{self, FIRST_FUNCTION};
 use super::stack::{Cursor, FRAMES_MAX};
-use super::symbols::Symbols;
 use seaworthy_program::{Death, Input, Output, Stalls, Thread};
 use std::mem::swap;
-use std::sync::Arc;
 use wasmtime::{Global, InstancePre, Memory, Store, Trap, TypedFunc, Val, WasmBacktrace, format_err};
 
 /// What the program's clock shows at time 0: the start of 2024, in nanoseconds since 1970.
@@ -40,8 +38,8 @@ pub(super) struct Machine {
 }
 
 impl Machine {
-    pub(super) fn new(linked: &InstancePre<Host>, symbols: Arc<Symbols>) -> wasmtime::Result<Self> {
-        let mut store = Store::new(linked.module().engine(), Host::new(symbols));
+    pub(super) fn new(linked: &InstancePre<Host>, host: Host) -> wasmtime::Result<Self> {
+        let mut store = Store::new(linked.module().engine(), host);
         let instance = linked.instantiate(&mut store)?;
         let memory =
             instance.get_memory(&mut store, "memory").ok_or_else(|| format_err!("it has no memory"))?;

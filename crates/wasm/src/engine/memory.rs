@@ -4,7 +4,7 @@
 pub(super) const SIZE_MAX: usize = 256 << 20;
 
 /// The free memory with which a program starts. Few need more, which matters because a memory cannot shrink for its next user.
-pub(super) const SPARE: usize = 16 << 20;
+pub(super) const SPARE: usize = 12 << 20;
 
 fn range(address: u64, length: u64) -> Option<std::ops::Range<usize>> {
     Some(address.try_into().ok()?..address.checked_add(length)?.try_into().ok()?)

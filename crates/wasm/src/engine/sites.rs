@@ -1,11 +1,13 @@
-//! Finds the site of a stall point. This runs at every lock, so the answers are kept in a tree of return addresses.
+//! Finds the site of a stall point. This runs at every lock, so all machines of a module share a table of the stacks seen so far.
 
+use super::memory::word;
 use super::stack::{Cursor, Stack, Walker};
 use seaworthy_program::Site;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-/// Recursion can lead to any number of paths. The tree starts again at this size.
-const NODES_MAX: usize = 20_000;
+/// The table has 2 to the power of this many slots. A stack that finds none of its slots free is walked at each visit.
+const SLOT_BITS: u32 = 13;
+const SLOTS_OF_A_STACK: usize = 32;
 
 /// The kinds of stall points, by the numbers that the program uses.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,84 +32,77 @@ impl Point {
     }
 }
 
-/// What follows from the return addresses up to here.
+/// A goroutine at a stall point.
 #[derive(Clone, Copy)]
-enum Next {
-    /// The site depends on the caller too, which this node looks up.
-    Caller { frame_size: u32, node: usize },
-    /// The index of the site, if there is one.
-    Site(Option<usize>),
+pub(super) struct Visit {
+    pub(super) point: Point,
+    pub(super) cursor: Cursor,
+    /// The bytes on its stack. Few stacks have the same number, so it chooses the slots.
+    pub(super) depth: u32,
 }
 
-/// The sites that one machine has met.
-pub(super) struct Sites {
-    /// Each node is sorted by return address. The first ones are the roots for the kinds of points.
-    nodes: Vec<Vec<(u64, Next)>>,
-    /// The sites with their keys.
-    sites: Vec<(u64, Arc<Site>)>,
+/// A walked stack. Any stack with the same return addresses has the same site.
+struct Known {
+    point: Point,
+    pc: u64,
+    /// The further return addresses that the walk has read, each after its distance from the stack pointer.
+    path: Box<[(u64, u64)]>,
+    /// The site with its key.
+    site: Option<(u64, Arc<Site>)>,
 }
+
+impl Known {
+    fn walk(walker: &mut Walker, memory: &[u8], Visit { point, cursor, .. }: Visit) -> Option<Self> {
+        let counts = |stack: &Stack| stack.inner.iter().all(|name| point.counts_inside(name));
+        let (mut path, mut stack) = (Vec::new(), Stack::default());
+        walker.walk(memory, cursor, |outer, place| {
+            path.extend((outer.sp - cursor.sp).checked_sub(8).map(|distance| (distance, outer.pc)));
+            stack.extend(&place.calls);
+            stack.frames_outside_adapter() < Site::FRAMES_MAX && counts(&stack)
+        })?;
+        let site = (!stack.frames.is_empty() && counts(&stack)).then(|| {
+            stack.hide_adapter();
+            stack.frames.truncate(Site::FRAMES_MAX);
+            let is_after = matches!(point, Point::After | Point::AfterUnlock);
+            let site = Site { call: stack.call(), is_after, frames: stack.frames };
+            (site.key(), Arc::new(site))
+        });
+        Some(Self { point, pc: cursor.pc, path: path.into(), site })
+    }
+
+    fn matches(&self, memory: &[u8], Visit { point, cursor, .. }: Visit) -> bool {
+        let is_there = |(distance, pc): &(u64, u64)| word(memory, cursor.sp + distance) == Some(*pc);
+        (self.point, self.pc) == (point, cursor.pc) && self.path.iter().all(is_there)
+    }
+}
+
+/// The stacks that the instances of a module have had at stall points.
+pub(super) struct Sites(Box<[OnceLock<Known>]>);
 
 impl Sites {
     pub(super) fn new() -> Self {
-        Self { nodes: vec![Vec::new(); Point::ALL.len()], sites: Vec::new() }
+        Self((0..(1 << SLOT_BITS) + SLOTS_OF_A_STACK).map(|_| OnceLock::new()).collect())
     }
 
-    /// Returns the site of a point, with its key.
-    pub(super) fn find(
-        &mut self,
+    /// Calls `with` with the key and the site of a visit, if it has a site.
+    pub(super) fn find<T>(
+        &self,
         walker: &mut Walker,
         memory: &[u8],
-        start: Cursor,
-        point: Point,
-    ) -> Option<&(u64, Arc<Site>)> {
-        let (mut node, mut cursor) = (point as usize, start);
-        let site = loop {
-            let edges = &self.nodes[node];
-            match edges.binary_search_by_key(&cursor.pc, |(pc, _)| *pc).map(|index| edges[index].1) {
-                Ok(Next::Caller { frame_size, node: next }) => {
-                    (node, cursor) = (next, cursor.caller(memory, frame_size)?);
-                }
-                Ok(Next::Site(site)) => break site,
-                Err(_) => break self.learn(walker, memory, start, point),
-            }
-        };
-        Some(&self.sites[site?])
-    }
-
-    #[cold]
-    fn learn(&mut self, walker: &mut Walker, memory: &[u8], start: Cursor, point: Point) -> Option<usize> {
-        if self.nodes.len() + self.sites.len() > NODES_MAX {
-            *self = Self::new();
+        visit: Visit,
+        with: impl FnOnce(u64, &Arc<Site>) -> Option<T>,
+    ) -> Option<T> {
+        let hash = (visit.cursor.pc ^ u64::from(visit.depth) << 32).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let slots = &self.0[(hash >> (64 - SLOT_BITS)) as usize..][..SLOTS_OF_A_STACK];
+        let answer = |known: &Known| known.site.as_ref().and_then(|(key, site)| with(*key, site));
+        if let Some(known) = slots.iter().map_while(OnceLock::get).find(|known| known.matches(memory, visit))
+        {
+            return answer(known);
         }
-        let counts = |stack: &Stack| stack.inner.iter().all(|name| point.counts_inside(name));
-        let (mut path, mut stack) = (Vec::new(), Stack::default());
-        walker.walk(memory, start, |pc, place| {
-            path.push((pc, place.frame_size));
-            stack.extend(&place.calls);
-            stack.frames.len() < Site::FRAMES_MAX && counts(&stack)
-        })?;
-        stack.frames.truncate(Site::FRAMES_MAX);
-        let site = (!stack.frames.is_empty() && counts(&stack)).then(|| {
-            let is_after = matches!(point, Point::After | Point::AfterUnlock);
-            let site = Site { call: stack.call(), is_after, frames: stack.frames };
-            self.sites.push((site.key(), Arc::new(site)));
-            self.sites.len() - 1
-        });
-
-        let mut node = point as usize;
-        for (depth, (pc, frame_size)) in (1..).zip(&path) {
-            let index = self.nodes[node].binary_search_by_key(pc, |(pc, _)| *pc).unwrap_or_else(|index| {
-                let next = frame_size.filter(|_| depth < path.len()).map_or(Next::Site(site), |frame_size| {
-                    self.nodes.push(Vec::new());
-                    Next::Caller { frame_size, node: self.nodes.len() - 1 }
-                });
-                self.nodes[node].insert(index, (*pc, next));
-                index
-            });
-            if let Next::Caller { node: next, .. } = self.nodes[node][index].1 {
-                node = next;
-            }
-        }
-        site
+        let known = Known::walk(walker, memory, visit)?;
+        let result = answer(&known);
+        // Another thread may be faster, and then a later visit tries again.
+        _ = slots.iter().find(|slot| slot.get().is_none()).map(|slot| slot.set(known));
+        result
     }
 }

@@ -11,6 +11,9 @@ const DEPTH_MAX: usize = 1_000;
 /// The most frames of a thread or a death.
 pub(super) const FRAMES_MAX: usize = 32;
 
+/// The file with the user's adapter. Where the Raft calls it, users want to see the line of the Raft.
+const ADAPTER: &str = "seaworthy.go";
+
 /// A function that is running or waits for a call.
 #[derive(Clone, Copy)]
 pub(super) struct Cursor {
@@ -32,7 +35,7 @@ impl Cursor {
     }
 
     /// Returns the caller.
-    pub(super) fn caller(self, memory: &[u8], frame_size: u32) -> Option<Self> {
+    fn caller(self, memory: &[u8], frame_size: u32) -> Option<Self> {
         Self::returned_to(memory, self.sp.checked_add(frame_size.into())?)
     }
 }
@@ -58,6 +61,23 @@ impl Stack {
                 }
                 None => {}
             }
+        }
+    }
+
+    fn adapter_frames(&self) -> usize {
+        self.frames.iter().take_while(|frame| frame.file == ADAPTER).count()
+    }
+
+    /// Returns the number of frames after those of the adapter.
+    pub(super) fn frames_outside_adapter(&self) -> usize {
+        self.frames.len() - self.adapter_frames()
+    }
+
+    /// Treats the innermost frames as other code while they are the adapter's, unless there are no others.
+    pub(super) fn hide_adapter(&mut self) {
+        if self.frames_outside_adapter() > 0 {
+            let hidden = self.frames.drain(..self.adapter_frames());
+            self.inner.extend(hidden.map(|frame| format!("adapter.{}", frame.function)));
         }
     }
 
@@ -90,7 +110,7 @@ impl Walker {
         &mut self,
         memory: &[u8],
         start: Cursor,
-        mut visit: impl FnMut(u64, &Place) -> bool,
+        mut visit: impl FnMut(Cursor, &Place) -> bool,
     ) -> Option<()> {
         let mut cursor = start;
         for _ in 0..DEPTH_MAX {
@@ -100,7 +120,7 @@ impl Walker {
                     entry.insert(self.symbols.place(cursor.pc, cursor.is_return)?)
                 }
             };
-            let (true, Some(frame_size)) = (visit(cursor.pc, place), place.frame_size) else { break };
+            let (true, Some(frame_size)) = (visit(cursor, place), place.frame_size) else { break };
             cursor = cursor.caller(memory, frame_size)?;
         }
         Some(())
@@ -130,6 +150,10 @@ impl Walker {
         let cursors: BTreeMap<u64, Cursor> = goroutines.filter_map(parked).collect();
         let stacks = cursors.into_values().map(|cursor| self.stack(memory, cursor, FRAMES_MAX));
         let own = stacks.filter(|stack| !stack.frames.is_empty());
-        own.map(|stack| Thread { waits_in: stack.call(), frames: stack.frames }).collect()
+        let thread = |mut stack: Stack| {
+            stack.hide_adapter();
+            Thread { waits_in: stack.call(), frames: stack.frames }
+        };
+        own.map(thread).collect()
     }
 }

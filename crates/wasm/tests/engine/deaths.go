@@ -73,6 +73,10 @@ func init() {
 	commands["fibonacci"] = func() { say(fibonacci(90)) }               // line explodes
 	commands["descend"], commands["frameless"] = func() { descend(0) }, frameless
 	commands["poll"], commands["spin"], commands["yield"] = poll, spin, yield
+	commands["shout"] = func() {
+		for frame := make([]byte, 4<<20); ; host.Emit(frame) { // line shouts
+		}
+	}
 	commands["hoard"] = func() {
 		for {
 			kept = append(kept, make([]byte, 1<<20)) // line hoards

@@ -52,6 +52,8 @@ func nested(depth int) {
 func init() {
 	commands["points"] = points
 	commands["nested"] = func() { nested(1); nested(10) } // line nested
+	commands["save"] = func() { disk{}.Save() }           // line saves
+	commands["flush"] = flush
 	commands["foreign"] = func() { go host.Point() }
 	commands["hold"] = func() { mutex.Lock() }
 	commands["lock"] = func() { mutex.Lock() }                // line waits for lock

@@ -153,15 +153,14 @@ fn entries(code: &[Operator<'_>], table: &Table) -> (Vec<bool>, bool) {
             enter(target);
             repeats = true;
         }
-        if nesting.depth == 0 && matches!(operator, Call { .. } | CallIndirect { .. }) {
-            // Go's own helpers are called directly, and always return.
-            if !matches!(
-                code[index + 1..],
-                [GlobalGet { .. }, LocalSet { .. }, LocalSet { .. } | LocalTee { .. }, ..]
-            ) {
-                enter(nesting.segment + 1);
-                repeats = true;
-            }
+        let may_unwind = match code[index..] {
+            // A helper such as the write barrier has a result of its own.
+            [Call { .. }, GlobalGet { .. }, LocalSet { .. }, LocalSet { .. } | LocalTee { .. }, ..] => false,
+            _ => matches!(operator, Call { .. } | CallIndirect { .. }),
+        };
+        if nesting.depth == 0 && may_unwind {
+            enter(nesting.segment + 1);
+            repeats = true;
         }
         // After `recover`, a function continues at its call of `deferreturn`.
         if nesting.depth == 0 && plain_call(&code[index..]).is_some() && matches!(code[..index], [.., End]) {

@@ -57,6 +57,7 @@ fn an_endless_loop_is_named_by_its_first_line() {
         ("spin", ENDLESS_LOOP, &["spins"]),
         ("poll", ENDLESS_LOOP, &["polls"]),
         ("yield", ENDLESS_LOOP, &["yields"]),
+        ("shout", ENDLESS_LOOP, &["shouts"]),
         ("chatter", ENDLESS_LOOP, &["chatters"]),
     ]);
     let module = load();

@@ -71,7 +71,10 @@ fn line(name: &str) -> String {
             .position(|line| line.ends_with(&format!("// line {name}")))
             .map(|index| format!("{file}:{}", index + 1))
     };
-    ["main.go", "stalls.go", "deaths.go"].into_iter().find_map(find).expect("the comment is there")
+    ["main.go", "stalls.go", "deaths.go", "seaworthy.go"]
+        .into_iter()
+        .find_map(find)
+        .expect("the comment is there")
 }
 
 fn lines(frames: &[Frame]) -> Vec<String> {

@@ -54,6 +54,19 @@ fn locks_and_calls_are_points_of_the_own_frames() {
 }
 
 #[test]
+fn the_adapter_is_hidden_where_other_own_code_calls_it() {
+    let mut node = Node::of(&load());
+    for (command, call, name) in [("save", "Save", "saves"), ("flush", "Point", "flushes")] {
+        node.stalls.plan(anywhere(1));
+        node.ask(command);
+        let [Output::Stalled { stall, .. }] = &node.outputs[..] else { panic!("{:?}", node.outputs) };
+        assert_eq!((&*stall.site.call, lines(&stall.site.frames)), (call, vec![line(name)]));
+        let thread = node.instance.threads().pop().unwrap();
+        assert_eq!((&*thread.waits_in, &thread.frames), (call, &stall.site.frames));
+    }
+}
+
+#[test]
 fn there_is_no_point_without_an_own_frame_or_in_the_engines_goroutine() {
     let mut node = Node::of(&load());
     node.ask("idle");
