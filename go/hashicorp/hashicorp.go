@@ -96,7 +96,8 @@ func Register(setup Setup) {
 func version() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, module := range info.Deps {
-			if module.Path == "github.com/hashicorp/raft" && module.Replace == nil {
+			isOriginal := module.Replace == nil || strings.HasSuffix(module.Replace.Path, "/vendor/"+module.Path)
+			if module.Path == "github.com/hashicorp/raft" && isOriginal {
 				return strings.TrimPrefix(module.Version, "v")
 			}
 		}

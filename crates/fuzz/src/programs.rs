@@ -62,7 +62,7 @@ pub(super) fn draw(seed: u64, node: &Declaration, program: &Program) -> Scenario
         scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
     }
     let mut drawing = Drawing { stream, scenario, timeline: Timeline::default() };
-    let horizon = drawing.between(1_000, 3_000);
+    let horizon = drawing.between(1_500, 3_500);
     drawing.options(program);
     drawing.environment();
     drawing.stalls();
@@ -116,8 +116,8 @@ impl Drawing {
     }
 
     fn environment(&mut self) {
-        let (least, usual, slow) = (Span::from_micros(100), self.one_of(&[1, 5, 20, 50]), self.percent(350));
-        let (write, slow_write) = (self.one_of(&[1, 3, 15]), self.percent(250));
+        let (least, usual, slow) = (Span::from_micros(100), self.one_of(&[1, 3, 10, 25]), self.percent(350));
+        let (write, slow_write) = (self.one_of(&[1, 3, 8]), self.percent(250));
         let Self { stream, scenario, .. } = self;
         let mut mostly =
             |usual: Span, slow: Span, shares: &[u32]| match Ratio::from_percent(*stream.pick(shares)) {
@@ -126,10 +126,10 @@ impl Drawing {
                     Latency::Bimodal { fast: (least.min(usual), usual), slow: (usual, slow), slow_share }
                 }
             };
-        let latency = mostly(usual, slow, &[0, 3, 10, 30]);
-        scenario.storage.write = mostly(write, slow_write, &[0, 3, 3]);
+        let latency = mostly(usual, slow, &[0, 1, 4, 15]);
+        scenario.storage.write = mostly(write, slow_write, &[0, 1, 3]);
         scenario.storage.crash = *stream.pick(&[Keep::Lose, Keep::Prefix]);
-        let loss = Ratio::from_percent(*stream.pick(&[0, 1, 5, 20]));
+        let loss = Ratio::from_percent(*stream.pick(&[0, 0, 2, 10]));
         scenario.network = NetworkOptions { latency, loss, ..NetworkOptions::default() };
     }
 
@@ -169,7 +169,7 @@ impl Drawing {
     fn happenings(&mut self, node: &Declaration, horizon: Span) {
         let weights = HAPPENINGS.map(|(happening, needs)| match happening {
             _ if needs.is_some_and(|feature| !node.has(feature)) => 0,
-            Happening::Heal => *self.stream.pick(&[2, 4, 12]),
+            Happening::Heal => *self.stream.pick(&[4, 8, 16]),
             _ => *self.stream.pick(&[0, 0, 1, 2, 8]),
         });
         if HAPPENINGS
@@ -179,7 +179,7 @@ impl Drawing {
         {
             self.scenario.members = members::initial(&mut self.stream, self.scenario.nodes);
         }
-        let (gap, mut at) = (*self.stream.pick(&[50, 200, 600]), self.percent(100));
+        let (gap, mut at) = (*self.stream.pick(&[80, 200, 600]), self.percent(200));
         loop {
             at = at.plus(self.between(0, gap));
             if at >= horizon {

@@ -2,9 +2,18 @@
 
 use crate::adapter::Request;
 use crate::adapter::program::Notebook;
-use crate::{Runner, all_nodes};
+use crate::{Cluster, Runner, all_nodes};
 use seaworthy_program::Stalls;
 use sim_core::ProcessId;
+
+/// How often a healed node must install one snapshot to count as stuck. A few late copies may arrive after the healing.
+const INSTALLS_MAX: u32 = 50;
+
+/// Returns a program that keeps installing one snapshot, with the index and the count. Such a loop costs seconds until the time
+/// limit, and has other causes than a cluster that stands still.
+pub(crate) fn snapshot_loop(sim: &Cluster<'_>) -> Option<(ProcessId, u64, u32)> {
+    sim.notebook::<Notebook>()?.installs().find(|(.., count)| *count >= INSTALLS_MAX)
+}
 
 impl Runner<'_> {
     pub(crate) fn is_program(&self, node: ProcessId) -> bool {
@@ -16,10 +25,11 @@ impl Runner<'_> {
         self.sim.notebook_mut::<Notebook>().stalls(node)
     }
 
-    /// Ends the stalls of a node: those to come, and those in progress.
-    pub(crate) fn end_stalls(&mut self, node: ProcessId) {
+    /// Ends the stalls of a node, those to come and those in progress, and counts its snapshots from now on.
+    pub(crate) fn heal_program(&mut self, node: ProcessId) {
         if self.is_program(node) {
             *self.stalls(node) = Stalls::default();
+            self.sim.notebook_mut::<Notebook>().forget_installs();
             self.sim.request(node, Request::EndStalls);
         }
     }

@@ -129,6 +129,8 @@ stored! {
         KeepLeader,
         /// The nodes send only heartbeats.
         Idle,
+        /// A follower that is a program goes on after it has installed a snapshot.
+        Install,
     }
 
     /// What an idle node keeps.

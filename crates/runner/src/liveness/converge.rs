@@ -5,6 +5,7 @@ use super::pending::Pending;
 use super::probe::Probe;
 use crate::adapter::Request;
 use crate::kind::{RunningNode, running};
+use crate::programs::snapshot_loop;
 use crate::{Cluster, Halt, Runner, state_of};
 use seaworthy_checker::record::{Directive, Hash64, Role};
 use seaworthy_checker::violation::{Facts, Goal};
@@ -160,7 +161,8 @@ impl Runner<'_> {
             self.run_to(due.at, |sim| {
                 changed(sim, &mut seen)
                     && (needed_again(sim, core, &stopped).is_some()
-                        || Leadership::of(sim, core, refused).is_ok())
+                        || Leadership::of(sim, core, refused).is_ok()
+                        || snapshot_loop(sim).is_some())
             })?;
             if let Some(node) = needed_again(&self.sim, core, &stopped) {
                 self.restart_needed(node, &mut stopped)?;
@@ -248,7 +250,7 @@ impl Runner<'_> {
             let mut waiting = clients.first().copied();
             self.run_to(due.at, |sim| {
                 let has_changed = changed(sim, &mut seen);
-                if has_changed && is_over(sim) {
+                if has_changed && (is_over(sim) || snapshot_loop(sim).is_some()) {
                     return true;
                 }
                 if waiting.is_some_and(|client| waits(sim, client)) {
@@ -382,6 +384,11 @@ impl Runner<'_> {
     }
 
     fn no_progress(&self, goal: Goal, within: Span, core: &Core, pending: Pending) -> Halt {
+        if let Some((node, index, count)) = snapshot_loop(&self.sim) {
+            let obstacle =
+                format!("node {node} installed the snapshot up to index {index} {count} times in a row");
+            return self.failed(Some(node), Facts::NoProgress { goal: Goal::Install, within, obstacle });
+        }
         let obstacle = self.obstacle(pending, core, current_leader(&self.sim, core));
         self.failed(None, Facts::NoProgress { goal, within, obstacle })
     }

@@ -85,7 +85,7 @@ impl Runner<'_> {
         let is_node = process.0 < self.scenario.nodes;
         if is_node {
             self.release_timers(process);
-            self.end_stalls(process);
+            self.heal_program(process);
             self.inject(&Fault::HealDisk { process })?;
             let quality = self.healed_disk(process);
             if self.sim.disk_quality(process) != quality {

@@ -20,7 +20,7 @@ use crate::kind::{Recovered, RunningNode, running};
 use crate::step_path::StepPath;
 use crate::{Halt, Runner, all_nodes};
 use core::{Core, EVERY_NODE, NodeFacts, Survey};
-use seaworthy_checker::record::{Members, Role};
+use seaworthy_checker::record::{Cause, Members, Role};
 use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::{BUILTIN, Difference};
 use seaworthy_scenario::{Connectivity, Core as Asked, End, Live};
@@ -221,7 +221,9 @@ impl Runner<'_> {
     /// durable.
     fn is_loss_explained(&self) -> bool {
         let judge = &self.sim.observer().judge;
-        self.is_waived(Property::Durability) || !judge.violations().is_empty()
+        // For a program it is waived from the start, without a fault.
+        let has_fault = judge.causes().iter().any(|(cause, _)| *cause != Cause::MissingReports);
+        (has_fault && self.is_waived(Property::Durability)) || !judge.violations().is_empty()
     }
 
     fn is_excused(&mut self, core: &Core, refused: &[ProcessId]) -> bool {

@@ -34,6 +34,7 @@ use seaworthy_program::Module;
 
 use seaworthy_program::Stalls;
 use sim_core::ProcessId;
+use std::collections::BTreeMap;
 use witness::Witness;
 
 /// What outlasts the crashes of the programs in a run, besides their disks.
@@ -41,9 +42,25 @@ use witness::Witness;
 pub(crate) struct Notebook {
     witness: Witness,
     stalls: Vec<Stalls>,
+    /// The index of the snapshot that each node restored last, and how often in a row.
+    installs: BTreeMap<ProcessId, (u64, u32)>,
 }
 
 impl Notebook {
+    fn count_install(&mut self, node: ProcessId, index: u64) {
+        let (last, count) = self.installs.entry(node).or_default();
+        (*count, *last) = (if *last == index { *count + 1 } else { 1 }, index);
+    }
+
+    pub(crate) fn forget_installs(&mut self) {
+        self.installs.clear();
+    }
+
+    /// Iterates over the nodes with the snapshot that each restored last, and how often in a row.
+    pub(crate) fn installs(&self) -> impl Iterator<Item = (ProcessId, u64, u32)> {
+        self.installs.iter().map(|(node, (index, count))| (*node, *index, *count))
+    }
+
     /// Returns the stalls that are still to come on a node.
     pub(crate) fn stalls(&mut self, node: ProcessId) -> &mut Stalls {
         if self.stalls.len() <= node.index() {

@@ -256,7 +256,8 @@ impl ProgramProcess {
                 if !self.machine.restore(snapshot, state) {
                     invalid("the node restores a snapshot that no state machine wrote", fx);
                 }
-                let state = self.machine.state();
+                let (state, id) = (self.machine.state(), fx.id());
+                fx.notebook::<Notebook>().count_install(id, index);
                 self.hear(fx, |node| node.restores(index, state, leader_term));
             }
             FromProgram::Refused { number, is_not_leader } => self.on_refusal(number, is_not_leader, fx),

@@ -141,13 +141,13 @@ impl Hearing<'_> {
     /// The node has replaced its state machine by a snapshot.
     pub(in crate::adapter::program) fn restores(&mut self, index: u64, state: Hash64, leader_term: u64) {
         self.follows(leader_term);
-        self.other().has_state = true;
+        let had_state = core::mem::replace(&mut self.other().has_state, true);
         let node = self.node();
         let is_wrong = self.all.states.get(&index).is_some_and(|first| *first != state);
         if index > node.applied.max(node.log.base()) || is_wrong {
             self.note(Note::Installed(self.snapshot_facts(index, state)));
             self.follow_configuration();
-        } else if (index, state) != (node.applied, node.state) {
+        } else if had_state || (index, state) != (node.applied, node.state) {
             self.note(ProgramNote::Rewound { index, state });
         }
         if self.shows.stores {
