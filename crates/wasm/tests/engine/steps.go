@@ -58,6 +58,13 @@ func plainly(f func()) (value any) {
 	return nil
 }
 
+// divide ends with a call that does not return, so the code that follows a recovery comes after padding.
+func divide(a, b int) (quotient int) {
+	defer func() { recover() }()
+	quotient = -1
+	return a / b
+}
+
 var (
 	kept    [][]byte
 	garbage []byte
@@ -146,6 +153,7 @@ func init() {
 	commands["recover"] = func() {
 		say(recovered(func() { say(forest.left) }, false))
 		say(recovered(func() { panic("again") }, true))
+		say(divide(1, counter))
 	}
 	commands["scribble"] = func() {
 		text := unsafe.Slice(unsafe.StringData(constant), len(constant))

@@ -162,8 +162,9 @@ fn entries(code: &[Operator<'_>], table: &Table) -> (Vec<bool>, bool) {
             enter(nesting.segment + 1);
             repeats = true;
         }
-        // After `recover`, a function continues at its call of `deferreturn`.
-        if nesting.depth == 0 && plain_call(&code[index..]).is_some() && matches!(code[..index], [.., End]) {
+        // After `recover`, a function continues at its call of `deferreturn`, which begins a segment.
+        let previous = || code[..index].iter().rfind(|operator| !matches!(operator, Nop));
+        if nesting.depth == 0 && plain_call(&code[index..]).is_some() && matches!(previous(), Some(End)) {
             enter(nesting.segment);
         }
         nesting.pass(operator);
@@ -265,8 +266,9 @@ impl Writer<'_> {
         let Context { number, fuel, ask, .. } = self.context;
         let first = table.start + 3;
         let (is_entry, repeats) = entries(&self.code[first..], table);
-        // This block is around all others, so their labels stay the same. It is left for a nil pointer.
-        self.add().block(BlockType::Empty);
+        // These blocks are around all others, so their labels stay the same. The inner one is left for a nil pointer, and the outer
+        // one for a position that should never come.
+        self.add().block(BlockType::Empty).block(BlockType::Empty);
         self.copy(0..table.start);
         if repeats {
             self.count(1);
@@ -278,15 +280,14 @@ impl Writer<'_> {
                 .call(ask)
                 .end();
         }
-        if is_entry[1..].contains(&true) {
-            let kept = |segment: &u32| if is_entry[*segment as usize] { *segment } else { 0 };
-            let segments: Vec<_> = table.segments.iter().map(kept).collect();
-            self.add().local_get(POSITION).i32_eqz().br_if(0);
-            self.add().local_get(POSITION).br_table(segments, kept(&table.last()));
-        }
-        self.add().end();
-
         let outer_blocks = table.start as u32 - 3;
+        let kept = |segment: &u32| if is_entry[*segment as usize] { *segment } else { outer_blocks + 2 };
+        self.add().local_get(POSITION).i32_eqz().br_if(0);
+        self.add()
+            .local_get(POSITION)
+            .br_table(table.segments.iter().map(kept).collect::<Vec<_>>(), kept(&table.last()))
+            .end();
+
         let (mut nesting, mut index, mut on_nil) = (Nesting::default(), first, None);
         while index < self.code.len() - 1 {
             let code = &self.code[index..];
@@ -319,11 +320,10 @@ impl Writer<'_> {
             }
         }
         self.add().return_().end();
-        match on_nil {
-            Some(function) => self.call_from_position(function),
-            None => _ = self.add().unreachable(),
+        if let Some(function) = on_nil {
+            self.call_from_position(function);
         }
-        self.add().end();
+        self.add().end().unreachable().end();
     }
 
     /// Calls a function as Go does, with the position as the return address.
@@ -332,6 +332,6 @@ impl Writer<'_> {
         let mut code = self.add();
         code.global_get(STACK_POINTER).i32_const(8).i32_sub().global_set(STACK_POINTER);
         code.global_get(STACK_POINTER).local_get(POSITION).i64_extend_i32_u().i64_const(entry).i64_or();
-        code.i64_store(MemArg { offset: 0, align: 3, memory_index: 0 }).i32_const(0).call(function);
+        code.i64_store(MemArg { offset: 0, align: 3, memory_index: 0 }).i32_const(0).call(function).return_();
     }
 }

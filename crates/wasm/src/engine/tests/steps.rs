@@ -120,7 +120,7 @@ fn heavy_steps_and_recovered_panics_are_no_deaths() {
     let mut node = Node::of(&load());
     assert_eq!(
         node.ask("recover"),
-        ["runtime error: invalid memory address or nil pointer dereference", "twice"]
+        ["runtime error: invalid memory address or nil pointer dereference", "twice", "-1"]
     );
     node.ask("forest");
     assert_eq!(node.ask("heavy"), ["299999 33554432 1250025000 1250025000"]);
