@@ -15,7 +15,8 @@ use crate::cli::run::program;
 use crate::cli::sweep::{all_as, look_at_warning};
 use crate::cli::{Exit, Failure, junit};
 use crate::execute::Limits;
-use crate::fuzz::{CANARY, LIMITS, States, Strategy, draw_by, draw_for, some_names};
+use crate::fuzz::{CANARY, LIMITS, States, Strategy, Tally, draw_by, draw_for, some_names};
+use crate::record::Recognition;
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::text::escaped;
@@ -154,7 +155,8 @@ pub(crate) fn print_report(
         }
         let accepted = known.occurred().into_iter().map(|(_, line)| line).filter(|_| !output.quiet);
         let notes: Vec<String> = accepted.chain(tally.warnings.lines()).chain(nodes::warning()).collect();
-        for note in notes {
+        let recognition = report::recognition(recognition(results).as_ref().filter(|_| !output.quiet));
+        for note in recognition.into_iter().chain(notes) {
             output.line(&note)?;
         }
         // A search that stops at a failure leaves out the later runs on purpose.
@@ -178,7 +180,9 @@ pub(crate) fn print_report(
     }
     if args.format == Format::Json {
         let runs = failures.iter().map(|one| one.json(results.campaign())).collect();
-        let document = report::document(runs, about(results, context, &groups, &known));
+        let about =
+            report::with_recognition(about(results, context, &groups, &known), recognition(results).as_ref());
+        let document = report::document(runs, about);
         nodes::print_json(document, output)?;
     } else if groups.is_empty() {
         print_pass(results, context, &known, output)?;
@@ -207,6 +211,14 @@ pub(crate) fn print_report(
         output.error(reason);
     }
     Ok(context.extent.exit())
+}
+
+/// Returns what was recognised in the nodes, if they are programs. The results have it unless every run has failed.
+fn recognition(results: &CampaignResults) -> Option<Recognition> {
+    results.tally().recognition.or_else(|| {
+        let node = crate::node::find(results.campaign().implementation.as_deref()?)?;
+        Some(node.declaration().program()?.recognition.clone())
+    })
 }
 
 fn replay_command(campaign: &Campaign, context: &Context<'_>) -> Replay {
@@ -282,7 +294,9 @@ fn print_pass(
     let states = context.states.map(|States { reached, dangerous }| {
         format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
     });
-    for note in tally.warnings.lines().into_iter().chain(lost).chain(excused).chain(unchecked).chain(states) {
+    let recognition = report::recognition(recognition(results).as_ref());
+    let warnings = tally.warnings.lines().into_iter().chain(lost).chain(excused);
+    for note in warnings.chain(recognition).chain(unchecked).chain(states) {
         output.line(&format!("  {note}"))?;
     }
     let replay = replay_command(campaign, context);
@@ -345,7 +359,7 @@ fn about(results: &CampaignResults, context: &Context<'_>, groups: &[Group<'_>],
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": context.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
         "warnings": results.tally().warnings.lines().into_iter().chain(mostly_accepted(results, known)).collect::<Vec<_>>(),
-        "tally": results.tally(),
+        "tally": Tally { recognition: None, ..results.tally() },
         "situations": results.tally().estimate(),
         "coverage": context.states.map(|states| json!({
             "reached": states.reached.len(),

@@ -11,6 +11,7 @@ use crate::cli::project::{Accepted, Known};
 use crate::cli::subject::{Subject, seed_in};
 use crate::cli::sweep::{SHOWN_MAX, Sweep};
 use crate::cli::{Exit, Failure, capsules, files};
+use crate::record::Recognition;
 use crate::report;
 use crate::scenario::Expect;
 use crate::text::escaped;
@@ -44,6 +45,8 @@ struct Totals {
     /// A line for each accepted failure that did not occur.
     not_occurred: Vec<String>,
     skipped: Vec<Value>,
+    /// What was recognised in the nodes, if they are programs.
+    recognition: Option<Recognition>,
     documents: Vec<Value>,
     /// The verdicts of the first failed runs. They come after the list of scenarios.
     verdicts: Vec<String>,
@@ -96,6 +99,7 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
         totals.demanding +=
             usize::from(sweep.has_passed() && sweep.known.runs == 0 && scenario.expect != Expect::Pass);
         totals.with_warning += usize::from(sweep.warnings.brief().is_some());
+        totals.recognition = totals.recognition.or(sweep.recognition.take());
         let runs = sweep.runs();
         totals.add_known(&sweep.known, runs);
         if let Some(mut properties) = sweep.properties {
@@ -107,6 +111,7 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
     }
     if args.format == Format::Json {
         let extra = json!({ "skipped": totals.skipped, "accepted": totals.accepted });
+        let extra = report::with_recognition(extra, totals.recognition.as_ref());
         nodes::print_json(report::document(core::mem::take(&mut totals.documents), extra), output)?;
     } else if is_list && totals.ran > 0 {
         totals.print(output)?;
@@ -144,7 +149,13 @@ fn run_one(
         let is_known = sweep.known.runs > 0;
         if !(is_brief || (is_known && output.quiet)) {
             let next = next_command(subject, &played.outcome).filter(|_| !is_list && !is_known);
-            play.print(&played, &[], next, output)?;
+            let is_wanted = !is_list && !output.quiet && args.format == Format::Text;
+            let mut notes = report::recognition(sweep.recognition.as_ref().filter(|_| is_wanted));
+            if played.outcome.violation().is_some() {
+                // A failure is the last thing on the screen.
+                notes.drain(..).try_for_each(|line| output.line(&line))?;
+            }
+            play.print(&played, &notes, next, output)?;
             if is_known && args.format == Format::Text {
                 output.line(&sweep.row())?;
             }
@@ -205,7 +216,9 @@ impl Totals {
             self.failed > 0,
             output,
         )?;
-        self.not_occurred.iter().chain(&lost).try_for_each(|warning| output.line(&format!("  {warning}")))?;
+        let recognition = report::recognition(self.recognition.as_ref().filter(|_| !output.quiet));
+        let mut notes = self.not_occurred.iter().chain(&lost).chain(&recognition);
+        notes.try_for_each(|note| output.line(&format!("  {note}")))?;
         self.next.iter().try_for_each(|command| output.next(command))
     }
 }

@@ -10,6 +10,7 @@ use crate::execute::{self, Outcome, Unavailable, Verdict};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::Warnings;
 use crate::parallel::{Flow, in_order};
+use crate::record::Recognition;
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Seed};
 use crate::text::escaped;
@@ -42,6 +43,8 @@ pub(crate) struct Sweep<'a> {
     pub(crate) failures: Vec<Outcome>,
     /// The warnings about the runs that passed.
     pub(crate) warnings: Warnings,
+    /// What was recognised in the nodes, if they are programs.
+    pub(crate) recognition: Option<Recognition>,
     /// The runs that failed in an accepted way.
     pub(crate) known: Known<'a>,
     passed: u64,
@@ -62,6 +65,7 @@ impl<'a> Sweep<'a> {
             properties,
             failures,
             warnings,
+            recognition: None,
             known,
             passed: 0,
             broken,
@@ -86,6 +90,7 @@ impl<'a> Sweep<'a> {
     /// Adds the next run.
     pub(crate) fn add(&mut self, outcome: Outcome) -> Result<(), Unavailable> {
         self.digest.word(outcome.digest);
+        self.recognition.clone_from(&outcome.recognition);
         if !outcome.verdict.as_expected() {
             let Subject { scenario, limits, .. } = self.subject;
             let run =
@@ -210,8 +215,10 @@ impl<'a> Sweep<'a> {
         let caveats =
             self.caveats.iter().map(|(caveat, runs)| format!("{} ({runs} of {of})", escaped(caveat)));
         let digest = output.verbose.then(|| format!("digest of all runs: {:016x}", self.digest.value()));
+        let recognition = report::recognition(self.recognition.as_ref().filter(|_| is_last && !output.quiet));
         let accepted = self.known.occurred().into_iter().map(|(_, line)| line);
-        let notes = accepted.chain(self.warnings.lines()).chain(lost).chain(caveats).chain(digest);
+        let notes =
+            accepted.chain(self.warnings.lines()).chain(lost).chain(caveats).chain(recognition).chain(digest);
         let text = notes.fold(self.verdict(), |text, note| format!("{text}\n  {note}"));
         print_result(&text, !self.has_passed(), output)?;
         let of_failure = self.failures.first().and_then(|outcome| next_command(self.subject, outcome));

@@ -2,8 +2,8 @@
 
 use super::branch::message_of;
 use super::recording::{Recording, is_order};
-use crate::record::{Note, Record};
-use sim_core::WriteId;
+use crate::record::{Note, ProgramNote, Record};
+use sim_core::{ProcessId, WriteId};
 
 /// Returns the write that stores what this note reports.
 const fn holds(note: &Note) -> Option<WriteId> {
@@ -15,7 +15,24 @@ const fn holds(note: &Note) -> Option<WriteId> {
     }
 }
 
+/// Returns the note in a record of this program.
+fn program_note(record: &Record, node: ProcessId) -> Option<&ProgramNote> {
+    match record {
+        Record::Noted { process, note: Note::Program(note) } if *process == node => Some(note),
+        _ => None,
+    }
+}
+
 impl Recording {
+    /// Returns what to say of an event without a [cause](Self::cause).
+    pub(super) const fn without_cause(&self) -> &'static str {
+        if self.has_programs() {
+            "the records show no earlier cause"
+        } else {
+            "no earlier event caused this one"
+        }
+    }
+
     /// Returns the event that caused this one, or `None` if a step did, or nothing.
     #[must_use]
     pub fn cause(&self, event: usize) -> Option<usize> {
@@ -31,6 +48,16 @@ impl Recording {
             record @ (Record::Delivered { .. } | Record::Dropped { .. }) => {
                 let sent = message_of(record)?.original();
                 last(&|record| matches!(record, Record::Sent { id, .. } if *id == sent))
+            }
+            // The records of a program do not show which goroutine has set its timer, except for a stall.
+            Record::TimerFired { process, .. } if self.has_programs() && process.0 < self.scenario.nodes => {
+                let site = records.iter().find_map(|(_, record)| match program_note(record, *process)? {
+                    ProgramNote::Continued(site) => Some(site),
+                    _ => None,
+                })?;
+                last(
+                    &|record| matches!(program_note(record, *process), Some(ProgramNote::Stalled(it)) if it.site == *site),
+                )
             }
             Record::TimerFired { process, timer } => last(
                 &|record| matches!(record, Record::TimerSet { process: of, timer: which, .. } if (of, which) == (process, timer)),

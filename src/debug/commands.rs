@@ -132,7 +132,7 @@ impl Debugger {
                 let (who, count) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
                 return Ok(inspector.log(node(who)?, parse::count(count.trim(), SHOWN)? as u64));
             }
-            "node" | "disk" | "queue" | "timers" | "link" => {}
+            "node" | "disk" | "goroutines" | "queue" | "timers" | "link" => {}
             verb => {
                 let near = nearest(verb, COMMANDS.iter().chain(&STEPS).copied());
                 let hint = near.map_or_else(String::new, |near| format!(", did you mean `{near}`?"));
@@ -141,7 +141,7 @@ impl Debugger {
         }
         // These commands need the state of the simulator.
         let asked: Vec<ProcessId> = match verb {
-            "node" | "disk" => vec![node(rest)?],
+            "node" | "disk" | "goroutines" => vec![node(rest)?],
             "link" => {
                 let ends = rest.split_whitespace().map(node).collect::<Result<Vec<_>, _>>()?;
                 match ends[..] {
@@ -158,6 +158,7 @@ impl Debugger {
         Ok(match (verb, &asked[..]) {
             ("node", [node]) => inspector.node(*node, world),
             ("disk", [node]) => inspector.disk(*node, world),
+            ("goroutines", [node]) => inspector.goroutines(*node, world)?,
             ("link", [from, to]) => inspector.link(*from, *to, world),
             ("timers", _) => inspector.queue(world, count, |what| matches!(what, EventKind::Timer { .. })),
             _ => inspector.queue(world, count, |_| true),
@@ -235,7 +236,7 @@ impl Debugger {
             "cause" if direction == Direction::Back => {
                 return Ok(match recording.cause(at) {
                     Some(event) => self.go(event),
-                    None => "no earlier event caused this one\n".to_string(),
+                    None => format!("{}\n", recording.without_cause()),
                 });
             }
             node => Goal::MessageOf(parse::node(recording, node).map_err(|_| {

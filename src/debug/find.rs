@@ -2,7 +2,7 @@
 
 use super::recording::Recording;
 use crate::execute::{Inspection, Inspector, Run};
-use crate::record::{Note, Record};
+use crate::record::{Note, ProgramNote, Record};
 use crate::scenario::Predicate;
 use sim_core::{Fault, ProcessId};
 
@@ -24,7 +24,7 @@ pub enum Goal {
     Role,
     /// A node advances its commit index.
     Commit,
-    /// A fault is injected, or a node crashes or fails by itself.
+    /// A fault is injected, a goroutine stalls, or a node crashes or fails by itself.
     Fault,
     /// A property is violated.
     Violation,
@@ -52,6 +52,7 @@ impl Goal {
                 | Record::Panicked { .. }
                 | Record::WriteFailed { .. }
                 | Record::OperationFailed { .. } => true,
+                Record::Noted { note: Note::Program(note), .. } => matches!(**note, ProgramNote::Stalled(_)),
                 _ => false,
             }),
             Self::Violation => recording.violations(event).next().is_some(),

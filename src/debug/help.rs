@@ -3,7 +3,6 @@
 /// The help screen: at most 24 lines of 80 columns.
 pub(super) const HELP: &str = "\
 You are at one event of a run, named by a record: #31 is record 31.
-
 MOVE   step, back [N]       go one event forwards or back, or N          (s, b)
        next, prev [WHAT]    go to the nearest message of node `2`, or `role`,
                             `commit`, `fault` or `violation`             (n, p)
@@ -15,12 +14,13 @@ MOVE   step, back [N]       go one event forwards or back, or N          (s, b)
        breaks, delete N     list breakpoints, delete one
 SHOW   where, nodes, node N, log N [COUNT], disk N, link N N, timers
        queue [COUNT]        pending messages, timers and writes
+       goroutines N         where the goroutines of a Go program wait
        list [COUNT], table  events around this one                          (l)
        why, records, state  the causes, the records, all nodes as JSON
        explain, report FILE this run in sentences, or as an HTML report
 WHAT   lose [RECORD]        run again without this message
 IF     delay [RECORD] TIME  run again with this latency
-       crash 2, heal, …     run again with this step here
+       crash 2, heal, …     run again with this step here; `stall 1 420ms`
        do STEP              the same for any step: `do {\"cut\": {…}}`
        runs, switch N       list all runs, go to another one
        diff, save FILE      compare two runs, save this one as a scenario
@@ -28,14 +28,47 @@ quit   or Ctrl-D ends the session. Enter repeats a move. `help` shows this.
 ";
 
 /// All commands.
-pub const COMMANDS: [&str; 35] = [
-    "step", "back", "next", "prev", "goto", "break", "breaks", "delete", "continue", "reverse", "where",
-    "nodes", "node", "log", "disk", "timers", "link", "queue", "list", "table", "records", "why", "state",
-    "lose", "delay", "do", "runs", "switch", "diff", "save", "explain", "report", "help", "quit", "exit",
+pub const COMMANDS: [&str; 36] = [
+    "step",
+    "back",
+    "next",
+    "prev",
+    "goto",
+    "break",
+    "breaks",
+    "delete",
+    "continue",
+    "reverse",
+    "where",
+    "nodes",
+    "node",
+    "log",
+    "disk",
+    "timers",
+    "link",
+    "queue",
+    "list",
+    "table",
+    "records",
+    "why",
+    "state",
+    "goroutines",
+    "lose",
+    "delay",
+    "do",
+    "runs",
+    "switch",
+    "diff",
+    "save",
+    "explain",
+    "report",
+    "help",
+    "quit",
+    "exit",
 ];
 
 /// The steps that work as commands. All other steps need `do`.
-pub const STEPS: [&str; 20] = [
+pub const STEPS: [&str; 21] = [
     "crash",
     "restart",
     "pause",
@@ -56,4 +89,5 @@ pub const STEPS: [&str; 20] = [
     "deliver_one",
     "wipe",
     "rot",
+    "stall",
 ];

@@ -3,7 +3,7 @@
 use super::recording::Recording;
 use super::render::{BOLD, Cell, DIM, PLAIN, Renderer, WRONG};
 use super::snapshots::World;
-use crate::adapter::{LOG, SNAPSHOT, TAIL};
+use crate::adapter::{AnyProcess, LOG, SNAPSHOT, TAIL};
 use crate::record::{MessageFacts, Record};
 use crate::text::time;
 use crate::view::{configuration, timer_name};
@@ -53,11 +53,13 @@ impl Inspector<'_> {
         let snapshot = node_state.snapshot.as_ref();
         let snapshot = snapshot
             .map_or_else(|| "none".to_string(), |it| format!("up to index {} (term {})", it.index, it.term));
-        self.facts(&[
+        let on_disk =
+            |text: String| if picture.shows_disks { format!(", on disk {text}") } else { String::new() };
+        let mut facts = vec![
             ("role", picture.cluster.mark(node).standing.name().to_string()),
             ("restarts", node_state.life.saturating_sub(1).to_string()),
-            ("term", format!("{}, on disk {}", node_state.term, node_state.durable.term)),
-            ("vote", format!("{}, on disk {}", vote(node_state.vote), vote(node_state.durable.vote))),
+            ("term", format!("{}{}", node_state.term, on_disk(node_state.durable.term.to_string()))),
+            ("vote", vote(node_state.vote) + &on_disk(vote(node_state.durable.vote))),
             ("log", last(&node_state.log)),
             ("on disk", last(&node_state.durable.log)),
             ("commit", format!("index {}, applied up to index {}", node_state.commit, node_state.applied)),
@@ -68,7 +70,21 @@ impl Inspector<'_> {
             ),
             ("clock", time(world.clock(node).0)),
             ("cut off from", node_list(&cuts)),
-        ])
+        ];
+        facts.retain(|(name, _)| picture.shows_disks || *name != "on disk");
+        self.facts(&facts)
+    }
+
+    /// Lists the goroutines of a node that is a program.
+    pub(super) fn goroutines(self, node: ProcessId, world: &World) -> Result<String, String> {
+        match world.process(node) {
+            Some(AnyProcess::Program(program)) => {
+                let lines = self.recording.kept().goroutines(world.records(), node, &program.threads());
+                Ok(lines.iter().map(|line| format!("{line}\n")).collect())
+            }
+            None if self.recording.has_programs() => Ok(format!("  node {node} is down\n")),
+            _ => Err(format!("node {node} has no goroutines: expected a Go program that runs as a whole")),
+        }
     }
 
     /// Shows the last `count` entries of a log and whether each is durable, committed or applied.
@@ -88,6 +104,7 @@ impl Inspector<'_> {
             let is = match () {
                 () if index <= node_state.applied => "applied",
                 () if index <= node_state.commit => "committed",
+                () if !picture.shows_disks => "shown in a call",
                 () if is_durable => "on disk",
                 () => "in memory",
             };
@@ -126,6 +143,11 @@ impl Inspector<'_> {
             ("operations", world.storage_operations(node).to_string()),
             ("syncs", format!("{} in progress", world.syncs_under_way(node))),
         ];
+        if self.recording.has_programs() {
+            // All that a program stores is in one file, and only some programs say what it means.
+            facts.splice(2..5, [("storage", file(LOG))]);
+            facts.drain(..if picture.shows_disks { 0 } else { 2 });
+        }
         if world.is_stalled(node) {
             facts.push(("stalled", format!("{} syncs waiting", world.syncs_stalled(node))));
         }

@@ -49,7 +49,7 @@ impl Inspector<'_> {
         let chain: Vec<usize> = chain.take(CAUSES_MAX + 1).collect();
         let mut out = self.lines(&chain);
         if chain.len() == 1 {
-            out.push_str("  no earlier event caused this one\n");
+            out.push_str(&format!("  {}\n", self.recording.without_cause()));
         } else if chain.len() > CAUSES_MAX {
             out.push_str("  … earlier causes: `goto` the last event and repeat `why`\n");
         }

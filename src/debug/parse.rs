@@ -107,6 +107,23 @@ pub(super) fn predicate(scenario: &Scenario, text: &str) -> Result<Predicate, St
     }
 }
 
+/// Returns the step for `stall NODE TIME [FRAME]` as JSON.
+fn stall(rest: &str) -> Result<String, String> {
+    let words: Vec<&str> = rest.split_whitespace().collect();
+    let [node, span, frames @ ..] = &words[..] else {
+        return Err(expected(
+            "a node, a time and perhaps a line or a function, such as `stall 1 420ms raft.go:312`",
+            rest,
+        ));
+    };
+    let nodes = node.parse::<u16>().map_or_else(|_| json!(node), |number| json!(number));
+    let mut stall = json!({ "nodes": nodes, "for": span });
+    if !frames.is_empty() {
+        stall["at"] = json!(frames);
+    }
+    Ok(json!({ "stall": stall }).to_string())
+}
+
 /// Parses a step: JSON as in a scenario, or a verb and its argument.
 pub(super) fn step(verb: &str, rest: &str) -> Result<Step, String> {
     let json = match (verb, rest) {
@@ -118,6 +135,7 @@ pub(super) fn step(verb: &str, rest: &str) -> Result<Step, String> {
             }
             return step(verb, rest.trim());
         }
+        ("stall", rest) if !rest.starts_with('{') => stall(rest)?,
         (verb, "") => format!("\"{verb}\""),
         (verb, rest) if rest.starts_with(['{', '[', '"']) || rest.parse::<u64>().is_ok() => {
             format!("{{\"{verb}\": {rest}}}")

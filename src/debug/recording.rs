@@ -4,6 +4,7 @@ use crate::cluster_state::ClusterState;
 use crate::execute::build::disks::beginnings;
 use crate::execute::{Inspection, Inspector, Limits, Outcome, Run, Unavailable};
 use crate::record::Record;
+use crate::record::timers::WAKE;
 use crate::record::wording::named_processes;
 use crate::scenario::Scenario;
 use crate::view::diff::Side;
@@ -71,6 +72,8 @@ impl Part {
 /// One event: a message arrives, a timer fires, or a step runs.
 #[derive(Clone, Copy, Debug)]
 struct Event {
+    /// The number of kept records before the event.
+    begin: usize,
     /// The number of kept records up to the end of the event; while the run is recorded, that of all records.
     end: usize,
     /// The number of records at which the simulator can be inspected after the event.
@@ -90,6 +93,8 @@ pub struct NodeStates {
     pub mirror: ClusterState,
     /// The role of each node, and which nodes it can reach.
     pub(crate) cluster: Cluster,
+    /// See [`Records::shows_disks`].
+    pub(crate) shows_disks: bool,
 }
 
 impl NodeStates {
@@ -154,7 +159,7 @@ impl Course {
         match self.events.back_mut() {
             Some(last) if last.end == end => last.is_done |= (last.under, last.at) == (under, at) && is_done,
             Some(last) if last.seen >= *kept.end() => {}
-            _ => self.events.push_back(Event { end, seen: sim.records(), at, under, is_done }),
+            _ => self.events.push_back(Event { begin: 0, end, seen: sim.records(), at, under, is_done }),
         }
         if sim.records() < *kept.end() { sim.records() + 1 } else { u64::MAX }
     }
@@ -187,10 +192,10 @@ impl Recording {
         let Course { mut events, active_steps, .. } = course;
         let dropped = usize::try_from(kept.past.last().number).unwrap_or(usize::MAX);
         events.iter_mut().for_each(|event| event.end = event.end.saturating_sub(dropped));
-        let events = whole(events.into(), &kept.lines);
+        let events = whole(events.into(), &kept.lines, scenario.nodes);
         let narrator = Narrator::of_records(kept.records(), false);
         let (mirror, cluster) = kept.past.nodes();
-        let mut picture = NodeStates { mirror, cluster };
+        let mut picture = NodeStates { mirror, cluster, shows_disks: kept.records().shows_disks() };
         let frame_length = FRAME_LENGTH.max(kept.lines.len().div_ceil(FRAMES_MAX));
         let mut frames = vec![picture.clone()];
         for chunk in kept.lines.chunks(frame_length) {
@@ -255,6 +260,11 @@ impl Recording {
         String::from_utf8(page).expect("a report is UTF-8")
     }
 
+    /// Returns whether the nodes are whole programs.
+    pub(super) const fn has_programs(&self) -> bool {
+        self.outcome.recognition.is_some()
+    }
+
     /// Returns the kept records for views.
     pub(super) fn kept(&self) -> Records<'_> {
         self.kept.records()
@@ -311,8 +321,8 @@ impl Recording {
     /// Returns the records of an event.
     #[must_use]
     pub fn records(&self, event: usize) -> &[(Stamp, Record)] {
-        let begin = event.checked_sub(1).map_or(0, |before| self.events[before].end);
-        &self.lines()[begin..self.events[event].end]
+        let Event { begin, end, .. } = self.events[event];
+        &self.lines()[begin..end]
     }
 
     /// Returns the record whose number names the event: the first one that is not just an order.
@@ -385,8 +395,8 @@ pub(super) fn is_order(record: &Record) -> bool {
 }
 
 /// Groups all records into events. An order belongs to the event that it causes, and the final records belong to the last
-/// event.
-fn whole(events: Vec<Event>, lines: &[(Stamp, Record)]) -> Vec<Event> {
+/// event. A program that wakes up and does nothing makes no event.
+fn whole(events: Vec<Event>, lines: &[(Stamp, Record)], nodes: u16) -> Vec<Event> {
     let mut all: Vec<Event> = Vec::with_capacity(events.len());
     let mut begin = 0;
     let mut events = events.into_iter().peekable();
@@ -401,14 +411,28 @@ fn whole(events: Vec<Event>, lines: &[(Stamp, Record)]) -> Vec<Event> {
         {
             continue;
         }
-        begin = event.end;
-        all.push(event);
+        let is_idle = |record: &Record| match record {
+            Record::TimerFired { process, timer } | Record::TimerSet { process, timer, .. } => {
+                *timer == WAKE && process.0 < nodes
+            }
+            _ => false,
+        };
+        event.begin = core::mem::replace(&mut begin, event.end);
+        // A step or a violation can come right after the last one.
+        if event.is_done || events.peek().is_none() || !records.iter().all(|(_, record)| is_idle(record)) {
+            all.push(event);
+        }
     }
     match all.last_mut() {
         Some(last) => last.end = lines.len(),
-        None => {
-            all.push(Event { end: lines.len(), seen: 0, at: VirtualTime::ZERO, under: 0, is_done: false })
-        }
+        None => all.push(Event {
+            begin: 0,
+            end: lines.len(),
+            seen: 0,
+            at: VirtualTime::ZERO,
+            under: 0,
+            is_done: false,
+        }),
     }
     all
 }

@@ -144,7 +144,7 @@ fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
         alive(mirror.applied.to_string()),
         alive(last(&mirror.log)),
         alive(mirror.log.last_term().to_string()),
-        last(&mirror.durable.log),
+        if picture.shows_disks { last(&mirror.durable.log) } else { "?".to_string() },
         reach,
     ];
     let mut cells: Vec<Cell> = texts.into_iter().map(|text| (PLAIN, text)).collect();

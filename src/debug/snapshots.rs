@@ -39,8 +39,9 @@ impl Snapshots {
 }
 
 fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
-    let last = recording.last().min(event + AROUND);
-    let first = event.saturating_sub(AROUND);
+    // A copy of a program takes megabytes, and costs as much as hundreds of its events.
+    let reach = if recording.has_programs() { 0 } else { AROUND };
+    let (first, last) = (event.saturating_sub(reach), recording.last().min(event + reach));
     let mut next = first;
     let mut kept = BTreeMap::new();
     let look = |inspection: &Inspection<'_>| {

@@ -3,7 +3,7 @@
 use crate::SIM_VERSION;
 use crate::execute::Outcome;
 use crate::fuzz::Warnings;
-use crate::record::MESSAGE_KINDS;
+use crate::record::{MESSAGE_KINDS, Note, ProgramNote, Record};
 use crate::scenario::{Scenario, Seed};
 use serde_json::{Value, json};
 use sim_core::Span;
@@ -18,7 +18,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
     let voided =
         outcome.voided.iter().map(|(property, because)| json!({ "property": property, "because": because }));
     let refusals = outcome.refusals.iter().map(|(node, error)| json!({ "node": node, "error": error }));
-    json!({
+    let mut run = json!({
         "name": scenario.name,
         "implementation": scenario.implementation,
         "seed": Seed(outcome.seed).to_string(),
@@ -41,7 +41,42 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "messages_delivered": outcome.stats.delivered,
         "service": service_json(outcome),
         "replay": replay,
-    })
+    });
+    if outcome.recognition.is_some() {
+        run["program"] = program_json(outcome);
+    }
+    run
+}
+
+/// Returns the number of stalls in the run of a program, the stack with which a node ended, and the goroutines at a failure.
+fn program_json(outcome: &Outcome) -> Value {
+    let (mut stack, mut goroutines) = (None, Vec::new());
+    for (_, record) in &outcome.happened.evidence {
+        let Record::Noted { process, note: Note::Program(note) } = record else { continue };
+        match &**note {
+            ProgramNote::Stack(frames) => stack = stack.or(Some(frames)),
+            ProgramNote::Threads(threads) => goroutines.extend(
+                threads
+                    .iter()
+                    .map(|it| json!({ "node": process, "waits_in": it.waits_in, "frames": it.frames })),
+            ),
+            _ => {}
+        }
+    }
+    json!({ "stalls": outcome.happened.stalls, "stack": stack, "goroutines": goroutines })
+}
+
+/// Adds what was recognised in a whole program to the fields of a document.
+#[cfg(feature = "cli")]
+pub(crate) fn with_recognition(mut fields: Value, recognition: Option<&crate::record::Recognition>) -> Value {
+    if let Some(it) = recognition {
+        let unchecked = it.unchecked.iter().flat_map(|(properties, because)| {
+            properties.iter().map(move |property| json!({ "property": property, "because": because }))
+        });
+        fields["recognition"] =
+            json!({ "recognised": it.recognised, "not_checked": unchecked.collect::<Vec<_>>() });
+    }
+    fields
 }
 
 /// Returns the service figures of a whole run. A figure is null if there was nothing to measure.

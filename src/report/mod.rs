@@ -12,10 +12,12 @@ pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 pub use command::Replay;
 #[cfg(feature = "cli")]
 pub(crate) use command::{argument, quoted};
+#[cfg(feature = "cli")]
+pub(crate) use json::with_recognition;
 pub use json::{SCHEMA_VERSION, document, run_json};
 pub use text::text;
 #[cfg(feature = "cli")]
-pub(crate) use text::{finding, note, verdict_lines};
+pub(crate) use text::{finding, note, recognition, verdict_lines};
 
 use crate::scenario::Scenario;
 

@@ -3,14 +3,30 @@
 use super::{on_node, title};
 use crate::execute::{Outcome, Verdict};
 use crate::fuzz::{Strategy, Warnings};
+use crate::record::Recognition;
 use crate::scenario::{Scenario, Seed};
 use crate::text::{escaped, time};
+use crate::view::{self, Records};
 use crate::violation::{Facts, RuleId, Violation};
 
 /// Returns the verdict of a run and its replay line as text.
 #[must_use]
 pub fn text(scenario: &Scenario, outcome: &Outcome, replay: &str) -> String {
-    format!("{}\nreplay: {replay}", verdict_lines(scenario, outcome, None).join("\n"))
+    let mut lines = verdict_lines(scenario, outcome, None);
+    lines.extend(recognition(outcome.recognition.as_ref()).iter().map(|line| format!("  {line}")));
+    format!("{}\nreplay: {replay}", lines.join("\n"))
+}
+
+/// Returns what was recognised in a whole program, and what is not checked. A report has these lines once.
+pub(crate) fn recognition(recognition: Option<&Recognition>) -> Vec<String> {
+    recognition.map(view::recognition).unwrap_or_default()
+}
+
+/// Returns indented lines with the stack, the blocked goroutines and the stalls of a program that has failed.
+fn gist(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
+    let gist =
+        Records::whole(scenario.nodes, &outcome.happened.evidence).gist(violation, outcome.happened.stalls);
+    gist.iter().map(|line| format!("  {}", clipped(line))).collect()
 }
 
 /// Returns the verdict, and below it what is wrong and what a pass does not show. `location` is the file and the line of the
@@ -28,7 +44,8 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Op
         (Verdict::FailedAsExpected(property), _) => {
             let found = outcome.violations.iter().find(|violation| violation.property == property);
             let demand = format!("  the scenario demands a violation of {property}, and it happened:");
-            [ended("PASS"), demand].into_iter().chain(found.into_iter().flat_map(finding)).collect()
+            let found = found.into_iter().flat_map(|found| [finding(found), gist(scenario, outcome, found)]);
+            [ended("PASS"), demand].into_iter().chain(found.flatten()).collect()
         }
         (Verdict::FailedToFail(property), _) => {
             vec![
@@ -79,9 +96,11 @@ fn failure(
     let mut lines =
         vec![format!("FAIL {property}  {}  at {}, record {record}", escaped(&subject), time(at.nanos()))];
     lines.extend(finding(violation));
+    lines.extend(gist(scenario, outcome, violation));
     lines.extend(location.map(|location| format!("  the step is at {location}")));
     lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
-    if matches!(violation.facts.as_deref(), Some(Facts::Panicked { message, .. }) if message.starts_with("invalid action"))
+    if outcome.recognition.is_none()
+        && matches!(violation.facts.as_deref(), Some(Facts::Panicked { message, .. }) if message.starts_with("invalid action"))
     {
         lines.push("  this is a mistake in the adapter: `seaworthy check-node` says what to change".into());
     }

@@ -1,7 +1,7 @@
 //! Measures one run from its records. Captions of the scenario (`note`) say when.
 
 use crate::execute::{CallMeter, ServiceFigures};
-use crate::record::{Members, MessageFacts, Note, Record, Role};
+use crate::record::{Members, MessageFacts, Note, ProgramNote, Record, Role};
 use crate::scenario::Step;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
@@ -133,6 +133,11 @@ impl Meter {
             }
             Note::Members { members, .. } => _ = self.members.insert(process, Members::clone(members)),
             Note::Installed(snapshot) => _ = self.applied.insert(process, snapshot.index),
+            Note::Program(note) => {
+                if let ProgramNote::Rewound { index, .. } = **note {
+                    self.applied.insert(process, index);
+                }
+            }
             Note::Commit { index } if *index > self.committed => {
                 self.sample.commits += index - self.committed;
                 self.committed = *index;

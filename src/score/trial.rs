@@ -46,7 +46,9 @@ impl Trial {
         }
         let mut meter = Meter::new(self.scenario.nodes);
         let outcome = Run::new(&self.scenario).seed(seed).observer(&mut meter).run()?;
-        let sample = meter.finish(outcome.at);
+        let mut sample = meter.finish(outcome.at);
+        // The calls of a program are in our encoding, not in its own.
+        sample.has_sizes &= outcome.recognition.is_none();
         let reason = match outcome.violation() {
             Some(violation) => format!("{}: {}", violation.property, violation.what),
             None if sample.service.latencies.count() == 0 => {

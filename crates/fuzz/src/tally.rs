@@ -4,6 +4,7 @@
 
 use crate::Warnings;
 use seaworthy_checker::oracles::Judge;
+use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::{DISK_FAULTS, Estimate, Outcome, Situations};
 use serde::{Deserialize, Serialize};
@@ -36,6 +37,9 @@ pub struct Tally {
     pub crashed_at_operation: u64,
     /// Runs in which each disk fault had an effect, by the verb of its step.
     pub disk_faults: BTreeMap<String, u64>,
+    /// Runs in which a goroutine stalled.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub stalled: u64,
     /// Runs with client operations.
     pub used_clients: u64,
     /// The number of client operations.
@@ -53,6 +57,9 @@ pub struct Tally {
     /// The waivers, and what else went wrong although the runs passed.
     #[serde(default, skip_serializing_if = "Warnings::is_empty")]
     pub warnings: Warnings,
+    /// For whole programs: what was recognised in them, and which properties are not checked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recognition: Option<Recognition>,
     /// In how many runs each situation occurred.
     #[serde(default, skip_serializing_if = "Situations::is_empty")]
     pub situations: Situations,
@@ -128,6 +135,10 @@ impl Tally {
         for (name, count) in DISK_FAULTS.into_iter().zip(happened.disk_faults) {
             add_to(&mut self.disk_faults, name, one(count > 0), is_first);
         }
+        self.stalled += one(happened.stalls > 0);
+        if self.recognition.is_none() {
+            self.recognition.clone_from(&outcome.recognition);
+        }
         self.used_clients += one(happened.calls > 0);
         self.client_calls += happened.calls;
         self.client_answers += happened.answers;
@@ -161,6 +172,7 @@ impl Tally {
             lost_unsynced,
             crashed_at_operation,
             disk_faults,
+            stalled,
             used_clients,
             client_calls,
             client_answers,
@@ -168,10 +180,14 @@ impl Tally {
             skipped_drill,
             judged,
             warnings,
+            recognition,
             situations,
             digest,
         } = next;
         self.warnings.merge(warnings);
+        if self.recognition.is_none() {
+            self.recognition.clone_from(recognition);
+        }
         self.situations.add(situations);
         for (sum, next) in [
             (&mut self.runs, runs),
@@ -182,6 +198,7 @@ impl Tally {
             (&mut self.changed_members, changed_members),
             (&mut self.lost_unsynced, lost_unsynced),
             (&mut self.crashed_at_operation, crashed_at_operation),
+            (&mut self.stalled, stalled),
             (&mut self.used_clients, used_clients),
             (&mut self.client_calls, client_calls),
             (&mut self.client_answers, client_answers),
@@ -211,6 +228,7 @@ impl Tally {
             self.changed_members,
             self.lost_unsynced,
             self.crashed_at_operation,
+            self.stalled,
             self.used_clients,
             self.excused,
             self.skipped_drill,
@@ -227,14 +245,19 @@ impl Tally {
         (!self.situations.is_empty()).then(|| self.situations.estimate(self.runs))
     }
 
-    /// Returns the properties that had nothing to check in any run, and were never waived.
+    /// Returns why a property is not checked in a whole program, if it is not.
+    #[must_use]
+    pub fn why_unchecked(&self, property: Property) -> Option<&str> {
+        let mut unchecked = self.recognition.iter().flat_map(|it| &it.unchecked);
+        unchecked.find(|(properties, _)| properties.contains(&property)).map(|(_, why)| why.as_str())
+    }
+
+    /// Returns the properties that had nothing to check in any run, and were neither waived nor left out for a program.
     pub fn never_checked(&self) -> impl Iterator<Item = Property> {
         let is_unchecked = |property: &Property| self.judged.get(property.name()) == Some(&0);
-        Property::ALL
-            .iter()
-            .copied()
-            .filter(is_unchecked)
-            .filter(|property| !self.warnings.waived.contains_key(property))
+        Property::ALL.iter().copied().filter(is_unchecked).filter(|property| {
+            !self.warnings.waived.contains_key(property) && self.why_unchecked(*property).is_none()
+        })
     }
 
     /// Returns the statistics as text.
@@ -258,11 +281,17 @@ impl Tally {
         ];
         let mut lines: Vec<String> =
             rows.into_iter().map(|(name, value)| format!("  {name:<32}{value}")).collect();
+        lines.extend(
+            self.recognition
+                .as_ref()
+                .map(|_| format!("  {:<32}{}", "stalled a goroutine", share(self.stalled))),
+        );
         lines.push("  disk faults".to_string());
         let faults = DISK_FAULTS.iter().filter_map(|name| self.disk_faults.get_key_value(*name));
         lines.extend(faults.map(|(name, count)| format!("    {name:<30}{}", share(*count))));
         lines.push("  checks".to_string());
-        let judged = Property::ALL.iter().filter_map(|property| self.judged.get_key_value(property.name()));
+        let checked = Property::ALL.iter().filter(|property| self.why_unchecked(**property).is_none());
+        let judged = checked.filter_map(|property| self.judged.get_key_value(property.name()));
         lines.extend(judged.map(|(name, count)| format!("    {name:<30}{count}")));
         lines.extend(
             (!self.warnings.waived.is_empty()).then(|| "  waived in runs, and then broken".to_string()),

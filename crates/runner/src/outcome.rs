@@ -2,7 +2,7 @@
 
 use crate::RunStats;
 use seaworthy_checker::oracles::LostEntry;
-use seaworthy_checker::record::Cause;
+use seaworthy_checker::record::{Cause, Recognition};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_scenario::Scenario;
 use sim_core::{Checkpoint, ProcessId, Stamp, Stats, VirtualTime};
@@ -80,6 +80,8 @@ pub struct Outcome {
     pub voided: Vec<(Property, String)>,
     /// The faults that waived them, in order, each with its sentence in `voided`.
     pub causes: Vec<(Cause, String)>,
+    /// For whole programs: what was recognised in them, and which properties are not checked. Those do not count as waived.
+    pub recognition: Option<Recognition>,
     /// The first violation of each waived property after its waiver. None of them changes the verdict.
     pub tolerated: Vec<Violation>,
     /// The first committed entry that was lost after a fault outside the model.
@@ -112,6 +114,16 @@ pub struct Outcome {
 }
 
 impl Outcome {
+    /// Adds what was recognised in a program. The checks take what they cannot know of it as waived, but no fault is to blame.
+    pub(crate) fn with_recognition(mut self, recognition: Option<Recognition>) -> Self {
+        for (properties, because) in recognition.iter().flat_map(|it| &it.unchecked) {
+            self.voided.retain(|(property, _)| !properties.contains(property));
+            self.causes.retain(|(_, other)| other != because);
+        }
+        self.recognition = recognition;
+        self
+    }
+
     /// Returns the first violation.
     #[must_use]
     pub fn violation(&self) -> Option<&Violation> {

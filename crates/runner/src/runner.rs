@@ -345,6 +345,7 @@ impl Runner<'_> {
         let files =
             all_nodes(&sim).flat_map(|node| kinds[node].files().iter().map(move |file| (node, *file)));
         let misdirected = files.map(|(node, file)| sim.misdirected_appends(node, file)).sum();
+        let program = all_nodes(&sim).find_map(|node| kinds[node].declaration().program());
         let Observers { judge, stats: collector, .. } = sim.into_observer();
         let violations = judge.verdict();
         let verdict = match scenario.expect {
@@ -363,6 +364,7 @@ impl Runner<'_> {
             notes: judge.notes().to_vec(),
             voided: judge.waivers().to_vec(),
             causes: judge.causes().to_vec(),
+            recognition: None,
             tolerated: judge.tolerated().to_vec(),
             lost_entry: judge.lost_entry(),
             refusals: judge.refusals().map(|(node, error)| (node, error.to_string())).collect(),
@@ -378,5 +380,6 @@ impl Runner<'_> {
             checkpoints,
             stats,
         }
+        .with_recognition(program.map(|program| program.recognition.clone()))
     }
 }

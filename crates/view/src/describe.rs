@@ -4,8 +4,9 @@ use crate::commands::Command;
 use crate::notes::{NOTHING, persisted};
 use crate::past::Past;
 use crate::phrase::Phrase;
-use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT};
-use seaworthy_checker::record::wording::{Fields, named_kind, named_processes};
+use crate::program::is_stall;
+use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT, WAKE};
+use seaworthy_checker::record::wording::{Fields, Tense, death, named_kind, named_processes};
 use seaworthy_checker::record::{Hash64, MessageFacts, Note, Record};
 use seaworthy_text::{columns, inert, quoted, time, width};
 use sim_core::{DropReason, InFlight, MessageId, ProcessId, Span, Stamp, TimerId, VirtualTime, WriteId};
@@ -29,6 +30,10 @@ pub(super) struct Words {
     count: u16,
     pub(super) full: bool,
     pub(super) ascii: bool,
+    /// Whether the nodes are whole programs.
+    pub(super) has_programs: bool,
+    /// See [`Records::shows_disks`](crate::Records::shows_disks).
+    pub(super) shows_disks: bool,
     /// The commands in words, by their hashes.
     commands: BTreeMap<Hash64, String>,
     /// The heartbeats that were not delivered. The record of a loss has only the id of its message.
@@ -45,7 +50,17 @@ impl Words {
             Glyphs { to: "→", from: "←", lost: "×" }
         };
         let (commands, heartbeats, writes) = Default::default();
-        Self { glyphs, count, full, ascii, commands, heartbeats, writes }
+        Self {
+            glyphs,
+            count,
+            full,
+            ascii,
+            has_programs: false,
+            shows_disks: true,
+            commands,
+            heartbeats,
+            writes,
+        }
     }
 
     /// Learns all commands of a run in advance: a change of the configuration is in a log before a record says so.
@@ -233,7 +248,8 @@ impl Words {
             Record::Panicked { report, .. } => {
                 let (message, place) = (inert(&report.message, self.ascii), inert(&report.place, self.ascii));
                 // For a child process, the place is "on the event …".
-                format!("panics: {message} ({}{place})", if place.starts_with("on ") { "" } else { "at " })
+                let at = if place.starts_with("on ") { "" } else { "at " };
+                format!("{} ({at}{place})", death(&message, Tense::Present))
             }
             Record::Sent { id, facts, .. } => {
                 let after = format!(": {}", self.facts(facts));
@@ -277,7 +293,10 @@ impl Words {
     /// Describes a record with the name of its process.
     pub(super) fn sentence(&self, stamp: Stamp, record: &Record) -> String {
         let what = self.phrase(stamp, record).spell(self);
-        record.process().map_or_else(|| what.clone(), |process| format!("{} {what}", self.name(process)))
+        let colon = if is_stall(record) { ":" } else { "" };
+        record
+            .process()
+            .map_or_else(|| what.clone(), |process| format!("{}{colon} {what}", self.name(process)))
     }
 
     fn timer(&self, process: ProcessId, timer: TimerId) -> String {
@@ -344,6 +363,7 @@ pub fn timer_name(timer: TimerId) -> String {
         HEARTBEAT => "heartbeat timer".to_string(),
         BATCH => "batch timer".to_string(),
         APPLY => "apply timer".to_string(),
+        WAKE => "timer".to_string(),
         other => format!("timer {}", other.0),
     }
 }

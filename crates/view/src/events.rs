@@ -1,14 +1,15 @@
 //! The events that a diagram shows, each with its effects.
 
 use crate::marks::needs_no_caption;
-use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
+use crate::program::is_stall;
+use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, Role};
 use sim_core::{ProcessId, Stamp};
 use std::collections::VecDeque;
 
 /// An event with its effects, as positions of records. Only those that are shown are put into words.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Event {
-    /// A message, a crash or a step; none if only the effect is shown.
+    /// A message, a crash, a stall or a step; none if only the effect is shown.
     pub(crate) head: Option<usize>,
     /// The node whose notes follow.
     pub(crate) actor: Option<ProcessId>,
@@ -40,7 +41,9 @@ pub(crate) fn last_of(
         if !is_in(stamp.number) {
             continue;
         }
-        if let Record::Noted { process, note } = record {
+        if is_stall(record) {
+            begin(&mut events, Event { head: Some(position), stands: true, ..Event::default() });
+        } else if let Record::Noted { process, note } = record {
             if !is_worth(note) {
                 continue;
             }
@@ -102,11 +105,12 @@ fn head(position: usize, record: &Record) -> Option<Event> {
 }
 
 /// Returns whether a note reports a change of the node's state.
-const fn is_worth(note: &Note) -> bool {
+fn is_worth(note: &Note) -> bool {
     match note {
         Note::Role { role, .. } => !matches!(role, Role::Follower),
         Note::Recovered { term, last_index, .. } => *term > 0 || *last_index > 0,
         Note::Members { index, .. } => *index > 0,
+        Note::Program(note) => matches!(**note, ProgramNote::Continued(_) | ProgramNote::Rewound { .. }),
         Note::Persist { .. }
         | Note::PersistSnapshot { .. }
         | Note::PersistCompacted { .. }

@@ -4,6 +4,7 @@
 
 use crate::describe::Words;
 use crate::events::{Event, last_of};
+use crate::program::is_stall;
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
@@ -110,7 +111,9 @@ fn spell(words: &Words, nodes: u16, (stamp, record): &(Stamp, Record)) -> String
             arrow(id.from, "-x", id.to, what.split_once(": ").map_or(&what, |(_, what)| what))
         }
         Record::Marked { text } => format!("Note over {}: {}", band(nodes), inert(text)),
-        Record::Noted { process, note } => inert(&words.note(*process, note).spell(words)),
+        Record::Noted { process, note } if !is_stall(record) => {
+            inert(&words.note(*process, note).spell(words))
+        }
         _ => {
             let what = inert(&words.phrase(*stamp, record).spell(words));
             let over = record.process().map_or_else(|| band(nodes), |process| name(nodes, process));

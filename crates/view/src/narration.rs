@@ -1,15 +1,19 @@
 //! A run in sentences: one per event, and the violation at the end.
 //!
 //! `sentences.rs` words the events and `brief.rs` shortens them. `decisive.rs` finds those that are always listed, and
-//! `listing.rs` fills the rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck.
+//! `listing.rs` fills the rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only
+//! a whole program shows.
 
 mod brief;
 mod decisive;
+mod evidence;
 mod listing;
 mod loops;
 mod obstacles;
 mod sentences;
 mod votes;
+
+pub(crate) use evidence::Evidence;
 
 use crate::describe::Words;
 use crate::likelihood::{PointOfNoReturn, course};
@@ -35,7 +39,7 @@ const ROWS_VERBOSE: usize = 5_000;
 pub struct ExplainOptions<'a> {
     /// Whether the run is a minimal reproduction. It needs all its events, so they are listed even if they overflow a screen.
     pub is_minimal: bool,
-    /// Whether to list thousands of events, and to chart the likelihood of the failure.
+    /// Whether to list thousands of events, with all that programs print, and to chart the likelihood of the failure.
     pub is_verbose: bool,
     /// The likelihood of the failure in this run.
     pub point: Option<&'a PointOfNoReturn>,
@@ -70,9 +74,14 @@ impl Records<'_> {
     #[must_use]
     pub fn explanation(self, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Explanation {
         let (words, mut sentences) =
-            sentences(self, violation.map_or(u64::MAX, |violation| violation.record));
+            sentences(self, violation.map_or(u64::MAX, |violation| violation.record), options.is_verbose);
         let counted = violation.and_then(|violation| Counted::of(self, violation));
-        for record in violation.iter().flat_map(|found| decisive::records(self, found, counted.as_ref())) {
+        let decisive =
+            violation.map(|found| decisive::records(self, found, counted.as_ref())).unwrap_or_default();
+        let evidence = violation.map(|violation| Evidence::new(self, violation, &decisive, options));
+        let stalls = evidence.iter().flat_map(|evidence| &evidence.stalls);
+        let stalls = stalls.flat_map(|(stall, _)| [Some(stall.begin), stall.end]).flatten();
+        for record in decisive.iter().copied().chain(stalls.map(|stamp| stamp.number)) {
             let after = sentences.partition_point(|sentence| sentence.number <= record);
             sentences[..after].last_mut().into_iter().for_each(Sentence::decide);
         }
@@ -104,7 +113,7 @@ impl Records<'_> {
                 before.of
             ));
         }
-        let finding = match violation {
+        let mut finding = match violation {
             Some(violation) => finding(self, violation, counted.map(|counted| counted.describe(&words))),
             None => vec!["No violation.".to_string()],
         };
@@ -112,6 +121,13 @@ impl Records<'_> {
         let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
         let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref() };
         let events = listing.lines(self.dropped(), room, options.is_minimal);
+        // The evidence of a program takes no room from its events.
+        if let Some(evidence) = evidence {
+            let event = |record| sentences.partition_point(|sentence| sentence.number <= record) as u64;
+            below.extend(evidence.lines("event", event));
+            let rule = finding.len() - 1;
+            finding.splice(rule..rule, evidence.stack());
+        }
         let text = |lines: Vec<String>| lines.into_iter().map(|line| line + "\n").collect();
         Explanation { events: text([events, below].concat()), finding: text(finding) }
     }
@@ -145,7 +161,7 @@ pub fn sentence(nodes: u16, lines: &[(Stamp, Record)], number: u64) -> Option<St
     let after =
         lines.iter().find(|(stamp, record)| stamp.number > number && BEGINNINGS.contains(&record.kind()));
     let last = after.map_or(u64::MAX, |(stamp, _)| stamp.number - 1);
-    let (words, sentences) = sentences(Records::whole(nodes, lines), last);
+    let (words, sentences) = sentences(Records::whole(nodes, lines), last, false);
     sentences.iter().find(|sentence| sentence.number == number).map(|sentence| sentence.spell(&words))
 }
 

@@ -15,6 +15,14 @@ impl Words {
     /// Describes a note, as what its process does.
     pub(super) fn note(&self, process: ProcessId, note: &Note) -> Phrase {
         let text = match note {
+            // The checks assume that the node has kept what it has shown.
+            Note::Recovered { term, vote, last_index, .. } if !self.shows_disks => {
+                format!("had shown before: {}", state(*term, *vote, Some(*last_index)))
+            }
+            Note::RecoveredBase { base } if !self.shows_disks => {
+                format!("had compacted its log up to index {base}")
+            }
+            Note::Term { term } if !self.shows_disks => format!("is in term {term}"),
             Note::Recovered { term, vote, last_index, snapshot, .. } => {
                 let mut text = format!("recovers {}", state(*term, *vote, Some(*last_index)));
                 if let Some(snapshot) = snapshot {
@@ -97,7 +105,7 @@ impl Words {
                 many(*cut_bytes, "byte"),
                 many(*repaired_frames, "write")
             ),
-            Note::Program(note) => format!("{note:?}"),
+            Note::Program(note) => self.program_note(note),
             Note::AwaitsSession { waits: true } => "waits for a session".to_string(),
             Note::AwaitsSession { waits: false } => "stops waiting for a session".to_string(),
             Note::Submitted { number, .. } => format!("submits call {number}"),

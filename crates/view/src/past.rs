@@ -3,8 +3,9 @@
 use crate::cluster::Cluster;
 use crate::commands::{Command, CommandReader};
 use crate::cuts::Cut;
+use crate::program::recognition_in;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
-use seaworthy_checker::record::{Hash64, Record};
+use seaworthy_checker::record::{Hash64, Recognition, Record};
 use sim_core::{Fault, ProcessId, Stamp, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,6 +27,8 @@ pub struct Past {
     old_commands: BTreeMap<Hash64, Command>,
     commands: BTreeMap<Hash64, Command>,
     pub(crate) reader: CommandReader,
+    /// What was recognised in the nodes, if they are programs.
+    pub(crate) recognition: Option<Recognition>,
 }
 
 impl Past {
@@ -44,12 +47,16 @@ impl Past {
             old_commands: BTreeMap::new(),
             commands: BTreeMap::new(),
             reader: CommandReader::default(),
+            recognition: None,
         }
     }
 
     /// Adds the next record.
     pub fn take(&mut self, stamp: Stamp, record: &Record) {
         self.last = stamp;
+        if let Some(recognition) = recognition_in(record) {
+            self.recognition = Some(recognition.clone());
+        }
         if ClusterState::INTEREST.has(record.kind()) {
             self.state.apply(stamp, record);
         }

@@ -3,8 +3,9 @@
 use crate::cluster::Cluster;
 use crate::describe::Words;
 use crate::past::Past;
+use crate::program::note_in;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
-use seaworthy_checker::record::{Directive, Note, Record};
+use seaworthy_checker::record::{Directive, Note, ProgramNote, Record};
 use seaworthy_checker::violation::{Property, Violation};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
@@ -47,6 +48,11 @@ impl<'a> Records<'a> {
         self.lines.last().map_or_else(|| self.dropped().number, |(stamp, _)| stamp.number)
     }
 
+    /// Returns the records up to the one with this number.
+    pub(crate) fn up_to(&self, record: u64) -> &'a [(Stamp, Record)] {
+        &self.lines[..self.lines.partition_point(|(stamp, _)| stamp.number <= record)]
+    }
+
     /// Returns the roles of the nodes before the first record.
     pub(crate) fn cluster(&self) -> Cluster {
         self.past.map_or_else(|| Cluster::new(self.nodes), |past| past.cluster.clone())
@@ -60,15 +66,21 @@ impl<'a> Records<'a> {
     /// Returns the record that shows a violation which was found at `record`. That is the same one, unless a step has failed:
     /// such a step has no record before it fails, and its failure is the next one.
     pub(crate) fn showing(&self, record: u64) -> u64 {
-        match self.lines {
-            [.., (mark, Record::Marked { .. }), (_, end)]
+        // The goroutines of programs come between the failure and the end.
+        let mut last = self
+            .lines
+            .iter()
+            .rev()
+            .filter(|(_, it)| !matches!(note_in(it), Some((_, ProgramNote::Threads(_)))));
+        match (last.next(), last.next()) {
+            (Some((_, end)), Some((mark, Record::Marked { .. })))
                 if mark.number == record.saturating_add(1)
                     && matches!(Directive::of(end), Some(Directive::End { failure: Some(it) }) if it.record == record) =>
             {
                 mark.number
             }
             // Old traces have no record for their end.
-            [.., (last, _)] if last.number.checked_add(1) == Some(record) => last.number,
+            (Some((last, _)), _) if last.number.checked_add(1) == Some(record) => last.number,
             _ => record,
         }
     }
@@ -88,6 +100,7 @@ impl<'a> Records<'a> {
     /// Returns what describes the records.
     pub(crate) fn words(&self, full: bool, ascii: bool) -> Words {
         let mut words = Words::new(self.nodes, full, ascii);
+        (words.has_programs, words.shows_disks) = (self.recognition().is_some(), self.shows_disks());
         words.learn_commands(self.past, self.lines);
         words
     }

@@ -6,11 +6,13 @@ use crate::describe::{Beats, Words};
 use crate::faults::verb;
 use crate::marks::END;
 use crate::phrase::{Phrase, add};
+use crate::program::is_bookkeeping;
 use crate::records::Records;
 use crate::routine_messages::{self, Fate, Letter};
 use crate::selection::{is_cause, is_shown, is_upkeep};
 use crate::table_writer::{Cell, Pen, Place, Row};
 use crate::{Detail, TableOptions};
+use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Note, Record, Role};
 use sim_core::{Fault, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
@@ -226,6 +228,7 @@ impl<'a> RowWriter<'a> {
                 Some(Note::Vote { .. }) => campaigns,
                 Some(Note::Recovered { term, last_index, .. }) => *term == 0 && *last_index == 0,
                 Some(Note::Members { index: entry, .. }) => *entry == 0,
+                Some(Note::Program(note)) => is_bookkeeping(note),
                 Some(note) => matches!(
                     note,
                     Note::Persist { .. }
@@ -234,6 +237,10 @@ impl<'a> RowWriter<'a> {
                         | Note::Accepted { .. }
                         | Note::Submitted { .. }
                 ),
+                // What a program does says more than its one timer.
+                None if matches!(record, Record::TimerFired { process, timer: WAKE } if !self.words.is_client(*process)) => {
+                    true
+                }
                 // The new role explains the timer.
                 None if matches!(record, Record::TimerFired { .. }) => campaigns,
                 None => is_upkeep(record),

@@ -1,6 +1,7 @@
 //! Decides which records a table shows.
 
 use crate::cluster::{Mark, Standing};
+use crate::program::is_bookkeeping;
 use crate::records::Records;
 use crate::routine_messages::{self, Letter};
 use seaworthy_checker::record::timers::ELECTION;
@@ -71,6 +72,7 @@ pub(crate) fn is_shown(record: &Record, letter: Letter, before: Mark) -> bool {
         Record::Noted { note, .. } => match note {
             // The initial configuration is no change.
             Note::Members { index, .. } => *index > 0,
+            Note::Program(note) => !is_bookkeeping(note),
             Note::Recovered { .. }
             | Note::RecoveredBase { .. }
             | Note::Persist { .. }

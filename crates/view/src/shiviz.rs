@@ -3,6 +3,7 @@
 //! ShiViz (Beschastnikh et al., "Visualizing distributed system executions", TOSEM 2020) draws the happened-before relation,
 //! filters by cause and compares two runs.
 
+use crate::program::{is_bookkeeping, note_in};
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
@@ -39,6 +40,11 @@ impl Records<'_> {
                 continue;
             }
             let Some(process) = record.process().filter(|_| is_event(record)) else { continue };
+            // Most timers of a program have no effect.
+            if words.has_programs && !words.is_client(process) && matches!(record, Record::TimerFired { .. })
+            {
+                continue;
+            }
             let clock = clocks.entry(process).or_default();
             *clock.entry(process).or_default() += 1;
             match record {
@@ -67,7 +73,7 @@ impl Records<'_> {
 }
 
 /// Returns whether a record is an action of its process, and not the fate of its messages, timers or writes.
-const fn is_event(record: &Record) -> bool {
+fn is_event(record: &Record) -> bool {
     !matches!(
         record,
         Record::Dropped { .. }
@@ -76,7 +82,7 @@ const fn is_event(record: &Record) -> bool {
             | Record::Released { .. }
             | Record::TimerSet { .. }
             | Record::WriteIssued { .. }
-    )
+    ) && !note_in(record).is_some_and(|(_, note)| is_bookkeeping(note))
 }
 
 #[cfg(test)]

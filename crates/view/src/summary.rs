@@ -2,6 +2,7 @@
 
 use crate::cluster::{Cluster, Reach, Standing};
 use crate::describe::many;
+use crate::program::is_stall;
 use crate::records::Records;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{Note, Outcome, Record, Role};
@@ -23,7 +24,7 @@ struct Leadership {
 }
 
 impl Records<'_> {
-    /// Returns a summary of the run in two lines: its leaders, and its numbers of commits, calls, crashes and messages.
+    /// Returns a summary of the run in two lines: its leaders, and its numbers of commits, calls, crashes, stalls and messages.
     #[must_use]
     pub fn summary(self) -> String {
         let counted = match self.dropped() {
@@ -125,7 +126,7 @@ impl Leadership {
 }
 
 fn counts(run: Records<'_>) -> String {
-    let [mut commit, mut calls, mut served, mut crashes, mut sent, mut lost] = [0; 6];
+    let [mut commit, mut calls, mut served, mut crashes, mut sent, mut lost, mut stalls] = [0; 7];
     for (_, record) in run.lines {
         match record {
             Record::Noted { note: Note::Commit { index }, .. } => commit = commit.max(*index),
@@ -134,6 +135,7 @@ fn counts(run: Records<'_>) -> String {
                 served += u64::from(!matches!(back.outcome, Outcome::Refused | Outcome::Unknown));
             }
             Record::Crashed { .. } | Record::Panicked { .. } => crashes += 1,
+            record if is_stall(record) => stalls += 1,
             Record::Sent { .. } => sent += 1,
             Record::Dropped { id, .. } if id.copy == 0 => lost += 1,
             _ => {}
@@ -147,6 +149,7 @@ fn counts(run: Records<'_>) -> String {
         }),
         (calls > 0).then(|| format!("{}, {served} served", many(calls, "client call"))),
         (crashes > 0).then(|| format!("{crashes} {}", if crashes == 1 { "crash" } else { "crashes" })),
+        (stalls > 0).then(|| many(stalls, "stall")),
         Some(format!("{}, {lost} lost", many(sent, "message"))),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join("; ")

@@ -9,6 +9,8 @@ use crate::cluster::{Cluster, Mark, Reach, Standing};
 use crate::describe::Words;
 use crate::events::last_of;
 use crate::phrase;
+use crate::program::is_stall;
+use crate::program::stalls;
 use crate::records::{Records, record_to_mark};
 use rows::{Row, rows};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
@@ -83,6 +85,9 @@ struct Picture<'a> {
     open: Vec<(Mark, u32)>,
     /// The height at which each message in flight was sent.
     sent: BTreeMap<MessageId, u32>,
+    stalls: stalls::Open,
+    /// The height at which each stall in progress began, by its record.
+    stalled: BTreeMap<u64, u32>,
     bars: String,
     arrows: String,
     texts: String,
@@ -127,6 +132,8 @@ impl<'a> Picture<'a> {
             y: 10,
             open: Vec::new(),
             sent: BTreeMap::new(),
+            stalls: stalls::Open::default(),
+            stalled: BTreeMap::new(),
             bars: String::new(),
             arrows: String::new(),
             texts: String::new(),
@@ -199,12 +206,24 @@ impl<'a> Picture<'a> {
     }
 
     fn record(&mut self, index: usize, y: u32) {
-        let (_, record) = &self.run.lines[index];
+        let (stamp, record) = &self.run.lines[index];
+        if is_stall(record) {
+            self.stalled.insert(stamp.number, y);
+        }
+        self.stalls.take(*stamp, record).iter().for_each(|stall| self.stall(stall, y));
         self.words.learn(record);
         self.cluster.apply(record);
         if let Record::Sent { id, .. } = record {
             self.sent.insert(id.original(), y);
         }
+    }
+
+    /// Draws a stall that ends at a height as a line next to its lane, unless it is over before the first row.
+    fn stall(&mut self, stall: &stalls::Stalled, y: u32) {
+        let Some(since) = self.stalled.remove(&stall.begin.number).filter(|since| *since < y) else { return };
+        let (x, title) = (self.x(stall.node) + BAR / 2 + 3, escaped(&stall.sentence()));
+        let _ =
+            writeln!(self.bars, "<path class=\"stall\" d=\"M{x},{since}V{y}\"><title>{title}</title></path>");
     }
 
     /// Draws a row that begins with the record at `first`. Returns the index after its last record.
@@ -297,6 +316,7 @@ impl<'a> Picture<'a> {
                 }
                 Record::Dropped { id, .. } => ("soft", self.losses(id.from, &row.heads)),
                 Record::Marked { text } => ("step", text.clone()),
+                record if is_stall(record) => ("stall", self.words.sentence(*stamp, record)),
                 record => ("", self.words.sentence(*stamp, record)),
             });
         }
@@ -399,6 +419,7 @@ impl<'a> Picture<'a> {
     }
 
     fn finish(mut self, about: &About) -> String {
+        core::mem::take(&mut self.stalls.0).iter().for_each(|stall| self.stall(stall, self.y));
         if !self.open.is_empty() {
             for node in ProcessId::all(self.run.nodes) {
                 self.close(node, Mark::default(), self.y);
@@ -425,51 +446,4 @@ impl<'a> Picture<'a> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::tests::trace::{Trace, append, heartbeat, isolate};
-    use sim_core::DropReason;
-
-    #[test]
-    fn what_happens_is_drawn_and_what_is_said_stays_a_text() {
-        let mut trace = Trace::elected();
-        let lost = trace.send(1, 0, heartbeat(1));
-        trace.lose(lost, DropReason::Loss).fault(isolate(2)).crash(0, 0).mark("over");
-        let about =
-            About { name: "<a> & \"b\"".to_string(), verdict: "PASS".to_string(), ..About::default() };
-        let drawn = svg(3, &trace.lines, &about);
-        assert_eq!(drawn, svg(3, &trace.lines, &about));
-        assert!(
-            drawn.starts_with("<svg ") && drawn.ends_with("</svg>\n") && !drawn.contains("<a>"),
-            "{drawn}"
-        );
-        assert_eq!(drawn.matches("marker-end").count(), 4, "two asked for, two given");
-        assert_eq!(drawn.matches("class=\"arrow lost\"").count(), 1);
-        for part in [
-            ">C1<",
-            ">L1<",
-            "RequestVote (term 1)",
-            "becomes leader in term 1",
-            "&lt;a&gt; &amp; &quot;b&quot;",
-        ] {
-            assert!(drawn.contains(part), "{part} is not in {drawn}");
-        }
-        assert_eq!(drawn.matches("class=\"cut\"").count(), 1);
-        assert!(drawn.matches('<').count() == drawn.matches('>').count());
-    }
-
-    #[test]
-    fn of_many_events_the_last_are_drawn_with_what_their_nodes_are() {
-        let mut trace = Trace::elected();
-        for beat in 0..10 {
-            trace.beat(200_000 + 10_000 * beat, 1, 1);
-        }
-        for _ in 0..EVENTS_MAX {
-            let id = trace.send(1, 0, append(1, 0, 1));
-            trace.deliver(id, append(1, 0, 1));
-        }
-        let drawn = svg(3, &trace.lines, &About::default());
-        assert!(drawn.contains("earlier events are left out") && !drawn.contains("RequestVote"), "{drawn}");
-        assert!(drawn.contains(">L1<") && !drawn.contains(">C1<"), "{drawn}");
-    }
-}
+mod tests;

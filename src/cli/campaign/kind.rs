@@ -15,6 +15,7 @@ use crate::fingerprint::Fingerprint;
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario};
 use crate::text::escaped;
+use crate::view::Records;
 use crate::violation::{Signature, Violation};
 use serde_json::{Value, json};
 
@@ -223,6 +224,17 @@ pub(super) fn save(
     Ok(capsules::save(&args.capsules, &run.scenario, &run.outcome, run.limits, shrinks, output)?)
 }
 
+/// Prints the stalls that a minimal reproduction needs.
+fn print_stalls(scenario: &Scenario, limits: Limits, output: &mut Output) -> Result<(), Failure> {
+    let outcome = execute::Run::new(scenario).limits(limits).run()?;
+    let Some(violation) = outcome.violation() else { return Ok(()) };
+    let records = Records::whole(scenario.nodes, &outcome.happened.evidence);
+    for line in records.last_stalls(violation, outcome.happened.stalls) {
+        output.line(&format!("  {line}"))?;
+    }
+    Ok(())
+}
+
 /// Prints the other seeds of a kind of failure, its files, and the entry that would accept it.
 pub(super) fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
     let all = &one.group.all;
@@ -240,6 +252,9 @@ pub(super) fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Fai
         }
         if let Some(reproduction) = &capsule.story {
             output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
+            if one.replayed.as_ref().is_some_and(|run| run.outcome.happened.stalls > 0) {
+                print_stalls(&reproduction.scenario, capsule.limits(), output)?;
+            }
             if path.is_none() {
                 output.raw(reproduction.scenario.to_text().as_bytes())?;
             }

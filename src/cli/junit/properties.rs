@@ -22,6 +22,8 @@ struct Evidence {
     checks: u64,
     /// Why a run waived or skipped it.
     why_not: Option<String>,
+    /// Why it is not checked in a whole program.
+    why_unchecked: Option<String>,
     findings: Vec<Finding>,
     /// A line for each accepted kind of failure.
     accepted: Vec<String>,
@@ -93,6 +95,9 @@ impl<'a> Properties<'a> {
         let has_expectations = self.scenario.is_some_and(|scenario| scenario.steps.iter().any(can_fail));
         for property in Property::ALL {
             let evidence = self.evidence.entry(*property).or_default();
+            if let Some(why) = tally.why_unchecked(*property) {
+                evidence.why_unchecked = Some(why.to_string());
+            }
             if *property == Property::Expectation && has_expectations {
                 evidence.checks += tally.runs;
             } else {
@@ -133,7 +138,7 @@ impl<'a> Properties<'a> {
     }
 
     fn test(&mut self, property: Property) -> TestCase {
-        let Evidence { checks, why_not, mut findings, accepted, omitted } =
+        let Evidence { checks, why_not, why_unchecked, mut findings, accepted, omitted } =
             self.evidence.remove(&property).unwrap_or_default();
         let (name, runs) = (property.name(), counted(self.passes, "run"));
         if omitted > 0 {
@@ -164,6 +169,9 @@ impl<'a> Properties<'a> {
                 name,
                 &format!("not checked to the end: the scenario expects a violation of {expected}"),
             ),
+            (None, _) if why_unchecked.is_some() => {
+                skipped(name, &format!("not checked: {}", why_unchecked.unwrap_or_default()))
+            }
             (None, _) if checks > 0 && waived < self.passes => {
                 passed(name, &format!("{} in {runs}{waiver}", counted(checks, "check")))
             }

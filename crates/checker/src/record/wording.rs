@@ -20,6 +20,35 @@ pub fn joined(items: &[impl ToString]) -> String {
     }
 }
 
+/// The tense of a verb.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tense {
+    /// "panics"
+    Present,
+    /// "panicked"
+    Past,
+}
+
+/// Says how a process ends, after its name. The message of a program begins with its kind of end; any other is that of a panic.
+#[must_use]
+pub fn death(message: &str, tense: Tense) -> String {
+    const KINDS: [(&str, [&str; 2]); 6] = [
+        ("fatal error: ", ["dies of a fatal error: ", "died of a fatal error: "]),
+        ("exit with status ", ["exits with status ", "exited with status "]),
+        (
+            "endless or busy loop: ",
+            ["hangs in an endless or busy loop: ", "hung in an endless or busy loop: "],
+        ),
+        ("out of memory: ", ["runs out of memory: ", "ran out of memory: "]),
+        ("panic: ", ["panics: ", "panicked: "]),
+        ("", ["panics: ", "panicked: "]),
+    ];
+    let words = |(start, verbs): &(&str, [&str; 2])| {
+        Some([verbs[tense as usize], message.strip_prefix(start)?].concat())
+    };
+    KINDS.iter().find_map(words).unwrap_or_default()
+}
+
 /// Like [`node_list`], but counts the rest of a long list.
 fn named_nodes(nodes: &[ProcessId]) -> String {
     if nodes.len() > LISTED_MAX { format!("nodes {}", joined(nodes)) } else { node_list(nodes) }

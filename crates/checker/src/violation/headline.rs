@@ -2,6 +2,7 @@
 
 use super::signature::{Kind, word};
 use super::{Facts, Goal, Mark, RuleId, Violation, first_line};
+use crate::record::wording::{Tense, death};
 
 const ONE_VOTE: &str = "A node votes for at most one candidate in a term, also after a restart (Raft §5.2).";
 const RECOVERY: &str = "A node restarts with everything that was durable on its disk (Raft Figure 2).";
@@ -156,8 +157,8 @@ impl Violation {
         let kind = self.kind();
         match (kind.as_ref().map(|kind| (kind.rule, wording(kind).0)), self.facts.as_deref()) {
             // Only its message says what a panic is about.
-            (Some((_, action)), Some(Facts::Panicked { message, location })) => {
-                let line = first_line(&format!("{subject} {action}: {message} ({location})"));
+            (Some(_), Some(Facts::Panicked { message, location })) => {
+                let line = first_line(&format!("{subject} {} ({location})", death(message, Tense::Past)));
                 line.trim_end_matches(':').to_string()
             }
             (None | Some((RuleId::Panicked, _)), _) => {

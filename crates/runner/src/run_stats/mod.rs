@@ -16,10 +16,13 @@ pub use situations::{Estimate, Situations};
 
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{Members, MessageFacts, Note, Outcome, Record, Role};
+use seaworthy_checker::record::{Members, MessageFacts, Note, Outcome, ProgramNote, Record, Role};
 use seaworthy_checker::violation::Property;
 use sim_core::{CrashMode, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime};
 use std::collections::BTreeMap;
+
+/// The most records in [`RunStats::evidence`].
+const EVIDENCE_MAX: usize = 256;
 
 /// Statistics of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -51,6 +54,10 @@ pub struct RunStats {
     pub service: ServiceFigures,
     /// The situations that occurred.
     pub situations: Situations,
+    /// The number of times that a goroutine stalled.
+    pub stalls: u64,
+    /// The last records of programs that a short report needs: stalls with their ends, stacks and goroutines.
+    pub evidence: Vec<(Stamp, Record)>,
 }
 
 /// Collects the statistics during a run.
@@ -122,6 +129,14 @@ impl StatsCollector {
             stats.operations_judged = judge.clients().history().operations().len() as u64;
         }
         stats
+    }
+
+    fn keep_as_evidence(&mut self, stamp: Stamp, record: &Record) {
+        let evidence = &mut self.stats.evidence;
+        if evidence.len() == EVIDENCE_MAX {
+            evidence.drain(..EVIDENCE_MAX / 2);
+        }
+        evidence.push((stamp, record.clone()));
     }
 
     fn note(&mut self, now: VirtualTime, process: ProcessId, note: &Note) {
@@ -216,9 +231,21 @@ impl Observer<MessageFacts, Note> for StatsCollector {
             self.disks.observe(stamp.at, record);
         }
         match record {
+            Record::Noted { note: Note::Program(note), .. } => {
+                self.stats.stalls += u64::from(matches!(**note, ProgramNote::Stalled(_)));
+                if !matches!(
+                    **note,
+                    ProgramNote::Kept | ProgramNote::Rewound { .. } | ProgramNote::Printed(_)
+                ) {
+                    self.keep_as_evidence(stamp, record);
+                }
+            }
             Record::Noted { process, note } => self.note(stamp.at, *process, note),
             Record::Crashed { operation, .. } => {
                 self.stats.operation_crashes += u64::from(operation.is_some());
+                if self.stats.stalls > 0 {
+                    self.keep_as_evidence(stamp, record);
+                }
             }
             Record::Sent { id, facts, bytes } => {
                 if let Some(links) = &mut self.links {

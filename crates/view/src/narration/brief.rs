@@ -123,8 +123,12 @@ impl Brief {
             }
             Record::WriteDurable { process, write } => {
                 let held = self.writes.remove(&(*process, *write));
-                let held = held.map_or_else(|| "its disk".to_string(), |held| joined(&held));
-                new.head = format!("{} syncs {held}", words.name(*process));
+                let what = match held {
+                    Some(held) => format!("syncs {}", joined(&held)),
+                    None if words.has_programs => "completes a write".to_string(),
+                    None => "syncs its disk".to_string(),
+                };
+                new.head = format!("{} {what}", words.name(*process));
             }
             Record::WriteFailed { process, error, .. } => {
                 new.head = format!("a write of {} fails ({error})", words.name(*process));
@@ -149,7 +153,7 @@ impl Brief {
                     (new.number, new.cause, new.weight) = (step.number, Cause::Step, step.weight);
                 }
             }
-            Record::Noted { .. } | Record::Sent { .. } if new.actor.is_some() => {
+            Record::Noted { .. } | Record::Sent { .. } if new.actor.is_some() && !new.phrases.is_empty() => {
                 if let Some(step) = sentences.last_mut().filter(|step| is_bare_step(step)) {
                     (step.actor, step.names_actor, step.phrases) = (new.actor, true, new.phrases);
                     step.weight = step.weight.max(new.weight);

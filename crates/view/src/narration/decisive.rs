@@ -3,6 +3,7 @@
 use crate::describe::Words;
 use crate::marks::{END, is_check};
 use crate::records::Records;
+use core::cmp::Reverse;
 use seaworthy_checker::record::wording::{Fields, joined};
 use seaworthy_checker::record::{BEGINNINGS, MessageFacts, Note, Record, Role};
 use seaworthy_checker::violation::{Facts, Property, Violation};
@@ -53,7 +54,7 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
     // The first and the last record of each kind, by a name and two numbers.
     let (mut first, mut last) = (BTreeMap::new(), BTreeMap::new());
     let (mut open_calls, mut cause) = (BTreeSet::new(), None);
-    for (Stamp { number, .. }, record) in up_to(run, violation) {
+    for (Stamp { number, .. }, record) in run.up_to(violation.record) {
         let node = record.process().map_or(0, |process| u64::from(process.0));
         let mut keep_first = |key: (&'static str, u64, u64)| _ = first.entry(key).or_insert(*number);
         let mut keep_last = |key: (&'static str, u64, u64)| _ = last.insert(key, *number);
@@ -121,14 +122,23 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
         found.insert(*number);
         messages.insert(id.original());
     }
-    let sends = up_to(run, violation)
+    let sends = run
+        .up_to(violation.record)
+        .iter()
         .filter(|(_, it)| matches!(it, Record::Sent { id, .. } if messages.contains(id)));
     found.extend(sends.map(|(stamp, _)| stamp.number).chain(first.into_values()).chain(last.into_values()));
     found
 }
 
-fn up_to<'a>(run: Records<'a>, violation: &Violation) -> core::slice::Iter<'a, (Stamp, Record)> {
-    run.lines[..run.lines.partition_point(|(stamp, _)| stamp.number <= violation.record)].iter()
+/// Returns the first record in which a node asks for votes in the last term in which it does.
+fn first_request(run: Records<'_>, violation: &Violation, node: ProcessId) -> Option<u64> {
+    let requests = run.up_to(violation.record).iter().filter_map(|(stamp, record)| match record {
+        Record::Sent { id, facts: MessageFacts::RequestVote { term, .. }, .. } if id.from == node => {
+            Some((*term, Reverse(stamp.number)))
+        }
+        _ => None,
+    });
+    requests.max().map(|(_, Reverse(first))| first)
 }
 
 /// The votes that a new leader had to count, or the acknowledgements for a commit.
@@ -160,19 +170,21 @@ impl Counted {
             }
             _ => false,
         };
-        up_to(run, violation).find(|(_, record)| matches!(record, Record::Delivered { .. }))?;
+        run.up_to(violation.record).iter().find(|(_, record)| matches!(record, Record::Delivered { .. }))?;
+        // The role of a program can show after the first votes have arrived.
+        let campaign =
+            if run.recognition().is_some() { Some(first_request(run, violation, node)?) } else { None };
         let mut last = BTreeMap::new();
-        for (stamp, record) in up_to(run, violation).rev() {
-            match record {
-                Record::Delivered { id, facts } if id.to == node && counts(facts) => {
-                    last.entry(id.from).or_insert((stamp.number, *id, *facts));
-                }
-                Record::Noted { process, note: Note::Role { role: new, .. } }
-                    if (*process, *new) == (node, role) =>
-                {
-                    return Some(Self { node, index, messages: last.into_values().collect() });
-                }
-                _ => {}
+        for (stamp, record) in run.up_to(violation.record).iter().rev() {
+            if let Record::Delivered { id, facts } = record
+                && id.to == node
+                && counts(facts)
+            {
+                last.entry(id.from).or_insert((stamp.number, *id, *facts));
+            }
+            let has_role = matches!(record, Record::Noted { process, note: Note::Role { role: new, .. } } if (*process, *new) == (node, role));
+            if campaign.map_or(has_role, |first| first == stamp.number) {
+                return Some(Self { node, index, messages: last.into_values().collect() });
             }
         }
         None

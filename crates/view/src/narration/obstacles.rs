@@ -37,6 +37,8 @@ struct Link {
     rejected: u64,
     chunks: u64,
     installs: u64,
+    /// Calls to a program that it has answered with an error.
+    errors: u64,
 }
 
 /// What happened in the loop.
@@ -70,14 +72,15 @@ pub(super) fn describe(run: Records<'_>, violation: &Violation, since: Option<u6
     // Nodes in the same state share a line.
     let mut groups: Vec<(String, Vec<ProcessId>)> = Vec::new();
     for (id, node) in ProcessId::all(run.nodes).zip(&state.nodes) {
-        let line = node_line(id, node, &cluster, run.nodes);
+        let line = node_line(id, node, &cluster, run.nodes, run.shows_disks());
         match groups.iter_mut().find(|(other, _)| *other == line) {
             Some((_, nodes)) => nodes.push(id),
             None => groups.push((line, vec![id])),
         }
     }
     let nodes = groups.iter().map(|(line, nodes)| format!("{}: {line}", node_list(nodes)));
-    let mut text = listed("The nodes at the end:", nodes.collect());
+    let source = if run.recognition().is_some() { ", as they have last shown themselves" } else { "" };
+    let mut text = listed(&format!("The nodes at the end{source}:"), nodes.collect());
     if let Some(began) = began {
         if violation.property == Property::Convergence {
             // The liveness check cuts off the nodes that it does not heal.
@@ -93,7 +96,7 @@ pub(super) fn describe(run: Records<'_>, violation: &Violation, since: Option<u6
         };
         text.extend(listed(
             &format!("{what} (counted from {} on):", time(began.nanos())),
-            traffic.obstacles(state),
+            traffic.obstacles(state, run.shows_disks()),
         ));
     }
     text
@@ -108,13 +111,16 @@ fn listed(heading: &str, mut lines: Vec<String>) -> Vec<String> {
     heading.into_iter().chain(lines.iter().map(|line| format!("  {line}"))).collect()
 }
 
-fn node_line(id: ProcessId, node: &NodeState, cluster: &Cluster, nodes: u16) -> String {
+fn node_line(id: ProcessId, node: &NodeState, cluster: &Cluster, nodes: u16, is_log_known: bool) -> String {
     let mark = cluster.mark(id);
     let mut line = mark.standing.name().to_string();
     if node.up {
         let NodeState { term, commit, applied, .. } = node;
-        line += &format!(" in term {term}, last index {}, commit index {commit}", node.log.last_index());
-        if applied != commit {
+        line += &format!(" in term {term}");
+        if is_log_known {
+            line += &format!(", last index {}, commit index {commit}", node.log.last_index());
+        }
+        if applied != commit || !is_log_known {
             line += &format!(", applied index {applied}");
         }
         if *node.members != Members::voters(nodes) {
@@ -182,14 +188,14 @@ impl Traffic {
                     MessageFacts::InstallSnapshotResponse { installed, .. } => {
                         link.installs += u64::from(installed)
                     }
-                    _ => {}
+                    other => link.errors += u64::from(other == MessageFacts::other("Error", 0)),
                 }
             }
             _ => {}
         }
     }
 
-    fn obstacles(&self, state: &ClusterState) -> Vec<String> {
+    fn obstacles(&self, state: &ClusterState, are_logs_known: bool) -> Vec<String> {
         let mut found: Vec<_> =
             self.stopped.iter().map(|(node, why)| format!("node {node} has stopped: {why}")).collect();
         let is_up = |id| state.node(id).is_some_and(|node| node.up);
@@ -211,7 +217,8 @@ impl Traffic {
                         sender.term, receiver.term
                     ));
                 }
-                let lacks_entries = sender.leads()
+                let lacks_entries = are_logs_known
+                    && sender.leads()
                     && receiver.term == sender.term
                     && receiver.log.last_index() < sender.log.last_index();
                 found.extend(link.obstacles(*from, *to, lacks_entries));
@@ -238,15 +245,18 @@ impl Link {
             let reason =
                 self.reason.as_ref().map(|reason| format!(", the last time {reason}")).unwrap_or_default();
             found.push(format!("node {to} refuses node {from} its {vote} {refusals} times{reason}"));
-        } else if self.grants + refusals == 0 && requests > 1 {
+        } else if self.grants + refusals + self.errors == 0 && requests > 1 {
             found.push(format!("node {to} answers none of {requests} requests of node {from} for a {vote}"));
         }
         if self.acknowledgements == 0 && rejections > 1 {
             found.push(format!(
                 "node {to} rejects {rejections} AppendEntries of node {from} and accepts none (last at prevLogIndex {rejected})"
             ));
-        } else if self.acknowledgements + rejections == 0 && appends > 1 {
+        } else if self.acknowledgements + rejections + self.errors == 0 && appends > 1 {
             found.push(format!("node {to} answers none of {appends} AppendEntries of node {from}"));
+        }
+        if self.errors > 1 {
+            found.push(format!("node {to} answers {} calls of node {from} with an error", self.errors));
         }
         if chunks > 1 {
             let complete = many(self.installs, "snapshot");

@@ -5,10 +5,12 @@ use super::votes::Votes;
 use crate::describe::{Words, timer_name};
 use crate::marks::{is_check, needs_no_caption};
 use crate::phrase::{self, Phrase};
+use crate::program::{is_bookkeeping, note_in};
 use crate::records::Records;
 use core::mem::{Discriminant, discriminant};
-use seaworthy_checker::record::timers::HEARTBEAT;
-use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
+use seaworthy_checker::record::timers::{HEARTBEAT, WAKE};
+use seaworthy_checker::record::wording::{Tense, death};
+use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, Role};
 use seaworthy_text::inert;
 use sim_core::{ProcessId, RecordKind, Stamp, TimerId, VirtualTime};
 
@@ -101,6 +103,7 @@ impl Weight {
                 | Note::Recovered { .. }
                 | Note::Members { index: 0, .. } => Self::Great,
                 Note::Term { .. } | Note::Vote { .. } | Note::Apply { .. } => Self::Slight,
+                Note::Program(note) if !matches!(**note, ProgramNote::Stalled(_)) => Self::Slight,
                 _ => Self::Some,
             },
             Record::Sent { .. }
@@ -112,12 +115,17 @@ impl Weight {
     }
 }
 
-/// Describes all records up to this one briefly.
-pub(super) fn sentences(run: Records<'_>, last: u64) -> (Words, Vec<Sentence>) {
+/// Describes all records up to this one briefly, without what programs print unless `has_output`.
+pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words, Vec<Sentence>) {
     let mut words = run.words(false, false);
     let (mut sentences, mut votes, mut brief) = (Vec::new(), Votes::new(run), Brief::new(run.nodes));
     for (stamp, record) in run.lines.iter().filter(|(stamp, _)| stamp.number <= last) {
-        words.learn(record);
+        match note_in(record) {
+            Some((_, ProgramNote::Printed(_))) if !has_output => continue,
+            // The finding has the stack.
+            Some((_, ProgramNote::Stack(_))) => continue,
+            _ => words.learn(record),
+        }
         brief.describe(&words, *stamp, record, votes.observe(*stamp, record), &mut sentences);
     }
     (words, sentences)
@@ -200,10 +208,15 @@ pub(super) fn describe(
         }
         Record::Crashed { process, .. } => begin(format!("{} crashes", name(process)), None, true),
         Record::Panicked { process, report, .. } => {
-            begin(format!("{} panics: {}", name(process), inert(&report.message, words.ascii)), None, true);
+            let death = death(&inert(&report.message, words.ascii), Tense::Present);
+            begin(format!("{} {death}", name(process)), None, true);
         }
         Record::Paused { process } => begin(format!("{} is paused", name(process)), None, true),
         Record::Resumed { process } => begin(format!("{} resumes", name(process)), Some(*process), true),
+        Record::TimerFired { process, timer: WAKE } if !words.is_client(*process) => {
+            begin(format!("{} wakes up", name(process)), Some(*process), false);
+            sentences.last_mut().into_iter().for_each(|sentence| sentence.is_routine = true);
+        }
         Record::TimerFired { process, timer } => {
             let timer = if words.is_client(*process) { "timer".to_string() } else { timer_name(*timer) };
             begin(format!("the {timer} of {} fires", name(process)), Some(*process), false);
@@ -222,6 +235,23 @@ pub(super) fn describe(
         // A step describes its faults; deliveries and timers describe themselves.
         Record::Marked { text } if needs_no_caption(text) => {}
         Record::Marked { text } => begin(inert(text, words.ascii), None, true),
+        Record::Noted { process, note: Note::Program(note) } => match **note {
+            ref note if is_bookkeeping(note) => {}
+            ProgramNote::Stalled(_) => {
+                begin(words.sentence(stamp, record), None, true);
+                if all_begin && stamp.at == VirtualTime::ZERO {
+                    begin(String::new(), None, false);
+                }
+            }
+            ProgramNote::Continued(_) => begin(words.sentence(stamp, record), Some(*process), true),
+            _ => {
+                add(words, sentences, stamp, record, Phrase::Text(words.program_note(note)));
+                // The other nodes start too.
+                if all_begin && stamp.at == VirtualTime::ZERO {
+                    sentences.push(Sentence::new(stamp, record, String::new(), None, false));
+                }
+            }
+        },
         Record::Noted { process, note } if all_begin => {
             if let Some(head) = begins_with(*process, note) {
                 begin(head, None, true);

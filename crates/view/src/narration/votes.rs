@@ -32,12 +32,24 @@ pub(super) struct Votes {
     heard: BTreeMap<ProcessId, (VirtualTime, u64)>,
     /// The nodes that started with a log that the records do not show.
     pub(super) unknown_logs: BTreeSet<ProcessId>,
+    /// Whether the nodes are programs. They can handle a request long after it has arrived.
+    has_programs: bool,
+    shows_disks: bool,
 }
 
 impl Votes {
     pub(super) fn new(run: Records<'_>) -> Self {
         let (waiting, heard, unknown_logs) = Default::default();
-        Self { state: run.state_before(&[]), waiting, current: None, heard, unknown_logs }
+        let (has_programs, shows_disks) = (run.recognition().is_some(), run.shows_disks());
+        Self {
+            state: run.state_before(&[]),
+            waiting,
+            current: None,
+            heard,
+            unknown_logs,
+            has_programs,
+            shows_disks,
+        }
     }
 
     /// Reads the next record. If it sends a refusal, returns a clause that starts with "because" or "although".
@@ -98,13 +110,14 @@ impl Votes {
             _ if voter.term > term => format!("because it is already in term {}", voter.term),
             Some(vote) if vote == id.to => "because it has voted for itself in this term".to_string(),
             Some(vote) => format!("because it has voted for node {vote} in this term"),
-            None if self.unknown_logs.contains(&id.to) => return None,
+            None if self.unknown_logs.contains(&id.to) || !self.shows_disks => return None,
             None if own.0 > last.0 && last.1 > 0 => {
                 format!("because its log ends in term {}, and the candidate's in term {}", own.0, last.0)
             }
             None if own > last => {
                 format!("because its log ends at index {}, and the candidate's at index {}", own.1, last.1)
             }
+            None if self.has_programs => return None,
             None => {
                 // Leases, priorities and bugs all look like this, so only state what may matter.
                 let circumstance = match self.heard.get(&id.to).filter(|(_, term)| *term == voter.term) {

@@ -7,6 +7,7 @@ use crate::describe::Words;
 use crate::faults::verb;
 use crate::marks::{END, LIVE, is_check, is_waiver, needs_no_caption};
 use crate::notes::configuration;
+use crate::program::stalls;
 use crate::records::Records;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
@@ -35,6 +36,7 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
     };
     (0..lines.len()).for_each(|position| reader.take(position));
     let Reader { words, mut rows, .. } = reader;
+    add_stalls(&mut rows, lines, &words, violation.is_some());
     let is_passed =
         |row: &Row| matches!(&lines[row.position].1, Record::Marked { text } if text.starts_with(LIVE));
     let is_start =
@@ -55,6 +57,29 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
         last_events::add(&mut rows, &lines[..=position], &words);
     }
     (words, rows)
+}
+
+/// Adds a row for each stall. A stall is major, and its end has a row too, if a node becomes leader during it, or if it lasts
+/// until the violation.
+fn add_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, is_violated: bool) {
+    let position = |stamp: Stamp| lines.partition_point(|(other, _)| other.number < stamp.number);
+    let is_election = |(_, record): &(Stamp, Record)| {
+        matches!(record, Record::Noted { note: Note::Role { role: Role::Leader, .. }, .. })
+    };
+    for stall in stalls::all(lines) {
+        let (begin, end) = (position(stall.begin), stall.end.map_or(lines.len() - 1, position));
+        let is_last = is_violated && lines[end].0.at == lines[lines.len() - 1].0.at;
+        let is_major = is_last || lines[begin..end].iter().any(is_election);
+        for position in [Some(begin), (is_major && stall.has_gone_on).then_some(end)].into_iter().flatten() {
+            let (stamp, record) = &lines[position];
+            let (what, rank) = (
+                What::Text(words.sentence(*stamp, record)),
+                if is_major { Rank::Major } else { Rank::Minor },
+            );
+            rows.push(Row { position, at: stamp.at, what, rank, count: 1, is_violation: false });
+        }
+    }
+    rows.sort_by_key(|row| row.position);
 }
 
 struct Reader<'a> {

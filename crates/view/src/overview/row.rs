@@ -16,7 +16,7 @@ pub(super) enum Rank {
     Check,
     /// Any other step that is no fault.
     Step,
-    /// The start of an election, a truncation, a snapshot.
+    /// The start of an election, a truncation, a snapshot, most stalls.
     Minor,
     /// A new leader, a fault, a commit, or one of the last events before the violation.
     Major,

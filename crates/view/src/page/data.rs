@@ -7,6 +7,7 @@ use super::bands::Bands;
 use super::calls::Calls;
 use super::captions::Captions;
 use super::messages::Messages;
+use super::programs::{Program, kind};
 use super::states::States;
 use crate::records::Records;
 use indexmap::IndexSet;
@@ -108,6 +109,8 @@ pub(super) struct Data<'a> {
     bands: Vec<i64>,
     /// Two per caption: record, text.
     captions: Vec<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    program: Option<Program>,
     /// Two per text that has a short form: the text, its short form.
     short_forms: Vec<i64>,
     texts: Vec<String>,
@@ -145,7 +148,7 @@ impl<'a> Data<'a> {
             texts.shorten(text, short);
             records.extend([
                 number(stamp.at.nanos().saturating_sub(before)),
-                record.kind() as i64,
+                kind(record, words.has_programs && acts.is_some_and(|process| !words.is_client(process))),
                 acts.map_or(-1, process),
                 text,
             ]);
@@ -189,6 +192,7 @@ impl<'a> Data<'a> {
             calls: calls.rows,
             bands: bands.finish(),
             captions: captions.rows,
+            program: Program::of(run, about.violations.first(), &mut texts),
             short_forms: texts.short_forms.into_iter().flat_map(<[i64; 2]>::from).collect(),
             texts: texts.all.into_iter().collect(),
         }

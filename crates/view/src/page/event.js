@@ -15,11 +15,25 @@ function drawEvent() {
   byId("sentence").replaceChildren(sentenceOf(record), ...notes);
   byId("readout").textContent = sentenceOf(record);
   const [message, call] = [messageOf(record), callAt(record)];
-  byId("links").replaceChildren(...(message >= 0 ? describeMessage(message) : []), ...(call ? describeCall(call) : []));
-  const first = Math.max(0, Math.min(record - (AROUND >> 1), count - AROUND));
+  const links = [message >= 0 ? describeMessage(message) : [], call ? describeCall(call) : [], describeStall(record)];
+  byId("links").replaceChildren(...links.flat());
   const hasFocus = byId("around").contains(document.activeElement);
-  byId("around").replaceChildren(...Array.from({ length: Math.min(AROUND, count) }, (_, index) => eventRow(first + index)));
+  byId("around").replaceChildren(...recordsAround(record).map(eventRow));
   if (hasFocus) byId("around").querySelector("[aria-current]").focus({ preventScroll: true });
+}
+
+/** Returns a record among its neighbours, without the bookkeeping of programs. */
+function recordsAround(record) {
+  const neighbours = (by) => {
+    const found = [];
+    for (let other = record + by; other >= 0 && other < count && found.length < AROUND - 1; other += by) {
+      if (kind[other] !== KIND.bookkeeping) found.push(other);
+    }
+    return found;
+  };
+  const [earlier, later] = [neighbours(-1), neighbours(1)];
+  const before = earlier.slice(0, Math.max(AROUND >> 1, AROUND - 1 - later.length));
+  return [...before.reverse(), record, ...later].slice(0, AROUND);
 }
 
 function eventRow(record) {

@@ -23,6 +23,8 @@ function drawFinding() {
   byId("finding").classList.toggle("unseen", isEmbedded && (!violation || chapters.length > 0));
   byId("wrong").hidden = !violation;
   byId("wrong").append(...data.violations.map(describeViolation));
+  const evidence = data.program?.evidence.join("\n");
+  if (evidence) byId("wrong").append(element("pre", { id: "evidence" }, evidence));
   if (sooner) {
     const link = button({ class: "link" }, () => visit(sooner.index), "Show");
     byId("wrong").append(element("div", { class: "sooner" }, `${sooner.text} `, link));
@@ -58,6 +60,7 @@ function drawFacts() {
     data.digest && `digest ${data.digest}`,
   ];
   byId("about").textContent = facts.filter(Boolean).join(" · ");
+  byId("about").after(...(data.program?.recognition ?? []).map((text) => element("p", { class: "aside" }, asSentence(text))));
   const [code, control] = byId("replay").children;
   byId("replay").hidden = !data.replay;
   code.textContent = data.replay;

@@ -6,6 +6,8 @@ function drawLanes(first, last) {
     else make("line", { class: "grid", x1: LEFT, x2: axis.width - RIGHT, y1: y, y2: y });
   }
   drawCrashes(first, last);
+  drawStalls(first, last);
+  drawPrinted(first, last);
 }
 
 /** Returns the labels of a role, longest first. */
@@ -48,7 +50,8 @@ function drawCrashes(first, last) {
   const free = new Map();
   for (const record of faults) {
     const [x, y] = [across(record), laneY.get(actor[record]) - BAR / 2];
-    if (record < first || record > last || kind[record] === KIND.paused || !y || x < free.get(y)) continue;
+    const hasBar = kind[record] === KIND.paused || kind[record] === KIND.stalled;
+    if (record < first || record > last || hasBar || !y || x < free.get(y)) continue;
     titled(make("path", { class: "crash", d: `M${x},${y}l-5,-8h10z`, "data-record": record }), wordsOf(record));
     take(x - 5, y - 8, 10, 8);
     free.set(y, x + 4);

@@ -88,9 +88,9 @@ function logCell(node, index, commandRoom) {
   if (index <= logOf(node).base) return element("td", { class: "entry compacted", title: `index ${index}: in a snapshot` }, "S");
   const entry = entryAt(logOf(node), index);
   if (!entry) return element("td", { class: "vacant" });
-  const isDurable = isSameEntry(entry, entryAt(node.logs[1], index));
+  const isDurable = !showsDisks || isSameEntry(entry, entryAt(node.logs[1], index));
   const [isCommitted, isApplied] = ["commit", "applied"].map((name) => index <= field(node, name));
-  const states = [isDurable ? "durable" : "not durable", isCommitted && "committed", isApplied && "applied"];
+  const states = [showsDisks && (isDurable ? "durable" : "not durable"), isCommitted && "committed", isApplied && "applied"];
   const title = `index ${index}, term ${entry.term}: ${texts[entry.command]}; ${states.filter(Boolean).join(", ")}`;
   return element(
     "td",
@@ -120,7 +120,7 @@ function fieldsOf(node) {
     ["configuration", `${texts[of("members")] ?? ""}${since}`, "members", "membersIndex"],
     ["restarts", of("life") > 1 ? `${of("life") - 1}` : "", "life"],
     ["links", reachName(of("reach")), "reach"],
-    ["disk", disk.filter(Boolean).join(", "), "diskTerm", "diskVote", "diskSnapshot", "disk"],
+    ["disk", showsDisks ? disk.filter(Boolean).join(", ") : "", "diskTerm", "diskVote", "diskSnapshot", "disk"],
   ];
 }
 
@@ -138,3 +138,5 @@ function drawFields(shown, changed) {
 }
 
 byId("index").addEventListener("input", redraw);
+for (const part of document.querySelectorAll(".of-disks")) part.hidden = !showsDisks;
+byId("state-title").textContent = showsDisks ? "Logs" : "Logs, as calls and applied entries show them";

@@ -12,6 +12,7 @@ mod captions;
 mod data;
 mod messages;
 mod parts;
+mod programs;
 mod state;
 mod states;
 #[cfg(test)]

@@ -6,7 +6,7 @@ const scrub = byId("scrub");
 const faults = [],
   elections = [];
 for (let record = 0; record < count; record++) {
-  if ([KIND.crashed, KIND.panicked, KIND.paused, KIND.injected, KIND["write failed"]].includes(kind[record]))
+  if ([KIND.crashed, KIND.panicked, KIND.paused, KIND.injected, KIND["write failed"], KIND.stalled].includes(kind[record]))
     faults.push(record);
 }
 stretches.forEach((list) =>

@@ -34,7 +34,7 @@ function setPast(isOn) {
 /** Returns whether stepping stops at a record: only at visible ones. */
 const stops = (record) =>
   !filter.hidden.has(actor[record]) &&
-  kind[record] !== KIND["timer set"] &&
+  !isMinor(record) &&
   (sending[record] < 0 || isShown(sending[record])) &&
   (ending[record] < 0 || isShown(ending[record])) &&
   (filter.term === null || termAt[record] < 0 || termAt[record] === filter.term);
@@ -151,6 +151,8 @@ function addControls() {
     explain(`stroke ${name}`, text);
   }
   if (fate.includes(DROPPED)) explain("lost", "lost");
+  if (stalls.length > 0) explain("swatch stall", "stall");
+  if (kind.includes(KIND.printed)) explain("swatch printed", "printed line");
   if (data.bands.length > 0) explain("stroke apart", "links cut");
   for (const process of [...nodes.keys(), ...data.clients]) {
     tick("lanes", processName(process), (isOn) => put(filter.hidden, process, !isOn));
@@ -185,7 +187,8 @@ function start() {
   const isShort = count <= (violation === undefined && chapters.length === 0 ? 600 : 2000);
   pickAxis(isShort ? "events" : "time");
   fit();
-  const earliest = target - Math.round(picture.clientWidth / 3);
+  const causes = stalls.filter(({ matters }) => matters).map(({ begin }) => begin);
+  const earliest = Math.min(target - Math.round(picture.clientWidth / 3), ...causes);
   if (data.window) look(...data.window.map((number) => unit(recordOf(number))));
   else if (violation !== undefined && earliest > 0) lookAround(earliest, target, 0.05);
   if (recall()) return;

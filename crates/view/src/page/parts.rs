@@ -6,7 +6,7 @@
 pub(crate) const TEMPLATE: &str = include_str!("page.html");
 pub(crate) const STYLE: &str = include_str!("style.css");
 /// The parts of the script, in the order in which they need each other.
-pub(crate) const SCRIPT: [&str; 19] = [
+pub(crate) const SCRIPT: [&str; 20] = [
     include_str!("run.js"),
     include_str!("nodes.js"),
     include_str!("elements.js"),
@@ -14,6 +14,7 @@ pub(crate) const SCRIPT: [&str; 19] = [
     include_str!("labels.js"),
     include_str!("diagram.js"),
     include_str!("lanes.js"),
+    include_str!("programs.js"),
     include_str!("arrows.js"),
     include_str!("calls.js"),
     include_str!("finding.js"),

@@ -68,6 +68,6 @@ function nearest(x, y) {
     if (on >= count) return back;
     return back >= 0 && units - unit(back) <= unit(on) - units ? back : on;
   };
-  const own = best((record) => actor[record] === process && kind[record] !== KIND["timer set"]);
+  const own = best((record) => actor[record] === process && !isMinor(record));
   return own >= 0 && own < count ? own : middle;
 }

@@ -28,6 +28,10 @@ const KINDS = [
   "marked",
   "write failed",
   "operation failed",
+  // Only programs have these.
+  "bookkeeping",
+  "stalled",
+  "printed",
 ];
 const KIND = Object.fromEntries(KINDS.map((name, index) => [name, index]));
 
@@ -82,7 +86,13 @@ function wordsOf(record) {
 }
 
 /** Returns the text of a record with its process: "node 0 commits index 1", or "node 0 → node 1: heartbeat (term 1)". */
-const sentenceOf = (record) => (actor[record] < 0 ? wordsOf(record) : `${processName(actor[record])} ${wordsOf(record)}`);
+const sentenceOf = (record) =>
+  actor[record] < 0
+    ? wordsOf(record)
+    : `${processName(actor[record])}${kind[record] === KIND.stalled ? ":" : ""} ${wordsOf(record)}`;
+
+/** Returns whether a record says too little to stop at it. */
+const isMinor = (record) => kind[record] === KIND["timer set"] || kind[record] === KIND.bookkeeping;
 
 /** Returns the message that a record sends or ends, or -1. */
 const messageOf = (record) => (sending[record] >= 0 ? sending[record] : (ending[record] ?? -1));

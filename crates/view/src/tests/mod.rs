@@ -5,6 +5,7 @@ mod golden;
 mod inert;
 mod kept;
 mod overview;
+mod programs;
 mod selection;
 mod summary;
 pub(super) mod trace;

@@ -377,7 +377,13 @@ impl ProgramProcess {
         }
     }
 
+    /// Returns what the program's threads do.
+    #[must_use]
+    pub fn threads(&self) -> Vec<seaworthy_program::Thread> {
+        self.instance.get().threads()
+    }
+
     pub(super) fn show_threads(&self, fx: Fx<'_, '_>) {
-        fx.note(Note::from(ProgramNote::Threads(self.instance.get().threads())));
+        fx.note(Note::from(ProgramNote::Threads(self.threads())));
     }
 }

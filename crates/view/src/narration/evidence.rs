@@ -1,0 +1,187 @@
+//! What the failure of a whole program shows besides its events: its last printed lines, the stalls that matter, the goroutines
+//! of a stuck node, and the stack with which it ended.
+
+use super::decisive::{self, Counted};
+use super::{ExplainOptions, aligned};
+use crate::program::goroutines::Goroutines;
+use crate::program::stalls::{self, Stalled};
+use crate::program::{clipped, note_in, stack};
+use crate::records::Records;
+use core::cmp::Reverse;
+use seaworthy_checker::record::wording::joined;
+use seaworthy_checker::record::{Note, ProgramNote, Record, Role};
+use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_text::{escaped, time};
+use sim_core::{ProcessId, VirtualTime};
+use std::collections::BTreeSet;
+
+/// The most stalls that are described: of a minimal reproduction, which needs each of them, and of another run.
+const STALLS_MINIMAL_MAX: usize = 8;
+const STALLS_MAX: usize = 3;
+
+/// The most printed lines.
+const PRINTED_MAX: usize = 5;
+
+/// The most nodes whose goroutines are listed.
+const NODES_MAX: usize = 2;
+
+/// The most frames of a stack, unless all are asked for.
+const FRAMES_MAX: usize = 12;
+
+/// The evidence for one violation. It is empty unless the nodes are programs.
+pub(crate) struct Evidence<'a> {
+    run: Records<'a>,
+    violation: &'a Violation,
+    is_verbose: bool,
+    /// The stalls that matter, in order, each with the decisive records that it spans.
+    pub(crate) stalls: Vec<(Stalled, Vec<u64>)>,
+    /// The number of the others.
+    other_stalls: usize,
+}
+
+impl<'a> Evidence<'a> {
+    /// Returns the evidence, given the decisive records.
+    pub(super) fn new(
+        run: Records<'a>,
+        violation: &'a Violation,
+        decisive: &BTreeSet<u64>,
+        options: ExplainOptions<'_>,
+    ) -> Self {
+        let is_event = |number: &u64| !matches!(run.up_to(*number).last(), Some((_, Record::Marked { .. })));
+        let with_spanned = |stall: Stalled| {
+            let spanned = decisive.iter().copied().filter(|it| stall.spans(*it)).filter(is_event).collect();
+            (stall, spanned)
+        };
+        let mut stalls: Vec<(Stalled, Vec<u64>)> =
+            stalls::all(run.up_to(violation.record)).into_iter().map(with_spanned).collect();
+        let count = stalls.len();
+        if !options.is_minimal && count > STALLS_MAX {
+            stalls.retain(|(stall, spanned)| stall.leads_to(violation) || !spanned.is_empty());
+        }
+        stalls.sort_by_key(|(stall, spanned)| {
+            let is_own = violation.node == Some(stall.node);
+            Reverse((stall.leads_to(violation), is_own, spanned.len(), stall.begin.number))
+        });
+        stalls.truncate(if options.is_minimal { STALLS_MINIMAL_MAX } else { STALLS_MAX });
+        stalls.sort_by_key(|(stall, _)| stall.begin.number);
+        Self { run, violation, is_verbose: options.is_verbose, other_stalls: count - stalls.len(), stalls }
+    }
+
+    /// Returns the evidence of a program for a view that lists no events.
+    pub(crate) fn of(run: Records<'a>, violation: &'a Violation) -> Option<Self> {
+        run.recognition()?;
+        let decisive = decisive::records(run, violation, Counted::of(run, violation).as_ref());
+        Some(Self::new(run, violation, &decisive, ExplainOptions::default()))
+    }
+
+    /// Returns all but the stack. `number` says which `noun`, an event or a record, shows a record.
+    pub(crate) fn lines(&self, noun: &str, number: impl Fn(u64) -> u64) -> Vec<String> {
+        let mut lines = self.printed();
+        for (stall, spanned) in &self.stalls {
+            let spanned = Vec::from_iter(spanned.iter().map(|it| number(*it)).collect::<BTreeSet<u64>>());
+            let spans = match spanned.len() {
+                0 => String::new(),
+                1 => format!(", which spans the decisive {noun} {}", spanned[0]),
+                _ => format!(", which spans the decisive {noun}s {}", joined(&spanned)),
+            };
+            lines.push(format!("The stall in {noun} {}{spans}:", number(stall.begin.number)));
+            lines.push(format!("  {}", stall.sentence()));
+            lines.extend(stack(&stall.stall.site.frames, usize::MAX, 4));
+            let end =
+                stall.end.map(|end| format!("{} ({noun} {})", time(end.at.nanos()), number(end.number)));
+            let end = match end {
+                None => "The goroutine is still stalled at the violation.".to_string(),
+                Some(end) if stall.leads_to(self.violation) => {
+                    format!("The goroutine went on at {end}, the instant of the violation.")
+                }
+                Some(end) if stall.has_gone_on => format!("The goroutine went on at {end}."),
+                Some(end) => format!("The goroutine never went on: its node went down at {end}."),
+            };
+            lines.push(format!("  {}{end}", self.meanwhile(stall)));
+        }
+        if self.other_stalls > 0 {
+            let (count, other) = (self.other_stalls, if self.stalls.is_empty() { "" } else { " other" });
+            lines.push(format!("The run has {count}{other} stall{}.", if count == 1 { "" } else { "s" }));
+        }
+        lines.extend(self.stuck_nodes().iter().flat_map(|node| node.lines(self.is_verbose)));
+        lines
+    }
+
+    /// Returns the stack with which the program ended, below a heading.
+    pub(crate) fn stack(&self) -> Vec<String> {
+        let Some(frames) = self.run.stack_of(self.violation) else { return Vec::new() };
+        let most = if self.is_verbose { usize::MAX } else { FRAMES_MAX };
+        [vec!["Its goroutine, innermost call first:".to_string()], stack(frames, most, 2)].concat()
+    }
+
+    /// Returns a sentence about the elections that were won during a stall, if any.
+    fn meanwhile(&self, stall: &Stalled) -> String {
+        let during =
+            self.run.up_to(self.violation.record).iter().filter(|(stamp, _)| stall.spans(stamp.number));
+        let leaders = during.filter_map(|(_, record)| match record {
+            Record::Noted { process, note: Note::Role { role: Role::Leader, term } } => {
+                Some(format!("node {process} became leader in term {term}"))
+            }
+            _ => None,
+        });
+        let leaders: Vec<String> = leaders.collect();
+        if leaders.is_empty() { String::new() } else { format!("Meanwhile {}. ", joined(&leaders)) }
+    }
+
+    /// Returns the last lines that the node of the violation has printed, or all nodes. Lines that differ only in their numbers
+    /// are counted.
+    fn printed(&self) -> Vec<String> {
+        // A verbose explanation has them among its events, and a history is checked long after its calls.
+        if self.is_verbose || self.violation.property == Property::Linearizability {
+            return Vec::new();
+        }
+        let letters = |line: &'a str| line.chars().filter(|c| !c.is_ascii_digit());
+        let mut last: Vec<(VirtualTime, ProcessId, &str, u64)> = Vec::new();
+        for (stamp, record) in self.run.up_to(self.violation.record).iter().rev() {
+            let Some((node, ProgramNote::Printed(line))) = note_in(record) else { continue };
+            if self.violation.node.is_some_and(|own| own != node) {
+                continue;
+            }
+            match last.iter().position(|(_, its, later, _)| *its == node && letters(later).eq(letters(line)))
+            {
+                Some(index) => last[index].3 += 1,
+                None if last.len() == PRINTED_MAX => break,
+                None => last.push((stamp.at, node, line, 0)),
+            }
+        }
+        last.reverse();
+        let lines =
+            last.iter().zip(aligned(last.iter().map(|it| it.0))).map(|((_, node, line, more), at)| {
+                let more = if *more > 0 { format!(" (after {more} like it)") } else { String::new() };
+                format!("  {at}  node {node}: {}{more}", escaped(&clipped(line)))
+            });
+        let who = self.violation.node.map_or_else(|| "the nodes".to_string(), |node| format!("node {node}"));
+        let heading = (!last.is_empty()).then(|| format!("The last lines that {who} printed:"));
+        heading.into_iter().chain(lines).collect()
+    }
+
+    /// Returns the nodes with blocked goroutines. If the cluster is stuck without any: the nodes that are behind, or else the
+    /// leader, or else the first one.
+    fn stuck_nodes(&self) -> Vec<Goroutines<'a>> {
+        let mut nodes = Goroutines::at_end(self.run);
+        if self.is_verbose || nodes.is_empty() {
+            return nodes;
+        }
+        let mut state = self.run.state_before(&[]);
+        self.run.lines.iter().for_each(|(stamp, record)| state.apply(*stamp, record));
+        let applied = state.nodes.iter().map(|node| node.applied).max().unwrap_or(0);
+        let members = state.nodes.iter().find(|node| node.applied == applied).map(|node| &node.members);
+        let suspicion = |it: &Goroutines<'_>| match state.node(it.node) {
+            _ if !it.blocked().is_empty() => 3,
+            Some(node) if node.applied < applied && members.is_some_and(|all| all.contains(it.node)) => 2,
+            node => u8::from(node.is_some_and(|node| node.leads())),
+        };
+        let most = nodes.iter().map(suspicion).max().unwrap_or(0);
+        // A step can fail for any reason.
+        nodes.retain(|it| {
+            suspicion(it) == most && (most == 3 || self.violation.property != Property::Expectation)
+        });
+        nodes.truncate(if most == 0 { 1 } else { NODES_MAX });
+        nodes
+    }
+}

@@ -1,0 +1,129 @@
+//! The goroutines of a node: those with equal stacks in one group, and those that wait for a lock first.
+
+use super::{frame_in_words, note_in, stack, stalls};
+use crate::describe::many;
+use crate::records::Records;
+use seaworthy_checker::record::{Frame, ProgramNote, Thread};
+use seaworthy_text::escaped;
+use sim_core::ProcessId;
+
+/// The most groups of a node, and the most frames of a group, unless all are asked for.
+const GROUPS_MAX: usize = 10;
+const FRAMES_MAX: usize = 4;
+
+/// What a goroutine waits for. The most suspicious comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Wait {
+    Lock,
+    /// The receiver on a channel.
+    Send,
+    /// The end of its stall.
+    Stall,
+    Other,
+    /// Work, or a timer.
+    Idle,
+}
+
+struct Group<'a> {
+    wait: Wait,
+    thread: &'a Thread,
+    count: usize,
+}
+
+impl Group<'_> {
+    /// Returns what the goroutines do, after their number.
+    fn predicate(&self) -> String {
+        let [is, waits] = if self.count == 1 { ["is", "waits"] } else { ["are", "wait"] };
+        match (self.wait, self.thread.waits_in.as_str()) {
+            (Wait::Stall, _) => format!("{is} stalled"),
+            (_, "") => format!("{is} running"),
+            (_, "send") => format!("{waits} to send on a channel"),
+            (_, "receive") => format!("{waits} to receive from a channel"),
+            (_, call) => format!("{waits} in `{call}`"),
+        }
+    }
+
+    fn place(&self) -> String {
+        self.thread.frames.first().map(|frame| format!(" at {}", frame_in_words(frame))).unwrap_or_default()
+    }
+}
+
+/// The goroutines of one node.
+pub(crate) struct Goroutines<'a> {
+    pub(crate) node: ProcessId,
+    groups: Vec<Group<'a>>,
+}
+
+impl<'a> Goroutines<'a> {
+    /// Groups the goroutines that a node has after a record of a run.
+    fn new(run: Records<'_>, record: u64, node: ProcessId, threads: &'a [Thread]) -> Self {
+        let mut stalled = stalls::all(run.up_to(record));
+        stalled.retain(|stall| stall.node == node && stall.end.is_none());
+        let mut groups: Vec<Group<'a>> = Vec::new();
+        for thread in threads {
+            // On its stack, a goroutine that is stalled before `Lock` looks like one that waits for the lock.
+            let is_there = |frames: &[Frame]| thread.frames.starts_with(frames);
+            let stall =
+                stalled.iter().position(|it| is_there(&it.stall.site.frames)).map(|at| stalled.remove(at));
+            let wait = match thread.waits_in.as_str() {
+                _ if stall.is_some() => Wait::Stall,
+                "Lock" | "RLock" => Wait::Lock,
+                "send" => Wait::Send,
+                "select" | "Sleep" => Wait::Idle,
+                _ => Wait::Other,
+            };
+            match groups.iter_mut().find(|group| group.wait == wait && group.thread == thread) {
+                Some(group) => group.count += 1,
+                None => groups.push(Group { wait, thread, count: 1 }),
+            }
+        }
+        groups.sort_by_key(|group| group.wait);
+        Self { node, groups }
+    }
+
+    /// Returns the goroutines of each node that the end of a failed run shows.
+    pub(crate) fn at_end(run: Records<'a>) -> Vec<Self> {
+        let of_node = |(stamp, record): &'a (sim_core::Stamp, _)| match note_in(record)? {
+            (node, ProgramNote::Threads(threads)) => Some(Self::new(run, stamp.number, node, threads)),
+            _ => None,
+        };
+        run.lines.iter().filter_map(of_node).collect()
+    }
+
+    /// Returns a sentence for each group that waits for a lock, or to send on a channel.
+    pub(crate) fn blocked(&self) -> Vec<String> {
+        let sentence = |group: &Group<'_>| {
+            let count = many(group.count as u64, "goroutine");
+            escaped(&format!("node {}: {count} {}{}", self.node, group.predicate(), group.place()))
+        };
+        self.groups.iter().filter(|group| group.wait <= Wait::Send).map(sentence).collect()
+    }
+
+    /// Returns a heading and the groups. Unless `is_full`, stacks are cut, and idle goroutines have one line.
+    pub(crate) fn lines(&self, is_full: bool) -> Vec<String> {
+        let count = |groups: &[Group<'_>]| groups.iter().map(|group| group.count as u64).sum::<u64>();
+        let (shown, rest) =
+            self.groups.split_at(self.groups.len().min(if is_full { usize::MAX } else { GROUPS_MAX }));
+        let mut lines = vec![format!("Node {} has {}:", self.node, many(count(&self.groups), "goroutine"))];
+        for group in shown {
+            let head = format!("  {} {}", group.count, group.predicate());
+            if group.thread.frames.len() < 2 || (group.wait == Wait::Idle && !is_full) {
+                lines.push(escaped(&(head + &group.place())));
+            } else {
+                lines.push(escaped(&(head + ":")));
+                lines.extend(stack(&group.thread.frames, if is_full { usize::MAX } else { FRAMES_MAX }, 4));
+            }
+        }
+        lines.extend((!rest.is_empty()).then(|| format!("  and {} more", count(rest))));
+        lines
+    }
+}
+
+impl Records<'_> {
+    /// Lists the goroutines that a node has after a record: those with equal stacks together, and those that wait for a lock
+    /// first.
+    #[must_use]
+    pub fn goroutines(self, record: u64, node: ProcessId, threads: &[Thread]) -> Vec<String> {
+        Goroutines::new(self, record, node, threads).lines(true)
+    }
+}

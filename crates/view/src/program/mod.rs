@@ -1,0 +1,169 @@
+//! What only the run of a whole program has: stalls, goroutines, printed lines, and what was recognised in it.
+//!
+//! Names of functions and files, and all that a program prints, are user text.
+
+pub(crate) mod goroutines;
+pub(crate) mod stalls;
+
+use crate::describe::{Words, many};
+use crate::records::Records;
+use goroutines::Goroutines;
+use seaworthy_checker::record::{Directive, Frame, Note, ProgramNote, Recognition, Record};
+use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_text::{escaped, inert, quoted, time, width};
+use sim_core::{ProcessId, Span};
+
+/// The most characters of a printed line, except in full views.
+const PRINTED_MAX: usize = 200;
+
+/// The most stalls, and the most frames of a stack, in a short report.
+const GIST_MAX: usize = 3;
+
+/// Returns the note of a program in a record, with its node.
+pub(crate) fn note_in(record: &Record) -> Option<(ProcessId, &ProgramNote)> {
+    match record {
+        Record::Noted { process, note: Note::Program(note) } => Some((*process, note)),
+        _ => None,
+    }
+}
+
+/// Returns whether a record is the beginning of a stall.
+pub(crate) fn is_stall(record: &Record) -> bool {
+    matches!(note_in(record), Some((_, ProgramNote::Stalled(_))))
+}
+
+/// Returns whether a note says nothing about what a node does, so that only full views show it.
+pub(crate) const fn is_bookkeeping(note: &ProgramNote) -> bool {
+    matches!(note, ProgramNote::Kept | ProgramNote::Threads(_))
+}
+
+/// Returns what was recognised in a program, if the record has the rules of a run with one.
+pub(crate) fn recognition_in(record: &Record) -> Option<&Recognition> {
+    let Directive::Rules(nodes) = Directive::of(record)? else { return None };
+    nodes.iter().find_map(|rules| rules.program.as_ref())
+}
+
+/// Returns what was recognised in a program in one line, and a line for each reason why properties are not checked.
+#[must_use]
+pub fn recognition(Recognition { recognised, unchecked }: &Recognition) -> Vec<String> {
+    let unchecked = unchecked.iter().map(|(properties, why)| {
+        let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
+        format!("not checked, because {why}: {}", names.join(", "))
+    });
+    let lines = [format!("recognised: {}", recognised.join("; "))].into_iter().chain(unchecked);
+    lines.map(|line| escaped(&line)).collect()
+}
+
+/// Returns the length of a stall: to the millisecond, unless it is only a few.
+pub(crate) fn length(span: Span) -> String {
+    match span.nanos() / 1_000 {
+        micros @ 10_000.. => format!("{} ms", (micros + 500) / 1_000),
+        micros => {
+            let number = format!("{}.{:03}", micros / 1_000, micros % 1_000);
+            format!("{} ms", number.trim_end_matches('0').trim_end_matches('.'))
+        }
+    }
+}
+
+/// Returns the beginning of a printed line.
+pub(crate) fn clipped(line: &str) -> String {
+    line.char_indices()
+        .nth(PRINTED_MAX)
+        .map_or_else(|| line.to_string(), |(end, _)| format!("{}...", &line[..end]))
+}
+
+/// Returns a frame in words: "raft.go:312 in (*Raft).runLeader".
+pub(crate) fn frame_in_words(frame: &Frame) -> String {
+    format!("{frame} in {}", frame.function)
+}
+
+/// Returns at most `most` frames of a stack, each in a line that is indented by `indent` columns.
+pub(crate) fn stack(frames: &[Frame], most: usize, indent: usize) -> Vec<String> {
+    // A line that counts one frame could as well name it.
+    let (shown, rest) =
+        frames.split_at(if frames.len() > most.saturating_add(1) { most } else { frames.len() });
+    let places: Vec<String> = shown.iter().map(|frame| escaped(&frame.to_string())).collect();
+    let widest = places.iter().map(|place| width(place)).max().unwrap_or(0);
+    let line = |(place, frame): (&String, &Frame)| {
+        format!("{place}{:1$}  {2}", "", widest - width(place), escaped(&frame.function))
+    };
+    let more = (!rest.is_empty()).then(|| format!("and {} more calls", rest.len()));
+    places.iter().zip(shown).map(line).chain(more).map(|line| format!("{:indent$}{line}", "")).collect()
+}
+
+impl Words {
+    /// Describes the note of a program, as what its node does.
+    pub(crate) fn program_note(&self, note: &ProgramNote) -> String {
+        let text = match note {
+            ProgramNote::Printed(line) if self.full => return format!("prints {}", quoted(line, self.ascii)),
+            ProgramNote::Printed(line) => return format!("prints {}", quoted(&clipped(line), self.ascii)),
+            ProgramNote::Kept => "has its state so far counted as durable".to_string(),
+            ProgramNote::Rewound { index: 0, .. } => "starts with an empty state machine".to_string(),
+            ProgramNote::Rewound { index, .. } => format!("resets its state machine to index {index}"),
+            ProgramNote::Stalled(stall) => format!("stalled for {} {}", length(stall.span), stall.site),
+            ProgramNote::Continued(site) => match site.frames.first() {
+                Some(frame) => format!("goes on at {frame} after its stall"),
+                None => "goes on after its stall".to_string(),
+            },
+            ProgramNote::Stack(frames) => {
+                let frames: Vec<String> = frames.iter().map(frame_in_words).collect();
+                format!("is at {}", frames.join(", called from "))
+            }
+            ProgramNote::Threads(threads) => format!("has {}", many(threads.len() as u64, "goroutine")),
+        };
+        inert(&text, self.ascii)
+    }
+}
+
+impl<'a> Records<'a> {
+    /// Returns what was recognised in the nodes, if they are whole programs.
+    #[must_use]
+    pub fn recognition(self) -> Option<&'a Recognition> {
+        let of_past = self.past().and_then(|past| past.recognition.as_ref());
+        of_past.or_else(|| recognition_in(&self.lines.first()?.1))
+    }
+
+    /// Returns whether the records show what the nodes store. Those of a program do only if it says what its writes mean.
+    #[must_use]
+    pub fn shows_disks(self) -> bool {
+        let mut unchecked = self.recognition().into_iter().flat_map(|it| &it.unchecked);
+        !unchecked.any(|(properties, _)| properties.contains(&Property::MonotonicDurableTerm))
+    }
+
+    /// Returns the stack of the goroutine that ended its program, if that is the violation.
+    pub(crate) fn stack_of(self, violation: &Violation) -> Option<&'a [Frame]> {
+        let before = self.up_to(violation.record.checked_sub(1)?).last();
+        match note_in(&before.filter(|(stamp, _)| stamp.number + 1 == violation.record)?.1)? {
+            (_, ProgramNote::Stack(frames)) => Some(frames),
+            _ => None,
+        }
+    }
+
+    /// Returns a few lines about the failure of a program: the stack with which it ended, the goroutines that are blocked, and
+    /// the stalls, of which the run had `stalls`. Needs only the records of stalls, crashes, stacks and goroutines.
+    #[must_use]
+    pub fn gist(self, violation: &Violation, stalls: u64) -> Vec<String> {
+        let mut lines = stack(self.stack_of(violation).unwrap_or_default(), GIST_MAX, 2);
+        lines.extend(Goroutines::at_end(self).iter().flat_map(Goroutines::blocked).take(GIST_MAX));
+        lines.extend(self.last_stalls(violation, stalls));
+        lines
+    }
+
+    /// Returns a line for each of the `stalls` stalls of a run. Of more than a few, it names those that end at the violation.
+    #[must_use]
+    pub fn last_stalls(self, violation: &Violation, stalls: u64) -> Vec<String> {
+        let mut shown = stalls::all(self.up_to(violation.record));
+        if stalls > GIST_MAX as u64 {
+            shown.retain(|stall| stall.leads_to(violation));
+            shown.truncate(GIST_MAX);
+        }
+        let line = |stall: &stalls::Stalled| {
+            format!("{}, from {} on", stall.sentence(), time(stall.begin.at.nanos()))
+        };
+        let mut lines: Vec<String> = shown.iter().map(line).collect();
+        if stalls > GIST_MAX as u64 {
+            lines.push(format!("the run has {stalls} stalls; `explain` shows those that matter"));
+        }
+        lines
+    }
+}

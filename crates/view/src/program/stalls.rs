@@ -1,0 +1,81 @@
+//! Pairs the beginning of each stall with its end.
+
+use super::{length, note_in};
+use seaworthy_checker::record::{ProgramNote, Record, Stall};
+use seaworthy_checker::violation::Violation;
+use seaworthy_text::escaped;
+use sim_core::{ProcessId, Stamp};
+
+/// A stall in a run.
+#[derive(Clone, Debug)]
+pub(crate) struct Stalled {
+    pub(crate) node: ProcessId,
+    pub(crate) stall: Stall,
+    pub(crate) begin: Stamp,
+    /// The record at which the goroutine goes on, or its node goes down.
+    pub(crate) end: Option<Stamp>,
+    pub(crate) has_gone_on: bool,
+}
+
+impl Stalled {
+    /// Returns ``node 1: stalled for 420 ms before `Lock` at raft.go:312``.
+    pub(crate) fn sentence(&self) -> String {
+        escaped(&format!("node {}: stalled for {} {}", self.node, length(self.stall.span), self.stall.site))
+    }
+
+    /// Returns whether a record comes during the stall.
+    pub(crate) fn spans(&self, record: u64) -> bool {
+        self.begin.number < record && self.end.is_none_or(|end| record < end.number)
+    }
+
+    /// Returns whether the goroutine goes on at the instant in which its node violates a property.
+    pub(crate) fn leads_to(&self, violation: &Violation) -> bool {
+        let is_then = self.end.is_some_and(|end| end.at == violation.at);
+        self.has_gone_on && is_then && violation.node == Some(self.node)
+    }
+}
+
+/// The stalls in progress.
+#[derive(Default)]
+pub(crate) struct Open(pub(crate) Vec<Stalled>);
+
+impl Open {
+    /// Reads the next record, and returns the stalls that it ends.
+    pub(crate) fn take(&mut self, stamp: Stamp, record: &Record) -> Vec<Stalled> {
+        let ended = |has_gone_on| move |stall| Stalled { end: Some(stamp), has_gone_on, ..stall };
+        match (record, note_in(record)) {
+            (Record::Crashed { process, .. } | Record::Panicked { process, .. }, _) => {
+                return self.0.extract_if(.., |stall| stall.node == *process).map(ended(false)).collect();
+            }
+            (_, Some((node, ProgramNote::Stalled(stall)))) => {
+                self.0.push(Stalled {
+                    node,
+                    stall: stall.clone(),
+                    begin: stamp,
+                    end: None,
+                    has_gone_on: false,
+                });
+            }
+            (_, Some((node, ProgramNote::Continued(site)))) => {
+                // Several goroutines can stall at one site.
+                let there =
+                    self.0.iter().enumerate().filter(|(_, it)| it.node == node && it.stall.site == *site);
+                let due =
+                    there.min_by_key(|(_, it)| it.begin.at.nanos().saturating_add(it.stall.span.nanos()));
+                let index = due.map(|(index, _)| index);
+                return index.map(|index| self.0.remove(index)).map(ended(true)).into_iter().collect();
+            }
+            _ => {}
+        }
+        Vec::new()
+    }
+}
+
+/// Returns the stalls that begin in these records, in order.
+pub(crate) fn all(lines: &[(Stamp, Record)]) -> Vec<Stalled> {
+    let mut open = Open::default();
+    let mut all: Vec<Stalled> = lines.iter().flat_map(|(stamp, record)| open.take(*stamp, record)).collect();
+    all.append(&mut open.0);
+    all.sort_by_key(|stall| stall.begin.number);
+    all
+}
