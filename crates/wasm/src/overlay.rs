@@ -1,7 +1,7 @@
 //! Adapts Go's standard library to the engine, for `go build -overlay`.
 //!
-//! The patches apply to the sources of the user's own Go, so that one table serves many versions. The code that they call is in
-//! the folder `overlay`.
+//! The patches apply to the sources of the user's own Go, so that one table serves many versions: 1.24 to 1.27 have all anchors
+//! that are needed. The code that the patches call is in the folder `overlay`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ const NEEDED: &[(&str, &[Patch])] = &[
         &[
             After("\tmainStarted = true", "simInit()"),
             // Each instance starts from the state after this.
-            Replace("\tclose(main_init_done)", "gcBgMarkStartWorkers(); simSettle(); close(main_init_done)"),
+            After("\tinittrace.active = false", "gcBgMarkStartWorkers(); simSettle()"),
             Replace(
                 "\n\tif sched.disable.user && !schedEnabled(gp) {",
                 "\nif sim.collector != 0 && simHolds(gp) { goto top } else if sched.disable.user && !schedEnabled(gp) {",
@@ -214,6 +214,10 @@ mod tests {
     fn the_installed_go_gets_all_patches_that_save_time() {
         for (name, patches) in FASTER {
             let text = std::fs::read_to_string(goroot().join("src").join(name)).unwrap();
+            // Go 1.27 has only one kind of timer.
+            if *name == "time/sleep.go" && !text.contains("asynctimerchan") {
+                continue;
+            }
             for patch in *patches {
                 assert_eq!(patch.apply(&text).map(|patched| patched != text), Ok(true), "{name}");
             }
