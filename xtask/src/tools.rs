@@ -114,7 +114,13 @@ pub(crate) fn go(job: &Job) -> Result<PathBuf> {
     provide(job, "Go 1.26", find, || conda_install(job, PACKAGE))
 }
 
-/// Returns `PATH` with the directory of that Go in front.
+/// Returns the directory with the oldest Go that `seaworthy-go` supports.
+pub(crate) fn oldest_go(job: &Job) -> Result<PathBuf> {
+    const PACKAGE: &str = "go-nocgo=1.24";
+    provide(job, "Go 1.24", || existing(prefix_of(PACKAGE).join("bin")), || conda_install(job, PACKAGE))
+}
+
+/// Returns `PATH` with the directory of [`go`] in front.
 pub(crate) fn path_with_go(job: &Job) -> Result<std::ffi::OsString> {
     path_with(go(job)?.parent().context("Go is in no directory")?)
 }

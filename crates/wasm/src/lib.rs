@@ -51,9 +51,7 @@ pub fn load(directory: &Path, progress: Progress<'_>) -> Result<GoNode, String> 
     })?;
     cache.trim(cache::SIZE_MAX);
     if !guest.has_adapter {
-        progress(
-            "this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine and none of your code",
-        );
+        progress("this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine");
     }
     let node = seaworthy::adapter::program::implementation(module);
     Ok(GoNode { node: node.map_err(|why| format!("{why}\n{}", guest::SEE_MANUAL))?, digest })

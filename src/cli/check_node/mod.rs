@@ -53,9 +53,6 @@ fn step_name(name: &str) -> Result<String, String> {
 /// The group of examples that holds the scenarios of the steps. `example:all` leaves it out.
 const GROUP: &str = "check-node/";
 
-/// A short scenario that every Raft passes.
-const FIRST_SCENARIO: &str = "example:leader_disconnect_reconnect_5";
-
 /// A run with more records is shown without its heartbeats, timers and writes.
 const RECORDS_IN_FULL: u64 = 300;
 
@@ -133,12 +130,12 @@ pub(crate) fn check_node(args: &CheckNode, output: &mut Output) -> Result<Exit, 
     let arguments = nodes.arguments(node.label_in_files().as_deref());
     let replay = Replay { program: program(), node: arguments, ..Replay::default() };
     if node.program().is_some() {
-        let first = Replay { scenario: Some(FIRST_SCENARIO.into()), ..replay.clone() }.command("run", None);
         let message = format!(
             "check-node checks what an adapter reports, and {} is a whole program, which reports nothing\n\
-             see what is recognised in it: {}\nthen try a first run: {first}",
+             see what is recognised in it: {}\nthen search for failures: {}",
             node.label(),
-            replay.command("nodes", None)
+            replay.command("nodes", None),
+            replay.command("fuzz", None)
         );
         return Err(Failure::new(Exit::NothingSelected, message));
     }

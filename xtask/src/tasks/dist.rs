@@ -44,9 +44,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     fs::remove_dir_all(&content)?;
     tar(&format!("-xzf {archive}"))?;
     Program::new(job, &content.join(program)).passes(&format!("run $TMP/{name}/scenarios"))?;
-    let mut on_go =
-        job.command(go_program, "run example:leader_disconnect_reconnect_5 --go examples/threaded --quiet");
-    job.run(on_go.env("PATH", tools::path_with_go(job)?).env("SEAWORTHY_CACHE", job.temporary("cache")))?;
+    super::go::try_on_example(job, &go_program, &tools::path_with_go(job)?)?;
 
     let directory = job.options.output.clone().unwrap_or_else(|| builds::target().join("dist"));
     let bytes = fs::read(job.temporary(&archive))?;

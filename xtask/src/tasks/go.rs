@@ -5,6 +5,8 @@ use crate::job::{Job, output, root};
 use crate::options::Size;
 use crate::tools;
 use anyhow::{Result, ensure};
+use std::ffi::OsStr;
+use std::path::Path;
 
 /// The Go modules.
 const MODULES: [&str; 3] = ["go", "examples/hashicorp", "examples/threaded"];
@@ -25,10 +27,22 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     vet.args(MODULES.map(|module| format!("./{module}/...")));
     job.run(vet.env("GOOS", "wasip1").env("GOARCH", "wasm"))?;
 
-    builds::seaworthy_go(job)?;
+    let program = builds::seaworthy_go(job)?;
     let mut tests = builds::cargo_for_go(job, "test")?;
     if job.size >= Size::Night {
         tests.env("SEAWORTHY_FULL_TESTS", "1");
     }
-    job.run(tests.env("PATH", tools::path_with_go(job)?)).map(drop)
+    job.run(tests.env("PATH", tools::path_with_go(job)?))?;
+    if job.size >= Size::Night {
+        try_on_example(job, program, &tools::path_with(&tools::oldest_go(job)?)?)?;
+    }
+    Ok(())
+}
+
+/// Runs a scenario on the threaded Raft, with the first Go in `path` and an empty cache.
+pub(crate) fn try_on_example(job: &Job, program: &Path, path: &OsStr) -> Result<()> {
+    let mut command =
+        job.command(program, "run example:leader_disconnect_reconnect_5 --seeds 0..3 --go examples/threaded");
+    command.env("PATH", path).env_remove("GOROOT").env("SEAWORTHY_CACHE", job.temporary("cache"));
+    job.run(&mut command).map(drop)
 }

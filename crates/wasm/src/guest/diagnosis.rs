@@ -53,7 +53,7 @@ pub(super) fn of_own_code(errors: &str, directory: &Path) -> String {
 }
 
 /// Returns the shortest chain of imports from the user's package to `culprit`. Each package follows its imports in `packages`.
-fn chain<'a>(packages: &'a [Package], culprit: &'a str) -> String {
+fn chain<'a>(packages: &'a [Package], culprit: &'a str) -> Vec<&'a str> {
     let mut chains: Vec<Vec<&str>> = vec![vec![culprit]];
     for package in packages.iter().filter(|package| !package.import_path.ends_with("/seaworthy_generated")) {
         let imported = chains.iter().filter(|chain| package.imports.iter().any(|path| path == chain[0]));
@@ -61,7 +61,7 @@ fn chain<'a>(packages: &'a [Package], culprit: &'a str) -> String {
             chains.push([&[&*package.import_path], &shortest[..]].concat());
         }
     }
-    chains.pop().unwrap_or_default().join("\n  imports ")
+    chains.pop().unwrap_or_default()
 }
 
 /// Returns the message for a failed `go build`.
@@ -78,7 +78,8 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
     if !culprit.dir.is_absolute() {
         return of_modules(errors, build.named);
     }
-    let chain = chain(&packages, path);
+    let importers = chain(&packages, path);
+    let chain = format!("it is imported like this: {}", importers.join("\n  imports "));
     let with_cgo = list(true);
     if let Some(file) =
         with_cgo.iter().find(|one| one.import_path == *path).and_then(|one| one.cgo_files.first())
@@ -87,7 +88,11 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
             "{path} uses cgo in {file}, and WebAssembly has no cgo\n{chain}\nmove the code that needs it to {EXCLUDE}"
         );
     }
-    let output = shown(errors, build.named);
+    // The files of the overlay are gone when the user reads this.
+    let renamed = build.overlay.iter().fold(errors.to_string(), |text, (path, copy)| {
+        text.replace(copy, path.rsplit(['/', '\\']).next().unwrap_or(path))
+    });
+    let output = shown(&renamed, if module.path == "seaworthy" { Path::new(".") } else { build.named });
     // The standard library has no module. It fails if the changes of the engine do not fit it.
     if matches!(&*module.path, "seaworthy" | "") {
         let library =
@@ -95,7 +100,7 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
         return match library.map(|library| &library.module.version) {
             Some(version) => format!(
                 "Seaworthy's adapter does not compile with this hashicorp/raft {version}\n{output}\n\
-                 run `go get {HASHICORP}@v1.7.3` in your module"
+                 it needs v1.7.0 or newer: run `go get {HASHICORP}@v1.7.3` in your module"
             ),
             None => format!("{path} does not compile with this Go\n{output}\n{}", super::toolchain::INSTALL),
         };
@@ -104,14 +109,18 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
         return of_own_code(errors, build.named);
     }
     let why = culprit.error.as_ref().map_or(output, |error| error.err.clone());
-    let stores = if path.contains("bolt") {
+    // The user knows the dependency that they import, but hardly the package that fails in it.
+    let is_foreign = |path: &&str| packages.iter().any(|one| one.import_path == *path && !one.module.main);
+    let dependency = importers.iter().copied().find(is_foreign).unwrap_or(path);
+    let stores = if importers.iter().any(|path| path.contains("bolt")) {
         "\nSeaworthy brings its own stores, so a simulated node needs no Bolt"
     } else {
         ""
     };
     format!(
-        "the dependency {path} does not compile for WebAssembly\n{why}\nit is imported like this: {chain}\n\
-         move the code that needs it to {EXCLUDE}, or the adapter to a package that does not import it{stores}"
+        "the dependency {dependency} does not compile for WebAssembly\n{why}\n{chain}\n\
+         move the code that needs it to {EXCLUDE},\n\
+         or move the adapter to a package that does not import it{stores}"
     )
 }
 
@@ -147,6 +156,6 @@ mod tests {
             package("app", &["detour", "store"]),
             package("app/seaworthy_generated", &["app"]),
         ];
-        assert_eq!(chain(&packages, "bolt"), "app\n  imports store\n  imports bolt");
+        assert_eq!(chain(&packages, "bolt"), ["app", "store", "bolt"]);
     }
 }

@@ -174,7 +174,8 @@ fn a_go_in_the_module_cache_and_flags_that_would_change_go_mod_do_no_harm() {
 
 #[test]
 fn a_module_that_uses_hashicorp_raft_needs_no_adapter_and_says_so() {
-    go("examples/hashicorp", "nodes").ends(0, &["hashicorp-raft@1.7.3\n", "none of your code"]);
+    go("examples/hashicorp", "nodes")
+        .ends(0, &["hashicorp-raft@1.7.3\n", "has no adapter, so hashicorp/raft runs with"]);
 }
 
 #[test]

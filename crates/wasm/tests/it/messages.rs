@@ -99,6 +99,7 @@ fn a_dependency_that_needs_an_operating_system_or_cgo_is_named_with_its_importer
         ("app.go", "package app\n\nimport _ \"example.com/app/store\"\n"),
         ("store/store.go", "package store\n\nimport _ \"example.com/bolt\"\n"),
         ("bolt/go.mod", "module example.com/bolt\n"),
+        ("bolt/unix/unix.go", "//go:build linux\n\npackage unix\n"),
     ]);
     let chain = "example.com/app\n    imports example.com/app/store\n    imports example.com/bolt\n";
     let unfit = "the dependency example.com/bolt does not compile for WebAssembly";
@@ -107,12 +108,30 @@ fn a_dependency_that_needs_an_operating_system_or_cgo_is_named_with_its_importer
             "package bolt\n\nimport \"syscall\"\n\nvar _ = syscall.Mmap\n",
             [unfit, "undefined: syscall.Mmap", "needs no Bolt"],
         ),
-        ("//go:build linux\n\npackage bolt\n", [unfit, "build constraints exclude", "needs no Bolt"]),
+        (
+            "package bolt\n\nimport _ \"example.com/bolt/unix\"\n",
+            [unfit, "build constraints exclude", "needs no Bolt"],
+        ),
         ("package bolt\n\nimport \"C\"\n", ["example.com/bolt uses cgo", "in bolt.go", "has no cgo"]),
     ] {
         package.write("bolt/bolt.go", source);
         refused(&package, &texts).ends(3, &[chain, "`//go:build !seaworthy`"]);
     }
+}
+
+#[test]
+fn a_hashicorp_raft_that_lacks_what_the_adapter_needs_is_named() {
+    let (package, mut manifest) = (Package::new(&[]), MANIFEST.1.to_string());
+    for (name, declared) in [("raft", "raft"), ("go-hclog", "hclog")] {
+        let path = format!("github.com/hashicorp/{name}");
+        manifest += &format!("require {path} v1.1.0\nreplace {path} => ./{name}\n");
+        package.write(&format!("{name}/go.mod"), &format!("module {path}\n"));
+        package.write(&format!("{name}/old.go"), &format!("package {declared}\n"));
+    }
+    package.write("go.mod", &manifest);
+    let ran =
+        refused(&package, &["does not compile with this hashicorp/raft v1.1.0", "undefined: ", "`go get "]);
+    assert!(!ran.stderr.contains("/go/tmp"), "{ran:?}");
 }
 
 #[test]
