@@ -177,7 +177,7 @@ func TestEachActionHasItsLine(t *testing.T) {
 		RequestVote{}, RequestVote{3, 1, true}, RequestVoteResponse{}, PreVote{}, PreVoteResponse{}, AppendEntries{},
 		AppendEntries{3, 1, 2, 5}, AppendEntriesResponse{Success: true}, AppendEntriesResponse{false, 0, 3, 2, 1},
 		InstallSnapshot{3, 8, 4, false}, InstallSnapshotResponse{3, false, 12}, TimeoutNow{}, ReadIndex{}, ReadIndexResponse{},
-		ReadIndexResponse{7, new(uint64(0))}, Forward{}, Other{`"Ping"`},
+		ReadIndexResponse{7, new(uint64)}, Forward{}, Other{`"Ping"`},
 	} {
 		actions = append(actions, func(h *Host) { h.Send(1, Message{2, facts, []byte("x")}) })
 	}
