@@ -85,7 +85,7 @@ func (n *Node) replicate(l *leadership, peer int) {
 		n.mu.Unlock()
 
 		if request, ok := request.(*AppendRequest); ok && n.has(TermAfterUnlock) {
-			request.Term = n.Term()
+			request.Term = n.state.Term
 		}
 		var reply FollowerReply
 		again = n.config.Transport.Call(peer, method, request, &reply) == nil && n.onReply(l, peer, next, last, reply)

@@ -109,13 +109,6 @@ func (n *Node) Propose(command string) error {
 	return nil
 }
 
-// Term returns the current term.
-func (n *Node) Term() int {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.state.Term
-}
-
 // observe makes the node a follower if term is higher than its own.
 func (n *Node) observe(term int) {
 	if term > n.state.Term {
