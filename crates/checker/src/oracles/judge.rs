@@ -28,6 +28,8 @@ pub struct Judge {
     /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
     invalid_snapshot: Option<(Stamp, ProcessId)>,
     findings: Findings,
+    /// Whether the nodes are whole programs, whose commits the runner infers together with their logs.
+    has_programs: bool,
 }
 
 /// Shows a record to the oracles that asked for this moment.
@@ -67,6 +69,7 @@ impl Judge {
             losses: Losses::default(),
             invalid_snapshot: None,
             findings: Findings::default(),
+            has_programs: false,
         }
     }
 

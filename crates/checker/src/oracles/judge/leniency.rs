@@ -27,7 +27,7 @@ impl Judge {
     /// index too, and later leaders must have it.
     #[inline]
     pub(super) fn imply_commit(&mut self, process: ProcessId, index: u64) {
-        if index > self.committed.last_index() {
+        if index > self.committed.last_index() && !self.has_programs {
             self.imply_own_commit(process, index);
         }
     }

@@ -53,12 +53,12 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String>
         );
     };
     let field = |position: usize| it.at(&[position]);
-    let methods: Vec<Method> = field(2).items().iter().map(Method::new).collect();
+    let methods = Method::all(field(2).items());
     let shows = Shows {
         stores: field(4).is_true(),
         status: field(5).is_true(),
-        votes: methods.iter().any(|method| method.kind == Kind::Vote) && doubt(&methods).is_none(),
-        entries: methods.iter().any(Method::shows_entries),
+        votes: methods.iter().any(|method| method.kind == Kind::Vote),
+        entries: methods.iter().any(Method::shows_entries) && !methods.iter().any(Method::hides_entries),
     };
     if !shows.status && methods.iter().all(|method| method.kind != Kind::Append) {
         return Err("no method is recognised as AppendEntries, so no leader can be seen: give it the fields `Term` and \
@@ -116,15 +116,14 @@ fn texts(list: &Value<'_>) -> Vec<String> {
     list.items().iter().map(Value::text).collect()
 }
 
-fn doubt(methods: &[Method]) -> Option<&str> {
-    methods.iter().find_map(|method| method.doubt.as_deref())
-}
-
 /// Lists what is recognised, and leaves out every check that would rest on a guess.
 fn recognition(methods: &[Method], shows: Shows) -> Recognition {
     use Property::*;
-    let mut recognised: Vec<String> =
-        methods.iter().filter_map(Method::recognised).map(|text| escaped(&text)).collect();
+    let mut recognised: Vec<String> = methods
+        .iter()
+        .filter_map(|method| method.recognised(shows.entries || shows.stores))
+        .map(|text| escaped(&text))
+        .collect();
     recognised.extend(shows.stores.then(|| "terms, votes, entries and snapshots in its writes".to_string()));
     recognised.extend(shows.status.then(|| "roles and commits in its status".to_string()));
     recognised.push("commands in the entries that it applies".to_string());
@@ -142,14 +141,42 @@ fn recognition(methods: &[Method], shows: Shows) -> Recognition {
     if !shows.stores {
         let stored = vec![LeaderAppendOnly, MonotonicDurableTerm, NoTruncationBelowCommit];
         unchecked.push((stored, "the program does not say what its writes mean".to_string()));
-        if !shows.entries {
-            let why = "no call has the fields `PrevLogIndex`, `PrevLogTerm` and `Entries` with a `Term`, and a reply with `Success`";
-            unchecked.push((vec![LogMatching, LeaderCompleteness], why.to_string()));
-        }
-        if !shows.votes {
-            let why = doubt(methods).unwrap_or("no method is recognised as RequestVote");
-            unchecked.push((vec![DurableVote], escaped(why)));
-        }
+        unchecked
+            .extend(unchecked_in_calls(methods, shows).map(|(properties, why)| (properties, escaped(&why))));
     }
     Recognition { recognised, unchecked }
+}
+
+/// Returns the properties that the calls of a program say too little about, with the reasons.
+fn unchecked_in_calls(methods: &[Method], shows: Shows) -> impl Iterator<Item = (Vec<Property>, String)> {
+    use Property::*;
+    let name =
+        |is_it: fn(&Method) -> bool| methods.iter().find(|method| is_it(method)).map(|method| &method.name);
+    let entries = (!shows.entries).then(|| {
+        let fields = "the fields `PrevLogIndex`, `PrevLogTerm` and `Entries` with a `Term`, and a reply with `Success`";
+        let why = name(Method::hides_entries).map_or_else(
+            || format!("no AppendEntries has {fields}"),
+            |name| format!("{name} may carry entries, but is no AppendEntries with {fields}"),
+        );
+        (vec![LogMatching, LeaderCompleteness], why)
+    });
+    // Only a request for votes shows where the log of a new leader ends.
+    let votes = (!shows.votes).then(|| {
+        let doubt = methods.iter().find_map(|method| method.doubt.clone());
+        let properties =
+            if shows.entries { vec![DurableVote, LeaderCompleteness] } else { vec![DurableVote] };
+        (properties, doubt.unwrap_or_else(|| "no method is recognised as RequestVote".to_string()))
+    });
+    let logs = name(|method| method.kind == Kind::Vote && !method.has_position())
+        .filter(|_| shows.entries)
+        .map(|name| {
+            (vec![LeaderCompleteness], format!("{name} lacks the fields `LastLogIndex` and `LastLogTerm`"))
+        });
+    let leaders = name(Method::may_be_heartbeat).filter(|_| !shows.votes && !shows.status).map(|name| {
+        (
+            vec![Convergence],
+            format!("an idle leader may call only {name}, and no votes show who leads: set `Program.Status`"),
+        )
+    });
+    [entries, votes, logs, leaders].into_iter().flatten()
 }

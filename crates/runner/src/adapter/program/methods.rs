@@ -21,7 +21,8 @@ const PREVIOUS_INDEX: &[&str] = &["prevlogindex", "prelogindex", "prevlogidx", "
 const PREVIOUS_TERM: &[&str] = &["prevlogterm", "prelogterm", "prevterm"];
 const ENTRIES: &[&str] = &["entries", "logentries", "logs", "log"];
 const ENTRY_TERM: &[&str] = &["term", "logterm", "entryterm", "commandterm"];
-const COMMIT: &[&str] = &["leadercommit", "leadercommitindex", "leadercommitidx", "commitindex", "commit"];
+const LEADER_COMMIT: &[&str] = &["leadercommit", "leadercommitindex", "leadercommitidx"];
+const COMMIT: &[&str] = &["commitindex", "commit"];
 const LAST_INDEX: &[&str] = &["lastlogindex", "lastlogidx", "lastindex"];
 const LAST_TERM: &[&str] = &["lastlogterm", "lastterm"];
 const SNAPSHOT_INDEX: &[&str] =
@@ -32,8 +33,19 @@ const CONFLICT: &[&str] = &["conflictindex", "xindex", "nextindex"];
 const PRE_VOTE: &[&str] = &["prevote", "isprevote"];
 const TRANSFER: &[&str] = &["leadershiptransfer", "transfer"];
 /// Fields that cannot make a request for a vote mean something else.
-const HARMLESS: &[&str] =
-    &["candidateid", "candidate", "id", "from", "to", "me", "sender", "protocolversion"];
+const HARMLESS: &[&str] = &[
+    "candidateid",
+    "candidate",
+    "id",
+    "nodeid",
+    "serverid",
+    "from",
+    "to",
+    "me",
+    "sender",
+    "addr",
+    "protocolversion",
+];
 
 /// A field of a struct, or of a struct in it.
 struct Field<'a> {
@@ -72,12 +84,21 @@ impl<'a> Fields<'a> {
         self.find(kind, names).map(|field| field.path.clone())
     }
 
-    /// Returns a number or boolean that has none of these names.
-    fn other_than(&self, names: &[&[&str]]) -> Option<&str> {
-        let is_known =
-            |field: &Field<'_>| names.iter().any(|names| names.contains(&plain(&field.name).as_str()));
-        let other = self.0.iter().find(|field| (field.is(NUMBER) || field.is(BOOLEAN)) && !is_known(field));
-        other.map(|field| field.name.as_str())
+    /// Returns a field that could make a request for a vote mean something else.
+    fn unknown_in_vote(&self) -> Option<&str> {
+        let is_known = |field: &Field<'_>| {
+            let is_among = |names: &[&str]| names.contains(&plain(&field.name).as_str());
+            field.is(STRUCT)
+                || (field.is(BOOLEAN) && is_among(PRE_VOTE))
+                || [TERM, LAST_INDEX, LAST_TERM, TRANSFER, HARMLESS].into_iter().any(is_among)
+        };
+        self.0.iter().find(|field| !is_known(field)).map(|field| field.name.as_str())
+    }
+
+    /// Returns whether a list may hold log entries.
+    fn may_have_entries(&self) -> bool {
+        let has_terms = |list: &Field<'_>| Fields::of(list.of.at(&[1])).find(NUMBER, ENTRY_TERM).is_some();
+        self.find(LIST, ENTRIES).is_some() || self.0.iter().any(|field| field.is(LIST) && has_terms(field))
     }
 }
 
@@ -109,6 +130,9 @@ pub(super) struct Method {
     pub(super) kind: Kind,
     /// Why a method that is named like a request for a vote does not count as one.
     pub(super) doubt: Option<String>,
+    /// Whether its name or its fields are those of a request for a vote.
+    may_be_vote: bool,
+    may_have_entries: bool,
     term: Option<Path>,
     /// The entry before the new ones, the last one of a candidate, or that of a snapshot: its index and its term.
     position: (Option<Path>, Option<Path>),
@@ -133,30 +157,50 @@ pub(super) struct Said {
 }
 
 impl Method {
-    /// Recognises a method from its description: its name, and the types of its arguments and of its reply.
-    pub(super) fn new(description: &Value<'_>) -> Self {
+    /// Recognises the methods of a program from their descriptions.
+    pub(super) fn all(descriptions: &[Value<'_>]) -> Vec<Self> {
+        let mut all: Vec<Self> = descriptions.iter().map(Self::new).collect();
+        if let [first, second, ..] = all.iter().filter(|method| method.may_be_vote).collect::<Vec<_>>()[..] {
+            let doubt = format!("{} or {} may be a pre-vote", first.name, second.name);
+            for method in all.iter_mut().filter(|method| method.kind == Kind::Vote) {
+                (method.kind, method.doubt) = (Kind::Other, Some(doubt.clone()));
+            }
+        }
+        all
+    }
+
+    /// A description has the name, and the types of the arguments and of the reply.
+    fn new(description: &Value<'_>) -> Self {
         let name = description.at(&[0]).text();
         let (asked, reply) = (Fields::of(description.at(&[1])), Fields::of(description.at(&[2])));
         let (word, entries) = (plain(&name), asked.find(LIST, ENTRIES));
         let has = |names| asked.find(NUMBER, names).is_some();
-        let is_granted = reply.path(BOOLEAN, GRANTED).or_else(|| reply.path(BOOLEAN, SUCCESS));
-        let other = asked.other_than(&[TERM, LAST_INDEX, LAST_TERM, PRE_VOTE, TRANSFER, HARMLESS]);
-        let doubt = match other {
-            _ if !word.contains("vote") || word.contains("prevote") => None,
+        let is_named_vote = word.contains("vote") && !word.contains("prevote");
+        // Next to another boolean, `Success` may only say that the request was handled.
+        let booleans = reply.0.iter().filter(|field| field.is(BOOLEAN)).count();
+        let success = reply.path(BOOLEAN, SUCCESS).filter(|_| !word.contains("vote") || booleans == 1);
+        let is_granted = reply.path(BOOLEAN, GRANTED).or(success);
+        let doubt = match asked.unknown_in_vote() {
+            _ if !is_named_vote => None,
             _ if !has(TERM) => Some(format!("{name} has no field `Term`")),
             _ if is_granted.is_none() => Some(format!("the reply to {name} has no field `VoteGranted`")),
             other => other.map(|field| format!("the field `{field}` of {name} may mark a pre-vote")),
         };
-        let is_from_leader = word.contains("append") || word.contains("heartbeat");
+        let is_from_leader = has(PREVIOUS_INDEX) || has(LEADER_COMMIT);
         let kind = match word {
             word if word.contains("timeoutnow") => Kind::TimeoutNow,
             _ if !has(TERM) || doubt.is_some() => Kind::Other,
             word if word.contains("prevote") => Kind::PreVote,
-            word if word.contains("vote") => Kind::Vote,
-            _ if is_from_leader && (has(PREVIOUS_INDEX) || has(COMMIT)) => Kind::Append,
+            _ if is_named_vote => Kind::Vote,
+            word if word.contains("append") && (is_from_leader || has(COMMIT)) => Kind::Append,
+            // All nodes may send heartbeats, to detect failures.
+            word if word.contains("heartbeat") && is_from_leader => Kind::Append,
             word if word.contains("installsnap") && has(SNAPSHOT_INDEX) => Kind::Snapshot,
             _ => Kind::Other,
         };
+        let has_vote_fields = has(LAST_TERM) || reply.find(BOOLEAN, GRANTED).is_some();
+        let may_be_vote =
+            matches!(kind, Kind::Vote | Kind::Other) && has(TERM) && (is_named_vote || has_vote_fields);
         let (index, term) = match kind {
             Kind::Vote | Kind::PreVote => (LAST_INDEX, LAST_TERM),
             Kind::Append => (PREVIOUS_INDEX, PREVIOUS_TERM),
@@ -165,11 +209,13 @@ impl Method {
         Self {
             kind,
             doubt,
+            may_be_vote,
+            may_have_entries: asked.may_have_entries() || reply.may_have_entries(),
             term: asked.path(NUMBER, TERM),
             position: (asked.path(NUMBER, index), asked.path(NUMBER, term)),
             entries: entries.map(|field| field.path.clone()),
             entry_term: entries.and_then(|field| Fields::of(field.of.at(&[1])).path(NUMBER, ENTRY_TERM)),
-            commit: asked.path(NUMBER, COMMIT),
+            commit: asked.path(NUMBER, LEADER_COMMIT).or_else(|| asked.path(NUMBER, COMMIT)),
             is_pre_vote: asked.path(BOOLEAN, PRE_VOTE),
             is_transfer: asked.path(BOOLEAN, TRANSFER),
             reply_term: reply.path(NUMBER, TERM),
@@ -179,7 +225,7 @@ impl Method {
         }
     }
 
-    const fn has_position(&self) -> bool {
+    pub(super) const fn has_position(&self) -> bool {
         self.position.0.is_some() && self.position.1.is_some()
     }
 
@@ -191,10 +237,23 @@ impl Method {
             && self.is_granted.is_some()
     }
 
+    /// Returns whether entries may travel in this method unseen.
+    pub(super) const fn hides_entries(&self) -> bool {
+        self.may_have_entries && !self.shows_entries()
+    }
+
+    /// Returns whether this method has a term, and may be the leader's heartbeat although it is not recognised.
+    pub(super) fn may_be_heartbeat(&self) -> bool {
+        self.kind == Kind::Other && self.term.is_some() && !self.may_be_vote
+    }
+
     /// Returns what a call says. `shift` is what its indexes lack to count from 1.
     pub(super) fn call(&self, arguments: &Value<'_>, shift: i64) -> Said {
         let get = |path: &Option<Path>| field(arguments, path);
         let (term, entries) = (get(&self.term).number(), get(&self.entries).items());
+        // A log that counts from 1 may begin with a placeholder at index 0.
+        let is_before_start = matches!(get(&self.position.0), Value::Number(index) if *index < -shift);
+        let entries = entries.get(usize::from(is_before_start)..).unwrap_or_default();
         let (index, its_term) = (get(&self.position.0).shifted(shift), get(&self.position.1).number());
         let facts = match self.kind {
             Kind::Vote if !get(&self.is_pre_vote).is_true() => {
@@ -249,12 +308,12 @@ impl Method {
         }
     }
 
-    /// Describes what was recognised, for reports.
-    pub(super) fn recognised(&self) -> Option<String> {
+    /// Describes what was recognised, for reports. `shows_entries` says that no other method hides entries.
+    pub(super) fn recognised(&self, shows_entries: bool) -> Option<String> {
         let what = match self.kind {
             Kind::Vote => "terms and votes",
             Kind::PreVote => "pre-votes",
-            Kind::Append if self.shows_entries() => "terms, leaders and entries",
+            Kind::Append if shows_entries && self.shows_entries() => "terms, leaders and entries",
             Kind::Append => "terms and leaders",
             Kind::Snapshot => "leaders and snapshots",
             Kind::TimeoutNow => "transfers",

@@ -20,6 +20,8 @@ mod methods;
 mod process;
 mod requests;
 #[cfg(test)]
+mod script;
+#[cfg(test)]
 mod tests;
 mod value;
 mod witness;

@@ -238,6 +238,9 @@ impl ProgramProcess {
                     node.applies((index, Hash64::NOOP), (before, before), Effect::Carried, leader_term)
                 });
             }
+            FromProgram::Applied { index: 0, .. } => {
+                invalid("the node applies a command before the first index: set `Program.CountsFromZero`", fx)
+            }
             FromProgram::Applied { index, command: Some(command), state } => {
                 let (effect, response) = self.machine.apply(index, &command, state);
                 let (hash, after) = (Hash64::of_command(&command), self.machine.state());
@@ -304,7 +307,9 @@ impl ProgramProcess {
             Some(value) => program.methods[*method].reply(said.facts, &value, program.shift),
             None => MessageFacts::other("Error", 0),
         };
-        self.hear(fx, |node| node.replies(caller, said.facts, facts));
+        if is_ok {
+            self.hear(fx, |node| node.replies(caller, said, facts));
+        }
         let kind = PacketKind::Reply { is_ok, facts };
         fx.send(
             caller,

@@ -1,1 +1,144 @@
-//! x
+//! Tests what is recognised in a program, and its network and storage.
+
+use super::script::{APPEND, Script, Signature, VOTE};
+use super::value::Value;
+use seaworthy_checker::record::Recognition;
+use seaworthy_checker::violation::Property::{self, *};
+use seaworthy_checker::violation::RuleId;
+
+fn recognition(script: &Script) -> Recognition {
+    let program = script.connect().expect("the program is valid");
+    program.declaration().program().expect("it is a program").recognition.clone()
+}
+
+/// Asserts which properties these methods lose, compared with the usual ones, and a part of the first reason.
+#[track_caller]
+fn loses(methods: &[Signature], properties: &[Property], reason: &str) {
+    let usual = recognition(&Script::raft()).unchecked;
+    let lost = recognition(&Script::of(methods)).unchecked.split_off(usual.len());
+    assert_eq!(lost.iter().flat_map(|(lost, _)| lost.clone()).collect::<Vec<_>>(), properties, "{lost:?}");
+    assert!(lost.first().is_none_or(|(_, why)| why.contains(reason)), "{lost:?}");
+}
+
+#[test]
+fn the_usual_methods_are_recognised_in_other_spellings() {
+    let script = Script::of(&[
+        ["HandleVote", "Cur_Term CandidateID$ Last_Index Last_Term", "Granted?"],
+        ["Append", "LeaderTerm PreLogIndex PreLogTerm Logs[Data$,EntryTerm]", "Accepted?"],
+        ["Heartbeat", "Term LeaderCommit", "Term"],
+        ["InstallSnapshot", "Term LastIncludedIndex LastTerm Data$", "Term"],
+        ["AddVoter", "Id", "Success?"],
+    ]);
+    let expected = [
+        "terms and votes in HandleVote",
+        "terms, leaders and entries in Append",
+        "terms and leaders in Heartbeat",
+        "leaders and snapshots in InstallSnapshot",
+        "commands in the entries that it applies",
+    ];
+    assert_eq!(recognition(&script).recognised, expected);
+    loses(&script.methods, &[], "");
+}
+
+#[test]
+fn a_request_that_may_be_a_pre_vote_is_no_vote() {
+    let votes = [DurableVote, LeaderCompleteness];
+    let with = |arguments, reply| [["RequestVote", arguments, reply], APPEND];
+    loses(&with("Term LastLogIndex LastLogTerm PreVote?", "VoteGranted?"), &[], "");
+    loses(&with("Term LastLogIndex LastLogTerm Trial?", "VoteGranted?"), &votes, "the field `Trial`");
+    loses(&with("Term LastLogIndex LastLogTerm Phase$", "VoteGranted?"), &votes, "the field `Phase`");
+    loses(&with("Term LastLogIndex LastLogTerm PreVote", "VoteGranted?"), &votes, "the field `PreVote`");
+    loses(&with("Term LastLogIndex LastLogTerm", "Success? Yes?"), &votes, "no field `VoteGranted`");
+    loses(&with("Epoch LastLogIndex LastLogTerm", "VoteGranted?"), &votes, "no field `Term`");
+    let named = |name| [name, VOTE[1], VOTE[2]];
+    loses(&[named("RequestPreVote"), VOTE, APPEND], &[], "");
+    loses(&[named("StrawVote"), VOTE, APPEND], &votes, "StrawVote or RequestVote may be a pre-vote");
+    loses(&[named("ProbeVote"), named("Elect"), APPEND], &votes, "ProbeVote or Elect may be a pre-vote");
+}
+
+#[test]
+fn logs_are_not_checked_if_an_entry_can_travel_unseen() {
+    let logs = [LogMatching, LeaderCompleteness];
+    let without_terms = ["AppendEntries", "Term PrevLogIndex PrevLogTerm Entries[Command$]", APPEND[2]];
+    loses(&[VOTE, without_terms], &logs, "AppendEntries may carry entries");
+    loses(&[VOTE, ["AppendEntries", APPEND[1], "Term Code"]], &logs, "a reply with `Success`");
+    loses(
+        &[VOTE, ["AppendEntries", "Term PrevLogIndex PrevLogTerm Data$", APPEND[2]]],
+        &logs,
+        "no AppendEntries has",
+    );
+    loses(&[VOTE, APPEND, ["CatchUp", "From", "Batch[Term,Command$]"]], &logs, "CatchUp may carry entries");
+    loses(&[["RequestVote", "Term", VOTE[2]], APPEND], &[LeaderCompleteness], "`LastLogIndex`");
+}
+
+#[test]
+fn liveness_is_not_checked_if_an_idle_leader_cannot_be_seen() {
+    let ping = ["Ping", "Term", "Term"];
+    loses(&[VOTE, APPEND, ping], &[], "");
+    loses(
+        &[APPEND, ping],
+        &[DurableVote, LeaderCompleteness, Convergence],
+        "no method is recognised as RequestVote",
+    );
+}
+
+#[test]
+fn a_program_with_nothing_recognised_needs_a_status() {
+    let mut script = Script::of(&[["Step", "Kind Epoch Payload$", ""]]);
+    assert!(script.connect().err().is_some_and(|error| error.contains("`Program.Status`")));
+    script.has_status = true;
+    let expected = ["roles and commits in its status", "commands in the entries that it applies"];
+    assert_eq!(recognition(&script).recognised, expected);
+    let leads = |script: Script, node, term: u64| script.frame(node, [9.into(), term.into(), true.into()]);
+    let script = leads(script, 0, 1).call((0, 1), 0, &[2, 1], &[0]).apply(0, 2, "cmd:a").apply(1, 2, "cmd:a");
+    leads(script.clone(), 1, 2).apply(1, 4, "cmd:b").apply(0, 4, "cmd:b").passes();
+    leads(script.clone(), 1, 1).breaks(RuleId::TwoLeaders);
+    script.apply(2, 2, "cmd:b").breaks(RuleId::AppliedOtherCommand);
+}
+
+#[test]
+fn a_timing_must_be_in_order() {
+    let with = |timing| {
+        let mut script = Script::raft();
+        script.timing = timing;
+        script.connect().err()
+    };
+    assert_eq!(with([1, 2, 2]), None);
+    for timing in [[0, 2, 3], [2, 2, 3], [1, 3, 2]] {
+        assert!(with(timing).is_some_and(|error| error.contains("invalid `Program.Timing`")));
+    }
+}
+
+#[test]
+fn a_call_fails_when_its_time_is_up_and_its_late_reply_is_dropped() {
+    let refusal = |late| (&[0, 0][..], late);
+    let script =
+        Script::raft().call_late((0, 1), 0, vec![], refusal(0)).call_late((0, 2), 0, vec![], refusal(20));
+    assert_eq!(script.wait(25).passes().printed(0), ["answered", "failed"]);
+}
+
+#[test]
+fn a_durable_write_outlasts_a_crash_and_runs_repeat() {
+    let write = |script: Script, key: &str, value: Value<'_>| {
+        script.frame(1, [3.into(), 1.into(), Value::list([Value::list([key.into(), value])])])
+    };
+    let script = write(write(Script::raft(), "a", "1".into()), "b", "2".into()).restart(1);
+    let script = write(script, "a", Value::Nil).restart(1);
+    assert_eq!(script.passes().printed(1), ["has a", "has b", "has b"]);
+    assert_eq!(script.passes().outcome.digest, script.passes().outcome.digest);
+}
+
+#[test]
+fn a_death_or_an_invalid_action_fails_the_run_with_its_cause() {
+    let cases = [
+        (Script::raft().panic(1), "raft.go:7"),
+        (Script::raft().call((0, 7), 0, &[], &[]), "a call to node 7"),
+        (Script::raft().frame(0, [2.into(), 5.into()]), "a reply to no call"),
+        (Script::raft().frame(0, [6.into(), 1.into(), "garbage".into()]), "no state machine wrote"),
+        (Script::raft().apply(0, 0, "cmd:a"), "set `Program.CountsFromZero`"),
+    ];
+    for (script, cause) in cases {
+        let violation = script.breaks(RuleId::Panicked).outcome.violations.remove(0);
+        assert!(violation.what.contains(cause), "{violation:?}");
+    }
+}

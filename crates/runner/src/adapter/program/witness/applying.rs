@@ -1,7 +1,6 @@
 //! What the state machine of a node shows: applied entries and snapshots.
 
 use super::Hearing;
-use seaworthy_checker::cluster_state::LogState;
 use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, SnapshotFacts};
 
 /// The number of committed entries that are remembered below every log, for a node that goes back to an old snapshot.
@@ -80,31 +79,39 @@ impl Hearing<'_> {
 
     /// The node may be in the term of a leader whose call it has not answered yet. If a commit seemed to be of an earlier term,
     /// the leaders in between would be blamed for lacking it.
-    fn follows(&mut self, leader_term: u64) {
+    pub(super) fn follows(&mut self, leader_term: u64) {
         if leader_term > self.node().term {
             self.uses_term(leader_term);
         }
     }
 
-    /// Puts the entry that the node applies into its log. The same command can be at one index in several terms: the committed
-    /// one is in the log of the newest leader.
+    /// Puts the entry that the node applies into its log.
     fn find_applied(&mut self, index: u64, command: Hash64) {
-        let has_it = |log: &&LogState| log.get(index).is_some_and(|cell| cell.command == command);
-        let found = [&self.all.committed].into_iter().chain(self.all.leaders.values().rev()).find(has_it);
-        if let Some(log) = found {
-            if self.node().log.prefix_at(index) != log.prefix_at(index) {
-                self.adopt(&log.clone(), index);
-            }
-        } else if index > self.all.committed.last_index() && !has_it(&&self.node().log) {
+        let last = self.all.committed.last_index();
+        let differs = self.all.committed.get(index).is_some_and(|cell| cell.command != command);
+        let is_new = index > last || (differs && self.follows_calls());
+        if let Some(term) = is_new.then(|| self.all.sent.term_of(index, command)).flatten() {
+            self.has_applied_entry((index, term), command);
+        } else if index <= last {
+            self.adopt_committed(index);
+        } else if index - last < OLD_ENTRIES {
             // No call has shown it, nor the empty entries before it.
-            let committed = self.all.committed.clone();
-            self.adopt(&committed, committed.last_index());
+            self.adopt_committed(last);
             let term = self.node().term.max(self.node().log.last_term());
-            let first = self.node().log.last_index() + 1;
-            if index.saturating_sub(first) < OLD_ENTRIES {
-                (first..index).for_each(|index| self.put(index, term, Hash64::NOOP));
-                self.put(index, term, command);
-            }
+            (self.node().log.last_index() + 1..index).for_each(|index| self.put(index, term, Hash64::NOOP));
+            self.put(index, term, command);
+        }
+    }
+
+    /// A snapshot ends at `index`, after all that was applied. That is right if the program has not reported empty entries.
+    fn commit_empty_entries(&mut self, index: u64) {
+        if self.follows_calls() && self.all.sent.term_of(index, Hash64::NOOP).is_none() {
+            return;
+        }
+        self.find_applied(index, Hash64::NOOP);
+        let mut unreported = self.all.committed.last_index() + 1..=index;
+        if unreported.all(|index| self.entry(index).is_some_and(|(_, command)| command == Hash64::NOOP)) {
+            self.commit(index);
         }
     }
 
@@ -134,6 +141,7 @@ impl Hearing<'_> {
                 *index > floor || committed.term_at(*index).is_none_or(|its| its == *term)
             });
             committed.compact(floor);
+            self.all.sent.forget(floor);
             self.all.states = self.all.states.split_off(&floor);
         }
     }
@@ -142,6 +150,9 @@ impl Hearing<'_> {
     pub(in crate::adapter::program) fn restores(&mut self, index: u64, state: Hash64, leader_term: u64) {
         self.follows(leader_term);
         let had_state = core::mem::replace(&mut self.other().has_state, true);
+        if !self.shows.stores && index > self.all.committed.last_index() {
+            self.commit_empty_entries(index);
+        }
         let node = self.node();
         let is_wrong = self.all.states.get(&index).is_some_and(|first| *first != state);
         if index > node.applied.max(node.log.base()) || is_wrong {

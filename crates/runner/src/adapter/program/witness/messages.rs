@@ -1,9 +1,9 @@
 //! What the calls and replies of a node show.
 
-use super::{Hearing, TERMS_MAX};
+use super::Hearing;
+use super::entries::Position;
 use crate::adapter::program::methods::Said;
-use seaworthy_checker::cluster_state::LogState;
-use seaworthy_checker::record::{Hash64, MessageFacts, Note, Role};
+use seaworthy_checker::record::{Hash64, MessageFacts, Role};
 use sim_core::ProcessId;
 
 impl Hearing<'_> {
@@ -13,55 +13,88 @@ impl Hearing<'_> {
             MessageFacts::RequestVote { term, last_index, last_term, .. } => {
                 self.asks_for_votes(term, said.has_position.then_some((last_index, last_term)));
             }
-            MessageFacts::PreVote { term, .. } if term >= self.node().term && self.may_campaign() => {
-                self.set_role(Role::PreCandidate);
+            MessageFacts::PreVote { term, .. } => {
+                let is_late = term < self.node().term + u64::from(self.node().leads());
+                if !is_late && self.may_campaign() {
+                    self.set_role(Role::PreCandidate);
+                }
             }
             MessageFacts::AppendEntries { term, prev_index, prev_term, .. } => {
                 self.leads(term, !self.shows.status);
-                if !self.shows.stores && self.shows.entries && said.has_position {
+                if self.reads_entries() && said.has_position {
                     self.sends_entries(term, (prev_index, prev_term), &said.entries);
                 }
             }
             MessageFacts::InstallSnapshot { term, .. } => self.leads(term, !self.shows.status),
+            // It may be a heartbeat. A node with a quorum of votes can be held to all that a leader must do.
+            MessageFacts::Other { term, .. } if !self.shows.status && self.is_elected(term) => {
+                self.leads(term, true)
+            }
             _ => {}
         }
     }
 
-    /// The node is about to reply to a call.
+    /// The node is about to reply to a call, without an error.
     pub(in crate::adapter::program) fn replies(
         &mut self,
         caller: ProcessId,
-        call: MessageFacts,
+        call: &Said,
         reply: MessageFacts,
     ) {
-        // A pre-vote names a term that no node is in yet.
-        if !matches!(reply, MessageFacts::PreVoteResponse { .. } | MessageFacts::Other { .. }) {
-            self.uses_term(reply.term());
-        }
-        match (call, reply) {
-            (_, MessageFacts::RequestVoteResponse { term, granted: true }) => {
-                self.votes(term, caller);
-                if term == self.node().term && !self.shows.status && !self.node().leads() {
-                    self.set_role(Role::Follower);
+        match (call.facts, reply) {
+            (_, MessageFacts::RequestVoteResponse { term, granted }) => {
+                self.uses_term(term);
+                if granted {
+                    self.votes(term, caller);
+                    if term == self.node().term && !self.shows.status && !self.node().leads() {
+                        self.set_role(Role::Follower);
+                    }
                 }
             }
-            (MessageFacts::AppendEntries { term, .. } | MessageFacts::InstallSnapshot { term, .. }, _)
-                if term == self.node().term && reply.term() == term =>
-            {
-                self.other().leader = Some((term, caller));
-                if !self.shows.status {
-                    self.set_role(Role::Follower);
-                }
-                // Some Rafts accept a heartbeat without a look at their logs.
-                if let MessageFacts::AppendEntries { entries: 1.., .. } = call
-                    && let MessageFacts::AppendEntriesAccepted { match_index, .. } = reply
-                    && let Some(log) = self.all.leaders.get(&term).cloned()
-                {
-                    self.adopt(&log, match_index);
-                }
+            (MessageFacts::AppendEntries { term, .. } | MessageFacts::InstallSnapshot { term, .. }, _) => {
+                self.uses_term(reply.term());
+                self.answers_leader(caller, term, reply.term());
+            }
+            (MessageFacts::Other { term, .. }, _) if self.all.node(caller).leader_of == Some(term) => {
+                self.answers_leader(caller, term, reply.term());
             }
             _ => {}
         }
+        // Some Rafts accept a heartbeat without a look at their logs.
+        if let MessageFacts::AppendEntries { prev_index, prev_term, .. } = call.facts
+            && let MessageFacts::AppendEntriesAccepted { term, match_index } = reply
+            && let Some((last_term, _)) = call.entries.last().filter(|_| self.reads_entries())
+        {
+            self.all.sent.accept(term, (match_index, *last_term));
+            if term == self.node().term && self.follows_calls() {
+                self.has_entries((prev_index, prev_term), &call.entries);
+            }
+        }
+    }
+
+    const fn reads_entries(&self) -> bool {
+        self.shows.entries && !self.shows.stores
+    }
+
+    /// The node answers the leader of `term`. `own_term` is 0 if the reply has none.
+    fn answers_leader(&mut self, leader: ProcessId, term: u64, own_term: u64) {
+        self.follows(term);
+        if term == self.node().term && own_term <= term {
+            self.other().leader = Some((term, leader));
+            if !self.shows.status {
+                self.set_role(Role::Follower);
+            }
+        }
+    }
+
+    /// Returns whether the node is a candidate of `term`, and a quorum has voted for it.
+    fn is_elected(&self, term: u64) -> bool {
+        let has_voted = |voter| {
+            let disk = &self.all.node(voter).durable;
+            (disk.term, disk.vote) == (term, Some(self.id))
+        };
+        (self.node().role, self.node().term) == (Role::Candidate, term)
+            && self.all.founders.is_quorum(has_voted)
     }
 
     /// Returns whether a request for votes may be a recent one.
@@ -69,58 +102,32 @@ impl Hearing<'_> {
         !self.shows.status || self.other().campaigns
     }
 
-    fn asks_for_votes(&mut self, term: u64, last: Option<(u64, u64)>) {
+    fn asks_for_votes(&mut self, term: u64, last: Option<Position>) {
         // A store shows the node's own vote, which it may write after it asks.
         if self.shows.stores {
             return;
         }
         self.uses_term(term);
-        let is_first = term == self.node().term && self.node().vote != Some(self.id);
         self.votes(term, self.id);
-        if !is_first {
+        // A request that has stalled says nothing about the node as it is now.
+        let is_late = term != self.node().term || self.all.leader_of(self.id).is_some();
+        if is_late || core::mem::replace(&mut self.other().asked_in, term) == term {
             return;
         }
-        if let Some((index, its_term)) = last
-            && let Some(log) = self.log_with(index, its_term)
-            && self.adopt(&log, index)
-            && index >= self.node().log.base()
-        {
-            if index < self.node().log.last_index() {
-                self.note(Note::Truncate { from: index + 1 });
-            }
+        if last.is_some_and(|last| self.follows_calls() && self.has_entry(last) && self.ends_at(last.0)) {
             self.other().exact_in = term;
         }
-        self.set_role(Role::Candidate);
+        if self.may_campaign() {
+            self.set_role(Role::Candidate);
+        }
     }
 
-    /// Returns a log that has the entry of `term` at `index`.
-    fn log_with(&self, index: u64, term: u64) -> Option<LogState> {
-        let logs = [&self.node().log, &self.all.committed].into_iter().chain(self.all.leaders.get(&term));
-        logs.into_iter()
-            .find(|log| log.term_at(index) == Some(term) || (index, log.base()) == (0, 0))
-            .cloned()
-    }
-
-    fn sends_entries(&mut self, term: u64, (index, its_term): (u64, u64), entries: &[(u64, Hash64)]) {
-        if entries.is_empty() && (index == 0 || self.node().log.term_at(index) == Some(its_term)) {
-            return;
-        }
-        let known = self.all.leaders.get(&term).filter(|log| log.term_at(index) == Some(its_term)).cloned();
-        let Some(mut log) = known.or_else(|| self.log_with(index, its_term)) else { return };
-        for (index, (term, command)) in (index + 1..).zip(entries) {
-            if index > log.base()
-                && log.get(index).is_none_or(|cell| (cell.term, cell.command) != (*term, *command))
-            {
-                log.truncate_from(index);
-                log.push(*term, *command);
-            }
-        }
-        if self.node().leader_of == Some(term) && self.node().leads() {
-            self.adopt(&log, index + entries.len() as u64);
-        }
-        self.all.leaders.insert(term, log);
-        if self.all.leaders.len() > TERMS_MAX {
-            self.all.leaders.pop_first();
+    fn sends_entries(&mut self, term: u64, before: Position, entries: &[(u64, Hash64)]) {
+        self.all.sent.add(before, entries);
+        let is_current = self.node().leads() && self.node().term == term;
+        // If the call has overtaken the one with the entries before it, the known log is at best right up to there.
+        if is_current && self.follows_calls() && !self.has_entries(before, entries) && !entries.is_empty() {
+            self.ends_at(before.0);
         }
     }
 

@@ -5,15 +5,17 @@
 //! benefit of the doubt; `connect.rs` switches off the checks for which that is not enough.
 //!
 //! A node has one log here, which outlasts its crashes: the stored one if the program says what its writes mean (`writes.rs`), or
-//! else the one that its calls have shown (`messages.rs`).
+//! else the one that its calls have shown (`messages.rs`, `entries.rs`).
 
 mod applying;
+mod entries;
 mod messages;
 #[cfg(test)]
 mod tests;
 mod writes;
 
 use super::connect::Shows;
+use entries::SentEntries;
 use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
 use seaworthy_checker::record::{Hash64, Members, Note, ProgramNote, Record, Role};
 use sim_core::{ProcessId, Stamp, VirtualTime};
@@ -27,8 +29,7 @@ const TERMS_MAX: usize = 256;
 pub(super) struct Witness {
     cluster: ClusterState,
     others: Vec<Other>,
-    /// What the leader of each term has shown of its log.
-    leaders: BTreeMap<u64, LogState>,
+    sent: SentEntries,
     /// The entries that were committed first.
     committed: LogState,
     /// The first state after each of them.
@@ -51,16 +52,20 @@ struct Other {
     campaigns: bool,
     /// The terms that it has led.
     led: Vec<u64>,
-    /// The last term in which it asked for votes with a log that is known.
+    /// The last term in which it asked for votes.
+    asked_in: u64,
+    /// The last term in which it did so with a log that is known.
     exact_in: u64,
+    /// The term in which its status began to say that it leads.
+    won: Option<u64>,
     /// The leader that it has heard from last, with its term.
     leader: Option<(u64, ProcessId)>,
 }
 
 impl Default for Witness {
     fn default() -> Self {
-        let (others, leaders, committed, states, configurations, founders) = Default::default();
-        Self { cluster: ClusterState::new(0), others, leaders, committed, states, configurations, founders }
+        let (others, sent, committed, states, configurations, founders) = Default::default();
+        Self { cluster: ClusterState::new(0), others, sent, committed, states, configurations, founders }
     }
 }
 
@@ -215,8 +220,10 @@ impl Hearing<'_> {
         }
         // Unless it has shown where its log ends, it may have stored entries that no reply has shown.
         if !self.shows.stores && self.other().exact_in != term {
-            let committed = self.all.committed.clone();
-            self.adopt(&committed, committed.last_index());
+            let committed = &self.all.committed;
+            let earlier = (committed.base()..=committed.last_index())
+                .rfind(|index| committed.term_at(*index) < Some(term));
+            self.adopt_committed(earlier.unwrap_or(0));
         }
         let led = self.node().leader_of;
         self.note(Note::Role { role: Role::Leader, term });
@@ -239,18 +246,17 @@ impl Hearing<'_> {
         self.note(Note::Append { index, term, command });
     }
 
-    /// Makes the log equal to `other` up to `index`. Returns false if `other` lacks entries for that.
-    fn adopt(&mut self, other: &LogState, index: u64) -> bool {
-        let own = &self.node().log;
+    /// Makes the log equal to the committed one up to `index`. Returns false if that lacks entries for it.
+    fn adopt_committed(&mut self, index: u64) -> bool {
+        let (own, committed) = (&self.node().log, &self.all.committed);
         if index <= own.base() {
             return true;
         }
-        let shared = (own.base().max(other.base())..=index.min(own.last_index()))
-            .rfind(|index| own.prefix_at(*index) == other.prefix_at(*index));
-        let Some(shared) = shared.filter(|_| index <= other.last_index()) else { return false };
-        for (index, cell) in (shared + 1..).zip(other.run(shared + 1, index - shared)) {
-            self.put(index, cell.term, cell.command);
-        }
+        let shared = (own.base().max(committed.base())..=index.min(own.last_index()))
+            .rfind(|index| own.prefix_at(*index) == committed.prefix_at(*index));
+        let Some(shared) = shared.filter(|_| index <= committed.last_index()) else { return false };
+        let cells: Vec<_> = committed.run(shared + 1, index - shared).copied().collect();
+        (shared + 1..).zip(cells).for_each(|(index, cell)| self.put(index, cell.term, cell.command));
         true
     }
 }

@@ -51,6 +51,11 @@ impl Hearing<'_> {
     /// The status of the node has changed. `state` is the hash of its state machine.
     pub(in crate::adapter::program) fn has_status(&mut self, status: Status, state: Hash64) {
         self.uses_term(status.term);
+        // A leader that steps down may write its new term before it changes its role.
+        let won = &mut self.other().won;
+        *won = won.or(Some(status.term)).filter(|_| status.leads);
+        let status =
+            Status { leads: status.leads && (*won == Some(status.term) || self.shows.stores), ..status };
         self.other().campaigns = status.campaigns;
         // A leader that has just stepped down has committed before.
         let is_stepping_down = self.node().role == Role::Leader && !status.leads;

@@ -1,0 +1,118 @@
+//! The entries that calls have carried, and the logs that follow from them.
+//!
+//! An index and a term name one entry, and with it the whole log before it. So entries can be learned in any order.
+
+use super::{Hearing, TERMS_MAX};
+use seaworthy_checker::record::{Hash64, Note};
+use std::collections::BTreeMap;
+
+/// The index and the term of an entry.
+pub(super) type Position = (u64, u64);
+
+#[derive(Clone, Copy, Debug)]
+struct Entry {
+    command: Hash64,
+    previous_term: u64,
+}
+
+/// All entries that were sent.
+#[derive(Clone, Debug, Default)]
+pub(super) struct SentEntries {
+    all: BTreeMap<Position, Entry>,
+    /// The last entry that any follower has accepted from the leader of each term.
+    accepted: BTreeMap<u64, Position>,
+    /// Whether a command was found in one. Until then, the program may encode its commands, so that all entries seem empty.
+    has_commands: bool,
+}
+
+impl SentEntries {
+    pub(super) fn add(&mut self, (index, mut previous_term): Position, entries: &[(u64, Hash64)]) {
+        for (index, &(term, command)) in (index + 1..).zip(entries) {
+            self.all.entry((index, term)).or_insert(Entry { command, previous_term });
+            self.has_commands |= command != Hash64::NOOP;
+            previous_term = term;
+        }
+    }
+
+    pub(super) fn accept(&mut self, leader_term: u64, last: Position) {
+        self.accepted.entry(leader_term).and_modify(|known| *known = last.max(*known)).or_insert(last);
+        if self.accepted.len() > TERMS_MAX {
+            self.accepted.pop_first();
+        }
+    }
+
+    /// Forgets the entries up to `index`.
+    pub(super) fn forget(&mut self, index: u64) {
+        self.all = self.all.split_off(&(index + 1, 0));
+    }
+
+    /// Returns the term of the entry that a node means when it applies a command at an index. The same command can be there in
+    /// several terms: the committed one is in the log of the newest leader.
+    pub(super) fn term_of(&self, index: u64, command: Hash64) -> Option<u64> {
+        let there = self.all.range((index, 0)..=(index, u64::MAX));
+        let fitting = there.filter(|(_, entry)| entry.command == command || !self.has_commands);
+        let terms: Vec<u64> = fitting.map(|((_, term), _)| *term).collect();
+        let in_log = |&(last, term): &Position| {
+            let mut later = (index + 1..=last).rev();
+            let term = later.try_fold(term, |term, index| Some(self.all.get(&(index, term))?.previous_term));
+            term.filter(|term| index <= last && terms.contains(term))
+        };
+        match terms[..] {
+            [] => None,
+            [only] => Some(only),
+            [.., last] => self.accepted.values().rev().find_map(in_log).or(Some(last)),
+        }
+    }
+}
+
+impl Hearing<'_> {
+    /// Returns whether logs follow the calls. Otherwise they have only what was applied, or stored.
+    pub(super) const fn follows_calls(&self) -> bool {
+        self.all.sent.has_commands
+    }
+
+    /// The log has the entry at `position`. Returns false, and changes nothing, if the entries up to it are not all known.
+    pub(super) fn has_entry(&mut self, (mut index, mut term): Position) -> bool {
+        let mut missing = Vec::new();
+        while index > 0 && self.node().log.term_at(index) != Some(term) {
+            if index <= self.node().log.base() {
+                return false;
+            }
+            if self.all.committed.term_at(index) == Some(term) && self.adopt_committed(index) {
+                break;
+            }
+            let Some(entry) = self.all.sent.all.get(&(index, term)) else { return false };
+            missing.push((index, term, entry.command));
+            (index, term) = (index - 1, entry.previous_term);
+        }
+        missing.into_iter().rev().for_each(|(index, term, command)| self.put(index, term, command));
+        true
+    }
+
+    /// The log has these entries after the one at `before`. Returns false if the entries up to that one are not all known.
+    pub(super) fn has_entries(&mut self, before: Position, entries: &[(u64, Hash64)]) -> bool {
+        let base = self.node().log.base();
+        let all = (before.0 + 1..).zip(entries);
+        let at_base = all.clone().find(|(index, _)| *index == base).map(|(index, (term, _))| (index, *term));
+        let is_known = self.has_entry(at_base.unwrap_or(before));
+        all.filter(|_| is_known).for_each(|(index, (term, command))| self.put(index, *term, *command));
+        is_known
+    }
+
+    /// The log has the sent entry at `position`, whose command is the one that the node applies.
+    pub(super) fn has_applied_entry(&mut self, (index, term): Position, command: Hash64) {
+        if self.has_entry((index - 1, self.all.sent.all[&(index, term)].previous_term)) {
+            self.put(index, term, command);
+        }
+    }
+
+    /// The log has none of its known entries after `index`. Returns false if that cannot be, because they are committed.
+    pub(super) fn ends_at(&mut self, index: u64) -> bool {
+        let node = self.node();
+        let is_possible = index >= node.commit.max(node.log.base());
+        if is_possible && index < node.log.last_index() {
+            self.note(Note::Truncate { from: index + 1 });
+        }
+        is_possible
+    }
+}
