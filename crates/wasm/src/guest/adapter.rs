@@ -49,7 +49,7 @@ pub(crate) fn first(directory: &Path, cache: &Cache) -> Result<String, String> {
         FOR_ANY.replace(TYPE, raft)
     } else {
         format!(
-            "{FOR_ANY}\n// Replace {TYPE} by the type that handles the messages of your Raft.\ntype {TYPE} struct{{}}\n"
+            "{FOR_ANY}\n// Replace this by the type that handles your messages.\ntype {TYPE} struct{{}}\n"
         )
     };
     Ok(text.replace("package yours", &format!("package {}", package.name)))

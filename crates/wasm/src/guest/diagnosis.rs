@@ -47,7 +47,8 @@ pub(super) fn of_modules(errors: &str, directory: &Path) -> String {
 /// Returns the message for errors in the user's code.
 pub(super) fn of_own_code(errors: &str, directory: &Path) -> String {
     format!(
-        "your code does not compile\n{}\nit is built for GOOS=wasip1 with the tag `seaworthy`; move what needs an operating system to\n{EXCLUDE}",
+        "your code does not compile\n{}\nit is built for GOOS=wasip1 with the tag `seaworthy`\n\
+         move code that needs an operating system to {EXCLUDE}",
         shown(errors, directory)
     )
 }

@@ -224,7 +224,8 @@ mod tests {
 
     #[test]
     fn vendored_modules_keep_their_version_of_go() {
-        let list = "## workspace\n# a.example/a v1.2.0\n## explicit; go 1.21\na.example/a/x\n# b.example/b v0.1.0 => ../b\n## go 1.16\n\
+        let list = "## workspace\n# a.example/a v1.2.0\n## explicit; go 1.21\na.example/a/x\n\
+            # b.example/b v0.1.0 => ../b\n## go 1.16\n\
             # c.example/c v1.0.0\n## explicit\n# seaworthy v0.0.0 => ./s\n## explicit; go 1.24\n# b.example/b => ../b\n";
         let expected = [
             ("a.example/a", "v1.2.0", Some("1.21")),

@@ -43,12 +43,14 @@ fn go_must_be_installed() {
 #[test]
 fn an_old_or_unknown_go_is_named() {
     let package = Package::new(&[MANIFEST, ADAPTER]);
+    let root = package.path();
     for (version, message) in [
         ("go1.23.4", "go1.23.4 is too old"),
         ("", "this Go is too old"),
         ("go1.99.0", "is not supported: cannot read src/"),
     ] {
-        let answer = serde_json::json!({ "GOVERSION": version, "GOROOT": package.path(), "GOMOD": package.path().join("go.mod") });
+        let answer =
+            serde_json::json!({ "GOVERSION": version, "GOROOT": root, "GOMOD": root.join("go.mod") });
         // With a link to the shell as `go`, the subcommand names the script. No test then starts a file that is being written.
         package.write("env", &format!("read -r line <<'END'\n{answer}\nEND\necho \"$line\"\n"));
         package.write("list", "");
