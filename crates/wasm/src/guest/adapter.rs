@@ -61,7 +61,8 @@ mod tests {
 
     #[test]
     fn a_type_is_found_by_its_method() {
-        let source = "func Apply(a) {}\r\nfunc (g *Generic[T]) Apply() {}\r\nfunc (s Other) Get() {}\r\nfunc (*kv) Apply(l) {}\r\n";
+        let source = "func Apply(a) {}\r\nfunc (g *Generic[T]) Apply() {}\r\n\
+            func (s Other) Get() {}\r\nfunc (*kv) Apply(l) {}\r\n";
         assert_eq!(receiver(source, |signature| signature.starts_with("Apply(")), Some("kv"));
         assert_eq!(receiver(source, |signature| signature.starts_with("Get(")), Some("Other"));
         assert_eq!(receiver(source, |signature| signature.starts_with("Put(")), None);
