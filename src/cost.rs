@@ -1,46 +1,62 @@
 //! What a run costs the budget of a search, in events of the built-in node.
 //!
-//! A node in a child process is slower, and may hang. Fixed weights keep the results of its searches repeatable. The wall clock
-//! counts only if the node is far slower than they assume.
+//! A whole program and a node in a child process are slower, and may hang. Fixed weights keep the results of their searches
+//! repeatable. The wall clock counts only if a child process is far slower than they assume.
 
-use crate::execute::Outcome;
+use crate::adapter::program::has_run_away;
+use crate::execute::{Outcome, build};
 use crate::scenario::Scenario;
 
+/// The cost of an event of a program. With these weights, the budget of a shrink lasts about a minute.
+const PROGRAM_EVENT: u64 = 4;
+
+/// The cost of starting a program on one node.
+const PROGRAM_START: u64 = 100;
+
+/// The cost of a program that loops or allocates without end.
+const PROGRAM_HANG: u64 = 50_000;
+
 /// Counts the cost of the runs of one search.
-#[derive(Debug, Default)]
-pub(crate) struct Meter {
+#[derive(Debug)]
+pub(crate) enum Meter {
+    InProcess,
+    Program {
+        nodes: u64,
+    },
     #[cfg(feature = "cli")]
-    child: Option<child::Meter>,
+    Child(child::Meter),
 }
 
-#[cfg(feature = "cli")]
 impl Meter {
     /// Starts to count for the node of a scenario.
     pub(crate) fn of(scenario: &Scenario) -> Self {
-        let node = scenario.implementation.as_deref().and_then(crate::node::find);
-        Self {
-            child: node
-                .filter(crate::node::Implementation::is_in_child_process)
-                .map(|_| child::Meter::start()),
+        #[cfg(feature = "cli")]
+        if scenario
+            .implementation
+            .as_deref()
+            .and_then(crate::node::find)
+            .is_some_and(|node| node.is_in_child_process())
+        {
+            return Self::Child(child::Meter::start());
+        }
+        if build::is_program(scenario) {
+            Self::Program { nodes: scenario.nodes.into() }
+        } else {
+            Self::InProcess
         }
     }
 
     /// Returns the cost of the run that has just ended.
     pub(crate) fn cost(&mut self, outcome: &Outcome) -> u64 {
-        self.child.as_mut().map_or(outcome.stats.events, |child| child.cost(outcome))
-    }
-}
-
-#[cfg(not(feature = "cli"))]
-impl Meter {
-    /// Starts to count. This build has no child processes.
-    pub(crate) const fn of(_: &Scenario) -> Self {
-        Self {}
-    }
-
-    /// Returns the cost of the run that has just ended.
-    pub(crate) const fn cost(&mut self, outcome: &Outcome) -> u64 {
-        outcome.stats.events
+        match self {
+            Self::InProcess => outcome.stats.events,
+            Self::Program { nodes } => {
+                let hangs = outcome.violations.iter().filter(|found| has_run_away(found)).count() as u64;
+                outcome.stats.events * PROGRAM_EVENT + *nodes * PROGRAM_START + hangs * PROGRAM_HANG
+            }
+            #[cfg(feature = "cli")]
+            Self::Child(child) => child.cost(outcome),
+        }
     }
 }
 
@@ -67,7 +83,7 @@ mod child {
     const MILLISECOND: u64 = 100;
 
     #[derive(Debug)]
-    pub(super) struct Meter {
+    pub(crate) struct Meter {
         began: Instant,
         total: u64,
     }

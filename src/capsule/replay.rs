@@ -5,9 +5,11 @@ use super::schedule::Rerun;
 use crate::SIM_VERSION;
 use crate::execute::{How, Manner, Nearest, Outcome, Run, Unavailable};
 use crate::fingerprint::Divergence;
-use crate::scenario::{Expect, Scenario};
+use crate::record::{MessageFacts, Note, ProgramNote, Record};
+use crate::scenario::{Expect, Scenario, Step, Target};
 use crate::shrink::run_reproduction;
 use crate::violation::{Property, Violation};
+use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
 
 /// The result of a replay.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,6 +63,31 @@ pub enum Answer {
         /// The event.
         what: String,
     },
+}
+
+/// The node and the length of each stall of a run.
+#[derive(Default)]
+struct Stalls(Vec<(Target, Span)>);
+
+impl Observer<MessageFacts, Note> for Stalls {
+    fn interest(&self) -> Interest {
+        Interest::of(&[RecordKind::Noted])
+    }
+
+    fn observe(&mut self, _: Stamp, record: &Record) {
+        if let Record::Noted { process, note: Note::Program(note) } = record
+            && let ProgramNote::Stalled(stall) = &**note
+        {
+            self.0.push((Target::Node(process.0), stall.span));
+        }
+    }
+}
+
+impl Stalls {
+    /// Returns whether a step has asked for a stall that did not happen, for example because its line has moved.
+    fn lack(&self, step: &Step) -> bool {
+        matches!(step, Step::Stall(stall) if !self.0.contains(&(stall.nodes.clone(), stall.span)))
+    }
 }
 
 impl Capsule {
@@ -182,10 +209,16 @@ impl Capsule {
     fn follow(&self, scenario: &Scenario) -> Result<(Outcome, Option<usize>), Unavailable> {
         let scenario = self.expecting_nothing(scenario);
         let manner = Manner::AsNear(Nearest::Oldest);
-        let mut done = Vec::new();
-        let outcome = Run::new(&scenario).limits(self.limits()).manner(manner).log(&mut done).run()?;
+        let (mut done, mut stalls) = (Vec::new(), Stalls::default());
+        let outcome = Run::new(&scenario)
+            .limits(self.limits())
+            .manner(manner)
+            .log(&mut done)
+            .observer(&mut stalls)
+            .run()?;
         let events = done.iter().filter(|done| !crate::shrink::is_set_up(&done.step));
-        let impossible = events.enumerate().find(|(_, done)| done.how == How::Skipped);
+        let impossible =
+            events.enumerate().find(|(_, done)| done.how == How::Skipped || stalls.lack(&done.step));
         Ok((outcome, impossible.map(|(index, _)| index + 1)))
     }
 

@@ -300,7 +300,12 @@ fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
         Campaign::new(seeds, args.strategy.to_string(), scenario, args.overrides.mutation.clone());
     (campaign.implementation, campaign.check_anyway) = (implementation, args.overrides.check_anyway);
     campaign.strict = args.overrides.strict;
-    build::mutation(&scenario_of(&campaign, args.strategy, seed).0)?;
+    let first = scenario_of(&campaign, args.strategy, seed).0;
+    build::mutation(&first)?;
+    if args.strategy == Strategy::Explore && build::is_program(&first) {
+        let message = "--strategy explore cannot hold the timers of a whole program: leave the option out";
+        return Err(Failure::new(Exit::Usage, message));
+    }
     let mut results = match &mut file {
         Some(file) => {
             campaign.build = results::build();

@@ -12,6 +12,7 @@ pub use crate::view::{Moment, PointOfNoReturn};
 pub use by_hand::{is_by_hand, point_of_no_return_by_hand};
 
 use crate::cost::Meter;
+use crate::execute::build::is_program;
 use crate::execute::{Limits, Outcome, Reseed, Run, Unavailable};
 use crate::record::{BEGINNINGS, MessageFacts, Note, Record};
 use crate::scenario::Scenario;
@@ -29,6 +30,9 @@ pub const BRANCHES_PROOF: u32 = 100;
 
 /// The most events of all branches together. Longer runs are skipped.
 const EVENTS_MAX: u64 = 16_000_000;
+
+/// The same for a whole program, as its runs are weighed: about a minute.
+const PROGRAM_EVENTS_MAX: u64 = 8_000_000;
 
 /// The same for a search that a report waits for.
 const QUICK_EVENTS_MAX: u64 = 2_000_000;
@@ -75,7 +79,7 @@ impl Stop {
 struct Budget {
     meter: Meter,
     spent: u64,
-    /// How much the branches may still cost beyond their events. Only a node in a child process uses this up.
+    /// How much the branches may still cost beyond their events. Only a program or a child process uses this up.
     extra: u64,
 }
 
@@ -161,7 +165,7 @@ pub fn point_of_no_return(
     search(scenario, seed, limits, u64::MAX).or_else(Stop::result)
 }
 
-/// Finds the point of no return of a finished run, if that takes about a second at most. Skips nodes in child processes.
+/// Finds the point of no return of a finished run, if that takes about a second at most. Skips programs and child processes.
 pub(crate) fn quick_point_of_no_return(
     scenario: &Scenario,
     outcome: &Outcome,
@@ -187,7 +191,8 @@ fn search(
     let outcome = Run::new(scenario).seed(seed).limits(limits).observer(&mut beginnings).run()?;
     let Some((violation, moments)) = moments(&outcome, beginnings.0) else { return Ok(None) };
     let in_all = u64::from(BRANCHES) * MOMENTS_IN_ALL;
-    if Meter::of(scenario).cost(&outcome).saturating_mul(in_all) > EVENTS_MAX {
+    let events_max = if is_program(scenario) { PROGRAM_EVENTS_MAX } else { EVENTS_MAX };
+    if Meter::of(scenario).cost(&outcome).saturating_mul(in_all) > events_max {
         return Ok(None);
     }
     let mut stream = RandomStream::new(seed, "futures", 0);
@@ -197,7 +202,7 @@ fn search(
         limits,
         property: violation.property,
         seeds: (0..BRANCHES_PROOF).map(|_| stream.bits()).collect(),
-        budget: Budget::new(scenario, EVENTS_MAX),
+        budget: Budget::new(scenario, events_max),
         cost_max,
     };
     let last = moments.len() - 1;
@@ -213,7 +218,7 @@ fn search(
         // Branches can be longer than the run was.
         let left = MOMENTS_IN_ALL.saturating_sub(number as u64);
         let spent = branches.budget.spent;
-        if spent / (number as u64 + 1) * left > EVENTS_MAX - spent.min(EVENTS_MAX) {
+        if spent / (number as u64 + 1) * left > events_max.saturating_sub(spent) {
             return Ok(None);
         }
     }

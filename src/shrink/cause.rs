@@ -36,9 +36,15 @@ impl Cause {
     pub(super) fn of(reducer: &mut Reducer, scenario: &Scenario, violation: &Violation) -> Option<Self> {
         let (before, rest) = scenario.steps.split_at_checked(failed_step(violation)?)?;
         let failed = rest.first()?;
-        let mut passes = |steps: Vec<Step>| passes_after(reducer, scenario, steps, failed);
         let wait = [Step::Sleep(Sleep::For(scenario.raft.election_timeout.1.times(TIMEOUTS)))];
-        let heal: Vec<Step> = document(HEAL_ALL).expect("these are steps");
+        let mut heal: Vec<Step> = document(HEAL_ALL).expect("these are steps");
+        if reducer.is_program() {
+            heal.push(
+                document(r#"{ "stall_randomly": { "nodes": "all", "sites": "0%" } }"#)
+                    .expect("this is a step"),
+            );
+        }
+        let mut passes = |steps: Vec<Step>| passes_after(reducer, scenario, steps, failed);
         Some(Self {
             is_too_high: violation.facts.as_deref().and_then(Facts::detail).is_some_and(|it| it.is_too_high),
             passes_later: passes([before, &wait].concat()),

@@ -1,4 +1,4 @@
-//! Removes all similar events at once: of one kind, on one link, or at one node. This is cheap when there are many events.
+//! Removes all similar events at once: of one kind, on one link, at one node, or at one line. This is cheap when there are many events.
 
 use super::plan::Plan;
 use super::reducer::Reducer;
@@ -9,8 +9,9 @@ use std::collections::BTreeMap;
 /// Names the group that a step belongs to.
 type GroupOf = fn(&Step) -> Option<String>;
 
-const GROUPINGS: [GroupOf; 5] = [
+const GROUPINGS: [GroupOf; 6] = [
     |step| Some(step.verb().to_string()),
+    |step| if let Step::Stall(stall) = step { stall.at.0.first().cloned() } else { None },
     |step| receiver(step).map(|to| format!("to {to}")),
     |step| of_delivery(step, |one| one.kind.map(|kind| kind.name().to_string())),
     |step| of_delivery(step, |one| Some(format!("{}>{}", one.from, one.to))),

@@ -70,6 +70,7 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         changed |= attempt(reducer, plan, simplify);
     }
     changed |= fewer_drills(reducer, plan);
+    changed |= reset_program(reducer, plan);
     changed |= reset_options(reducer, plan, |file| &mut file.raft, &[]);
     for key in changed_fields(&plan.header.raft, &RaftOptions::default()) {
         for by in [8, 4, 2] {
@@ -80,6 +81,29 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     }
     changed |= reset_options(reducer, plan, |file| &mut file.storage, &["write"]);
     changed | reset_options(reducer, plan, |file| &mut file.network, &[])
+}
+
+/// Resets single settings, and lowers none.
+pub(super) fn reset(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+    reset_program(reducer, plan)
+        | reset_options(reducer, plan, |file| &mut file.raft, &[])
+        | reset_options(reducer, plan, |file| &mut file.storage, &["write"])
+        | attempt(reducer, plan, |file| never_slow(&mut file.storage.write))
+        | attempt(reducer, plan, |file| never_slow(&mut file.network.latency))
+        | reset_options(reducer, plan, |file| &mut file.network, &[])
+}
+
+const fn never_slow(latency: &mut Latency) {
+    if let Latency::Bimodal { fast, .. } = *latency {
+        *latency = Latency::Uniform(fast.0, fast.1);
+    }
+}
+
+/// Resets the settings of a whole program, and its timeout of calls.
+fn reset_program(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+    let without = |name: String| move |file: &mut Scenario| drop(file.program.settings.remove(&name));
+    let ways: Vec<_> = plan.header.program.settings.keys().cloned().map(without).collect();
+    several(reducer, plan, &ways) | attempt(reducer, plan, |file| file.program.call_timeout = None)
 }
 
 /// Removes the drills that the failure does not need.
@@ -112,7 +136,7 @@ fn reset_options<O: Serialize + DeserializeOwned + Default>(
     let ways: Vec<_> = keys
         .into_iter()
         .filter(|key| !others.contains(&key.as_str()))
-        .map(|key| move |file: &mut Scenario| reset(options(file), &O::default(), &key))
+        .map(|key| move |file: &mut Scenario| reset_field(options(file), &O::default(), &key))
         .collect();
     !ways.is_empty() && several(reducer, plan, &ways)
 }
@@ -126,7 +150,7 @@ pub(super) fn some(file: &mut Scenario, draws: &mut RandomStream) {
     }
     for key in changed_fields(&file.raft, &RaftOptions::default()) {
         if draws.below(3) == 0 {
-            apply_if_valid(file, |file| reset(&mut file.raft, &RaftOptions::default(), &key));
+            apply_if_valid(file, |file| reset_field(&mut file.raft, &RaftOptions::default(), &key));
         }
     }
 }
@@ -178,7 +202,7 @@ fn lower<O: Serialize + DeserializeOwned>(options: &mut O, key: &str, by: u64) {
 }
 
 /// Resets one field to its default.
-fn reset<O: Serialize + DeserializeOwned>(options: &mut O, default: &O, key: &str) {
+fn reset_field<O: Serialize + DeserializeOwned>(options: &mut O, default: &O, key: &str) {
     let (mut own, default) = (value(options), value(default));
     if let Some(fields) = own.as_object_mut() {
         match default.get(key) {

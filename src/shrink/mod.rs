@@ -6,6 +6,8 @@
 //! the same kind on the same link (the wildcards of DEMi, Scott et al., NSDI 2016). What really happened becomes the next
 //! candidate. Random draws are keyed by what they decide, so the rest of the run stays the same.
 //!
+//! A whole program takes another way, which `programs` describes.
+//!
 //! Owns the definition of "the same failure": the same signature, and for a failed step the same `cause`. `passes` has the order
 //! of the work, and `budget` its limits. Must not know its callers, or capsules.
 
@@ -16,13 +18,16 @@ mod disks;
 mod groups;
 mod header;
 mod members;
+mod network;
 mod nodes;
 mod passes;
 mod plan;
+mod programs;
 mod recorded;
 mod reducer;
 mod resample;
 mod small_clusters;
+mod stalls;
 mod times;
 mod values;
 

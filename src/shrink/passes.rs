@@ -3,7 +3,7 @@
 use super::budget::{EVENTS_MAX, SHARE};
 use super::plan::{self, Form, Plan};
 use super::reducer::{End, Reducer, SEEDS};
-use super::{LIVELOCK_EVENTS, Recorded, Size, disks, resample, small_clusters};
+use super::{LIVELOCK_EVENTS, Recorded, Size, disks, programs, resample, small_clusters};
 use crate::execute::{Limits, Nearest, Outcome};
 use crate::scenario::Scenario;
 use crate::violation::Property;
@@ -22,6 +22,16 @@ const PASSES: [(Pass, u64); 7] = [
     (shrink_found, EVENTS_MAX),
 ];
 
+/// The passes for a whole program. Its failures are too rare, for the cost of its runs, to look for others.
+const PASSES_OF_PROGRAMS: [(Pass, u64); 3] = [
+    (check_liveness_earlier, EVENTS_MAX / 16),
+    (shrink_steps, EVENTS_MAX / 8 * 7),
+    (shrink_messages, EVENTS_MAX / 4),
+];
+
+/// The most deliveries of a program that are written out to be shrunk.
+const DELIVERIES_MAX: u64 = 100;
+
 /// The result depends on what is removed first, so several orders may be tried.
 const ORDERS: [(Nearest, End); 3] =
     [(Nearest::Oldest, End::Last), (Nearest::Newest, End::Last), (Nearest::Oldest, End::First)];
@@ -31,9 +41,10 @@ const GOOD_ENOUGH: u64 = 2;
 
 /// Returns reproductions of a scenario's run or of similar ones, the shortest first, and minimal ones first among equals.
 pub(super) fn reproductions(reducer: &mut Reducer, scenario: Scenario, run: Recorded) -> Vec<Reproduction> {
+    let passes = if reducer.is_program() { &PASSES_OF_PROGRAMS[..] } else { &PASSES[..] };
     let mut search = Search { reducer, scenario, run, found: Vec::new(), results: Vec::new() };
-    for (pass, events) in PASSES {
-        search.reducer.budget.allow(events);
+    for (pass, events) in passes {
+        search.reducer.budget.allow(*events);
         pass(&mut search);
         search.results.sort_by_key(|one| (one.size.events(), !one.is_minimal));
     }
@@ -128,6 +139,28 @@ fn find_small_cluster(search: &mut Search<'_>) {
     }
 }
 
+/// Shrinks the steps of a program, while the seed decides its messages.
+fn shrink_steps(search: &mut Search<'_>) {
+    let mut forms = forms(&search.scenario, &search.run);
+    // The form by hand is the last resort.
+    forms.sort_by_key(|plan| plan.form == Form::ByHand);
+    search.shrink(forms, &ORDERS[..1]);
+}
+
+/// Writes out the messages of a short result of a program, and shrinks them too. This counts only if few remain.
+fn shrink_messages(search: &mut Search<'_>) {
+    let Some(Reproduction { plan, size, .. }) = search.results.first() else { return };
+    if plan.form == Form::ByHand || size.deliveries > DELIVERIES_MAX {
+        return;
+    }
+    let (scenario, limits) = (plan.scenario(), search.no_longer());
+    let Some(run) = search.reducer.record(&scenario, limits) else { return };
+    let by_hand = forms(&scenario, &run).into_iter().filter(|plan| plan.form == Form::ByHand).collect();
+    search.run = run;
+    search.shrink(by_hand, &ORDERS[..1]);
+    search.results.retain(|one| one.plan.form != Form::ByHand || one.size.events() <= programs::BY_HAND_MAX);
+}
+
 impl Search<'_> {
     /// Returns limits for a candidate that need not run much longer than the original.
     fn no_longer(&self) -> Limits {
@@ -182,9 +215,13 @@ impl Search<'_> {
             }
             (self.reducer.nearest, self.reducer.from) = *order;
             let mut plan = first.clone();
-            self.reducer.shrink(&mut plan);
+            if self.reducer.is_program() {
+                programs::shrink(self.reducer, &mut plan, self.run.stalls());
+            } else {
+                self.reducer.shrink(&mut plan);
+            }
             let Some(plan) = self.reducer.with_full_check(plan) else { continue };
-            let is_cut_short = self.reducer.budget.is_spent();
+            let is_cut_short = self.reducer.budget.is_spent() || self.reducer.is_cut_short;
             if is_cut_short && self.has_minimal() {
                 return;
             }

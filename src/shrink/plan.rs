@@ -1,10 +1,12 @@
 //! The scenario that is being shrunk, as events with times, in one of three forms.
 
+use super::stalls::{self, Stalled};
 use crate::adapter::{ELECTION, HEARTBEAT};
 use crate::execute::build::clients::Clients;
+use crate::execute::build::is_program;
 use crate::execute::{Done, How};
 use crate::fuzz::Timeline;
-use crate::record::{MessageFacts, Note, Record};
+use crate::record::{MessageFacts, Note, ProgramNote, Record};
 use crate::scenario::{
     Answer, ClientSet, DeliverOne, End, Expect, Family, Held, Hold, LieAboutFsync, MessageKind,
     NetworkOptions, Nodes, ReadAnswer, SPAN_MAX, Scenario, Step, Target, Tick, TimerKind,
@@ -16,7 +18,7 @@ use std::collections::BTreeMap;
 /// The form of a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Form {
-    /// Every delivery and every timer is a step. No other message arrives.
+    /// Every delivery and every timer is a step. No other message arrives. The timers of a whole program run freely.
     ByHand,
     /// Messages and timers depend on the seed. Steps have times and name nodes by number.
     Timed,
@@ -54,7 +56,9 @@ impl Plan {
         if self.form == Form::ByHand {
             let links = Held::Of(Target::All);
             timeline.at(Span::ZERO, Step::Hold(Hold { links, capture: false }));
-            timeline.at(Span::ZERO, Step::HoldTimers(Nodes { nodes: Target::All }));
+            if !is_program(&scenario) {
+                timeline.at(Span::ZERO, Step::HoldTimers(Nodes { nodes: Target::All }));
+            }
         }
         for event in &self.events {
             timeline.at(event.at, event.step.clone());
@@ -102,7 +106,7 @@ pub(super) fn twice(at: VirtualTime) -> Span {
     Span::from_nanos(at.nanos().saturating_mul(2)).min(SPAN_MAX)
 }
 
-/// Records deliveries, Raft timers and faults.
+/// Records deliveries, Raft timers, faults and stalls.
 #[derive(Debug, Default)]
 pub(super) struct Recorder {
     seen: Vec<(u64, SeenEvent)>,
@@ -110,6 +114,9 @@ pub(super) struct Recorder {
     beyond: (u64, u64),
     /// The number of the first record that was not kept.
     cut_at: Option<u64>,
+    /// Whether to look for stalls. Notes are most of the records of other nodes.
+    is_program: bool,
+    pub(super) stalls: Vec<Stalled>,
 }
 
 /// The most events that are kept. Longer runs are never written out.
@@ -130,7 +137,8 @@ enum What {
 
 impl Observer<MessageFacts, Note> for Recorder {
     fn interest(&self) -> Interest {
-        Interest::of(&[RecordKind::Delivered, RecordKind::TimerFired, RecordKind::Injected])
+        let kinds = [RecordKind::Delivered, RecordKind::TimerFired, RecordKind::Injected, RecordKind::Noted];
+        Interest::of(if self.is_program { &kinds } else { &kinds[..3] })
     }
 
     fn observe(&mut self, stamp: Stamp, record: &Record) {
@@ -143,6 +151,12 @@ impl Observer<MessageFacts, Note> for Recorder {
                 What::Timer(process.0, TimerKind::Heartbeat)
             }
             Record::Injected { fault } => What::Fault(Box::new(fault.clone())),
+            Record::Noted { process, note: Note::Program(note) } => {
+                if let ProgramNote::Stalled(stall) = &**note {
+                    self.stalls.push(Stalled { stamp, node: process.0, stall: stall.clone() });
+                }
+                return;
+            }
             _ => return,
         };
         if self.seen.len() < SEEN_MAX {
@@ -214,7 +228,8 @@ pub(super) fn by_hand(scenario: &Scenario, failed: &FailedRun<'_>) -> Plan {
         events.push((number - 1, Event { at, step }));
     }
     events.sort_by_key(|(number, _)| *number);
-    let events = events.into_iter().map(|(_, event)| event).collect();
+    let mut events = events.into_iter().map(|(_, event)| event).collect();
+    stalls::write_out(&mut events, &recorder.stalls, broke.number, ending);
     Plan { form: Form::ByHand, header, events, over: since_begin(broke.at) }
 }
 
@@ -278,7 +293,9 @@ pub(super) fn timed(scenario: &Scenario, failed: &FailedRun<'_>) -> Plan {
     let over = since_begin(ending.map_or(broke.at, |ending| ending.at));
     let plan = Plan { form: Form::Timed, header, events: Vec::new(), over };
     let done = done.iter().map(|done| Done { step: without_expectations(done.step.clone()), ..done.clone() });
-    plan.as_done(done.collect(), broke, ending)
+    let mut plan = plan.as_done(done.collect(), broke, ending);
+    stalls::write_out(&mut plan.events, &failed.recorder.stalls, broke.number, None);
+    plan
 }
 
 /// Returns the plan with the steps of the file.
@@ -314,6 +331,10 @@ fn without_expectations(mut step: Step) -> Step {
 }
 
 impl Recorder {
+    pub(super) fn of(scenario: &Scenario) -> Self {
+        Self { is_program: is_program(scenario), ..Self::default() }
+    }
+
     /// Counts the deliveries and timers up to a record.
     pub(super) fn counts(&self, last: u64) -> (u64, u64) {
         let until = || self.seen.iter().filter(move |(number, _)| *number <= last);

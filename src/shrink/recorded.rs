@@ -2,6 +2,7 @@
 
 use super::disks;
 use super::plan::{self, Event, FailedRun, Form, Plan, Recorder};
+use super::stalls::Stalled;
 use crate::execute::{Done, Limits, Outcome, Run, Unavailable};
 use crate::scenario::{Scenario, Step};
 use crate::violation::{Property, Violation};
@@ -15,7 +16,7 @@ use sim_core::{Span, Stamp};
 pub struct Size {
     /// The number of delivered messages.
     pub deliveries: u64,
-    /// The number of faults, commands, other steps and Raft timers, and of entries and snapshots on the initial disks.
+    /// The number of faults, commands, other steps, Raft timers and stalls, and of entries and snapshots on the initial disks.
     pub externals: u64,
 }
 
@@ -38,7 +39,7 @@ pub(super) struct Recorded {
 
 impl Recorded {
     pub(super) fn run(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
-        let (mut recorder, mut done) = (Recorder::default(), Vec::new());
+        let (mut recorder, mut done) = (Recorder::of(scenario), Vec::new());
         let outcome =
             Run::new(scenario).seed(seed).limits(limits).log(&mut done).observer(&mut recorder).run()?;
         let begins_with = disks::size(scenario);
@@ -54,7 +55,13 @@ impl Recorded {
         let (deliveries, timers) = self.recorder.counts(last);
         let is_before = |done: &&Done| done.after.number < last && counts(&done.step);
         let steps = self.done.iter().filter(is_before).count();
-        Size { deliveries, externals: timers + steps as u64 + self.begins_with }
+        let stalls = self.stalls().iter().filter(|one| one.stamp.number <= last).count();
+        Size { deliveries, externals: timers + (steps + stalls) as u64 + self.begins_with }
+    }
+
+    /// Returns the stalls that have happened.
+    pub(super) fn stalls(&self) -> &[Stalled] {
+        &self.recorder.stalls
     }
 
     /// Returns whether the run is a livelock that never finishes its steps.
@@ -67,8 +74,8 @@ impl Recorded {
     /// allows.
     pub(super) fn size_as_reproduction(&self) -> Size {
         if self.is_endless() {
-            let externals = self.done.iter().filter(|done| counts(&done.step)).count() as u64;
-            return Size { deliveries: 0, externals: externals + self.begins_with };
+            let externals = self.done.iter().filter(|done| counts(&done.step)).count() + self.stalls().len();
+            return Size { deliveries: 0, externals: externals as u64 + self.begins_with };
         }
         self.size()
     }
@@ -137,7 +144,7 @@ impl FailedRun<'_> {
     }
 }
 
-/// Returns whether a step counts by itself. Steps that deliver messages or fire timers count by their effect.
+/// Returns whether a step counts by itself. Steps that deliver messages, fire timers or ask for stalls count by their effect.
 const fn counts(step: &Step) -> bool {
     !matches!(
         step,
@@ -147,5 +154,7 @@ const fn counts(step: &Step) -> bool {
             | Step::Tick(_)
             | Step::DeliverOne(_)
             | Step::Deliver(_)
+            | Step::Stall(_)
+            | Step::StallRandomly(_)
     )
 }

@@ -2,14 +2,17 @@
 
 use super::budget::Budget;
 use super::cause::Cause;
-use super::plan::{Form, Plan};
+use super::plan::{Form, Plan, since_begin};
+use super::programs::Floor;
 use super::{Progress, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
+use crate::execute::build::is_program;
 use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run, adapt_written};
 use crate::node::{Declaration, find};
 use crate::record::{MessageFacts, Note};
 use crate::scenario::{self, Expect, Scenario, Seed};
 use crate::violation::{Property, Signature, Violation};
-use sim_core::{Observer, RandomStream, Span, Stamp};
+use sim_core::{Digest, Observer, RandomStream, Span, Stamp};
+use std::collections::BTreeSet;
 
 /// Where removing events begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +25,7 @@ pub(super) enum End {
 pub(super) const SEEDS: u64 = 12;
 
 /// A way to make a plan simpler. Returns whether it changed the plan.
-type Simplify = fn(&mut Reducer, &mut Plan) -> bool;
+pub(super) type Simplify = fn(&mut Reducer, &mut Plan) -> bool;
 
 /// What is tried once, to remove large parts.
 const COARSE: &[Simplify] =
@@ -57,6 +60,16 @@ pub(super) struct Reducer {
     pub(super) patience: Option<Span>,
     /// The node that every candidate must fit: see [`Reducer::may_run`].
     node: Option<Declaration>,
+    /// For a whole program: what every candidate must keep.
+    floor: Option<Floor>,
+    /// For a whole program: how long a timed candidate runs after its end, because the violation may come later.
+    slack: Span,
+    /// For a whole program: the digests of the candidates that do not fail in the same way.
+    passed: BTreeSet<u64>,
+    /// Whether each candidate gets a new seed.
+    pub(super) tries_luck: bool,
+    /// Whether the search for a last event to remove has run out of its own part of the budget.
+    pub(super) is_cut_short: bool,
     pub(super) nearest: Nearest,
     pub(super) from: End,
     pub(super) budget: Budget,
@@ -69,6 +82,7 @@ impl Reducer {
     /// Returns a reducer with a full budget that looks for this violation.
     pub(super) fn new(scenario: &Scenario, violation: &Violation, limits: Limits) -> Self {
         let node = scenario.implementation.as_deref().and_then(find);
+        let floor = is_program(scenario).then(|| Floor::of(scenario));
         Self {
             limits,
             property: violation.property,
@@ -79,6 +93,11 @@ impl Reducer {
             patience: None,
             // If the caller has not fitted the original run to its node, no candidate would fit either.
             node: node.map(|node| node.declaration().clone()).filter(|node| fits(scenario, node)),
+            floor,
+            slack: floor.map_or(Span::ZERO, |_| scenario.raft.election_timeout.1),
+            passed: BTreeSet::new(),
+            tries_luck: false,
+            is_cut_short: false,
             nearest: Nearest::Oldest,
             from: End::Last,
             budget: Budget::of(scenario),
@@ -87,14 +106,26 @@ impl Reducer {
         }
     }
 
+    pub(super) const fn is_program(&self) -> bool {
+        self.floor.is_some()
+    }
+
     /// Returns whether a candidate is a valid file, and uses only features that its node declares.
     pub(super) fn may_run(&self, scenario: &Scenario) -> bool {
-        scenario.check().is_ok() && self.node.as_ref().is_none_or(|node| fits(scenario, node))
+        self.floor.is_none_or(|floor| floor.is_kept_by(scenario))
+            && scenario.check().is_ok()
+            && self.node.as_ref().is_none_or(|node| fits(scenario, node))
     }
 
     /// Runs a candidate. If it fails in the same way, returns the steps that really ran.
     pub(super) fn fails(&mut self, plan: &Plan) -> Option<Plan> {
-        self.fails_within(plan, self.left())
+        if !self.tries_luck {
+            return self.fails_within(plan, self.left());
+        }
+        let mut other = plan.clone();
+        other.header.seed =
+            Seed(RandomStream::new(plan.header.seed.0, "luck", self.budget.runs.into()).bits());
+        self.fails_within(&other, self.left())
     }
 
     /// Runs a candidate with its own seed and then with others; the result has the seed that failed. `limits` bound each run.
@@ -116,12 +147,28 @@ impl Reducer {
 
     /// Runs a candidate within other limits than the rest of the budget.
     pub(super) fn fails_within(&mut self, plan: &Plan, limits: Limits) -> Option<Plan> {
-        let scenario = plan.scenario();
+        let has_slack = self.slack > Span::ZERO
+            && plan.form == Form::Timed
+            && matches!(plan.header.end, scenario::End::Stop(_));
+        let longer = has_slack.then(|| Plan { over: plan.over.plus(self.slack), ..plan.clone() });
+        let scenario = longer.as_ref().unwrap_or(plan).scenario();
         if self.budget.is_spent() || !self.may_run(&scenario) {
             return None;
         }
+        let digest = self.is_program().then(|| self.digest(&scenario, plan.form));
+        if digest.is_some_and(|digest| self.passed.contains(&digest)) {
+            return None;
+        }
         let (outcome, done) = self.run_scenario(scenario, plan.form, limits, &mut ())?;
-        let violation = self.found(&outcome)?;
+        let Some(violation) = self.found(&outcome) else {
+            self.passed.extend(digest.filter(|_| outcome.stats.events < limits.events_max));
+            return None;
+        };
+        // A violation that is noticed only at the end would come later with each candidate.
+        if longer.is_some_and(|longer| since_begin(violation.at) >= longer.over) {
+            self.slack = Span::ZERO;
+            return self.fails_within(plan, limits);
+        }
         // The budget stopped this run. With more events it might have ended well.
         if outcome.stats.events >= limits.events_max && limits.events_max < self.limits.events_max {
             return None;
@@ -135,6 +182,15 @@ impl Reducer {
         let done = plan.as_done(done, broke, outcome.ending);
         self.progress.steps = self.progress.steps.into_iter().chain([done.events.len()]).min();
         Some(done)
+    }
+
+    /// Returns the digest of all that decides the run of a candidate.
+    fn digest(&self, scenario: &Scenario, form: Form) -> u64 {
+        let mut digest = Digest::new();
+        digest.text(&scenario.to_json());
+        let nearest = (form == Form::ByHand).then_some(self.nearest);
+        digest.text(&format!("{form:?} {nearest:?} {:?}", self.patience));
+        digest.value()
     }
 
     /// Returns the limits of the next run: its own, or the rest of the budget.
@@ -249,7 +305,17 @@ impl Reducer {
     /// Simplifies a plan until nothing changes any more.
     pub(super) fn shrink(&mut self, plan: &mut Plan) {
         self.try_each(COARSE, plan);
-        while self.try_each(FINE, plan) && !self.budget.is_spent() {}
+        self.repeat(FINE, plan);
+        self.finish(plan);
+    }
+
+    /// Simplifies a plan in these ways until nothing changes any more.
+    pub(super) fn repeat(&mut self, ways: &[Simplify], plan: &mut Plan) {
+        while self.try_each(ways, plan) && !self.budget.is_spent() {}
+    }
+
+    /// Removes the last single events, and rounds the end.
+    pub(super) fn finish(&mut self, plan: &mut Plan) {
         self.fewest(plan);
         let over = Span::from_millis(plan.over.nanos().div_ceil(1_000_000));
         let round = Plan { over, ..plan.clone() };
@@ -259,7 +325,7 @@ impl Reducer {
         }
     }
 
-    fn try_each(&mut self, ways: &[Simplify], plan: &mut Plan) -> bool {
+    pub(super) fn try_each(&mut self, ways: &[Simplify], plan: &mut Plan) -> bool {
         ways.iter().fold(false, |changed, simplify| simplify(self, plan) | changed)
     }
 

@@ -53,6 +53,36 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     changed
 }
 
+/// Removes or rounds each pause, with few attempts for each: first with all later events moved too, and then without them.
+pub(super) fn rounded(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+    let (mut changed, mut index) = (false, 0);
+    while let Some(pause) = pauses(plan).get(index).copied().filter(|_| plan.form != Form::Written) {
+        let mut some = pauses(plan);
+        let choices = (pause > Span::ZERO).then_some(Span::ZERO).into_iter().chain(rounder(pause));
+        let candidates = choices.flat_map(|choice| {
+            some[index] = choice;
+            let mut alone = some.clone();
+            let next = alone.get_mut(index + 1).filter(|next| next.plus(pause) >= choice);
+            let is_possible =
+                next.map(|next| *next = Span::from_nanos(next.plus(pause).nanos() - choice.nanos()));
+            [Some(some.clone()), is_possible.map(|()| alone)].into_iter().flatten()
+        });
+        changed |= candidates.collect::<Vec<_>>().iter().any(|pauses| accept(reducer, plan, pauses));
+        index += 1;
+    }
+    changed
+}
+
+/// Returns the nearest spans with one, two and three significant digits, as far as `span` has more.
+pub(super) fn rounder(span: Span) -> Vec<Span> {
+    let (nanos, digits) = (span.nanos(), span.nanos().checked_ilog10().unwrap_or(0));
+    let units = (0..3).filter_map(|more| digits.checked_sub(more)).map(|exponent| 10_u64.pow(exponent));
+    let units = units.take_while(|unit| !nanos.is_multiple_of(*unit));
+    let mut spans: Vec<Span> = units.map(|unit| Span::from_nanos((nanos + unit / 2) / unit * unit)).collect();
+    spans.dedup();
+    spans
+}
+
 fn is_round(pause: Span) -> bool {
     ROUND.iter().any(|millis| Span::from_millis(*millis) == pause)
 }
@@ -88,4 +118,19 @@ fn accept(reducer: &mut Reducer, plan: &mut Plan, pauses: &[Span]) -> bool {
     }
     *plan = done;
     true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_span_is_rounded_to_fewer_digits_than_it_has() {
+        let rounded =
+            |micros| rounder(Span::from_micros(micros)).iter().map(Span::to_string).collect::<Vec<_>>();
+        assert_eq!(rounded(173_482), ["200ms", "170ms", "173ms"]);
+        assert_eq!(rounded(420_000), ["400ms"]);
+        assert_eq!(rounded(99_960), ["100ms"]);
+        assert!(rounded(300_000).is_empty() && rounded(0).is_empty());
+    }
 }

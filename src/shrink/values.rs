@@ -115,6 +115,7 @@ fn simpler_than(step: &Step) -> Vec<Step> {
         Step::Crash(crash) if crash.keep.is_some() || crash.torn.is_some() => {
             vec![Step::Crash(Crash::of(crash.nodes.clone()))]
         }
+        Step::Stall(stall) => [super::stalls::simpler(stall), fewer_targets(step)].concat(),
         Step::CrashAt(CrashAt { node, .. }) => vec![Step::Crash(Crash::of(node.clone()))],
         Step::Shutdown(nodes) => vec![Step::Crash(Crash::of(nodes.nodes.clone()))],
         Step::Change(change) => (0..change.changes.0.len())

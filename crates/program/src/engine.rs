@@ -75,3 +75,11 @@ pub struct Death {
     /// The program's own frames of the thread that was running, innermost first.
     pub stack: Vec<Frame>,
 }
+
+impl Death {
+    /// The message of a program that has used up the time for one step.
+    pub const ENDLESS_LOOP: &str = "endless or busy loop: the program keeps running and never waits";
+
+    /// The beginning of the message of a program that has used up its memory.
+    pub const OUT_OF_MEMORY: &str = "out of memory";
+}

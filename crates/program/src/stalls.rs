@@ -85,6 +85,13 @@ impl Stalls {
         self.random = random;
     }
 
+    /// Changes which later visits stall at random, and for how long.
+    pub fn reseed(&mut self, seed: u64) {
+        if let Some(random) = &mut self.random {
+            random.seed = mix(random.seed, seed);
+        }
+    }
+
     /// Returns whether no thread can stall. An engine then need not find out where its threads are.
     #[must_use]
     pub const fn is_idle(&self) -> bool {

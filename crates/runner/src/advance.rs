@@ -87,6 +87,7 @@ impl Runner<'_> {
         };
         self.seed = next;
         self.sim.reseed(next);
+        self.reseed_stalls(next);
         true
     }
 }

@@ -25,6 +25,15 @@ impl Runner<'_> {
         self.sim.notebook_mut::<Notebook>().stalls(node)
     }
 
+    /// Draws the random stalls from now on with another seed. The sites stay, because a step has chosen them.
+    pub(crate) fn reseed_stalls(&mut self, seed: u64) {
+        for node in all_nodes(&self.sim) {
+            if self.is_program(node) {
+                self.stalls(node).reseed(seed);
+            }
+        }
+    }
+
     /// Ends the stalls of a node, those to come and those in progress, and counts its snapshots from now on.
     pub(crate) fn heal_program(&mut self, node: ProcessId) {
         if self.is_program(node) {

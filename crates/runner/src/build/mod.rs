@@ -11,7 +11,9 @@ mod resolved;
 #[doc(hidden)]
 pub use crate::compat::build::*;
 pub(crate) use kinds::kinds;
-pub use names::{Unavailable, implementation, injected_bug, mutation, named_implementation, unknown_name};
+pub use names::{
+    Unavailable, implementation, injected_bug, is_program, mutation, named_implementation, unknown_name,
+};
 pub use resolved::resolved;
 
 use crate::adapter::{Config, Configuration, ELECTION, NodeConfig, NodeOptions, ServiceOptions, node_id};

@@ -113,6 +113,13 @@ pub fn implementation(scenario: &Scenario) -> Result<Option<Implementation>, Una
     Ok(named.filter(|named| named.declaration().name() != BUILTIN))
 }
 
+/// Returns whether the nodes of a scenario are whole programs.
+#[must_use]
+pub fn is_program(scenario: &Scenario) -> bool {
+    let node = scenario.implementation.as_deref().and_then(seaworthy_node::find);
+    node.is_some_and(|node| node.declaration().program().is_some())
+}
+
 /// Returns a field and an error message if the scenario names an injected bug, a difference or a feature that does not exist.
 /// A build without injected bugs accepts every name of one.
 #[must_use]

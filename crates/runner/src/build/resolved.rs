@@ -1,6 +1,6 @@
 //! Lists the effective options of a run.
 
-use seaworthy_scenario::{RaftOptions, Scenario};
+use seaworthy_scenario::{ProgramOptions, RaftOptions, Scenario};
 use serde_json::Value;
 
 /// Returns every option of a run after defaults and overrides, one subject per line. Options that are off or absent by default
@@ -18,6 +18,9 @@ pub fn resolved(scenario: &Scenario) -> Vec<String> {
     }
     for (node, state) in &scenario.initial {
         lines.push(format!("initial   node {node} {}", json(state)));
+    }
+    if scenario.program != ProgramOptions::default() {
+        lines.push(format!("program   {}", json(&scenario.program)));
     }
     let network = &scenario.network;
     lines.push(format!(

@@ -19,6 +19,7 @@ const UNAPPLIED_MAX: u64 = 100;
 impl Calm<'_, '_> {
     pub(super) fn slow_state_machine(&mut self) -> Result<(), Abort> {
         let node = self.follower(Self::can_spare, SPARE)?;
+        require(!self.run.is_program(node), "a state machine that can be held")?;
         let max = self.options(node).unapplied_entries.unwrap_or(u64::MAX);
         require(max <= UNAPPLIED_MAX, &format!("`unapplied_entries` of at most {UNAPPLIED_MAX}"))?;
         self.on(node, Step::HoldApplies)?;

@@ -57,10 +57,18 @@ impl<'s> Course<'s> {
     ///
     /// # Errors
     ///
-    /// If the scenario names a node or an injected bug that this build does not have.
+    /// If the scenario names a node or an injected bug that this build does not have, or a whole program.
     pub fn of(scenario: &'s Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         let mut dangers = Dangers::default();
         let kinds = build::kinds(scenario, &BTreeMap::new())?;
+        if let Some(node) = kinds.declarations().find(|node| node.program().is_some()) {
+            let message = format!(
+                "{} is a whole program: `explore` cannot hold its timers, or try each order of its threads\n\
+                 `fuzz` varies them at random",
+                node.name()
+            );
+            return Err(Unavailable { name: node.label(), message });
+        }
         let sim = build::cluster(scenario, &kinds, seed, DynObserver::new(&mut dangers), false)?;
         let mut runner = Runner::new(scenario, seed, limits, kinds, sim);
         runner.begun = Some(Vec::new());

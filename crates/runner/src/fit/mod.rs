@@ -1,7 +1,10 @@
 //! Fits a scenario to the declaration of a node, or says why it cannot hold for that node.
 
 mod options;
+mod programs;
 mod steps;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use steps::lacking as lacking_for;
 
@@ -9,6 +12,7 @@ use crate::{Run, build};
 use seaworthy_node::{BUILTIN, Convention, Declaration, Difference, Feature};
 use seaworthy_scenario::{End, Expect, Scenario};
 use seaworthy_text::escaped;
+use steps::Lack;
 
 /// The number of seeds, besides its own, with which a scenario is tried to see whether it depends on an option.
 const TRIALS: u64 = 8;
@@ -40,18 +44,21 @@ fn remove_lacking(scenario: &mut Scenario, node: &Declaration) {
     for feature in lacking(node) {
         options::remove(scenario, feature, node);
     }
+    if let Some(program) = node.program() {
+        programs::CHANGES.iter().for_each(|change| (change.apply)(scenario, program));
+    }
     steps::retain(&mut scenario.steps, node);
 }
 
 /// Returns why a scenario cannot hold for a node, or would show nothing about it.
 ///
-/// A scenario may set a limit that the node lacks, or leave out the empty entry that the node always appends. It is then skipped
-/// only if the built-in node fails it after the same change.
+/// A scenario may set a limit or a timeout that the node does not follow, or leave out the empty entry that the node always
+/// appends. It is then skipped only if the built-in node fails it after the same change.
 #[must_use]
 pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     let name = node.name();
     if name == BUILTIN {
-        return None;
+        return steps::first_lacking(&scenario.steps, node).map(|lack| in_words(lack, node));
     }
     if let Some(why) = &scenario.builtin_only {
         return Some(format!("only for the built-in node: {}", escaped(why)));
@@ -67,8 +74,7 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     }
     let excluded = scenario.not_for.iter().filter_map(|name| name.parse::<Convention>().ok());
     // What was drawn or shrunk for this node has run on its transport.
-    let is_for_it = scenario.implementation.as_ref().is_some_and(|own| own.split('@').next() == Some(name));
-    let needs_disorder = !is_for_it && steps::needs_disorder(scenario);
+    let needs_disorder = !is_for(scenario, node) && steps::needs_disorder(scenario);
     let mut excluded = excluded.chain(needs_disorder.then_some(Convention::OrderedTransport));
     if let Some(convention) = excluded.find(|convention| node.follows(*convention)) {
         return Some(format!("{name} has {convention}"));
@@ -78,15 +84,52 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     {
         return Some(format!("{name} does not declare the feature `{}`", feature.name()));
     }
-    // The options that need no trial come first.
-    let (tuning, others): (Vec<_>, Vec<_>) = lacking(node).partition(|feature| options::is_tuning(*feature));
     let with = on_builtin(scenario);
-    let needed = steps::first_lacking(&scenario.steps, node)
-        .or_else(|| others.into_iter().chain(tuning).find(|feature| depends_on(&with, *feature, node)))?;
-    if needed == Feature::OptionalNoop && node.differs(Difference::AlwaysNoop) {
-        return Some(format!("{name} {}", Difference::AlwaysNoop));
+    if let Some(lack) = steps::first_lacking(&scenario.steps, node).or_else(|| lacking_option(&with, node)) {
+        return Some(in_words(lack, node));
     }
-    Some(format!("{name} lacks {needed}"))
+    let checks_quorum = |scenario: &mut Scenario| {
+        scenario.raft.check_quorum = true;
+        scenario.node_options.values_mut().for_each(|own| own.check_quorum = None);
+    };
+    let difference = Difference::AlwaysChecksQuorum;
+    (node.differs(difference) && is_spoiled(&with, true, checks_quorum))
+        .then(|| format!("{name} {difference}"))
+}
+
+/// Returns why a node cannot follow an option that a scenario on the built-in node needs.
+fn lacking_option(with: &Scenario, node: &Declaration) -> Option<Lack> {
+    // The options that need no trial come first.
+    [false, true].into_iter().find_map(|is_tuning| {
+        let feature =
+            lacking(node).filter(|feature| options::is_tuning(*feature) == is_tuning).find(|feature| {
+                is_spoiled(with, is_tuning, |scenario| options::remove(scenario, *feature, node))
+            });
+        feature.map(Lack::Feature).or_else(|| {
+            let program = node.program()?;
+            let mut changes = programs::CHANGES.iter().filter(|change| change.is_tuning == is_tuning);
+            let change =
+                changes.find(|change| is_spoiled(with, is_tuning, |file| (change.apply)(file, program)))?;
+            Some(Lack::Program(change.why))
+        })
+    })
+}
+
+fn in_words(lack: Lack, node: &Declaration) -> String {
+    let name = node.name();
+    match lack {
+        Lack::Feature(Feature::OptionalNoop) if node.differs(Difference::AlwaysNoop) => {
+            format!("{name} {}", Difference::AlwaysNoop)
+        }
+        Lack::Feature(feature) => format!("{name} lacks {feature}"),
+        Lack::Threads => format!("{name} is not a whole program, and has no threads to stall"),
+        Lack::Program(does) => format!("{name} is a whole program, which {does}"),
+    }
+}
+
+/// Whether a scenario names this node, in any version.
+fn is_for(scenario: &Scenario, node: &Declaration) -> bool {
+    scenario.implementation.as_ref().is_some_and(|own| own.split('@').next() == Some(node.name()))
 }
 
 fn lacking(node: &Declaration) -> impl Iterator<Item = Feature> {
@@ -102,8 +145,13 @@ fn lacks_bug(scenario: &Scenario, node: &Declaration) -> Option<String> {
 
 /// Returns a scenario without its injected bug and the violation that it expects, if only the built-in node can have that bug.
 fn without_builtin_bug(scenario: &Scenario, node: &Declaration) -> Option<Scenario> {
-    let is_builtin_bug =
-        !scenario.mutation.as_ref()?.starts_with("tamper_") && lacks_bug(scenario, node).is_some();
+    let name = scenario.mutation.as_ref()?;
+    let is_builtin_bug = !name.starts_with("tamper_")
+        && match node.program() {
+            // A bug of a program may have the name of a built-in one.
+            Some(_) => !is_for(scenario, node) && build::injected_bug(name).is_ok(),
+            None => lacks_bug(scenario, node).is_some(),
+        };
     (is_builtin_bug && scenario.expect != Expect::Pass && node.name() != BUILTIN).then(|| Scenario {
         mutation: None,
         expect: Expect::Pass,
@@ -126,13 +174,11 @@ fn holds(scenario: &Scenario, seed: u64) -> bool {
     Run::new(scenario).seed(seed).run().is_ok_and(|run| run.verdict.as_expected())
 }
 
-/// Whether a scenario on the built-in node needs the options of a feature.
-fn depends_on(with: &Scenario, feature: Feature, node: &Declaration) -> bool {
-    let mut without = with.clone();
-    options::remove(&mut without, feature, node);
-    if without == *with {
-        return false;
-    }
+/// Whether a change of its settings spoils a scenario on the built-in node. Any change does, except one that `is_tuning`: that is
+/// tried.
+fn is_spoiled(with: &Scenario, is_tuning: bool, change: impl FnOnce(&mut Scenario)) -> bool {
+    let mut changed = with.clone();
+    change(&mut changed);
     let mut seeds = [with.seed.0].into_iter().chain(1..=TRIALS);
-    !options::is_tuning(feature) || seeds.any(|seed| !holds(&without, seed) && holds(with, seed))
+    changed != *with && (!is_tuning || seeds.any(|seed| !holds(&changed, seed) && holds(with, seed)))
 }

@@ -1,13 +1,32 @@
-//! The features that each step needs.
+//! What each step needs of a node.
 
+use super::programs;
 use seaworthy_node::{Declaration, Feature, Transition as NodeTransition};
 use seaworthy_scenario::{
     Always, Assert, Call, Change, Fate, If, MemberChange, Pin, Predicate, Read, ReadKind, Scenario, Step,
     Transition, Until,
 };
 
-/// Returns a feature that the step itself needs and the node lacks.
-pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Feature> {
+/// Why a node cannot do something.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lack {
+    Feature(Feature),
+    /// It is a state machine.
+    Threads,
+    /// It is a whole program, which does this.
+    Program(&'static str),
+}
+
+/// Returns why a node cannot do the step itself.
+pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
+    let by_kind = match node.program() {
+        Some(_) => programs::against_step(step).map(Lack::Program),
+        None => matches!(step, Step::Stall(_) | Step::StallRandomly(_)).then_some(Lack::Threads),
+    };
+    lacking_feature(step, node).map(Lack::Feature).or(by_kind)
+}
+
+fn lacking_feature(step: &Step, node: &Declaration) -> Option<Feature> {
     let needed: &[Feature] = match step {
         Step::Transfer(_) => &[Feature::Transfer],
         Step::ForgetLeader(_) => &[Feature::ForgetLeader],
@@ -38,8 +57,8 @@ fn lacking_for_change(Change { changes, transition, .. }: &Change, node: &Declar
     node.lacks_for_change(count, transition, adds_learner)
 }
 
-/// Returns the first feature that any of these steps, or one inside them, needs and the node lacks.
-pub(super) fn first_lacking(steps: &[Step], node: &Declaration) -> Option<Feature> {
+/// Returns why a node cannot do one of these steps, or one inside them.
+pub(super) fn first_lacking(steps: &[Step], node: &Declaration) -> Option<Lack> {
     let inside = |step: &Step| step.blocks().into_iter().find_map(|steps| first_lacking(steps, node));
     steps.iter().find_map(|step| lacking(step, node).or_else(|| inside(step)))
 }
@@ -70,6 +89,17 @@ fn for_each_block(step: &mut Step, mut visit: impl FnMut(&mut Vec<Step>)) {
     }
 }
 
+/// Returns the predicate of a step.
+pub(super) const fn predicate_of(step: &Step) -> Option<&Predicate> {
+    match step {
+        Step::Until(Until { that, .. })
+        | Step::Assert(Assert { that, .. })
+        | Step::Always(Always { that, .. })
+        | Step::If(If { that, .. }) => Some(that),
+        _ => None,
+    }
+}
+
 /// Replaces each `builtin_only` by a predicate that always holds.
 pub(super) fn waive_builtin_only(steps: &mut [Step]) {
     fn waive(predicate: &mut Predicate) {
@@ -97,10 +127,13 @@ pub(super) fn retain(steps: &mut Vec<Step>, node: &Declaration) {
     let mut removed = None;
     steps.retain_mut(|step| {
         for_each_block(step, |steps| retain(steps, node));
-        lacking(step, node).inspect(|feature| removed = Some(*feature)).is_none()
+        lacking(step, node).inspect(|lack| removed = Some((*lack, step.verb()))).is_none()
     });
     // A loop or a condition without steps would be invalid.
-    if let Some(feature) = removed.filter(|_| steps.is_empty()) {
-        steps.push(Step::Note(format!("left out: {feature}")));
+    if let Some((lack, verb)) = removed.filter(|_| steps.is_empty()) {
+        steps.push(Step::Note(match lack {
+            Lack::Feature(feature) => format!("left out: {feature}"),
+            Lack::Threads | Lack::Program(_) => format!("left out: `{verb}`"),
+        }));
     }
 }

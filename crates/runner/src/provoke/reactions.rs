@@ -125,6 +125,8 @@ impl Chain<'_, '_> {
         }
         self.wait(self.round_trip, &|sim| running.iter().all(|node| sim.syncs_under_way(*node) == 0))?;
         let running = self.nodes(|node| running.contains(&node) && state_of(&self.run.sim, node).up);
+        // A program compacts by itself.
+        let running = self.nodes(|node| running.contains(&node) && !self.run.is_program(node));
         Ok(running.is_empty() || self.step(&Step::Compact(Compact { nodes: target(&running), keep: 0 }))?)
     }
 

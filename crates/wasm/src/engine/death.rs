@@ -7,7 +7,7 @@ use seaworthy_program::Death;
 /// The most characters of a message.
 const LENGTH_MAX: usize = 400;
 
-pub(super) const ENDLESS_LOOP: &str = "endless or busy loop: the program keeps running and never waits";
+pub(super) const ENDLESS_LOOP: &str = Death::ENDLESS_LOOP;
 pub(super) const STACK_OVERFLOW: &str = "fatal error: stack overflow";
 pub(super) const BAD_ADDRESS: &str = "fatal error: invalid memory address";
 
@@ -20,7 +20,7 @@ pub(super) fn fatal(text: &str, stack: Stack) -> Death {
     }
     // Go has several texts for this, depending on what it needed the memory for.
     if message.starts_with("fatal error: ") && message.contains("out of memory") {
-        message = format!("out of memory: the program needs more than {} MiB", SIZE_MAX >> 20);
+        message = format!("{}: the program needs more than {} MiB", Death::OUT_OF_MEMORY, SIZE_MAX >> 20);
     }
     Death { message, stack: stack.frames }
 }

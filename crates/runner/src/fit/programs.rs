@@ -1,0 +1,73 @@
+//! What a whole program lacks: it keeps its timers, its files and its state machine to itself.
+
+use super::steps::predicate_of;
+use seaworthy_node::Program;
+use seaworthy_scenario::{Pin, Predicate, RaftChange, Scenario, Step};
+use sim_core::Span;
+
+const TIMERS: &str = "runs its own timers";
+const FILES: &str = "has no files that a scenario can fill, damage or inspect";
+const APPLIES: &str = "applies entries at its own pace";
+
+/// Returns why a program cannot do a step.
+pub(super) fn against_step(step: &Step) -> Option<&'static str> {
+    match step {
+        Step::HoldTimers(_) | Step::ReleaseTimers(_) | Step::Tick(_) => Some(TIMERS),
+        Step::Pin(Pin::ElectionTimeout(_)) => Some(TIMERS),
+        Step::HoldApplies(_) | Step::CompleteApply(_) | Step::ReleaseApplies(_) => Some(APPLIES),
+        Step::Compact(_) => Some("compacts its log by itself"),
+        Step::Rot(_) | Step::MisdirectWrite(_) | Step::LieAboutFsync(_) | Step::Wipe(_) => Some(FILES),
+        _ => predicate_of(step).is_some_and(is_about_files).then_some(FILES),
+    }
+}
+
+fn is_about_files(predicate: &Predicate) -> bool {
+    match predicate {
+        Predicate::DiskBytes(_) | Predicate::StorageOperations(_) => true,
+        Predicate::BuiltinOnly(_) => false,
+        _ => predicate.parts().iter().any(is_about_files),
+    }
+}
+
+/// A change to the settings of a scenario that a program needs.
+pub(super) struct Change {
+    /// What the program does.
+    pub(super) why: &'static str,
+    /// Whether a scenario with such settings is usually about something else.
+    pub(super) is_tuning: bool,
+    pub(super) apply: fn(&mut Scenario, &Program),
+}
+
+/// Every such change.
+pub(super) const CHANGES: [Change; 5] = [
+    Change { why: FILES, is_tuning: false, apply: |scenario, _| scenario.initial.clear() },
+    Change { why: FILES, is_tuning: false, apply: |scenario, _| remove_capacities(scenario) },
+    Change {
+        why: TIMERS,
+        is_tuning: false,
+        apply: |scenario, _| scenario.pins.retain(|pin| !matches!(pin, Pin::ElectionTimeout(_))),
+    },
+    Change { why: APPLIES, is_tuning: true, apply: |scenario, _| remove_apply_delay(scenario) },
+    Change { why: "has fixed timeouts", is_tuning: true, apply: set_timing },
+];
+
+/// A number of bytes means nothing for storage whose format is the simulator's.
+fn remove_capacities(Scenario { storage, .. }: &mut Scenario) {
+    storage.capacity = None;
+    storage.nodes.retain(|_, disk| disk.capacity.take().is_none() || *disk != Default::default());
+}
+
+fn remove_apply_delay(scenario: &mut Scenario) {
+    scenario.raft.apply_delay = None;
+    scenario.node_options.retain(|_, own| own.apply_delay.take().is_none() || *own != RaftChange::default());
+}
+
+fn set_timing(scenario: &mut Scenario, program: &Program) {
+    let Some((heartbeat, timeout)) = program.timing else { return };
+    scenario.raft.heartbeat = Span::from_nanos(heartbeat);
+    scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
+    scenario.node_options.retain(|_, own| {
+        let was_set = own.heartbeat.take().is_some() | own.election_timeout.take().is_some();
+        !was_set || *own != RaftChange::default()
+    });
+}

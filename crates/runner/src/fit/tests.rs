@@ -1,0 +1,109 @@
+//! Fitting scenarios to whole programs, and scenarios for programs to other nodes.
+
+use super::*;
+use seaworthy_node::{Builtin, Program, TimeoutRange};
+use sim_core::Span;
+
+fn scenario(fields: &str) -> Scenario {
+    let text = format!(r#"{{ "name": "fit", "nodes": 3, {fields} }}"#);
+    Scenario::parse("fit.json", &text).unwrap_or_else(|error| panic!("{}", error.render(false, 100)))
+}
+
+fn program(timing: Option<(u64, TimeoutRange)>) -> Declaration {
+    let mut program = Program::default();
+    program.timing = timing;
+    Declaration::new("whole", "1").with_features(Feature::ALL.iter().copied()).with_program(program)
+}
+
+#[test]
+fn stalls_are_only_for_programs() {
+    for step in
+        [r#""stall": { "nodes": 0, "for": "1s" }"#, r#""stall_randomly": { "nodes": 0, "sites": "5%" }"#]
+    {
+        let with =
+            scenario(&format!(r#""steps": [{{ "repeat": {{ "times": 2, "steps": [{{ {step} }}] }} }}]"#));
+        assert_eq!(skip_reason(&with, &program(None)), None);
+        for node in [Builtin::implementation().declaration(), &Declaration::new("machine", "1")] {
+            let reason = skip_reason(&with, node).unwrap();
+            assert_eq!(
+                reason,
+                format!("{} is not a whole program, and has no threads to stall", node.name())
+            );
+            let mut drawn = with.clone();
+            adapt(&mut drawn, node);
+            assert!(drawn.check().is_ok() && skip_reason(&drawn, node).is_none());
+        }
+        let violation = Run::new(&with).run().unwrap().violation().cloned().unwrap();
+        assert!(violation.what.contains("node 0 is not a whole program"), "{}", violation.what);
+    }
+}
+
+#[test]
+fn what_a_program_keeps_to_itself_skips_a_written_scenario_and_leaves_a_drawn_one() {
+    let node = program(None);
+    for (fields, why) in [
+        (r#""initial": { "0": { "log": [1] } }"#, "no files"),
+        (r#""storage": { "nodes": { "1": { "capacity": 900 } } }"#, "no files"),
+        (r#""steps": [{ "rot": { "nodes": 0, "file": "log" } }]"#, "no files"),
+        (r#""steps": [{ "lie_about_fsync": 0 }]"#, "no files"),
+        (r#""steps": [{ "assert": { "not": { "disk_bytes": { "of": 0, "at_least": 9 } } } }]"#, "no files"),
+        (r#""pins": [{ "election_timeout": { "node": 0, "delays": ["150ms"] } }]"#, "timers"),
+        (r#""steps": [{ "hold_timers": 0 }, { "tick": { "nodes": 0, "timer": "election" } }]"#, "timers"),
+        (r#""steps": [{ "hold_applies": 0 }]"#, "own pace"),
+        (r#""steps": [{ "compact": 0 }]"#, "compacts"),
+        (
+            r#""raft": { "apply_delay": { "constant": "1s" } }, "steps": [{ "elect": 0 }, { "propose": "x" },
+                { "sleep": "200ms" }, { "assert": { "not_committed": "x" } }]"#,
+            "own pace",
+        ),
+    ] {
+        let mut file = scenario(fields);
+        let reason = skip_reason(&file, &node).unwrap_or_default();
+        assert!(
+            reason.starts_with("whole is a whole program, which ") && reason.contains(why),
+            "{fields}: {reason}"
+        );
+        adapt(&mut file, &node);
+        assert_eq!((file.check(), skip_reason(&file, &node)), (Ok(()), None), "{fields}");
+    }
+    let bytes = r#"{ "builtin_only": { "that": { "disk_bytes": { "of": 0, "at_most": 9000 } }, "why": "its format" } }"#;
+    assert_eq!(skip_reason(&scenario(&format!(r#""steps": [{{ "assert": {bytes} }}]"#)), &node), None);
+}
+
+#[test]
+fn fixed_timeouts_replace_those_of_a_scenario_unless_it_depends_on_them() {
+    let node = program(Some((100_000_000, TimeoutRange { min_ns: 900_000_000, max_ns: 1_200_000_000 })));
+    let elects = |within: &str| {
+        scenario(&format!(
+            r#""node_options": {{ "1": {{ "heartbeat": "40ms" }} }},
+            "steps": [{{ "until": {{ "that": "single_leader", "within": "{within}" }} }}]"#
+        ))
+    };
+    assert_eq!(
+        skip_reason(&elects("800ms"), &node).unwrap(),
+        "whole is a whole program, which has fixed timeouts"
+    );
+    let mut patient = elects("20s");
+    assert_eq!(skip_reason(&patient, &node), None);
+    adapt_written(&mut patient, &node);
+    let options = patient.options_of(1);
+    assert_eq!(
+        (options.heartbeat, options.election_timeout.1),
+        (Span::from_millis(100), Span::from_millis(1_200))
+    );
+    assert!(patient.node_options.is_empty());
+}
+
+#[test]
+fn a_scenario_that_needs_a_leader_without_a_quorum_is_skipped_for_a_node_that_always_steps_down() {
+    let node = program(None).with_differences([Difference::AlwaysChecksQuorum]);
+    let isolated = |last: &str| {
+        scenario(&format!(
+            r#""steps": [{{ "elect": 0 }}, {{ "isolate": 0 }}, {{ "sleep": "2s" }}, {{ "assert": {last} }}]"#
+        ))
+    };
+    let stays = isolated(r#"{ "role": { "of": 0, "is": "leader" } }"#);
+    assert_eq!(skip_reason(&stays, &node).unwrap(), "whole always steps down without a quorum");
+    assert_eq!(skip_reason(&stays, &program(None)), None);
+    assert_eq!(skip_reason(&isolated(r#""single_leader""#), &node), None);
+}
