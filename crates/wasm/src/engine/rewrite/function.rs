@@ -266,8 +266,8 @@ impl Writer<'_> {
         let Context { number, fuel, ask, .. } = self.context;
         let first = table.start + 3;
         let (is_entry, repeats) = entries(&self.code[first..], table);
-        // These blocks are around all others, so their labels stay the same. The inner one is left for a nil pointer, and the outer
-        // one for a position that should never come.
+        // These blocks are around all others, so their labels stay the same. The inner one is left for a nil pointer, and the
+        // outer one for a position that should never come.
         self.add().block(BlockType::Empty).block(BlockType::Empty);
         self.copy(0..table.start);
         if repeats {
