@@ -34,6 +34,8 @@ pub(super) struct Words {
     pub(super) has_programs: bool,
     /// See [`Records::shows_disks`](crate::Records::shows_disks).
     pub(super) shows_disks: bool,
+    /// See [`past_leaders`](crate::program::past_leaders).
+    pub(super) past_leaders: BTreeSet<u64>,
     /// The commands in words, by their hashes.
     commands: BTreeMap<Hash64, String>,
     /// The heartbeats that were not delivered. The record of a loss has only the id of its message.
@@ -49,7 +51,7 @@ impl Words {
         } else {
             Glyphs { to: "→", from: "←", lost: "×" }
         };
-        let (commands, heartbeats, writes) = Default::default();
+        let (past_leaders, commands, heartbeats, writes) = Default::default();
         Self {
             glyphs,
             count,
@@ -57,6 +59,7 @@ impl Words {
             ascii,
             has_programs: false,
             shows_disks: true,
+            past_leaders,
             commands,
             heartbeats,
             writes,
@@ -276,6 +279,14 @@ impl Words {
                 Some(what) => format!("completes write {}: {what}", write.0),
                 None => format!("completes write {}", write.0),
             },
+            Record::Noted { note: Note::Role { term, .. }, .. }
+                if self.past_leaders.contains(&stamp.number) =>
+            {
+                format!("turns out to have led term {term}")
+            }
+            Record::Noted { note: Note::Role { role, term }, .. } if self.restores_role(stamp) => {
+                format!("is now {} in term {term}", role.name())
+            }
             Record::Noted { process, note } => return self.note(*process, note),
             Record::Declared { note } => return self.note(ProcessId(0), note),
             // Next to the caption of its step, a fault would read like a second step.
@@ -288,6 +299,11 @@ impl Words {
             }
         };
         Phrase::Text(text)
+    }
+
+    /// Returns whether a record follows one of [`Self::past_leaders`].
+    pub(super) fn restores_role(&self, stamp: Stamp) -> bool {
+        self.past_leaders.contains(&stamp.number.saturating_sub(1))
     }
 
     /// Describes a record with the name of its process.

@@ -111,9 +111,7 @@ fn spell(words: &Words, nodes: u16, (stamp, record): &(Stamp, Record)) -> String
             arrow(id.from, "-x", id.to, what.split_once(": ").map_or(&what, |(_, what)| what))
         }
         Record::Marked { text } => format!("Note over {}: {}", band(nodes), inert(text)),
-        Record::Noted { process, note } if !is_stall(record) => {
-            inert(&words.note(*process, note).spell(words))
-        }
+        Record::Noted { .. } if !is_stall(record) => inert(&words.phrase(*stamp, record).spell(words)),
         _ => {
             let what = inert(&words.phrase(*stamp, record).spell(words));
             let over = record.process().map_or_else(|| band(nodes), |process| name(nodes, process));

@@ -1,8 +1,8 @@
 //! A run in sentences: one per event, and the violation at the end.
 //!
 //! `sentences.rs` words the events and `brief.rs` shortens them. `decisive.rs` finds those that are always listed, and
-//! `listing.rs` fills the rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only
-//! a whole program shows.
+//! `listing.rs` fills the rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck.
+//! `evidence.rs` adds what only a whole program shows.
 
 mod brief;
 mod decisive;
@@ -73,8 +73,11 @@ impl Records<'_> {
     /// Returns the parts of a [`narrative`].
     #[must_use]
     pub fn explanation(self, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Explanation {
-        let (words, mut sentences) =
-            sentences(self, violation.map_or(u64::MAX, |violation| violation.record), options.is_verbose);
+        let (words, mut sentences) = sentences(
+            self,
+            violation.map_or(u64::MAX, |violation| last_record(self, violation)),
+            options.is_verbose,
+        );
         let counted = violation.and_then(|violation| Counted::of(self, violation));
         let decisive =
             violation.map(|found| decisive::records(self, found, counted.as_ref())).unwrap_or_default();
@@ -130,6 +133,22 @@ impl Records<'_> {
         }
         let text = |lines: Vec<String>| lines.into_iter().map(|line| line + "\n").collect();
         Explanation { events: text([events, below].concat()), finding: text(finding) }
+    }
+}
+
+/// Returns the last record of an explanation. The notes of a program come before the message from which they are inferred, so
+/// that message is included.
+fn last_record(run: Records<'_>, violation: &Violation) -> u64 {
+    let later = &run.lines[run.up_to(violation.record).len()..];
+    let is_note =
+        |record: &Record| matches!(record, Record::Noted { process, .. } if Some(*process) == violation.node);
+    match later.iter().find(|(_, record)| !is_note(record)) {
+        Some((stamp, Record::Sent { id, .. }))
+            if run.recognition().is_some() && Some(id.from) == violation.node =>
+        {
+            stamp.number
+        }
+        _ => violation.record,
     }
 }
 

@@ -17,12 +17,14 @@ impl Words {
         let text = match note {
             // The checks assume that the node has kept what it has shown.
             Note::Recovered { term, vote, last_index, .. } if !self.shows_disks => {
-                format!("had shown before: {}", state(*term, *vote, Some(*last_index)))
+                format!("had earlier shown {}", state(*term, *vote, Some(*last_index)))
             }
             Note::RecoveredBase { base } if !self.shows_disks => {
                 format!("had compacted its log up to index {base}")
             }
+            // The term of a program can go back.
             Note::Term { term } if !self.shows_disks => format!("is in term {term}"),
+            Note::Term { term } if self.has_programs => format!("stores term {term}"),
             Note::Recovered { term, vote, last_index, snapshot, .. } => {
                 let mut text = format!("recovers {}", state(*term, *vote, Some(*last_index)));
                 if let Some(snapshot) = snapshot {

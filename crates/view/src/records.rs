@@ -3,7 +3,7 @@
 use crate::cluster::Cluster;
 use crate::describe::Words;
 use crate::past::Past;
-use crate::program::note_in;
+use crate::program::{note_in, past_leaders};
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
 use seaworthy_checker::record::{Directive, Note, ProgramNote, Record};
 use seaworthy_checker::violation::{Property, Violation};
@@ -66,6 +66,13 @@ impl<'a> Records<'a> {
     /// Returns the record that shows a violation which was found at `record`. That is the same one, unless a step has failed:
     /// such a step has no record before it fails, and its failure is the next one.
     pub(crate) fn showing(&self, record: u64) -> u64 {
+        // What a program has just done says more than the bookkeeping for it.
+        if let [.., (before, _), (stamp, last)] = self.up_to(record)
+            && stamp.number == record
+            && matches!(note_in(last), Some((_, ProgramNote::Kept)))
+        {
+            return before.number;
+        }
         // The goroutines of programs come between the failure and the end.
         let mut last = self
             .lines
@@ -101,6 +108,9 @@ impl<'a> Records<'a> {
     pub(crate) fn words(&self, full: bool, ascii: bool) -> Words {
         let mut words = Words::new(self.nodes, full, ascii);
         (words.has_programs, words.shows_disks) = (self.recognition().is_some(), self.shows_disks());
+        if words.has_programs {
+            words.past_leaders = past_leaders(self.lines);
+        }
         words.learn_commands(self.past, self.lines);
         words
     }

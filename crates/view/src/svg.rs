@@ -328,12 +328,11 @@ impl<'a> Picture<'a> {
                 .any(|note| matches!(note, Note::Role { term, .. } | Note::Vote { term, .. } if *term == of))
         };
         if let Some(actor) = row.actor {
-            let is_shown = |note: &&&Note| !matches!(note, Note::Term { term } if is_named(*term));
-            let phrases: Vec<String> = notes
-                .iter()
-                .filter(is_shown)
-                .map(|note| self.words.note(actor, note).spell(&self.words))
-                .collect();
+            let is_shown =
+                |index: &&usize| !matches!(self.note(**index), Some(Note::Term { term }) if is_named(*term));
+            let records = row.notes.iter().filter(is_shown).map(|index| &self.run.lines[*index]);
+            let phrases: Vec<String> =
+                records.map(|(stamp, record)| self.words.phrase(*stamp, record).spell(&self.words)).collect();
             if !phrases.is_empty() {
                 texts.push(("", format!("{} {}", self.words.name(actor), phrases.join(", "))));
             }

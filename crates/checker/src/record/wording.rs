@@ -29,24 +29,26 @@ pub enum Tense {
     Past,
 }
 
-/// Says how a process ends, after its name. The message of a program begins with its kind of end; any other is that of a panic.
+/// How the message of a program begins if its end is no panic, and the words for that in each [`Tense`].
+const DEATHS: [(&str, [&str; 2]); 4] = [
+    ("fatal error: ", ["dies of a fatal error: ", "died of a fatal error: "]),
+    ("exit with status ", ["exits with status ", "exited with status "]),
+    ("endless or busy loop: ", ["hangs in an endless or busy loop: ", "hung in an endless or busy loop: "]),
+    ("out of memory: ", ["runs out of memory: ", "ran out of memory: "]),
+];
+
+/// Returns whether a process that ends with this message has panicked.
+pub(crate) fn is_panic(message: &str) -> bool {
+    !DEATHS.iter().any(|(start, _)| message.starts_with(start))
+}
+
+/// Says how a process ends with this message, after its name.
 #[must_use]
 pub fn death(message: &str, tense: Tense) -> String {
-    const KINDS: [(&str, [&str; 2]); 6] = [
-        ("fatal error: ", ["dies of a fatal error: ", "died of a fatal error: "]),
-        ("exit with status ", ["exits with status ", "exited with status "]),
-        (
-            "endless or busy loop: ",
-            ["hangs in an endless or busy loop: ", "hung in an endless or busy loop: "],
-        ),
-        ("out of memory: ", ["runs out of memory: ", "ran out of memory: "]),
-        ("panic: ", ["panics: ", "panicked: "]),
-        ("", ["panics: ", "panicked: "]),
-    ];
-    let words = |(start, verbs): &(&str, [&str; 2])| {
-        Some([verbs[tense as usize], message.strip_prefix(start)?].concat())
-    };
-    KINDS.iter().find_map(words).unwrap_or_default()
+    let other = DEATHS.iter().find_map(|(start, verbs)| Some((*verbs, message.strip_prefix(start)?)));
+    let (verbs, rest) = other
+        .unwrap_or_else(|| (["panics: ", "panicked: "], message.strip_prefix("panic: ").unwrap_or(message)));
+    [verbs[tense as usize], rest].concat()
 }
 
 /// Like [`node_list`], but counts the rest of a long list.

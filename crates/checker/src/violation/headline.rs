@@ -2,7 +2,7 @@
 
 use super::signature::{Kind, word};
 use super::{Facts, Goal, Mark, RuleId, Violation, first_line};
-use crate::record::wording::{Tense, death};
+use crate::record::wording::{Tense, death, is_panic};
 
 const ONE_VOTE: &str = "A node votes for at most one candidate in a term, also after a restart (Raft §5.2).";
 const RECOVERY: &str = "A node restarts with everything that was durable on its disk (Raft Figure 2).";
@@ -174,6 +174,11 @@ impl Violation {
     /// Returns the rule that was broken, with its source. Of the rules of the property, it is the one for this node's role.
     #[must_use]
     pub fn rule(&self) -> &'static str {
+        if let Some(Facts::Panicked { message, .. }) = self.facts.as_deref()
+            && !is_panic(message)
+        {
+            return "No process dies, exits, loops for ever or runs out of memory.";
+        }
         let rule = self.kind().map(|kind| wording(&kind).1).filter(|rule| !rule.is_empty());
         rule.unwrap_or_else(|| self.property.rule())
     }

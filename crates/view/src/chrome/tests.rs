@@ -1,3 +1,5 @@
+//! Tests of the trace events.
+
 use super::*;
 use crate::tests::trace::{Trace, heartbeat};
 

@@ -178,5 +178,9 @@ fn remove_implied(words: &Words, process: ProcessId, note: &Note, phrases: &mut 
     }
     if let Note::Role { role: Role::Candidate, term } = *note {
         remove(Note::Vote { term, candidate: process });
+        // A program shows its new term first.
+        if words.has_programs {
+            remove(Note::Role { role: Role::Follower, term });
+        }
     }
 }

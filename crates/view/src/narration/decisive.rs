@@ -182,7 +182,12 @@ impl Counted {
             {
                 last.entry(id.from).or_insert((stamp.number, *id, *facts));
             }
-            let has_role = matches!(record, Record::Noted { process, note: Note::Role { role: new, .. } } if (*process, *new) == (node, role));
+            let has_role = match record {
+                Record::Noted { process, note: Note::Role { role: new, .. } } => {
+                    (*process, *new) == (node, role)
+                }
+                _ => false,
+            };
             if campaign.map_or(has_role, |first| first == stamp.number) {
                 return Some(Self { node, index, messages: last.into_values().collect() });
             }

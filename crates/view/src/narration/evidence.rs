@@ -3,19 +3,20 @@
 
 use super::decisive::{self, Counted};
 use super::{ExplainOptions, aligned};
+use crate::describe::many;
 use crate::program::goroutines::Goroutines;
 use crate::program::stalls::{self, Stalled};
-use crate::program::{clipped, note_in, stack};
+use crate::program::{clipped, note_in, past_leaders, stack};
 use crate::records::Records;
 use core::cmp::Reverse;
 use seaworthy_checker::record::wording::joined;
 use seaworthy_checker::record::{Note, ProgramNote, Record, Role};
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_text::{escaped, time};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::BTreeSet;
 
-/// The most stalls that are described: of a minimal reproduction, which needs each of them, and of another run.
+/// The most stalls that are described: of a minimal reproduction, which probably needs each of them, and of another run.
 const STALLS_MINIMAL_MAX: usize = 8;
 const STALLS_MAX: usize = 3;
 
@@ -55,8 +56,11 @@ impl<'a> Evidence<'a> {
         let mut stalls: Vec<(Stalled, Vec<u64>)> =
             stalls::all(run.up_to(violation.record)).into_iter().map(with_spanned).collect();
         let count = stalls.len();
-        if !options.is_minimal && count > STALLS_MAX {
-            stalls.retain(|(stall, spanned)| stall.leads_to(violation) || !spanned.is_empty());
+        if count > STALLS_MAX {
+            let is_clear = stalls.iter().any(|(stall, _)| stall.leads_to(violation));
+            stalls.retain(|(stall, spanned)| {
+                if is_clear { stall.leads_to(violation) } else { options.is_minimal || !spanned.is_empty() }
+            });
         }
         stalls.sort_by_key(|(stall, spanned)| {
             let is_own = violation.node == Some(stall.node);
@@ -97,12 +101,15 @@ impl<'a> Evidence<'a> {
                 Some(end) if stall.has_gone_on => format!("The goroutine went on at {end}."),
                 Some(end) => format!("The goroutine never went on: its node went down at {end}."),
             };
-            lines.push(format!("  {}{end}", self.meanwhile(stall)));
+            lines.extend(self.meanwhile(stall).into_iter().chain([end]).map(|line| format!("  {line}")));
         }
-        if self.other_stalls > 0 {
-            let (count, other) = (self.other_stalls, if self.stalls.is_empty() { "" } else { " other" });
-            lines.push(format!("The run has {count}{other} stall{}.", if count == 1 { "" } else { "s" }));
-        }
+        lines.extend(match self.other_stalls as u64 {
+            0 => None,
+            count if self.stalls.is_empty() => {
+                Some(format!("None of the {count} stalls of the run spans a decisive {noun}."))
+            }
+            count => Some(format!("The run has {}.", many(count, "other stall"))),
+        });
         lines.extend(self.stuck_nodes().iter().flat_map(|node| node.lines(self.is_verbose)));
         lines
     }
@@ -115,9 +122,10 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns a sentence about the elections that were won during a stall, if any.
-    fn meanwhile(&self, stall: &Stalled) -> String {
+    fn meanwhile(&self, stall: &Stalled) -> Option<String> {
+        let (lines, past) = (self.run.up_to(self.violation.record), past_leaders(self.run.lines));
         let during =
-            self.run.up_to(self.violation.record).iter().filter(|(stamp, _)| stall.spans(stamp.number));
+            lines.iter().filter(|(stamp, _)| stall.spans(stamp.number) && !past.contains(&stamp.number));
         let leaders = during.filter_map(|(_, record)| match record {
             Record::Noted { process, note: Note::Role { role: Role::Leader, term } } => {
                 Some(format!("node {process} became leader in term {term}"))
@@ -125,7 +133,7 @@ impl<'a> Evidence<'a> {
             _ => None,
         });
         let leaders: Vec<String> = leaders.collect();
-        if leaders.is_empty() { String::new() } else { format!("Meanwhile {}. ", joined(&leaders)) }
+        (!leaders.is_empty()).then(|| format!("Meanwhile {}.", joined(&leaders)))
     }
 
     /// Returns the last lines that the node of the violation has printed, or all nodes. Lines that differ only in their numbers
@@ -160,28 +168,31 @@ impl<'a> Evidence<'a> {
         heading.into_iter().chain(lines).collect()
     }
 
-    /// Returns the nodes with blocked goroutines. If the cluster is stuck without any: the nodes that are behind, or else the
-    /// leader, or else the first one.
+    /// Returns the nodes with blocked goroutines. If a wait has failed without any: the leader, and a node that lags behind it.
     fn stuck_nodes(&self) -> Vec<Goroutines<'a>> {
         let mut nodes = Goroutines::at_end(self.run);
         if self.is_verbose || nodes.is_empty() {
             return nodes;
         }
+        let has_waited = self.violation.property.needs_live_end()
+            || matches!(
+                self.violation.facts.as_deref(),
+                Some(Facts::UntilTimedOut { .. } | Facts::ClientsNotDone { .. })
+            );
+        if !has_waited || nodes.iter().any(|it| !it.blocked().is_empty()) {
+            return nodes.into_iter().filter(|it| !it.blocked().is_empty()).take(NODES_MAX).collect();
+        }
         let mut state = self.run.state_before(&[]);
         self.run.lines.iter().for_each(|(stamp, record)| state.apply(*stamp, record));
-        let applied = state.nodes.iter().map(|node| node.applied).max().unwrap_or(0);
-        let members = state.nodes.iter().find(|node| node.applied == applied).map(|node| &node.members);
-        let suspicion = |it: &Goroutines<'_>| match state.node(it.node) {
-            _ if !it.blocked().is_empty() => 3,
-            Some(node) if node.applied < applied && members.is_some_and(|all| all.contains(it.node)) => 2,
-            node => u8::from(node.is_some_and(|node| node.leads())),
+        let known = || nodes.iter().filter_map(|it| Some((it.node, state.node(it.node)?)));
+        let Some((leader, ahead)) = known().max_by_key(|(_, node)| (node.leads(), node.term, node.applied))
+        else {
+            return Vec::new();
         };
-        let most = nodes.iter().map(suspicion).max().unwrap_or(0);
-        // A step can fail for any reason.
-        nodes.retain(|it| {
-            suspicion(it) == most && (most == 3 || self.violation.property != Property::Expectation)
-        });
-        nodes.truncate(if most == 0 { 1 } else { NODES_MAX });
+        let lagging =
+            known().filter(|(id, node)| node.applied < ahead.applied && ahead.members.contains(*id));
+        let last = lagging.min_by_key(|(_, node)| node.applied).map(|(id, _)| id);
+        nodes.retain(|it| it.node == leader || Some(it.node) == last);
         nodes
     }
 }

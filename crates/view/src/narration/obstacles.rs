@@ -207,6 +207,7 @@ impl Traffic {
         } else if self.campaigns == 0 && !state.nodes.iter().any(NodeState::leads) {
             found.push("no node leads, and none starts an election".to_string());
         }
+        let mut refusals = Vec::new();
         for ((from, to), link) in &self.links {
             if let (Some(sender), Some(receiver)) =
                 (state.node(*from), state.node(*to).filter(|node| node.up))
@@ -221,33 +222,50 @@ impl Traffic {
                     && sender.leads()
                     && receiver.term == sender.term
                     && receiver.log.last_index() < sender.log.last_index();
+                found.extend(link.unreachable(*from, *to));
+                if let Some(refusal) = link.refusals(*from, *to) {
+                    refusals.push(found.len());
+                    found.push(refusal);
+                }
                 found.extend(link.obstacles(*from, *to, lacks_entries));
             }
+        }
+        // A node that lags asks for votes in vain. Why it lags matters more, if there is no room for both.
+        if found.len() > LINES_MAX {
+            let refusals: Vec<String> = refusals.into_iter().rev().map(|index| found.remove(index)).collect();
+            found.extend(refusals.into_iter().rev());
         }
         found
     }
 }
 
+/// A single message proves nothing: it or its answer may still be on its way.
 impl Link {
-    /// A single message proves nothing: it or its answer may still be on its way.
-    fn obstacles(&self, from: ProcessId, to: ProcessId, lacks_entries: bool) -> Vec<String> {
-        let Self { sent, requests, refusals, appends, rejections, rejected, chunks, .. } = *self;
-        let mut found = Vec::new();
+    fn unreachable(&self, from: ProcessId, to: ProcessId) -> Option<String> {
+        let sent = self.sent;
+        (self.arrived == 0 && sent > 1)
+            .then(|| format!("none of {sent} messages from node {from} reaches node {to}"))
+    }
+
+    fn refusals(&self, from: ProcessId, to: ProcessId) -> Option<String> {
+        let Self { requests, refusals, .. } = *self;
         let vote = match self.pre_votes {
             0 => "vote",
             all if all == requests => "pre-vote",
             _ => "vote or pre-vote",
         };
-        if self.arrived == 0 && sent > 1 {
-            found.push(format!("none of {sent} messages from node {from} reaches node {to}"));
-        }
         if self.grants == 0 && refusals > 1 {
             let reason =
                 self.reason.as_ref().map(|reason| format!(", the last time {reason}")).unwrap_or_default();
-            found.push(format!("node {to} refuses node {from} its {vote} {refusals} times{reason}"));
-        } else if self.grants + refusals + self.errors == 0 && requests > 1 {
-            found.push(format!("node {to} answers none of {requests} requests of node {from} for a {vote}"));
+            return Some(format!("node {to} refuses node {from} its {vote} {refusals} times{reason}"));
         }
+        (self.grants + refusals + self.errors == 0 && requests > 1)
+            .then(|| format!("node {to} answers none of {requests} requests of node {from} for a {vote}"))
+    }
+
+    fn obstacles(&self, from: ProcessId, to: ProcessId, lacks_entries: bool) -> Vec<String> {
+        let Self { appends, rejections, rejected, chunks, .. } = *self;
+        let mut found = Vec::new();
         if self.acknowledgements == 0 && rejections > 1 {
             found.push(format!(
                 "node {to} rejects {rejections} AppendEntries of node {from} and accepts none (last at prevLogIndex {rejected})"

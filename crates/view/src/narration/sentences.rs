@@ -261,7 +261,7 @@ pub(super) fn describe(
         }
         // The next record says what such a write holds.
         Record::Noted { note: Note::Persist { hard: None, log: None, .. }, .. } => {}
-        Record::Noted { process, note } => add(words, sentences, stamp, record, words.note(*process, note)),
+        Record::Noted { .. } => add(words, sentences, stamp, record, words.phrase(stamp, record)),
         Record::Sent { id, facts, .. } => {
             let phrase = Phrase::Toward {
                 before: format!("sends {} to ", words.object(facts)),

@@ -52,7 +52,7 @@ impl Votes {
         }
     }
 
-    /// Reads the next record. If it sends a refusal, returns a clause that starts with "because" or "although".
+    /// Reads the next record. If it sends a refusal, returns a clause that starts with "because", "although" or "while".
     pub(super) fn observe(&mut self, stamp: Stamp, record: &Record) -> Option<String> {
         self.state.apply(stamp, record);
         if BEGINNINGS.contains(&record.kind()) {
@@ -106,16 +106,18 @@ impl Votes {
     fn reason(&self, at: VirtualTime, id: MessageId, term: u64, last: (u64, u64)) -> Option<String> {
         let voter = self.state.node(id.to)?;
         let own = (voter.log.last_term(), voter.log.last_index());
+        // A program may have had another reason, and may print it.
+        let because = if self.has_programs { "while" } else { "because" };
         Some(match voter.vote.filter(|vote| voter.term == term && *vote != id.from) {
-            _ if voter.term > term => format!("because it is already in term {}", voter.term),
-            Some(vote) if vote == id.to => "because it has voted for itself in this term".to_string(),
-            Some(vote) => format!("because it has voted for node {vote} in this term"),
+            _ if voter.term > term => format!("{because} it is already in term {}", voter.term),
+            Some(vote) if vote == id.to => format!("{because} it has voted for itself in this term"),
+            Some(vote) => format!("{because} it has voted for node {vote} in this term"),
             None if self.unknown_logs.contains(&id.to) || !self.shows_disks => return None,
             None if own.0 > last.0 && last.1 > 0 => {
-                format!("because its log ends in term {}, and the candidate's in term {}", own.0, last.0)
+                format!("{because} its log ends in term {}, and the candidate's in term {}", own.0, last.0)
             }
             None if own > last => {
-                format!("because its log ends at index {}, and the candidate's at index {}", own.1, last.1)
+                format!("{because} its log ends at index {}, and the candidate's at index {}", own.1, last.1)
             }
             None if self.has_programs => return None,
             None => {

@@ -59,23 +59,19 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
     (words, rows)
 }
 
-/// Adds a row for each stall. A stall is major, and its end has a row too, if a node becomes leader during it, or if it lasts
-/// until the violation.
+/// The most stalls that are all major.
+const STALLS_MAX: usize = 6;
+
+/// Adds a row for each stall, and for the end of each major one. Of many, those are major that end at the violation.
 fn add_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, is_violated: bool) {
-    let position = |stamp: Stamp| lines.partition_point(|(other, _)| other.number < stamp.number);
-    let is_election = |(_, record): &(Stamp, Record)| {
-        matches!(record, Record::Noted { note: Note::Role { role: Role::Leader, .. }, .. })
-    };
-    for stall in stalls::all(lines) {
-        let (begin, end) = (position(stall.begin), stall.end.map_or(lines.len() - 1, position));
-        let is_last = is_violated && lines[end].0.at == lines[lines.len() - 1].0.at;
-        let is_major = is_last || lines[begin..end].iter().any(is_election);
-        for position in [Some(begin), (is_major && stall.has_gone_on).then_some(end)].into_iter().flatten() {
-            let (stamp, record) = &lines[position];
-            let (what, rank) = (
-                What::Text(words.sentence(*stamp, record)),
-                if is_major { Rank::Major } else { Rank::Minor },
-            );
+    let (stalls, last) = (stalls::all(lines), lines.last().filter(|_| is_violated));
+    for stall in &stalls {
+        let end = stall.end.filter(|_| stall.has_gone_on);
+        let is_last = end.zip(last).is_some_and(|(end, (last, _))| end.at == last.at);
+        let rank = if is_last || stalls.len() <= STALLS_MAX { Rank::Major } else { Rank::Minor };
+        for stamp in [stall.begin].into_iter().chain(end.filter(|_| rank == Rank::Major)) {
+            let position = lines.partition_point(|(other, _)| other.number < stamp.number);
+            let what = What::Text(words.sentence(stamp, &lines[position].1));
             rows.push(Row { position, at: stamp.at, what, rank, count: 1, is_violation: false });
         }
     }
@@ -269,6 +265,10 @@ impl Reader<'_> {
                 }
                 None
             }
+            Note::Role { .. } if self.words.past_leaders.contains(&self.lines[position].0.number) => {
+                plain(Rank::Major, &self.words)
+            }
+            Note::Role { .. } if self.words.restores_role(self.lines[position].0) => None,
             Note::Role { role, term } => self.role(node, *role, *term),
             Note::Commit { index } if *index > self.committed => {
                 let (first, log) =

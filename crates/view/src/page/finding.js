@@ -1,5 +1,6 @@
 // What does not change with the selection: the finding above the diagram, its details, and the facts of the run.
 const asSentence = (text) => text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()).replace(/(?<![.:])$/, ".");
+const capital = (text) => `${text[0].toUpperCase()}${text.slice(1)}.`;
 
 function headline() {
   if (data.violations.length > 0) return data.violations[0].headline;
@@ -17,7 +18,7 @@ function drawFinding() {
   // A failed step breaks no rule of Raft.
   const finding = ({ property, what, rule }) => (property === "expectation" ? what.split("\n")[0] : `Rule: ${rule}`);
   byId("summary").textContent = violation ? finding(violation) : data.shows;
-  const warning = (text) => element("p", { class: "warning" }, `${text[0].toUpperCase()}${text.slice(1)}.`);
+  const warning = (text) => element("p", { class: "warning" }, capital(text));
   byId("summary").after(...data.warnings.filter((text) => text !== "").map(warning));
   // The playground has its own verdict, and a lesson must not give its end away.
   byId("finding").classList.toggle("unseen", isEmbedded && (!violation || chapters.length > 0));
@@ -60,7 +61,7 @@ function drawFacts() {
     data.digest && `digest ${data.digest}`,
   ];
   byId("about").textContent = facts.filter(Boolean).join(" · ");
-  byId("about").after(...(data.program?.recognition ?? []).map((text) => element("p", { class: "aside" }, asSentence(text))));
+  byId("about").after(...(data.program?.recognition ?? []).map((text) => element("p", { class: "aside" }, capital(text))));
   const [code, control] = byId("replay").children;
   byId("replay").hidden = !data.replay;
   code.textContent = data.replay;

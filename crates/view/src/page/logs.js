@@ -139,4 +139,3 @@ function drawFields(shown, changed) {
 
 byId("index").addEventListener("input", redraw);
 for (const part of document.querySelectorAll(".of-disks")) part.hidden = !showsDisks;
-byId("state-title").textContent = showsDisks ? "Logs" : "Logs, as calls and applied entries show them";

@@ -7,8 +7,8 @@ use seaworthy_checker::record::{Frame, ProgramNote, Thread};
 use seaworthy_text::escaped;
 use sim_core::ProcessId;
 
-/// The most groups of a node, and the most frames of a group, unless all are asked for.
-const GROUPS_MAX: usize = 10;
+/// The most groups of a node that wait in one way, and the most frames of a group, unless all are asked for.
+const GROUPS_MAX: usize = 6;
 const FRAMES_MAX: usize = 4;
 
 /// What a goroutine waits for. The most suspicious comes first.
@@ -27,7 +27,7 @@ enum Wait {
 struct Group<'a> {
     wait: Wait,
     thread: &'a Thread,
-    count: usize,
+    count: u64,
 }
 
 impl Group<'_> {
@@ -36,6 +36,7 @@ impl Group<'_> {
         let [is, waits] = if self.count == 1 { ["is", "waits"] } else { ["are", "wait"] };
         match (self.wait, self.thread.waits_in.as_str()) {
             (Wait::Stall, _) => format!("{is} stalled"),
+            (Wait::Lock, _) => format!("{waits} for a lock"),
             (_, "") => format!("{is} running"),
             (_, "send") => format!("{waits} to send on a channel"),
             (_, "receive") => format!("{waits} to receive from a channel"),
@@ -90,33 +91,60 @@ impl<'a> Goroutines<'a> {
         run.lines.iter().filter_map(of_node).collect()
     }
 
-    /// Returns a sentence for each group that waits for a lock, or to send on a channel.
+    /// Returns a sentence about the goroutines that wait for a lock, and one about those that wait to send, which may hold it.
     pub(crate) fn blocked(&self) -> Vec<String> {
-        let sentence = |group: &Group<'_>| {
-            let count = many(group.count as u64, "goroutine");
-            escaped(&format!("node {}: {count} {}{}", self.node, group.predicate(), group.place()))
+        let sentence = |groups: &[Group<'_>]| {
+            let largest = groups
+                .iter()
+                .rev()
+                .max_by_key(|group| group.count)
+                .filter(|group| group.wait <= Wait::Send)?;
+            let (all, part) = (Group { count: count(groups), ..*largest }, largest.count);
+            let part = if part < all.count { format!(", {part} of them") } else { String::new() };
+            let what = all.predicate();
+            Some(escaped(&format!(
+                "node {}: {} {what}{part}{}",
+                self.node,
+                many(all.count, "goroutine"),
+                all.place()
+            )))
         };
-        self.groups.iter().filter(|group| group.wait <= Wait::Send).map(sentence).collect()
+        self.by_wait().filter_map(sentence).collect()
+    }
+
+    fn by_wait(&self) -> impl Iterator<Item = &[Group<'a>]> {
+        self.groups.chunk_by(|one, next| one.wait == next.wait)
     }
 
     /// Returns a heading and the groups. Unless `is_full`, stacks are cut, and idle goroutines have one line.
     pub(crate) fn lines(&self, is_full: bool) -> Vec<String> {
-        let count = |groups: &[Group<'_>]| groups.iter().map(|group| group.count as u64).sum::<u64>();
-        let (shown, rest) =
-            self.groups.split_at(self.groups.len().min(if is_full { usize::MAX } else { GROUPS_MAX }));
         let mut lines = vec![format!("Node {} has {}:", self.node, many(count(&self.groups), "goroutine"))];
-        for group in shown {
-            let head = format!("  {} {}", group.count, group.predicate());
-            if group.thread.frames.len() < 2 || (group.wait == Wait::Idle && !is_full) {
-                lines.push(escaped(&(head + &group.place())));
-            } else {
-                lines.push(escaped(&(head + ":")));
-                lines.extend(stack(&group.thread.frames, if is_full { usize::MAX } else { FRAMES_MAX }, 4));
+        for groups in self.by_wait() {
+            let (shown, rest) =
+                groups.split_at(groups.len().min(if is_full { usize::MAX } else { GROUPS_MAX }));
+            for group in shown {
+                let head = format!("  {} {}", group.count, group.predicate());
+                if group.thread.frames.len() < 2 || (group.wait == Wait::Idle && !is_full) {
+                    lines.push(escaped(&(head + &group.place())));
+                } else {
+                    lines.push(escaped(&(head + ":")));
+                    lines.extend(stack(
+                        &group.thread.frames,
+                        if is_full { usize::MAX } else { FRAMES_MAX },
+                        4,
+                    ));
+                }
             }
+            lines.extend(
+                (!rest.is_empty()).then(|| format!("  and {} more like these, elsewhere", count(rest))),
+            );
         }
-        lines.extend((!rest.is_empty()).then(|| format!("  and {} more", count(rest))));
         lines
     }
+}
+
+fn count(groups: &[Group<'_>]) -> u64 {
+    groups.iter().map(|group| group.count).sum()
 }
 
 impl Records<'_> {

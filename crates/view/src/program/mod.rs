@@ -8,15 +8,16 @@ pub(crate) mod stalls;
 use crate::describe::{Words, many};
 use crate::records::Records;
 use goroutines::Goroutines;
-use seaworthy_checker::record::{Directive, Frame, Note, ProgramNote, Recognition, Record};
+use seaworthy_checker::record::{Directive, Frame, Note, ProgramNote, Recognition, Record, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::{escaped, inert, quoted, time, width};
-use sim_core::{ProcessId, Span};
+use sim_core::{ProcessId, Span, Stamp};
+use std::collections::BTreeSet;
 
 /// The most characters of a printed line, except in full views.
 const PRINTED_MAX: usize = 200;
 
-/// The most stalls, and the most frames of a stack, in a short report.
+/// The most stalls, frames of a stack, and nodes with blocked goroutines in a short report.
 const GIST_MAX: usize = 3;
 
 /// Returns the note of a program in a record, with its node.
@@ -35,6 +36,19 @@ pub(crate) fn is_stall(record: &Record) -> bool {
 /// Returns whether a note says nothing about what a node does, so that only full views show it.
 pub(crate) const fn is_bookkeeping(note: &ProgramNote) -> bool {
     matches!(note, ProgramNote::Kept | ProgramNote::Threads(_))
+}
+
+/// Returns the records in which a program leads a term only in hindsight: a late message shows it, and the next record restores
+/// the role that the node has now.
+pub(crate) fn past_leaders(lines: &[(Stamp, Record)]) -> BTreeSet<u64> {
+    let role = |(_, record): &(Stamp, Record)| match record {
+        Record::Noted { process, note: Note::Role { role, .. } } => Some((*process, *role)),
+        _ => None,
+    };
+    let is_past = |pair: &&[(Stamp, Record)]| {
+        role(&pair[1]).is_some_and(|(node, _)| role(&pair[0]) == Some((node, Role::Leader)))
+    };
+    lines.windows(2).filter(is_past).map(|pair| pair[0].0.number).collect()
 }
 
 /// Returns what was recognised in a program, if the record has the rules of a run with one.
@@ -144,7 +158,8 @@ impl<'a> Records<'a> {
     #[must_use]
     pub fn gist(self, violation: &Violation, stalls: u64) -> Vec<String> {
         let mut lines = stack(self.stack_of(violation).unwrap_or_default(), GIST_MAX, 2);
-        lines.extend(Goroutines::at_end(self).iter().flat_map(Goroutines::blocked).take(GIST_MAX));
+        let blocked = Goroutines::at_end(self).into_iter().map(|node| node.blocked());
+        lines.extend(blocked.filter(|lines| !lines.is_empty()).take(GIST_MAX).flatten());
         lines.extend(self.last_stalls(violation, stalls));
         lines
     }

@@ -1,3 +1,5 @@
+//! Tests of the picture.
+
 use super::*;
 use crate::tests::trace::{Trace, append, heartbeat, isolate};
 use sim_core::DropReason;

@@ -1,12 +1,12 @@
 //! The runs of whole programs.
 
-use super::trace::{Trace, granted, p, request};
+use super::trace::{Trace, granted, heartbeat, p, request};
 use super::{draw, options};
 use crate::{About, Detail, ExplainOptions, Keeper, Records, TableOptions};
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{
-    Directive, Frame, MessageFacts, NodeRules, Note, ProgramNote, Recognition, Record, Role, Site, Stall,
-    Thread,
+    Directive, Frame, Hash64, MessageFacts, NodeRules, Note, ProgramNote, Recognition, Record, Role, Site,
+    Stall, Thread,
 };
 use seaworthy_checker::violation::{Facts, Goal, Property, Violation};
 use sim_core::Span;
@@ -138,7 +138,8 @@ The stall in event 12, which spans the decisive event 13:
   {STALL}
     raft.go:312  f312
     raft.go:7    f7
-  Meanwhile node 2 became leader in term 2. The goroutine went on at 520.000ms (event 14), the instant of the violation.
+  Meanwhile node 2 became leader in term 2.
+  The goroutine went on at 520.000ms (event 14), the instant of the violation.
 The run has 4 other stalls.
 "
     );
@@ -203,6 +204,7 @@ fn each_kind_of_end_has_its_own_verb_and_its_stack() {
             "{text}"
         );
         assert!(text.contains("first:\n  raft.go:12  f12\n  raft.go:3   f3\nBroken rule"), "{text}");
+        assert_eq!(text.contains("No process panics"), message.starts_with("panic"), "{text}");
         assert_eq!(trace.records().gist(&violation, 0), ["  raft.go:12  f12", "  raft.go:3   f3"]);
     }
 }
@@ -221,7 +223,7 @@ fn a_stuck_node_shows_its_goroutines_in_groups_with_locks_first() {
     let text = trace.records().narrative(Some(&violation));
     let expected = "\
 Node 2 has 5 goroutines:
-  2 wait in `Lock`:
+  2 wait for a lock:
     raft.go:30  f30
     raft.go:7   f7
   1 waits to send on a channel:
@@ -233,10 +235,11 @@ Node 2 has 5 goroutines:
   1 waits in `select` at raft.go:10 in f10
 ";
     assert!(text.contains(expected) && !text.contains("Node 0 has"), "{text}");
-    assert_eq!(
-        trace.records().gist(&violation, 1)[0],
-        "node 2: 2 goroutines wait in `Lock` at raft.go:30 in f30"
-    );
+    let blocked = [
+        "node 2: 2 goroutines wait for a lock at raft.go:30 in f30",
+        "node 2: 1 goroutine waits to send on a channel at raft.go:20 in f20",
+    ];
+    assert_eq!(trace.records().gist(&violation, 1)[..2], blocked);
     assert_eq!(
         trace.records().showing(violation.record),
         violation.record + 1,
@@ -256,9 +259,59 @@ fn no_view_claims_what_the_records_of_a_program_do_not_show() {
     trace.lines.iter().for_each(|(stamp, record)| keeper.push(*stamp, record.clone()));
     for text in [trace.records().narrative(None), keeper.finish().records().narrative(None)] {
         assert!(
-            text.contains("node 0 restarts: had shown before: term 3") && text.contains("to node 2.\n"),
+            text.contains("node 0 restarts: had earlier shown term 3") && text.contains("to node 2.\n"),
             "{text}"
         );
         assert!(!text.contains("recovers") && !text.contains("although"), "{text}");
     }
+}
+
+#[test]
+fn a_violation_is_shown_with_what_the_program_did() {
+    let (mut trace, violation) = late_leader("");
+    trace.does(1, ProgramNote::Kept).send(1, 0, heartbeat(2));
+    let text = trace.records().narrative(Some(&violation));
+    assert!(text.contains("becomes leader in term 2; sends a heartbeat (term 2) to node 0.\n"), "{text}");
+    assert_eq!(trace.records().showing(violation.record + 1), violation.record, "not at the bookkeeping");
+}
+
+#[test]
+fn a_late_message_of_a_former_leader_is_no_election() {
+    let mut trace = Trace::of_programs();
+    trace.wake(5, 1).role(1, Role::Follower, 5).role(1, Role::Candidate, 5).stall(1, site(9), 9);
+    trace.wake(6, 1).role(1, Role::Leader, 2).role(1, Role::Candidate, 5).panic(0, "boom");
+    let violation =
+        trace.violates(Some(0), Facts::Panicked { message: "boom".into(), location: "a.go:1".into() });
+    for (name, text) in
+        views(&trace, &violation).into_iter().filter(|(name, _)| !["chrome", "gist"].contains(name))
+    {
+        assert!(
+            text.contains("turns out to have led term 2") && !text.contains(" leader in term 2"),
+            "{name}: {text}"
+        );
+    }
+    assert!(trace.records().narrative(None).contains("node 1 wakes up: becomes candidate in term 5.\n"));
+}
+
+#[test]
+fn without_blocked_goroutines_the_leader_and_a_node_that_lags_are_shown() {
+    let mut trace = Trace::of_programs();
+    trace.wake(5, 2).role(2, Role::Leader, 1);
+    for node in [0, 2] {
+        trace.does(node, ProgramNote::Rewound { index: 4, state: Hash64(1) });
+    }
+    let facts = Facts::NoProgress { goal: Goal::Commit, within: Span::from_secs(1), obstacle: "none".into() };
+    let violation = trace.violates(None, facts);
+    for node in 0..3 {
+        trace.does(
+            node,
+            ProgramNote::Threads(vec![Thread { waits_in: "select".into(), frames: frames(&[1]) }]),
+        );
+    }
+    let text = trace.records().narrative(Some(&violation));
+    assert_eq!(
+        [0, 1, 2].map(|node| text.contains(&format!("Node {node} has 1 goroutine:"))),
+        [false, true, true],
+        "{text}"
+    );
 }

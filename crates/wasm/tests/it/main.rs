@@ -4,3 +4,4 @@ mod command_line;
 mod messages;
 mod package;
 mod support;
+mod views;
