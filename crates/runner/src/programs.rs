@@ -1,7 +1,7 @@
 //! What the runner does only to nodes that are whole programs.
 
 use crate::adapter::Request;
-use crate::adapter::program::Notebook;
+use crate::adapter::program::{Installs, Notebook};
 use crate::{Cluster, Runner, all_nodes};
 use seaworthy_program::Stalls;
 use sim_core::ProcessId;
@@ -9,10 +9,10 @@ use sim_core::ProcessId;
 /// How often a healed node must install one snapshot to count as stuck. A few late copies may arrive after the healing.
 const INSTALLS_MAX: u32 = 50;
 
-/// Returns a program that keeps installing one snapshot, with the index and the count. Such a loop costs seconds until the time
+/// Returns a program that keeps installing one snapshot. Such a loop costs seconds until the time
 /// limit, and has other causes than a cluster that stands still.
-pub(crate) fn snapshot_loop(sim: &Cluster<'_>) -> Option<(ProcessId, u64, u32)> {
-    sim.notebook::<Notebook>()?.installs().find(|(.., count)| *count >= INSTALLS_MAX)
+pub(crate) fn snapshot_loop(sim: &Cluster<'_>) -> Option<(ProcessId, Installs)> {
+    sim.notebook::<Notebook>()?.installs().find(|(_, installs)| installs.count >= INSTALLS_MAX)
 }
 
 impl Runner<'_> {

@@ -127,6 +127,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoProgress if is(word(&Goal::Accept)) => ("The leader accepts no command", ""),
         NoProgress if is(word(&Goal::KeepLeader)) => ("The cluster does not keep one leader", ""),
         NoProgress if is(word(&Goal::Install)) => ("A follower installs snapshots without end", ""),
+        NoProgress if is(word(&Goal::Discard)) => ("A follower with a conflicting log installs snapshots without end", ""),
         NoProgress if is(word(&Goal::Idle)) => ("The cluster never becomes idle", ""),
         NoProgress => ("The cluster does not converge after healing", ""),
         EventLimit => ("The run exceeds its limit of events", ""),

@@ -131,6 +131,8 @@ stored! {
         Idle,
         /// A follower that is a program goes on after it has installed a snapshot.
         Install,
+        /// It does so although its log was in conflict with the snapshot.
+        Discard,
     }
 
     /// What an idle node keeps.

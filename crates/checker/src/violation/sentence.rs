@@ -224,7 +224,7 @@ impl Facts {
                     Goal::Commit => "the cluster did not converge",
                     Goal::KeepLeader => "the cluster did not keep one leader",
                     Goal::Idle => "the cluster did not become idle",
-                    Goal::Install => return format!("after healing, {obstacle}"),
+                    Goal::Install | Goal::Discard => return format!("after healing, {obstacle}"),
                 };
                 format!("after healing, {failed} (time limit {}): {obstacle}", duration(*within))
             }

@@ -4,6 +4,7 @@ use super::core::Core;
 use super::pending::Pending;
 use super::probe::Probe;
 use crate::adapter::Request;
+use crate::adapter::program::Installs;
 use crate::kind::{RunningNode, running};
 use crate::programs::snapshot_loop;
 use crate::{Cluster, Halt, Runner, state_of};
@@ -384,10 +385,13 @@ impl Runner<'_> {
     }
 
     fn no_progress(&self, goal: Goal, within: Span, core: &Core, pending: Pending) -> Halt {
-        if let Some((node, index, count)) = snapshot_loop(&self.sim) {
-            let obstacle =
-                format!("node {node} installed the snapshot up to index {index} {count} times in a row");
-            return self.failed(Some(node), Facts::NoProgress { goal: Goal::Install, within, obstacle });
+        if let Some((node, Installs { index, count, had_conflict })) = snapshot_loop(&self.sim) {
+            let (goal, over) =
+                if had_conflict { (Goal::Discard, ", over a conflicting log") } else { (Goal::Install, "") };
+            let obstacle = format!(
+                "node {node} installed the snapshot up to index {index} {count} times in a row{over}"
+            );
+            return self.failed(Some(node), Facts::NoProgress { goal, within, obstacle });
         }
         let obstacle = self.obstacle(pending, core, current_leader(&self.sim, core));
         self.failed(None, Facts::NoProgress { goal, within, obstacle })

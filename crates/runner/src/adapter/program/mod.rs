@@ -52,23 +52,34 @@ pub fn has_run_away(violation: &Violation) -> bool {
 pub(crate) struct Notebook {
     witness: Witness,
     stalls: Vec<Stalls>,
-    /// The index of the snapshot that each node restored last, and how often in a row.
-    installs: BTreeMap<ProcessId, (u64, u32)>,
+    installs: BTreeMap<ProcessId, Installs>,
+}
+
+/// The snapshots that a node has restored since it last appended an entry.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Installs {
+    /// The index of the last one.
+    pub(crate) index: u64,
+    /// How often it has restored that one.
+    pub(crate) count: u32,
+    /// Whether its log had another entry at the index of one of them.
+    pub(crate) had_conflict: bool,
 }
 
 impl Notebook {
-    fn count_install(&mut self, node: ProcessId, index: u64) {
-        let (last, count) = self.installs.entry(node).or_default();
-        (*count, *last) = (if *last == index { *count + 1 } else { 1 }, index);
+    fn count_install(&mut self, node: ProcessId, index: u64, has_conflict: bool) {
+        let last = self.installs.entry(node).or_default();
+        let count = if last.index == index { last.count + 1 } else { 1 };
+        *last = Installs { index, count, had_conflict: last.had_conflict || has_conflict };
     }
 
+    /// Counts the snapshots of every node from 0 again.
     pub(crate) fn forget_installs(&mut self) {
-        self.installs.clear();
+        self.installs.values_mut().for_each(|installs| installs.count = 0);
     }
 
-    /// Iterates over the nodes with the snapshot that each restored last, and how often in a row.
-    pub(crate) fn installs(&self) -> impl Iterator<Item = (ProcessId, u64, u32)> {
-        self.installs.iter().map(|(node, (index, count))| (*node, *index, *count))
+    pub(crate) fn installs(&self) -> impl Iterator<Item = (ProcessId, Installs)> {
+        self.installs.iter().map(|(node, installs)| (*node, *installs))
     }
 
     /// Returns the stalls that are still to come on a node.

@@ -141,6 +141,9 @@ impl ProgramProcess {
         let mut hearing = fx.notebook::<Notebook>().witness.hear(id, self.config.kind.program.shows);
         evidence(&mut hearing);
         for note in hearing.finish() {
+            if let Note::Append { .. } = note {
+                fx.notebook::<Notebook>().installs.remove(&id);
+            }
             let accepted = self.asked.accepted(&note, known(fx));
             fx.note(note);
             accepted.into_iter().for_each(|note| fx.note(note));
@@ -260,8 +263,10 @@ impl ProgramProcess {
                     invalid("the node restores a snapshot that no state machine wrote", fx);
                 }
                 let (state, id) = (self.machine.state(), fx.id());
-                fx.notebook::<Notebook>().count_install(id, index);
+                let own = known(fx).log.term_at(index);
                 self.hear(fx, |node| node.restores(index, state, leader_term));
+                let has_conflict = own.is_some() && own != known(fx).log.term_at(index);
+                fx.notebook::<Notebook>().count_install(id, index, has_conflict);
             }
             FromProgram::Refused { number, is_not_leader } => self.on_refusal(number, is_not_leader, fx),
             FromProgram::ReadReady { number, index } => self.on_read_ready(number, index, fx),
