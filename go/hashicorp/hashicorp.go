@@ -76,7 +76,7 @@ func Register(setup Setup) {
 		Status:          n.status,
 		DescribesWrites: true,
 		Features:        []string{"pre_vote", "check_quorum", "learners", "entries_per_append"},
-		Differences:     []string{"always_noop", "sticky_leader", "always_checks_quorum"},
+		Differences:     []string{"always_noop", "sticky_leader", "always_checks_quorum", "always_pre_votes", "bootstraps"},
 		Settings: []sim.Setting{
 			{Name: "pre_vote", Values: []string{"on", "off"}},
 			{Name: "heartbeat_fast_path", Values: []string{"on", "off"}},

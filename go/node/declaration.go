@@ -73,6 +73,9 @@ const (
 	StickyLeader         Difference = "sticky_leader"          // A follower with a leader refuses votes, even without CheckQuorum.
 	PausesWithoutQuorum  Difference = "pauses_without_quorum"  // A leader without a quorum refuses proposals and stays leader.
 	AlwaysJoint          Difference = "always_joint"           // Even a change of one voter uses a joint configuration.
+	AlwaysChecksQuorum   Difference = "always_checks_quorum"   // A leader without a quorum steps down, even without CheckQuorum.
+	AlwaysPreVotes       Difference = "always_pre_votes"       // A node asks for pre-votes, even without PreVote.
+	Bootstraps           Difference = "bootstraps"             // A cluster begins in term 1, with its configuration at index 1.
 )
 
 // A Convention says how a node works. Seaworthy adapts to it.

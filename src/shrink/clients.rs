@@ -53,14 +53,18 @@ impl Observer<MessageFacts, Note> for ClientLog {
 
 /// Replaces the workload with steps. Returns whether the scenario still fails.
 pub(super) fn as_steps(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    if plan.form != Form::ByHand || plan.header.workload.is_none() {
+    let is_timed = plan.form == Form::Timed && reducer.is_program() && !reducer.budget.is_spent();
+    if !(plan.form == Form::ByHand || is_timed) || plan.header.workload.is_none() {
         return false;
     }
     let mut log = ClientLog::default();
     let observer: &mut dyn Observer<MessageFacts, Note> = &mut log;
     let Some((outcome, done)) = reducer.run_observed(plan, reducer.left(), observer) else { return false };
     let calls = |which| of_clients(plan, &log, &done, &outcome, which);
-    let candidates = [of_nodes(plan, &log), calls(Which::First), calls(Which::Last)];
+    let candidates = match is_timed {
+        true => [of_nodes(&with_requests(plan, &log), &log), None, None],
+        false => [of_nodes(plan, &log), calls(Which::First), calls(Which::Last)],
+    };
     for candidate in candidates.into_iter().flatten() {
         if let Some(done) = reducer.fails(&candidate) {
             *plan = done;
@@ -68,6 +72,19 @@ pub(super) fn as_steps(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         }
     }
     false
+}
+
+/// Adds the deliveries of client requests to a timed plan.
+fn with_requests(plan: &Plan, log: &ClientLog) -> Plan {
+    let (clients, mut plan) = (Clients::of(&plan.header), plan.clone());
+    let requests = log.asked.iter().map(|(stamp, id, ..)| Event {
+        at: since_begin(stamp.at),
+        step: Step::DeliverOne(delivery_of(&clients, id)),
+    });
+    let over = plan.over;
+    plan.events.extend(requests.filter(|event| event.at <= over));
+    plan.events.sort_by_key(|event| event.at);
+    plan
 }
 
 /// Replaces client requests with proposals and reads at the nodes.

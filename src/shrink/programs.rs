@@ -25,6 +25,7 @@ const REMOVE: &[Simplify] = &[
     header::coarse,
     nodes::fewer,
     Reducer::minimise,
+    clients::as_steps,
     network::fewer_pins,
     stalls::earlier,
     header::fine,
@@ -71,7 +72,7 @@ pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, stalls: &[Stalled])
 
 /// Removes what can go with the plan's own seed, and then with others.
 fn remove(reducer: &mut Reducer, plan: &mut Plan) {
-    reducer.try_each(&[clients::as_steps, groups::fewer], plan);
+    groups::fewer(reducer, plan);
     reducer.repeat(REMOVE, plan);
     let mut since = reducer.budget.runs;
     while plan.form == Form::Timed && is_patient(&plan.header) && reducer.budget.runs < since + IDLE_MAX {
@@ -133,8 +134,8 @@ mod tests {
             (r#""nodes": 3"#, true),
             (r#""nodes": 2"#, false),
             (r#""nodes": 4, "members": { "voters": [0, 1] }"#, false),
-            (&format!(r#""nodes": 3, {fast}, {short}"#), true),
-            (&format!(r#""nodes": 3, {short}"#), false),
+            (format!(r#""nodes": 3, {fast}, {short}"#).as_str(), true),
+            (format!(r#""nodes": 3, {short}"#).as_str(), false),
         ] {
             assert_eq!(floor.is_kept_by(&scenario(fields)), is_kept, "{fields}");
         }

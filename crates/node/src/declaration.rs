@@ -149,6 +149,10 @@ table! {
         AlwaysJoint "always_joint" "uses joint consensus for every change";
         /// A leader that has lost its quorum steps down, even without CheckQuorum.
         AlwaysChecksQuorum "always_checks_quorum" "always steps down without a quorum";
+        /// A node asks for pre-votes before an election, even without PreVote.
+        AlwaysPreVotes "always_pre_votes" "always asks for pre-votes";
+        /// A cluster begins in term 1, with its configuration as the entry at index 1.
+        Bootstraps "bootstraps" "begins with term 1 and an entry for its configuration";
     }
 }
 

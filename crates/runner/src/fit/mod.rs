@@ -76,7 +76,9 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     // What was drawn or shrunk for this node has run on its transport.
     let needs_disorder = !is_for(scenario, node) && steps::needs_disorder(scenario);
     let mut excluded = excluded.chain(needs_disorder.then_some(Convention::OrderedTransport));
-    if let Some(convention) = excluded.find(|convention| node.follows(*convention)) {
+    // A thread of a program waits for its write, mostly with a lock.
+    let blocks = |convention| convention == Convention::BlockingStorage && node.program().is_some();
+    if let Some(convention) = excluded.find(|convention| node.follows(*convention) || blocks(*convention)) {
         return Some(format!("{name} has {convention}"));
     }
     if let Some(feature) =
@@ -88,13 +90,12 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     if let Some(lack) = steps::first_lacking(&scenario.steps, node).or_else(|| lacking_option(&with, node)) {
         return Some(in_words(lack, node));
     }
-    let checks_quorum = |scenario: &mut Scenario| {
-        scenario.raft.check_quorum = true;
-        scenario.node_options.values_mut().for_each(|own| own.check_quorum = None);
-    };
-    let difference = Difference::AlwaysChecksQuorum;
-    (node.differs(difference) && is_spoiled(&with, true, checks_quorum))
-        .then(|| format!("{name} {difference}"))
+    // A scenario for this node was written with its differences in mind.
+    let mut imitated =
+        options::IMITATIONS.iter().filter(|(one, _)| node.differs(*one) && !is_for(scenario, node));
+    imitated
+        .find(|(_, imitate)| is_spoiled(&with, true, imitate))
+        .map(|(difference, _)| format!("{name} {difference}"))
 }
 
 /// Returns why a node cannot follow an option that a scenario on the built-in node needs.

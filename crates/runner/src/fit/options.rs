@@ -1,8 +1,31 @@
-//! The options of a scenario that belong to each feature.
+//! The options of a scenario that belong to each feature and difference.
 
 use core::mem::take;
 use seaworthy_node::{Declaration, Difference, Feature};
-use seaworthy_scenario::{RaftChange, RaftOptions, Scenario};
+use seaworthy_scenario::{InitialEntry, InitialState, NodeKey, RaftChange, RaftOptions, Scenario};
+
+/// Makes the built-in node behave like another one.
+type Imitate = fn(&mut Scenario);
+
+/// The differences that the built-in node can imitate, to see whether a scenario holds with them.
+pub(super) const IMITATIONS: [(Difference, Imitate); 3] = [
+    (Difference::AlwaysChecksQuorum, |scenario| {
+        scenario.raft.check_quorum = true;
+        scenario.node_options.values_mut().for_each(|own| own.check_quorum = None);
+    }),
+    (Difference::AlwaysPreVotes, |scenario| {
+        scenario.raft.pre_vote = true;
+        scenario.node_options.values_mut().for_each(|own| own.pre_vote = None);
+    }),
+    (Difference::Bootstraps, |scenario| {
+        let members =
+            scenario.members.as_ref().map(|members| [&members.voters[..], &members.learners].concat());
+        for node in members.unwrap_or_else(|| (0..scenario.nodes).collect()) {
+            let log = vec![InitialEntry { term: 1, command: None }];
+            scenario.initial.entry(NodeKey(node)).or_insert(InitialState { log, ..InitialState::default() });
+        }
+    }),
+];
 
 /// Whether a scenario that sets the options of this feature is usually about something else.
 pub(super) const fn is_tuning(feature: Feature) -> bool {

@@ -1,8 +1,9 @@
 //! What a whole program lacks: it keeps its timers, its files and its state machine to itself.
 
 use super::steps::predicate_of;
+use seaworthy_checker::violation::Property;
 use seaworthy_node::Program;
-use seaworthy_scenario::{Pin, Predicate, RaftChange, Scenario, Step};
+use seaworthy_scenario::{Pin, Predicate, RaftChange, Scenario, Step, Which};
 use sim_core::Span;
 
 const TIMERS: &str = "runs its own timers";
@@ -10,22 +11,29 @@ const FILES: &str = "has no files that a scenario can fill, damage or inspect";
 const APPLIES: &str = "applies entries at its own pace";
 
 /// Returns why a program cannot do a step.
-pub(super) fn against_step(step: &Step) -> Option<&'static str> {
+pub(super) fn against_step(step: &Step, program: &Program) -> Option<&'static str> {
     match step {
         Step::HoldTimers(_) | Step::ReleaseTimers(_) | Step::Tick(_) => Some(TIMERS),
         Step::Pin(Pin::ElectionTimeout(_)) => Some(TIMERS),
         Step::HoldApplies(_) | Step::CompleteApply(_) | Step::ReleaseApplies(_) => Some(APPLIES),
         Step::Compact(_) => Some("compacts its log by itself"),
         Step::Rot(_) | Step::MisdirectWrite(_) | Step::LieAboutFsync(_) | Step::Wipe(_) => Some(FILES),
-        _ => predicate_of(step).is_some_and(is_about_files).then_some(FILES),
+        _ => against_predicate(predicate_of(step)?, program),
     }
 }
 
-fn is_about_files(predicate: &Predicate) -> bool {
+fn against_predicate(predicate: &Predicate, program: &Program) -> Option<&'static str> {
+    // Only its writes show what a program removes from its log.
+    let is_hidden =
+        |(unchecked, _): &(Vec<Property>, _)| unchecked.contains(&Property::NoTruncationBelowCommit);
+    let compacted =
+        || program.recognition.unchecked.iter().any(is_hidden).then_some("does not show what it compacts");
     match predicate {
-        Predicate::DiskBytes(_) | Predicate::StorageOperations(_) => true,
-        Predicate::BuiltinOnly(_) => false,
-        _ => predicate.parts().iter().any(is_about_files),
+        Predicate::DiskBytes(_) | Predicate::StorageOperations(_) => Some(FILES),
+        Predicate::LogLength(_) => compacted(),
+        Predicate::Index(index) if index.which == Which::Base => compacted(),
+        Predicate::BuiltinOnly(_) => None,
+        _ => predicate.parts().iter().find_map(|part| against_predicate(part, program)),
     }
 }
 

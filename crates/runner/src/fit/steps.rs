@@ -20,7 +20,7 @@ pub(crate) enum Lack {
 /// Returns why a node cannot do the step itself.
 pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
     let by_kind = match node.program() {
-        Some(_) => programs::against_step(step).map(Lack::Program),
+        Some(program) => programs::against_step(step, program).map(Lack::Program),
         None => matches!(step, Step::Stall(_) | Step::StallRandomly(_)).then_some(Lack::Threads),
     };
     lacking_feature(step, node).map(Lack::Feature).or(by_kind)

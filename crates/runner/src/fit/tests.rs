@@ -95,15 +95,21 @@ fn fixed_timeouts_replace_those_of_a_scenario_unless_it_depends_on_them() {
 }
 
 #[test]
-fn a_scenario_that_needs_a_leader_without_a_quorum_is_skipped_for_a_node_that_always_steps_down() {
-    let node = program(None).with_differences([Difference::AlwaysChecksQuorum]);
+fn a_scenario_is_skipped_if_the_builtin_node_fails_it_with_a_difference_of_the_node() {
     let isolated = |last: &str| {
-        scenario(&format!(
-            r#""steps": [{{ "elect": 0 }}, {{ "isolate": 0 }}, {{ "sleep": "2s" }}, {{ "assert": {last} }}]"#
-        ))
+        let steps = r#"{ "elect": 0 }, { "isolate": [0, 1] }, { "sleep": "2s" }"#;
+        scenario(&format!(r#""steps": [{steps}, {{ "assert": {last} }}]"#))
     };
-    let stays = isolated(r#"{ "role": { "of": 0, "is": "leader" } }"#);
-    assert_eq!(skip_reason(&stays, &node).unwrap(), "whole always steps down without a quorum");
-    assert_eq!(skip_reason(&stays, &program(None)), None);
-    assert_eq!(skip_reason(&isolated(r#""single_leader""#), &node), None);
+    for (difference, last) in [
+        (Difference::AlwaysChecksQuorum, r#"{ "role": { "of": 0, "is": "leader" } }"#),
+        (Difference::AlwaysPreVotes, r#"{ "term": { "of": 1, "at_least": 4 } }"#),
+        (Difference::Bootstraps, r#"{ "term": { "of": 0, "equals": 1 } }"#),
+    ] {
+        let node = program(None).with_differences([difference]);
+        assert_eq!(skip_reason(&isolated(last), &node), Some(format!("whole {difference}")));
+        assert_eq!(skip_reason(&isolated(last), &program(None)), None);
+        assert_eq!(skip_reason(&isolated(r#"{ "up": 3 }"#), &node), None);
+        let own = Scenario { implementation: Some("whole".into()), ..isolated(last) };
+        assert_eq!(skip_reason(&own, &node), None);
+    }
 }

@@ -5,6 +5,7 @@ use crate::all_nodes;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Hash64;
 use seaworthy_checker::violation::Mismatch;
+use seaworthy_node::Difference;
 use seaworthy_scenario::{
     Amount, Committed, CommittedAt, Count, Entries, Index, IndexIs, IndexRef, LastEntry, NotCommitted,
     Target, Which,
@@ -84,7 +85,8 @@ impl Evaluator<'_> {
                 return Err(Reason::default());
             }
             let (mut wanted, mut found) = (commands.iter().rev(), 0);
-            for index in (1..=end).rev() {
+            let first = 1 + u64::from(self.kinds[node].declaration().differs(Difference::Bootstraps));
+            for index in (first..=end).rev() {
                 if count.map_or_else(|| wanted.len() == 0, |count| !explain && found > count) {
                     break;
                 }

@@ -2,8 +2,8 @@
 
 use crate::adapter::HEARTBEAT;
 use crate::{Cluster, Halt, Runner, all_nodes, state_of};
-use seaworthy_node::Difference;
-use seaworthy_scenario::{Jump, SetClock, Step, Target};
+use seaworthy_node::{Difference, Feature};
+use seaworthy_scenario::{Answer, Jump, SetClock, Step, Target, Transfer};
 use sim_core::ProcessId;
 
 /// The most elections that one step starts.
@@ -38,7 +38,9 @@ impl Runner<'_> {
             );
         }
         for election in 0..ELECTIONS_MAX {
-            if !is_elected(&self.sim, node) {
+            if !is_elected(&self.sim, node) && self.is_program(node) {
+                self.elect_program(node, election > 0)?;
+            } else if !is_elected(&self.sim, node) {
                 if election > 0 || self.has_leases() {
                     self.end_leases(node, election > 0)?;
                 }
@@ -57,6 +59,26 @@ impl Runner<'_> {
         Err(self.impossible(format!(
             "node {node} did not win {ELECTIONS_MAX} elections: it is {role} in term {term}"
         )))
+    }
+
+    /// Makes one attempt to elect a program. A jump of the clocks would fire the timers of all nodes. So if followers stick to
+    /// their leader, that leader hands over.
+    fn elect_program(&mut self, node: ProcessId, is_again: bool) -> Result<(), Halt> {
+        let longest = self.scenario.options_of(node.0).election_timeout.1;
+        let leader = |sim: &Cluster<'_>| reached(sim, node).find(|other| is_elected(sim, *other));
+        let hands_over = self.has_leases() && self.kinds[node].declaration().has(Feature::Transfer);
+        if hands_over && is_again {
+            self.run_to(self.sim.now().after(longest.times(2)), |sim| leader(sim).is_some())?;
+        }
+        let to = Target::Node(node.0);
+        match leader(&self.sim).filter(|_| hands_over) {
+            Some(old) if old == node => return Ok(()),
+            Some(old) => {
+                self.step(&Step::Transfer(Transfer { from: Target::Node(old.0), to, expect: Answer::Any }))?;
+            }
+            None => self.step(&Step::Campaign(to))?,
+        }
+        self.await_votes(node)
     }
 
     /// Whether nodes are known to refuse votes for a while after a message from a leader.

@@ -279,7 +279,8 @@ steps! {
     Members "Elections" {
         /// Makes one node the leader. The scenario fails if it loses five elections. If followers refuse votes while they have
         /// a leader, their clocks first jump ahead by an election timeout; with `lease_reads`, that waives the checks of reads.
-        /// A leader that declares `slow_start` also gets the answers to its first messages.
+        /// A leader that declares `slow_start` also gets the answers to its first messages. A whole program gets a transfer
+        /// instead of the jump.
         "elect" Elect(Target);
         /// Makes nodes start an election now.
         "campaign" Campaign(Target);

@@ -3,5 +3,6 @@
 mod command_line;
 mod messages;
 mod package;
+mod schedule;
 mod support;
 mod views;

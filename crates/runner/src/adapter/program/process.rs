@@ -46,6 +46,8 @@ pub struct ProgramProcess {
     stalled: Vec<(u64, u32, Site)>,
     /// The number of requests for votes that it has sent.
     campaigns: u64,
+    /// Whether it was asked to campaign during a write, and does so after it.
+    is_to_campaign: bool,
     /// The frames for its next step.
     pub(super) frames: Vec<u8>,
     calls: Calls,
@@ -118,6 +120,7 @@ impl ProgramProcess {
             wake: None,
             stalled: Vec::new(),
             campaigns: 0,
+            is_to_campaign: false,
             frames: Vec::new(),
             calls: Calls::default(),
             journal,
@@ -361,10 +364,14 @@ impl ProgramProcess {
             ToProgram::Done.write(&mut self.frames, [write.waiter.into(), Value::Nil]);
         }
         self.run(fx);
+        if self.is_to_campaign {
+            self.campaign(fx);
+        }
     }
 
     /// Runs the program's clock ahead until it asks for votes. It does not if it leads, has no vote, or waits for something else.
     pub(super) fn campaign(&mut self, fx: Fx<'_, '_>) {
+        self.is_to_campaign = self.journal.is_writing();
         let (before, longest) = (self.campaigns, self.config.node.raft.options.election_timeout_ns.1);
         let end = self.read_clock(fx).saturating_add(longest.saturating_mul(3));
         while self.campaigns == before
