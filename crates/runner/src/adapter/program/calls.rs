@@ -152,7 +152,12 @@ mod tests {
     const CALLER: ProcessId = ProcessId(1);
 
     fn arrive(calls: &mut Calls, call: (u32, u64), after: u64) -> Option<u64> {
-        let said = Said { facts: MessageFacts::other("Ping", 0), has_position: false, entries: Vec::new() };
+        let said = Said {
+            facts: MessageFacts::other("Ping", 0),
+            has_position: false,
+            entries: Vec::new(),
+            has_text: false,
+        };
         let request =
             Packet { call, kind: PacketKind::Request { method: 0, after, said }, bytes: Vec::new() };
         calls.arrive(CALLER, &Arc::new(request), after)

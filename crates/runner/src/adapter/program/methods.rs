@@ -1,6 +1,6 @@
 //! Recognises Raft's messages among the methods of a program, by the names of the methods and of their fields.
 //!
-//! Names can mislead, so a method counts only if its fields leave no doubt. Any other is shown by its name, and no check reads it.
+//! Names can mislead, so a method counts only if its fields leave no doubt. Any other is only shown by its name.
 
 use super::frames::hash_in;
 use super::value::Value;
@@ -154,6 +154,8 @@ pub(super) struct Said {
     pub(super) has_position: bool,
     /// The term and the command of each entry, if they were recognised.
     pub(super) entries: Vec<(u64, Hash64)>,
+    /// Whether one of them has any text, which may be a command in the program's own encoding.
+    pub(super) has_text: bool,
 }
 
 impl Method {
@@ -275,9 +277,10 @@ impl Method {
             Kind::Other => MessageFacts::other(&self.name, term),
         };
         let entries = entries.iter().filter(|_| self.shows_entries());
+        let has_text = entries.clone().any(|entry| entry.find(&|bytes| bytes.first().copied()).is_some());
         let entries =
             entries.map(|entry| (field(entry, &self.entry_term).number(), hash_in(entry))).collect();
-        Said { facts, has_position: self.has_position(), entries }
+        Said { facts, has_position: self.has_position(), entries, has_text }
     }
 
     /// Returns what the reply to a call says. A reply that agrees is in the term of the call, whatever its own field says.

@@ -105,7 +105,7 @@ impl Hearing<'_> {
 
     /// A snapshot ends at `index`, after all that was applied. That is right if the program has not reported empty entries.
     fn commit_empty_entries(&mut self, index: u64) {
-        if self.follows_calls() && self.all.sent.term_of(index, Hash64::NOOP).is_none() {
+        if self.all.sent.has_any_at(index) && self.all.sent.term_of(index, Hash64::NOOP).is_none() {
             return;
         }
         self.find_applied(index, Hash64::NOOP);

@@ -3,6 +3,7 @@
 //! An index and a term name one entry, and with it the whole log before it. So entries can be learned in any order.
 
 use super::{Hearing, TERMS_MAX};
+use crate::adapter::program::methods::Said;
 use seaworthy_checker::record::{Hash64, Note};
 use std::collections::BTreeMap;
 
@@ -21,13 +22,20 @@ pub(super) struct SentEntries {
     all: BTreeMap<Position, Entry>,
     /// The last entry that any follower has accepted from the leader of each term.
     accepted: BTreeMap<u64, Position>,
-    /// Whether a command was found in one. Until then, the program may encode its commands, so that all entries seem empty.
+    /// Whether any of them has a text, and whether any has a command.
+    has_text: bool,
     has_commands: bool,
 }
 
 impl SentEntries {
-    pub(super) fn add(&mut self, (index, mut previous_term): Position, entries: &[(u64, Hash64)]) {
-        for (index, &(term, command)) in (index + 1..).zip(entries) {
+    /// Returns whether the program may encode its commands, so that all entries seem empty.
+    const fn are_opaque(&self) -> bool {
+        self.has_text && !self.has_commands
+    }
+
+    pub(super) fn add(&mut self, (index, mut previous_term): Position, call: &Said) {
+        self.has_text |= call.has_text;
+        for (index, &(term, command)) in (index + 1..).zip(&call.entries) {
             self.all.entry((index, term)).or_insert(Entry { command, previous_term });
             self.has_commands |= command != Hash64::NOOP;
             previous_term = term;
@@ -46,11 +54,15 @@ impl SentEntries {
         self.all = self.all.split_off(&(index + 1, 0));
     }
 
+    pub(super) fn has_any_at(&self, index: u64) -> bool {
+        self.all.range((index, 0)..=(index, u64::MAX)).next().is_some()
+    }
+
     /// Returns the term of the entry that a node means when it applies a command at an index. The same command can be there in
     /// several terms: the committed one is in the log of the newest leader.
     pub(super) fn term_of(&self, index: u64, command: Hash64) -> Option<u64> {
         let there = self.all.range((index, 0)..=(index, u64::MAX));
-        let fitting = there.filter(|(_, entry)| entry.command == command || !self.has_commands);
+        let fitting = there.filter(|(_, entry)| entry.command == command || self.are_opaque());
         let terms: Vec<u64> = fitting.map(|((_, term), _)| *term).collect();
         let in_log = |&(last, term): &Position| {
             let mut later = (index + 1..=last).rev();
@@ -66,9 +78,13 @@ impl SentEntries {
 }
 
 impl Hearing<'_> {
+    pub(super) const fn reads_entries(&self) -> bool {
+        self.shows.entries && !self.shows.stores
+    }
+
     /// Returns whether logs follow the calls. Otherwise they have only what was applied, or stored.
     pub(super) const fn follows_calls(&self) -> bool {
-        self.all.sent.has_commands
+        self.reads_entries() && !self.all.sent.are_opaque()
     }
 
     /// The log has the entry at `position`. Returns false, and changes nothing, if the entries up to it are not all known.

@@ -3,7 +3,7 @@
 use super::Hearing;
 use super::entries::Position;
 use crate::adapter::program::methods::Said;
-use seaworthy_checker::record::{Hash64, MessageFacts, Role};
+use seaworthy_checker::record::{MessageFacts, Role};
 use sim_core::ProcessId;
 
 impl Hearing<'_> {
@@ -22,7 +22,7 @@ impl Hearing<'_> {
             MessageFacts::AppendEntries { term, prev_index, prev_term, .. } => {
                 self.leads(term, !self.shows.status);
                 if self.reads_entries() && said.has_position {
-                    self.sends_entries(term, (prev_index, prev_term), &said.entries);
+                    self.sends_entries(term, (prev_index, prev_term), said);
                 }
             }
             MessageFacts::InstallSnapshot { term, .. } => self.leads(term, !self.shows.status),
@@ -72,10 +72,6 @@ impl Hearing<'_> {
         }
     }
 
-    const fn reads_entries(&self) -> bool {
-        self.shows.entries && !self.shows.stores
-    }
-
     /// The node answers the leader of `term`. `own_term` is 0 if the reply has none.
     fn answers_leader(&mut self, leader: ProcessId, term: u64, own_term: u64) {
         self.follows(term);
@@ -122,11 +118,15 @@ impl Hearing<'_> {
         }
     }
 
-    fn sends_entries(&mut self, term: u64, before: Position, entries: &[(u64, Hash64)]) {
-        self.all.sent.add(before, entries);
-        let is_current = self.node().leads() && self.node().term == term;
-        // If the call has overtaken the one with the entries before it, the known log is at best right up to there.
-        if is_current && self.follows_calls() && !self.has_entries(before, entries) && !entries.is_empty() {
+    fn sends_entries(&mut self, term: u64, before: Position, call: &Said) {
+        self.all.sent.add(before, call);
+        if !self.node().leads() || self.node().term != term {
+            return;
+        }
+        if !self.follows_calls() {
+            self.ends_at(self.all.committed.last_index());
+        } else if !self.has_entries(before, &call.entries) && !call.entries.is_empty() {
+            // The call has overtaken the one with the entries before it, so the known log is at best right up to there.
             self.ends_at(before.0);
         }
     }

@@ -1,6 +1,6 @@
 //! Infers the records of programs from what they do: their calls, replies, writes and applied entries.
 //!
-//! The witness keeps the same [`ClusterState`] as the checks, and adds the notes that bring it in line with each piece of evidence.
+//! The witness keeps the same [`ClusterState`] as the checks, and adds the notes that bring it in line with the evidence.
 //! That evidence comes late and out of order, because threads stall. So a note must be true of some moment, or give the node the
 //! benefit of the doubt; `connect.rs` switches off the checks for which that is not enough.
 //!

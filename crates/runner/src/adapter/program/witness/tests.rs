@@ -91,6 +91,8 @@ fn a_leader_must_have_what_was_applied_unless_its_log_is_unknown() {
     let lost = committed(Script::raft()).restart(1);
     lost.clone().vote((1, 2), 2, (1, 1)).append((1, 2), 2, START, &[]).passes();
     lost.vote((1, 2), 2, START).append((1, 2), 2, START, &[]).breaks(LeaderLacksEntry);
+    let empty = Script::raft().vote((0, 1), 1, START).append((0, 1), 1, START, &[(1, "")]).apply(0, 1, "");
+    empty.restart(1).vote((1, 2), 2, START).append((1, 2), 2, START, &[]).breaks(LeaderLacksEntry);
     // Node 2 has stored two entries without a reply, and no call has shown the second one.
     committed(Script::raft()).vote((2, 1), 2, (2, 1)).append((2, 1), 2, (1, 1), &[]).passes();
 }
@@ -219,6 +221,7 @@ fn the_only_node_leads_without_a_call() {
     assert_eq!(ran.outcome.violations, []);
     assert_eq!(roles(&ran, 0), [(Role::Leader, 1), (Role::Leader, 2)]);
     assert_eq!(applied(&ran, 0)[4..], [(3, 2), (4, 2)]);
+    assert_eq!(restore(Script::raft().apply(0, 1, A).restart(0), 0, 2).run_on(1).outcome.violations, []);
     let lost = script.restart(0).apply(0, 2, B).run_on(1).outcome;
     assert_eq!(lost.violation().and_then(|violation| violation.rule_id()), Some(AppliedOtherCommand));
 }
