@@ -112,6 +112,10 @@ func (n *Node) Propose(command string) error {
 // observe makes the node a follower if term is higher than its own.
 func (n *Node) observe(term int) {
 	if term > n.state.Term {
+		if n.leadership != nil {
+			// Give the new leader a whole timeout to call.
+			n.postponeElection()
+		}
 		n.state.Term, n.state.HasVoted, n.unsaved = term, false, true
 		n.votes, n.leadership = 0, nil
 	}
