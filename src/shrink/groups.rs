@@ -1,4 +1,4 @@
-//! Removes all similar events at once: of one kind, on one link, at one node, or at one line. This is cheap when there are many events.
+//! Removes all similar events at once: of one kind, on one link, at one node or line. This is cheap when there are many events.
 
 use super::plan::Plan;
 use super::reducer::Reducer;

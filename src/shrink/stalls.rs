@@ -64,8 +64,8 @@ pub(super) fn simpler(stall: &StallThread) -> Vec<Step> {
     first.into_iter().chain(rounder).map(Step::Stall).collect()
 }
 
-/// Names the frames of stalls by their functions where that is exact enough, because a fix moves the lines: a stall at a line that
-/// has moved never happens. Then leaves out the outer frames that are not needed.
+/// Names the frames of stalls by their functions where that is exact enough, because a fix moves the lines: a stall at a line
+/// that has moved never happens. Then leaves out the outer frames that are not needed.
 pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan, stalls: &[Stalled]) {
     let function = |name: &String| {
         let mut frames = stalls.iter().flat_map(|one| &one.stall.site.frames);
