@@ -5,4 +5,5 @@ mod messages;
 mod package;
 mod schedule;
 mod support;
+mod threaded;
 mod views;
