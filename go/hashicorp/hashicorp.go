@@ -87,7 +87,7 @@ func Register(setup Setup) {
 		},
 	}
 	if setup.State != nil {
-		program.State = func() string { return setup.State(n.machine.own) }
+		program.State = func() string { return strconv.FormatUint(n.machine.afterCommand, 16) }
 	}
 	sim.Register(program)
 }
@@ -151,7 +151,7 @@ func (n *node) start(options sim.Node) {
 	n.timeout, n.store = config.ElectionTimeout, openStore()
 	n.transport.open(options)
 	snapshots := openSnapshots()
-	n.machine = new(machine)
+	n.machine = &machine{state: n.State}
 	if n.NewFSM != nil {
 		n.machine.own = n.NewFSM()
 	}
@@ -173,7 +173,9 @@ func (n *node) start(options sim.Node) {
 
 func (n *node) status() sim.Status {
 	state := n.raft.State()
-	return sim.Status{Term: int(n.store.term), Leads: state == raft.Leader, Campaigns: state == raft.Candidate, Commit: int(n.raft.CommitIndex())}
+	return sim.Status{
+		Term: int(n.store.term), Leads: state == raft.Leader, Campaigns: state == raft.Candidate, Commit: int(n.raft.CommitIndex()),
+	}
 }
 
 // refusal translates the errors that say that a request has no effect.

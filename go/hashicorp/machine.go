@@ -14,18 +14,41 @@ import (
 
 // machine passes entries and snapshots to the simulator's key-value store, and to the user's state machine if there is one.
 //
-// A snapshot is the index, the length of the store's part, that part, and then the user's part.
-type machine struct{ own raft.FSM }
+// A snapshot is a [head], the store's part, and then the user's part.
+type machine struct {
+	own raft.FSM
+	// state is [Setup.State].
+	state func(raft.FSM) string
+	// afterCommand is the hash of the user's state after the last command. Nodes are compared by it.
+	afterCommand uint64
+}
 
-// batchingMachine keeps the library's other way of applying entries for a state machine that asks for it.
-type batchingMachine struct{ *machine }
+// head begins a snapshot. The two hashes differ if a configuration has changed the user's state since the last command.
+type head struct{ Index, StoreLength, AfterCommand, AtSnapshot uint64 }
 
-// fsm returns the machine with the optional interfaces of the user's.
+// The library takes other paths for a state machine that has one of its optional interfaces.
+type (
+	batchingMachine struct{ *machine }
+	storingMachine  struct{ *machine }
+)
+
+// fsm returns the machine with the optional interfaces of the user's. Ours alone is a [raft.ConfigurationStore].
 func (m *machine) fsm() raft.FSM {
-	if _, ok := m.own.(raft.BatchingFSM); ok {
+	switch m.own.(type) {
+	case raft.BatchingFSM:
 		return batchingMachine{m}
+	case raft.ConfigurationStore, nil:
+		return storingMachine{m}
 	}
 	return m
+}
+
+// ownState returns the hash of the user's state.
+func (m *machine) ownState() uint64 {
+	if m.state == nil {
+		return 0
+	}
+	return hash(m.state(m.own))
 }
 
 // withoutOurs returns an entry as the user's program would have proposed it.
@@ -35,11 +58,16 @@ func withoutOurs(entry *raft.Log) *raft.Log {
 	return &plain
 }
 
+func (m *machine) applied(entry *raft.Log) {
+	m.afterCommand = m.ownState()
+	sim.Applied(int(entry.Index), string(entry.Extensions))
+}
+
 func (m *machine) Apply(entry *raft.Log) (result any) {
 	if m.own != nil {
 		result = m.own.Apply(withoutOurs(entry))
 	}
-	sim.Applied(int(entry.Index), string(entry.Extensions))
+	m.applied(entry)
 	return result
 }
 
@@ -48,20 +76,20 @@ func (m batchingMachine) ApplyBatch(entries []*raft.Log) (results []any) {
 	for _, entry := range entries {
 		results = append(results, m.own.(raft.BatchingFSM).ApplyBatch([]*raft.Log{withoutOurs(entry)})...)
 		if entry.Type == raft.LogCommand {
-			sim.Applied(int(entry.Index), string(entry.Extensions))
+			m.applied(entry)
 		}
 	}
 	return results
 }
 
-func (m *machine) StoreConfiguration(index uint64, configuration raft.Configuration) {
+func (m storingMachine) StoreConfiguration(index uint64, configuration raft.Configuration) {
 	if own, ok := m.own.(raft.ConfigurationStore); ok {
 		own.StoreConfiguration(index, configuration)
 	}
 }
 
 func (m *machine) Snapshot() (_ raft.FSMSnapshot, err error) {
-	s := &machineSnapshot{store: sim.Snapshot()}
+	s := &machineSnapshot{store: sim.Snapshot(), head: head{AfterCommand: m.afterCommand, AtSnapshot: m.ownState()}}
 	if m.own != nil {
 		s.own, err = m.own.Snapshot()
 	}
@@ -69,11 +97,11 @@ func (m *machine) Snapshot() (_ raft.FSMSnapshot, err error) {
 }
 
 func (m *machine) Restore(from io.ReadCloser) error {
-	var head [2]uint64
+	var head head
 	if err := binary.Read(from, binary.BigEndian, &head); err != nil {
 		return err
 	}
-	store := make([]byte, head[1])
+	store := make([]byte, head.StoreLength)
 	if _, err := io.ReadFull(from, store); err != nil {
 		return err
 	}
@@ -82,18 +110,22 @@ func (m *machine) Restore(from io.ReadCloser) error {
 			return err
 		}
 	}
-	sim.Restored(int(head[0]), store)
+	if m.afterCommand = m.ownState(); m.afterCommand == head.AtSnapshot {
+		m.afterCommand = head.AfterCommand
+	}
+	sim.Restored(int(head.Index), store)
 	return nil
 }
 
 type machineSnapshot struct {
+	head  head
 	store []byte
 	own   raft.FSMSnapshot
 }
 
 func (s *machineSnapshot) Persist(to raft.SnapshotSink) error {
-	head := [2]uint64{to.(*sink).Meta.Index, uint64(len(s.store))}
-	must(0, binary.Write(to, binary.BigEndian, head))
+	s.head.Index, s.head.StoreLength = to.(*sink).Meta.Index, uint64(len(s.store))
+	must(0, binary.Write(to, binary.BigEndian, s.head))
 	must(to.Write(s.store))
 	if s.own != nil {
 		return s.own.Persist(to)
