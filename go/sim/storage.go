@@ -29,8 +29,11 @@ func meaning(kind, fields int) writer { return writer{}.list(1 + fields).number(
 // Term says that the write stores the current term. This and the next functions are for [Program.DescribesWrites].
 func Term(term int) Part { return Part{meaning: meaning(0, 1).number(term)} }
 
-// Vote says that the write stores a vote.
+// Vote says that the write stores a vote. A negative candidate means no vote, and is the same as [Term].
 func Vote(term, candidate int) Part {
+	if candidate < 0 {
+		return Term(term)
+	}
 	return Part{meaning: meaning(1, 2).number(term).number(candidate)}
 }
 

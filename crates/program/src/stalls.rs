@@ -61,6 +61,8 @@ pub struct RandomStalls {
 #[derive(Clone, Debug, Default)]
 pub struct Stalls {
     planned: Vec<PlannedStall>,
+    /// The planned stalls that were ended before a thread reached them.
+    dropped: Vec<PlannedStall>,
     random: Option<RandomStalls>,
     /// How often each chosen site was visited, by its key.
     visits: BTreeMap<u64, u64>,
@@ -83,6 +85,17 @@ impl Stalls {
     /// Begins random stalls, in place of earlier ones. `None` ends them.
     pub fn set_random(&mut self, random: Option<RandomStalls>) {
         self.random = random;
+    }
+
+    /// Ends all stalls that are still to come.
+    pub fn end(&mut self) {
+        self.dropped.append(&mut self.planned);
+        *self = Self { dropped: std::mem::take(&mut self.dropped), ..Self::default() };
+    }
+
+    /// Returns the planned stalls that no thread has reached.
+    pub fn missed(&self) -> impl Iterator<Item = &PlannedStall> {
+        self.dropped.iter().chain(&self.planned)
     }
 
     /// Changes which later visits stall at random, and for how long.

@@ -3,7 +3,7 @@
 use crate::adapter::Request;
 use crate::adapter::program::{Installs, Notebook};
 use crate::{Cluster, Runner, all_nodes};
-use seaworthy_program::Stalls;
+use seaworthy_program::{PlannedStall, Stalls};
 use sim_core::ProcessId;
 
 /// How often a healed node must install one snapshot to count as stuck. A few late copies may arrive after the healing.
@@ -13,6 +13,22 @@ const INSTALLS_MAX: u32 = 50;
 /// limit, and has other causes than a cluster that stands still.
 pub(crate) fn snapshot_loop(sim: &Cluster<'_>) -> Option<(ProcessId, Installs)> {
     sim.notebook::<Notebook>()?.installs().find(|(_, installs)| installs.count >= INSTALLS_MAX)
+}
+
+/// Describes where a thread is to stall.
+pub(crate) fn point(stall: &PlannedStall) -> String {
+    let side = if stall.is_after == Some(true) { "after" } else { "before" };
+    let mut text = stall.call.as_ref().map(|call| format!(" {side} `{call}`")).unwrap_or_default();
+    if !stall.frames.is_empty() {
+        text += &format!(" at {}", stall.frames.join(", called from "));
+    }
+    text
+}
+
+/// Describes the `stall` steps that had no effect. One that names a line stops matching when the line moves.
+pub(crate) fn missed_stalls(sim: &Cluster<'_>) -> Vec<String> {
+    let missed = sim.notebook::<Notebook>().into_iter().flat_map(Notebook::missed_stalls);
+    missed.map(|(node, stall)| format!("node {node} never reached its stall{}", point(stall))).collect()
 }
 
 impl Runner<'_> {
@@ -37,7 +53,7 @@ impl Runner<'_> {
     /// Ends the stalls of a node, those to come and those in progress, and counts its snapshots from now on.
     pub(crate) fn heal_program(&mut self, node: ProcessId) {
         if self.is_program(node) {
-            *self.stalls(node) = Stalls::default();
+            self.stalls(node).end();
             self.sim.notebook_mut::<Notebook>().forget_installs();
             self.sim.request(node, Request::EndStalls);
         }

@@ -1,7 +1,7 @@
 //go:build seaworthy
 
 // This file lets Seaworthy run your state machine on hashicorp/raft. No other build includes it.
-// Replace each panic, and run `seaworthy-go fuzz` in this directory. See `seaworthy-go manual go`.
+// Replace each panic, and run `seaworthy-go fuzz` in this directory. See `seaworthy-go manual hashicorp`.
 
 package yours
 
@@ -15,7 +15,7 @@ func init() {
 	hashicorp.Register(hashicorp.Setup{
 		// NewFSM runs at each start of a node. Seaworthy supplies the transport and the stores.
 		NewFSM: func() raft.FSM {
-			panic("seaworthy.go: return an empty yourType here")
+			panic("seaworthy.go: return an empty `yourType` here")
 		},
 		// Command makes the bytes that you would give to Raft.Apply. Equal numbers must give equal commands.
 		Command: func(random uint64) []byte {
@@ -23,7 +23,7 @@ func init() {
 		},
 		// State must be equal on all nodes after the same entry. fmt.Sprint sorts the keys of a map.
 		State: func(fsm raft.FSM) string {
-			panic("seaworthy.go: return the contents of yourType here")
+			panic("seaworthy.go: return the contents of `yourType` here")
 		},
 	})
 }

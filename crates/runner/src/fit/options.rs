@@ -22,7 +22,10 @@ pub(super) const IMITATIONS: [(Difference, Imitate); 3] = [
             scenario.members.as_ref().map(|members| [&members.voters[..], &members.learners].concat());
         for node in members.unwrap_or_else(|| (0..scenario.nodes).collect()) {
             let log = vec![InitialEntry { term: 1, command: None }];
-            scenario.initial.entry(NodeKey(node)).or_insert(InitialState { log, ..InitialState::default() });
+            scenario
+                .initial
+                .entry(NodeKey(node))
+                .or_insert_with(|| InitialState { log, ..InitialState::default() });
         }
     }),
 ];

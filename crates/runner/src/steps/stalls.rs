@@ -1,5 +1,6 @@
 //! Steps that stall threads of programs.
 
+use crate::programs::point;
 use crate::steps::Lazy;
 use crate::{Halt, Runner};
 use seaworthy_program::{PlannedStall, RandomStalls};
@@ -9,17 +10,20 @@ use sim_core::{ProcessId, Ratio};
 impl Runner<'_> {
     pub(super) fn stall(&mut self, step: &Step, stall: &StallThread) -> Result<(), Halt> {
         let nodes = self.programs(step, &stall.nodes)?;
-        let (list, point) = (self.listed(&nodes), Lazy(|| point(stall)));
-        self.annotate(format_args!("stall a thread of {list} for {}{point}", stall.span));
         let call = stall.before.as_ref().or(stall.after.as_ref());
+        let planned = PlannedStall {
+            call: call.cloned(),
+            is_after: call.map(|_| stall.after.is_some()),
+            frames: stall.at.0.clone(),
+            nth: stall.nth,
+            span: stall.span,
+        };
+        let (list, point) = (self.listed(&nodes), Lazy(|| point(&planned)));
+        let nth =
+            Lazy(|| if stall.nth > 1 { format!(" (match {} from now)", stall.nth) } else { String::new() });
+        self.annotate(format_args!("stall a thread of {list} for {}{point}{nth}", stall.span));
         for node in nodes {
-            self.stalls(node).plan(PlannedStall {
-                call: call.cloned(),
-                is_after: call.map(|_| stall.after.is_some()),
-                frames: stall.at.0.clone(),
-                nth: stall.nth,
-                span: stall.span,
-            });
+            self.stalls(node).plan(planned.clone());
         }
         Ok(())
     }
@@ -27,7 +31,7 @@ impl Runner<'_> {
     pub(super) fn stall_randomly(&mut self, step: &Step, stall: &StallRandomly) -> Result<(), Halt> {
         let nodes = self.programs(step, &stall.nodes)?;
         let (list, sites) = (self.listed(&nodes), stall.sites);
-        let longest = stall.longest.unwrap_or(self.scenario.raft.election_timeout.1.times(2));
+        let longest = stall.longest.unwrap_or_else(|| self.scenario.raft.election_timeout.1.times(2));
         match sites {
             Ratio::ZERO => self.annotate(format_args!("end the random stalls of {list}")),
             _ => self.annotate(format_args!(
@@ -55,18 +59,4 @@ impl Runner<'_> {
             None => Ok(nodes),
         }
     }
-}
-
-/// Describes where a thread is to stall.
-fn point(stall: &StallThread) -> String {
-    let sides = [("before", &stall.before), ("after", &stall.after)];
-    let mut text: String =
-        sides.iter().filter_map(|(side, call)| Some(format!(" {side} `{}`", call.as_ref()?))).collect();
-    if !stall.at.0.is_empty() {
-        text += &format!(" at {}", stall.at.0.join(", called from "));
-    }
-    if stall.nth > 1 {
-        text += &format!(" (match {} from now)", stall.nth);
-    }
-    text
 }

@@ -30,6 +30,19 @@ fn read(path: &Path) -> Value {
 }
 
 #[test]
+fn a_stall_that_no_thread_reaches_is_named() {
+    let directory = directory("missed");
+    let steps = |stall: &str| {
+        format!(r#""steps": [{{ "stall": {{ "nodes": 1, {stall}, "for": "1ms" }} }}, {{ "sleep": "1s" }}]"#)
+    };
+    write(&directory, &steps(r#""before": "Lock", "at": "raft.go:99999""#));
+    on("threaded", &directory, "run s.json")
+        .ends(0, &["node 1 never reached its stall before `Lock` at raft.go:99999"]);
+    write(&directory, &steps(r#""before": "Lock""#));
+    assert!(!on("threaded", &directory, "run s.json").ends(0, &["PASS"]).stdout.contains("never reached"));
+}
+
+#[test]
 fn a_leader_that_stalls_with_its_lock_is_replaced() {
     let directory = directory("step");
     let run = |stall: &str| {

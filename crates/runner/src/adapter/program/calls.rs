@@ -96,7 +96,11 @@ impl Calls {
         if arrived.contains_key(&request.call) {
             return None;
         }
-        let waits = after != 0 && !matches!(arrived.get(&(request.call.0, after)), Some(Progress::Answered));
+        let before = (request.call.0, after);
+        // A stream can be idle for longer than its last call is remembered.
+        let is_forgotten = arrived.len() == REMEMBERED_MAX
+            && arrived.first_key_value().is_some_and(|(oldest, _)| before < *oldest);
+        let waits = after != 0 && !is_forgotten && !matches!(arrived.get(&before), Some(Progress::Answered));
         arrived
             .insert(request.call, if waits { Progress::Waiting(request.clone()) } else { Progress::Serving });
         let is_too_old = arrived.len() > REMEMBERED_MAX && arrived.pop_first()?.0 == request.call;
@@ -182,6 +186,17 @@ mod tests {
         assert_eq!(calls.answer(first).unwrap().1.call, (1, 5));
         assert_eq!(calls.next_after(CALLER, (1, 5)).unwrap().1.call, (1, 7));
         assert!(calls.next_after(CALLER, (1, 5)).is_none());
+    }
+
+    #[test]
+    fn a_stream_goes_on_after_its_last_call_is_forgotten() {
+        let mut calls = Calls::default();
+        for number in 1..=2_000 {
+            let reply = arrive(&mut calls, (1, number), 0).unwrap();
+            calls.answer(reply);
+        }
+        assert!(arrive(&mut calls, (1, 2_001), 1).is_some());
+        assert_eq!(arrive(&mut calls, (1, 2_003), 2_002), None);
     }
 
     #[test]

@@ -15,7 +15,7 @@ use std::sync::Arc;
 pub(super) struct Connected {
     pub(super) module: Arc<dyn Module>,
     pub(super) methods: Vec<Method>,
-    /// What its indexes lack to count from 1.
+    /// 1 if the program counts entries from 0, else 0.
     pub(super) shift: i64,
     pub(super) shows: Shows,
 }
@@ -137,7 +137,7 @@ fn recognition(methods: &[Method], shows: Shows) -> Recognition {
         CandidateIsVoter,
     ];
     let mut unchecked =
-        vec![(racing.to_vec(), "the threads of a program act before any call or write shows it".to_string())];
+        vec![(racing.to_vec(), "a thread can change the state before a call or write shows it".to_string())];
     if !shows.stores {
         let stored = vec![LeaderAppendOnly, MonotonicDurableTerm, NoTruncationBelowCommit];
         unchecked.push((stored, "the program does not say what its writes mean".to_string()));

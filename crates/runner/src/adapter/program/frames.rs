@@ -113,7 +113,7 @@ fn node(value: &Value<'_>) -> Option<ProcessId> {
 }
 
 impl<'a> FromProgram<'a> {
-    /// Reads a frame. `shift` is what its indexes lack to count from 1.
+    /// Reads a frame. `shift` is 1 if the program counts entries from 0, else 0.
     pub(super) fn read(frame: &'a Value<'a>, shift: i64) -> Option<Self> {
         let field = |position: usize| frame.at(&[position]);
         let (number, index) = (field(1).number(), field(1).shifted(shift));

@@ -53,7 +53,7 @@ impl ProgramKind {
         for (name, value) in chosen {
             let Some(setting) = declared.settings.iter().find(|setting| setting.name == *name) else {
                 let hint = did_you_mean(name, declared.settings.iter().map(|setting| setting.name.as_str()));
-                return Err(refuse(escaped(&format!("has no setting `{name}`{hint}"))));
+                return Err(refuse(format!("has no setting `{}`{hint}", escaped(name))));
             };
             if !setting.values.contains(value) {
                 let values = setting.values.join(", ");

@@ -249,7 +249,7 @@ impl Method {
         self.kind == Kind::Other && self.term.is_some() && !self.may_be_vote
     }
 
-    /// Returns what a call says. `shift` is what its indexes lack to count from 1.
+    /// Returns what a call says. `shift` is 1 if the program counts entries from 0, else 0.
     pub(super) fn call(&self, arguments: &Value<'_>, shift: i64) -> Said {
         let get = |path: &Option<Path>| field(arguments, path);
         let (term, entries) = (get(&self.term).number(), get(&self.entries).items());

@@ -35,7 +35,7 @@ pub use process::ProgramProcess;
 use seaworthy_program::Module;
 
 use seaworthy_checker::violation::{Facts, Violation};
-use seaworthy_program::{Death, Stalls};
+use seaworthy_program::{Death, PlannedStall, Stalls};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 use witness::Witness;
@@ -88,5 +88,11 @@ impl Notebook {
             self.stalls.resize_with(node.index() + 1, Stalls::default);
         }
         &mut self.stalls[node.index()]
+    }
+
+    /// Returns the planned stalls that no thread has reached, each with the number of its node.
+    pub(crate) fn missed_stalls(&self) -> impl Iterator<Item = (usize, &PlannedStall)> {
+        let nodes = self.stalls.iter().enumerate();
+        nodes.flat_map(|(node, stalls)| stalls.missed().map(move |stall| (node, stall)))
     }
 }

@@ -369,7 +369,7 @@ impl ProgramProcess {
         }
     }
 
-    /// Runs the program's clock ahead until it asks for votes. It does not if it leads, has no vote, or waits for something else.
+    /// Runs the program's clock ahead until it asks for votes. Does nothing if the node leads, is no voter, or is blocked.
     pub(super) fn campaign(&mut self, fx: Fx<'_, '_>) {
         self.is_to_campaign = self.journal.is_writing();
         let (before, longest) = (self.campaigns, self.config.node.raft.options.election_timeout_ns.1);

@@ -69,7 +69,7 @@ impl Hearing<'_> {
         }
         self.apply_empty_entries(index - u64::from(command != Hash64::NOOP && index > 0), states.0);
         if command != Hash64::NOOP || index > self.node().applied {
-            let term = self.entry(index).map_or(self.node().term, |(term, _)| term);
+            let term = self.entry(index).map_or_else(|| self.node().term, |(term, _)| term);
             self.note_apply(index, (term, command), states.1, effect);
         }
         if self.shows.stores {

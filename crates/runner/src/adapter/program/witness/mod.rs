@@ -107,7 +107,7 @@ impl Witness {
     fn configuration(&self, log: &LogState, index: u64) -> Option<(u64, &Members)> {
         let is_in_log = |index: u64, term: u64| {
             let log = if index < log.base() { &self.committed } else { log };
-            log.term_at(index).map_or(index < log.base(), |its| its == term)
+            log.term_at(index).map_or_else(|| index < log.base(), |its| its == term)
         };
         let mut earlier = self.configurations.range(..=(index, u64::MAX)).rev();
         earlier
@@ -228,7 +228,7 @@ impl Hearing<'_> {
         let led = self.node().leader_of;
         self.note(Note::Role { role: Role::Leader, term });
         if !is_now {
-            self.note(Note::Role { role: before, term: led.unwrap_or(self.node().term) });
+            self.note(Note::Role { role: before, term: led.unwrap_or_else(|| self.node().term) });
         }
     }
 
