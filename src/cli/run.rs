@@ -99,7 +99,7 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
         totals.demanding +=
             usize::from(sweep.has_passed() && sweep.known.runs == 0 && scenario.expect != Expect::Pass);
         totals.with_warning += usize::from(sweep.warnings.brief().is_some());
-        totals.recognition = totals.recognition.or(sweep.recognition.take());
+        totals.recognition = totals.recognition.or_else(|| sweep.recognition.take());
         let runs = sweep.runs();
         totals.add_known(&sweep.known, runs);
         if let Some(mut properties) = sweep.properties {

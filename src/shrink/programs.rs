@@ -107,7 +107,8 @@ pub(super) struct Floor {
 
 impl Floor {
     pub(super) fn of(scenario: &Scenario) -> Self {
-        let voters = scenario.members.as_ref().map_or(scenario.nodes.into(), |members| members.voters.len());
+        let voters =
+            scenario.members.as_ref().map_or_else(|| scenario.nodes.into(), |members| members.voters.len());
         let election = scenario.raft.election_timeout.0;
         let call = scenario.program.call_timeout.map_or(election, |call| call.min(election));
         Self { voters: voters.min(3), call_timeout: call.nanos() * 100 / election.nanos().max(1) }

@@ -1,8 +1,8 @@
 //! Draws scenarios for a whole program. It knows no program, only what each declares.
 //!
-//! Such a run costs a hundred times as much as one of a state machine, so it has more faults, and a short liveness check. Its bugs
-//! need a goroutine that stalls, or a call that is late, for as long as an election takes. All times are multiples of the shortest
-//! election timeout. As in `swarm`, each run leaves out a random part of the faults.
+//! Such a run costs a hundred times as much as one of a state machine, so it has more faults, and a short liveness check. Its
+//! bugs need a goroutine that stalls, or a call that is late, for as long as an election takes. All times are multiples of the
+//! shortest election timeout. As in `swarm`, each run leaves out a random part of the faults.
 
 use crate::swarm::work::{self, if_any, if_follows, if_led};
 use crate::swarm::{faults, members};
