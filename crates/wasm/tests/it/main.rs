@@ -1,6 +1,7 @@
 //! Tests of `seaworthy-go` from outside. They need Go.
 
 mod command_line;
+mod hashicorp;
 mod messages;
 mod package;
 mod schedule;

@@ -1,0 +1,171 @@
+//! hashicorp/raft 1.7.3: its findings, our fixes for them, and a state machine of the user.
+
+use crate::support::{Package, bulk, go, root};
+use serde_json::Value;
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+const EXAMPLE: &str = "examples/hashicorp";
+
+/// Each finding, and what `explain` must say about it.
+const FINDINGS: [(&str, &str); 9] = [
+    ("heartbeat_makes_second_leader", "stalled for 300 ms before `Info` at raft.go:469"),
+    ("heartbeat_lowers_term", "wrote an older term"),
+    ("transfer_never_ends", "raft.go:1002"),
+    ("snapshot_over_conflict", "over a conflicting log"),
+    ("commit_beyond_message", "replication.go:218"),
+    ("pipeline_deadlock", "replication.go:520"),
+    ("snapshot_loop_after_compaction", "50 times in a row"),
+    ("old_snapshot_installed", "log not found (raft.go:1329)"),
+    ("removed_leader_never_campaigns", "no node leads"),
+];
+
+/// The signatures of the issues 695, 696 and 697.
+const REPORTED: [&str; 3] = ["two_leaders", "no_progress accept", "no_progress discard"];
+
+/// Returns a module with the requirements of the example.
+fn module(more: &str, files: &[(&str, &str)]) -> Package {
+    let read = |name: &str| fs::read_to_string(root().join(EXAMPLE).join(name)).expect("the example has it");
+    let package = Package::new(files);
+    package.write("go.mod", &(read("go.mod") + more));
+    ["go.sum", "doc.go"].into_iter().for_each(|name| package.write(name, &read(name)));
+    package
+}
+
+#[test]
+fn each_finding_fails_and_is_explained() {
+    let files = fs::read_dir(root().join(EXAMPLE).join("findings")).unwrap().count();
+    assert_eq!(files, FINDINGS.len());
+    go(EXAMPLE, "run findings").ends(0, &["9 scenarios passed"]);
+    for (name, text) in FINDINGS {
+        go(EXAMPLE, &format!("explain findings/{name}.json --quick --width 300")).ends(0, &[text]);
+    }
+}
+
+#[test]
+fn the_guide_shows_real_lines() {
+    let guide = fs::read_to_string(root().join("docs/hashicorp.md")).unwrap();
+    let shown = guide.lines().filter(|line| line.contains("ms  node "));
+    let shown: Vec<&str> = shown.map(|line| line.trim_end_matches('…').trim_end()).collect();
+    assert_eq!(shown.len(), 5);
+    go(EXAMPLE, "explain findings/heartbeat_makes_second_leader.json --width 300").ends(0, &shown);
+}
+
+#[test]
+fn the_search_finds_the_reported_bugs_and_nothing_unknown() {
+    for seed in bulk(1..2, 1..4) {
+        let arguments = format!("fuzz --seed {seed} --runs {} --no-capsule --format json", bulk(60, 3_000));
+        let report: Value = serde_json::from_str(&go(EXAMPLE, &arguments).ends(0, &[]).stdout).unwrap();
+        assert!(report["accepted_runs"].as_u64().unwrap() > 0);
+        let accepted = report["accepted"].as_array().unwrap();
+        for signature in bulk(&REPORTED[..0], &REPORTED[..]) {
+            let is_it = |one: &&Value| one["signature"].as_str().unwrap().contains(signature);
+            assert!(
+                accepted.iter().filter(is_it).any(|one| one["runs"].as_u64().unwrap() > 0),
+                "{signature}"
+            );
+        }
+    }
+}
+
+fn copy(from: &Path, to: &Path) {
+    fs::create_dir_all(to).expect("the directory is new");
+    for file in fs::read_dir(from).expect("the module is there").map(|file| file.expect("it is readable")) {
+        if file.path().is_file() {
+            fs::write(to.join(file.file_name()), fs::read(file.path()).expect("it is readable"))
+                .expect("it is new");
+        }
+    }
+}
+
+#[test]
+fn with_our_fixes_the_findings_and_the_search_pass() {
+    let package = module("replace github.com/hashicorp/raft => ./raft\n", &[]);
+    let mut download = Command::new("go");
+    download
+        .args(["mod", "download", "-json", "github.com/hashicorp/raft"])
+        .current_dir(root().join(EXAMPLE));
+    let original: Value = serde_json::from_slice(&download.output().unwrap().stdout).unwrap();
+    let library = package.path().join("raft");
+    copy(Path::new(original["Dir"].as_str().unwrap()), &library);
+    let mut apply = Command::new("git");
+    apply.arg("apply").arg(root().join(EXAMPLE).join("fixes.patch")).current_dir(&library);
+    assert!(apply.env("GIT_CEILING_DIRECTORIES", package.path()).status().unwrap().success());
+    // Compiling a second copy of the library takes too long for the gate.
+    if bulk(false, true) {
+        for (name, _) in FINDINGS {
+            let text =
+                fs::read_to_string(root().join(EXAMPLE).join(format!("findings/{name}.json"))).unwrap();
+            let lines = text.lines().filter(|line| !line.starts_with("  \"expect\""));
+            package.write("fixed.json", &lines.collect::<Vec<_>>().join("\n"));
+            go(package.path(), "run fixed.json").ends(0, &["PASS"]);
+        }
+        go(package.path(), "fuzz --seed 1 --runs 10000").ends(0, &["10000 runs"]);
+    }
+}
+
+/// Counts commands and configurations. Its snapshots are wrong after the second command.
+const COUNTER: &str = r#"//go:build seaworthy
+
+package hashicorp
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/hashicorp/raft"
+
+	sim "seaworthy/hashicorp"
+)
+
+type counter struct{ count, configurations int }
+
+func (c *counter) Apply(entry *raft.Log) any {
+	if string(entry.Data) != "add" || entry.Extensions != nil {
+		panic("not our command")
+	}
+	c.count++
+	return nil
+}
+func (c *counter) StoreConfiguration(uint64, raft.Configuration) { c.configurations++ }
+func (c counter) Snapshot() (raft.FSMSnapshot, error)           { return c, nil }
+func (c *counter) Restore(from io.ReadCloser) error {
+	_, err := fmt.Fscan(from, &c.configurations, &c.count)
+	return err
+}
+func (c counter) Persist(sink raft.SnapshotSink) error {
+	fmt.Fprintln(sink, c.configurations, min(c.count, 1))
+	return sink.Close()
+}
+func (counter) Release() {}
+
+func init() {
+	sim.Register(sim.Setup{
+		NewFSM:  func() raft.FSM { return new(counter) },
+		Command: func(uint64) []byte { return []byte("add") },
+		State:   func(fsm raft.FSM) string { return fmt.Sprint(fsm) },
+	})
+}
+"#;
+
+#[test]
+fn a_state_machine_of_the_user_gets_its_commands_and_is_compared_after_a_restore() {
+    let scenario = |snapshot: &str| {
+        format!(
+            r#"{{ "name": "counter", "nodes": 3, "workload": {{ "clients": 2, "operations": 5 }}, "steps": [
+                {{ "sleep": "2s" }}, {snapshot} {{ "sleep": "100ms" }}, {{ "reboot": 1 }}] }}"#
+        )
+    };
+    let (log, snapshot) = (scenario(""), scenario(r#"{ "snapshot": 1 },"#));
+    let package = module("", &[("seaworthy.go", COUNTER), ("log.json", &log), ("snapshot.json", &snapshot)]);
+    package.write(
+        "change.json",
+        r#"{ "name": "change", "nodes": 3, "steps": [{ "sleep": "1s" }, { "propose": "a" }, { "sleep": "200ms" },
+            { "change": "-0" }, { "sleep": "300ms" }, { "snapshot": 1 }, { "sleep": "300ms" }, { "reboot": 1 },
+            { "sleep": "100ms" }], "end": { "stop": "only the restore at a configuration counts" } }"#,
+    );
+    go(package.path(), "run change.json").ends(0, &["PASS"]);
+    go(package.path(), "run log.json").ends(0, &["PASS"]);
+    go(package.path(), "run snapshot.json").ends(1, &["FAIL snapshot_consistency"]);
+}
