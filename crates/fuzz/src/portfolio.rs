@@ -149,7 +149,7 @@ mod tests {
             assert_eq!(strategy.name().parse(), Ok(strategy));
         }
         let error = "mutant".parse::<Strategy>().expect_err("there is no such strategy");
-        assert!(error.contains("portfolio, swarm, priority, programs, race, aimed, splice"), "{error}");
+        assert!(error.contains("portfolio, swarm, priority, race, aimed, splice"), "{error}");
         assert_eq!(Strategy::default(), Strategy::Portfolio);
     }
 

@@ -152,7 +152,7 @@ fn the_first_adapter_for_hashicorp_raft_builds_and_names_the_users_state_machine
     let parent = Files::new(&[]);
     let cache = Cache::open_in(parent.path()).unwrap();
     let text = adapter::first(&files.path().join("store"), &cache).unwrap();
-    assert!(text.contains("return an empty table here"), "{text}");
+    assert!(text.contains("return an empty `table` here"), "{text}");
     files.write("store/seaworthy.go", &text);
     assert!(built(&files, "store", None).unwrap().has_adapter);
 }
