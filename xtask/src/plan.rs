@@ -53,7 +53,7 @@ static TASKS: &[Task] = &[
     task("clippy", When::Gate, lints::clippy, "clippy on all targets"),
     task("rustdoc", When::Gate, lints::rustdoc, "the API documentation has no warnings"),
     task("xtask", When::Gate, lints::xtask, "the tests and lints of these tasks"),
-    task("scripts", When::Gate, lints::scripts, "ruff, mypy and ESLint"),
+    task("scripts", When::Gate, lints::scripts, "ruff, mypy, ESLint and tsc"),
     task("go", When::Both, go::run, "seaworthy-go, with hashicorp/raft and the threaded Raft"),
     task("pages", When::Both, pages::browser, "HTML reports and playground in Chromium").with(Priority::High),
     task("openraft", When::Both, examples::openraft::check, "the example with openraft"),

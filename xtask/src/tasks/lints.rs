@@ -3,7 +3,7 @@
 use crate::builds;
 use crate::job::{Job, output, root};
 use crate::tools;
-use anyhow::Result;
+use anyhow::{Result, ensure};
 
 /// The directories of all Cargo workspaces.
 const WORKSPACES: [&str; 7] =
@@ -74,9 +74,17 @@ pub(crate) fn scripts(job: &Job) -> Result<()> {
     }
     if !javascript.is_empty() {
         let npx = tools::program(job, "npx", "npm")?;
-        let rules = ["no-unused-vars", "no-unreachable", "no-dupe-keys", "no-var", "prefer-const", "eqeqeq"];
-        let mut eslint = job.command(npx, "--yes eslint@9 --no-config-lookup");
-        job.run(eslint.args(rules.map(|rule| format!("--rule={rule}:error"))).args(&javascript))?;
+        job.run(job.command(&npx, "--yes eslint@9 --config xtask/eslint.config.mjs").args(&javascript))?;
+        // TypeScript reads all scripts of a report for their names, and checks those that ask for it.
+        for file in &javascript {
+            let is_checked = std::fs::read_to_string(root().join(file))?.starts_with("// @ts-check");
+            ensure!(is_checked, "{file} must begin with `// @ts-check`");
+        }
+        let report = files.lines().filter(|file| {
+            file.starts_with("crates/view/src/page/") && file.rsplit('.').next() == Some("js")
+        });
+        let tsc = "--yes --package=typescript@5 tsc --allowJs --noEmit --noImplicitAny --target es2022";
+        job.run(job.command(&npx, tsc).args(report).args(&javascript))?;
     }
     Ok(())
 }

@@ -1,5 +1,10 @@
+// @ts-check
 // What only whole programs have: stalls, and the lines that they print.
-/** Each stall: its first record, its last or -1, whether it matters for the violation, its words and its frames. */
+/* exported showsDisks, drawStalls, drawPrinted, describeStall */
+/**
+ * Each stall: its first record, its last or -1, whether it matters for the violation, its words and its frames.
+ * @type {{ begin: number, end: number, matters: boolean, words: string, frames: string }[]}
+ */
 const stalls = [];
 for (let row = 0; row < (data.program?.stalls.length ?? 0); row += 5) {
   const [begin, end, matters, words, frames] = data.program.stalls.slice(row, row + 5);
@@ -7,10 +12,15 @@ for (let row = 0; row < (data.program?.stalls.length ?? 0); row += 5) {
 }
 const showsDisks = data.program?.shows_disks ?? true;
 
-/** Draws each stall as a bar above its lane. Those that matter come first, so that their labels have room. */
+/**
+ * Draws each stall as a bar above its lane. Those that matter come first, so that their labels have room.
+ * @param {number} first
+ * @param {number} last
+ */
 function drawStalls(first, last) {
   const visible = stalls.filter(({ begin, end }) => begin <= last && (end < 0 || end >= first) && laneY.has(actor[begin]));
-  for (const { begin, end, matters, words } of visible.sort((one, other) => other.matters - one.matters)) {
+  visible.sort((one, other) => Number(other.matters) - Number(one.matters));
+  for (const { begin, end, matters, words } of visible) {
     const [x, y] = [clampX(across(begin)), laneY.get(actor[begin]) - BAR / 2 - 7];
     const width = Math.max(clampX(end < 0 ? axis.width : across(end)) - x, 3);
     const shape = { class: classes("stall", matters && "matters"), x, y, width, height: 6, rx: 2, "data-record": begin };
@@ -21,7 +31,11 @@ function drawStalls(first, last) {
   }
 }
 
-/** Draws a tick below its lane for each printed line that has room. */
+/**
+ * Draws a tick below its lane for each printed line that has room.
+ * @param {number} first
+ * @param {number} last
+ */
 function drawPrinted(first, last) {
   const free = new Map();
   for (let record = first; data.program && record <= last; record++) {
@@ -33,11 +47,15 @@ function drawPrinted(first, last) {
   }
 }
 
-/** Returns the parts of a text about the stall that a record begins or ends: links to both, and its frames. */
+/**
+ * Returns the parts of a text about the stall that a record begins or ends: links to both, and its frames.
+ * @param {number} record
+ * @returns {(string | Node)[]}
+ */
 function describeStall(record) {
   const stall = stalls.find(({ begin, end }) => begin === record || end === record);
   if (!stall) return [];
-  const at = (other) => jump(other, `at ${time(when[other])}`);
+  const at = (/** @type {number} */ other) => jump(other, `at ${time(when[other])}`);
   const how = kind[stall.end] === KIND.noted ? ", and goes on " : ", until its node goes down ";
   const end = stall.end < 0 ? [", until the run ends"] : [how, at(stall.end)];
   return ["The goroutine stalls ", at(stall.begin), ...end, ".", element("code", { class: "frames" }, stall.frames)];
