@@ -3,7 +3,7 @@
 /* exported showsDisks, drawStalls, drawPrinted, describeStall */
 /**
  * Each stall: its first record, its last or -1, whether it matters for the violation, its words and its frames.
- * @type {{ begin: number, end: number, matters: boolean, words: string, frames: string }[]}
+ * @type {Array<{ begin: number, end: number, matters: boolean, words: string, frames: string }>}
  */
 const stalls = [];
 for (let row = 0; row < (data.program?.stalls.length ?? 0); row += 5) {
