@@ -2,7 +2,7 @@
 
 use crate::cli::output::Output;
 use crate::cli::{Exit, Failure};
-use crate::node::{BUILTIN, Implementation};
+use crate::node::Implementation;
 use crate::text::escaped;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -63,9 +63,6 @@ pub(super) fn failure(what: &str, why: &str) -> Failure {
 pub(super) fn load(what: &str, directory: &Path, output: &mut Output) -> Result<Implementation, Failure> {
     let GoNode { node, digest } = (support(what)?.load)(directory, &mut |line| output.info(&escaped(line)))
         .map_err(|why| failure(what, &why))?;
-    if node.declaration().name() == BUILTIN {
-        return Err(failure(what, &format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
-    }
     DIGEST.get_or_init(|| digest);
     Ok(node)
 }

@@ -39,7 +39,7 @@ impl Snapshots {
 }
 
 fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
-    // A copy of a program takes megabytes, and costs as much as hundreds of its events.
+    // A copy of a program costs far more than one of its events.
     let reach = if recording.has_programs() { 0 } else { AROUND };
     let (first, last) = (event.saturating_sub(reach), recording.last().min(event + reach));
     let mut next = first;

@@ -95,8 +95,8 @@ pub struct Outcome {
     pub healed_instead: Option<String>,
     /// The drills that were not run, each in a sentence with the reason.
     pub skipped_drills: Vec<String>,
-    /// The planned stalls that no thread reached, each as a sentence.
-    pub missed_stalls: Vec<String>,
+    /// For whole programs: the stalls that no thread reached and the checks that saw nothing, each as a sentence.
+    pub program_caveats: Vec<String>,
     /// How often each property of [`Property::SERVICE`] was checked.
     pub service_checks: [u64; Property::SERVICE.len()],
     /// Statistics of what happened.
@@ -157,7 +157,7 @@ impl Outcome {
             .into_iter()
             .chain(self.healed_instead.clone())
             .chain(self.skipped_drills.clone())
-            .chain(self.missed_stalls.clone())
+            .chain(self.program_caveats.clone())
             .chain(scenario.unused())
             .collect()
     }

@@ -25,10 +25,14 @@ pub(crate) fn point(stall: &PlannedStall) -> String {
     text
 }
 
-/// Describes the `stall` steps that had no effect. One that names a line stops matching when the line moves.
-pub(crate) fn missed_stalls(sim: &Cluster<'_>) -> Vec<String> {
-    let missed = sim.notebook::<Notebook>().into_iter().flat_map(Notebook::missed_stalls);
-    missed.map(|(node, stall)| format!("node {node} never reached its stall{}", point(stall))).collect()
+/// Describes what a run has not tested: `stall` steps that had no effect, and logs that calls did not show.
+pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<String> {
+    const ENCODED: &str = "log_matching and leader_completeness were not checked: no entry in a call holds a command as it \
+        was proposed";
+    let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
+    let missed = notebook.missed_stalls();
+    let missed = missed.map(|(node, stall)| format!("node {node} never reached its stall{}", point(stall)));
+    missed.chain(notebook.has_opaque_entries().then(|| ENCODED.to_string())).collect()
 }
 
 impl Runner<'_> {

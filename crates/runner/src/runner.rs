@@ -341,7 +341,7 @@ impl Runner<'_> {
     fn outcome(self) -> Outcome {
         let Self { scenario, seed, kinds, sim, excused, healed_instead, skipped_drills, ending, .. } = self;
         let (records, at, digest) = (sim.records(), sim.now(), sim.digest());
-        let missed_stalls = crate::programs::missed_stalls(&sim);
+        let program_caveats = crate::programs::caveats(&sim);
         let (checkpoints, stats) = (sim.checkpoints().to_vec(), sim.stats().clone());
         let files =
             all_nodes(&sim).flat_map(|node| kinds[node].files().iter().map(move |file| (node, *file)));
@@ -372,7 +372,7 @@ impl Runner<'_> {
             excused,
             healed_instead,
             skipped_drills,
-            missed_stalls,
+            program_caveats,
             service_checks: judge.service_counts(),
             happened,
             ending,

@@ -153,6 +153,7 @@ pub(crate) fn cluster<'w>(
     let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
     // An inspector can ask for any predicate.
     stats.links = (may_be_cloned || LinkTraffic::is_needed_by(&scenario.steps)).then(LinkTraffic::default);
+    stats.bootstraps = kinds.any_differs(Difference::Bootstraps);
     if kinds.any_differs(Difference::ConfigurationOnApply) {
         stats.expect_configurations_on_apply();
     }

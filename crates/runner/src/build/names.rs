@@ -49,8 +49,9 @@ pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
         if names().any(|own| own == name) {
             return Ok(None);
         }
-        let (node, hint) = (node.declaration().name(), did_you_mean(name, names()));
-        let message = escaped(&format!("{node} is a whole program, and has no injected bug `{name}`{hint}"));
+        let shown: Vec<String> = names().map(escaped).collect();
+        let (node, hint) = (node.declaration().name(), did_you_mean(name, shown.iter().map(String::as_str)));
+        let message = format!("{node} is a whole program, and has no injected bug `{}`{hint}", escaped(name));
         return Err(Unavailable { name: name.clone(), message });
     }
     let bug = scenario.mutation.as_deref().map(injected_bug).transpose()?;

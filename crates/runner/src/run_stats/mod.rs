@@ -73,6 +73,8 @@ pub struct StatsCollector {
     pending: BTreeMap<ProcessId, Vec<u64>>,
     /// The latest configuration and its index, if nodes use one only once it is applied.
     applied: Option<(u64, Members)>,
+    /// Whether the entry at index 1 is the initial configuration, and no change.
+    pub(crate) bootstraps: bool,
     /// The highest index that any node knows to be committed.
     committed: u64,
     /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as faults.
@@ -143,6 +145,7 @@ impl StatsCollector {
         match note {
             Note::Role { role: Role::Leader, .. } => self.stats.elections += 1,
             Note::Installed(_) => self.stats.installed += 1,
+            Note::Members { index: 1, .. } if self.bootstraps && self.applied.is_none() => {}
             Note::Members { index, members } => {
                 if let Some((at, latest)) = &mut self.applied {
                     // A snapshot repeats a configuration at a later index, and a node that joins begins without one.

@@ -2,7 +2,7 @@
 
 use super::data::{Texts, number};
 use crate::narration::Evidence;
-use crate::program::{self, is_bookkeeping, length, note_in, stack, stalls};
+use crate::program::{self, is_bookkeeping, note_in, stack, stall_in_words, stalls};
 use crate::records::Records;
 use seaworthy_checker::record::{ProgramNote, Record};
 use seaworthy_checker::violation::Violation;
@@ -48,7 +48,7 @@ impl Program {
                 index(it.begin.number),
                 it.end.map_or(-1, |end| index(end.number)),
                 chosen.any(|(stall, _)| stall.begin == it.begin).into(),
-                texts.index_of(escaped(&format!("stalled for {} {}", length(it.stall.span), it.stall.site))),
+                texts.index_of(escaped(&stall_in_words(&it.stall))),
                 texts.index_of(stack(&it.stall.site.frames, usize::MAX, 0).join("\n")),
             ]
         };

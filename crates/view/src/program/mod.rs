@@ -8,7 +8,7 @@ pub(crate) mod stalls;
 use crate::describe::{Words, many};
 use crate::records::Records;
 use goroutines::Goroutines;
-use seaworthy_checker::record::{Directive, Frame, Note, ProgramNote, Recognition, Record, Role};
+use seaworthy_checker::record::{Directive, Frame, Note, ProgramNote, Recognition, Record, Role, Stall};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::{escaped, inert, quoted, time, width};
 use sim_core::{ProcessId, Span, Stamp};
@@ -79,6 +79,11 @@ pub(crate) fn length(span: Span) -> String {
     }
 }
 
+/// Returns ``stalled for 420 ms before `Lock` at raft.go:312``.
+pub(crate) fn stall_in_words(stall: &Stall) -> String {
+    format!("stalled for {} {}", length(stall.span), stall.site)
+}
+
 /// Returns the beginning of a printed line.
 pub(crate) fn clipped(line: &str) -> String {
     line.char_indices()
@@ -114,7 +119,7 @@ impl Words {
             ProgramNote::Kept => "has its state so far counted as durable".to_string(),
             ProgramNote::Rewound { index: 0, .. } => "starts with an empty state machine".to_string(),
             ProgramNote::Rewound { index, .. } => format!("resets its state machine to index {index}"),
-            ProgramNote::Stalled(stall) => format!("stalled for {} {}", length(stall.span), stall.site),
+            ProgramNote::Stalled(stall) => stall_in_words(stall),
             ProgramNote::Continued(site) => match site.frames.first() {
                 Some(frame) => format!("goes on at {frame} after its stall"),
                 None => "goes on after its stall".to_string(),

@@ -1,6 +1,6 @@
 //! Pairs the beginning of each stall with its end.
 
-use super::{length, note_in};
+use super::{note_in, stall_in_words};
 use seaworthy_checker::record::{ProgramNote, Record, Stall};
 use seaworthy_checker::violation::Violation;
 use seaworthy_text::escaped;
@@ -20,7 +20,7 @@ pub(crate) struct Stalled {
 impl Stalled {
     /// Returns ``node 1: stalled for 420 ms before `Lock` at raft.go:312``.
     pub(crate) fn sentence(&self) -> String {
-        escaped(&format!("node {}: stalled for {} {}", self.node, length(self.stall.span), self.stall.site))
+        escaped(&format!("node {}: {}", self.node, stall_in_words(&self.stall)))
     }
 
     /// Returns whether a record comes during the stall.

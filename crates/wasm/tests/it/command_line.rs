@@ -63,7 +63,10 @@ fn nodes_and_mutations_describe_a_program() {
     let bugs = go(&module, "mutations")
         .ends(0, &["In idle@3 (1):\n  dies ", "It panics \\u{1b}[2J at once.\n1 bug for"]);
     assert!(!bugs.stdout.contains("tamper_"), "{bugs:?}");
-    go(&module, "fuzz --mutation diess").ends(3, &["no injected bug `diess`", "did you mean `dies`?"]);
+    go(&module, "fuzz --mutation diess").ends(3, &["no injected bug `diess`\n", "did you mean `dies`?"]);
+    package
+        .write("color.json", r#"{ "name": "c", "nodes": 1, "program": { "settings": { "color": "red" } } }"#);
+    go(&module, "run ../color.json").ends(3, &["no setting `color`\n", "did you mean `colour`?"]);
     go(&module, "fuzz --node builtin --mutation dies").ends(3, &["`dies`"]);
     go(&module, "check-node").ends(4, &["idle@3 is a whole program", "seaworthy-go nodes --go .\n"]);
 }

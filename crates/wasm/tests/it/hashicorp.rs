@@ -58,6 +58,9 @@ fn the_search_finds_the_reported_bugs_and_nothing_unknown() {
         let arguments = format!("fuzz --seed {seed} --runs {} --no-capsule --format json", bulk(60, 3_000));
         let report: Value = serde_json::from_str(&go(EXAMPLE, &arguments).ends(0, &[]).stdout).unwrap();
         assert!(report["accepted_runs"].as_u64().unwrap() > 0);
+        // The configuration with which a cluster begins is no change.
+        let tally = |name: &str| report["tally"][name].as_u64().unwrap();
+        assert!((1..tally("runs")).contains(&tally("changed_members")), "{}", report["tally"]);
         let accepted = report["accepted"].as_array().unwrap();
         for signature in bulk(&REPORTED[..0], &REPORTED[..]) {
             let is_it = |one: &&Value| one["signature"].as_str().unwrap().contains(signature);
@@ -99,7 +102,8 @@ fn with_our_fixes_the_findings_and_the_search_pass() {
                 fs::read_to_string(root().join(EXAMPLE).join(format!("findings/{name}.json"))).unwrap();
             let lines = text.lines().filter(|line| !line.starts_with("  \"expect\""));
             package.write("fixed.json", &lines.collect::<Vec<_>>().join("\n"));
-            go(package.path(), "run fixed.json").ends(0, &["PASS"]);
+            let ran = go(package.path(), "run fixed.json").ends(0, &["PASS"]);
+            assert!(!ran.stdout.contains("never reached"), "{ran:?}");
         }
         go(package.path(), "fuzz --seed 1 --runs 10000").ends(0, &["10000 runs"]);
     }

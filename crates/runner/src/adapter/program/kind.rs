@@ -52,7 +52,8 @@ impl ProgramKind {
         let chosen = &scenario.program.settings;
         for (name, value) in chosen {
             let Some(setting) = declared.settings.iter().find(|setting| setting.name == *name) else {
-                let hint = did_you_mean(name, declared.settings.iter().map(|setting| setting.name.as_str()));
+                let shown: Vec<String> = declared.settings.iter().map(|one| escaped(&one.name)).collect();
+                let hint = did_you_mean(name, shown.iter().map(String::as_str));
                 return Err(refuse(format!("has no setting `{}`{hint}", escaped(name))));
             };
             if !setting.values.contains(value) {

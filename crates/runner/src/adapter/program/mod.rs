@@ -90,6 +90,11 @@ impl Notebook {
         &mut self.stalls[node.index()]
     }
 
+    /// Returns whether the program may encode its commands, so that its calls say nothing about its logs.
+    pub(crate) const fn has_opaque_entries(&self) -> bool {
+        self.witness.has_opaque_entries()
+    }
+
     /// Returns the planned stalls that no thread has reached, each with the number of its node.
     pub(crate) fn missed_stalls(&self) -> impl Iterator<Item = (usize, &PlannedStall)> {
         let nodes = self.stalls.iter().enumerate();

@@ -29,7 +29,7 @@ pub(super) struct SentEntries {
 
 impl SentEntries {
     /// Returns whether the program may encode its commands, so that all entries seem empty.
-    const fn are_opaque(&self) -> bool {
+    pub(super) const fn are_opaque(&self) -> bool {
         self.has_text && !self.has_commands
     }
 

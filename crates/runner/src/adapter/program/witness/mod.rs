@@ -95,6 +95,10 @@ impl Witness {
         &self.cluster.nodes[id.index()]
     }
 
+    pub(super) const fn has_opaque_entries(&self) -> bool {
+        self.sent.are_opaque()
+    }
+
     /// Returns the leader of the node's term, if the node has heard from it.
     pub(super) fn leader_of(&self, id: ProcessId) -> Option<ProcessId> {
         self.others[id.index()]
