@@ -1,6 +1,8 @@
 //! What a process can do: the only way in which a protocol affects the simulated world.
 
 use crate::disk::Kind;
+use crate::disk::tree::{Change, Inode, Scope, Tree};
+use crate::storage::MOUNTED;
 use crate::world::{DynObserver, World};
 use crate::{DiskError, FileId, Latency, LocalTime, Process, ProcessId, Span, TimerId, VirtualTime, WriteId};
 
@@ -161,6 +163,52 @@ impl<P: Process> Effects<'_, P> {
     #[must_use]
     pub fn next_sync_id(&self) -> WriteId {
         self.world.disks[self.process.index()].next_id()
+    }
+}
+
+/// # Files and directories
+///
+/// For a process that needs more than appends to fixed files. Changes and syncs are storage operations, with all their faults.
+/// All but [`Self::mount`] panic without a tree.
+impl<P: Process> Effects<'_, P> {
+    /// Gives the disk a tree with these empty directories, unless it has one. In faults and records, the tree stands for `file`.
+    /// Returns whether the tree is new: at the first start, and after the disk was wiped.
+    pub fn mount(&mut self, file: FileId, directories: &[&str]) -> bool {
+        let tree = &mut self.world.disks[self.process.index()].tree;
+        let is_new = tree.is_none();
+        tree.get_or_insert_with(|| Box::new(Tree::new(file, directories)));
+        is_new
+    }
+
+    /// Returns the tree, including changes that are not durable yet.
+    #[must_use]
+    pub fn tree(&self) -> &Tree {
+        self.world.disks[self.process.index()].tree.as_ref().expect(MOUNTED)
+    }
+
+    /// Returns the number that the next storage operation will have.
+    #[must_use]
+    pub fn next_operation(&self) -> u64 {
+        self.world.disks[self.process.index()].operations + 1
+    }
+
+    /// Changes a file or a directory. The change is durable once a later [`Self::sync_only`] covers it.
+    ///
+    /// # Errors
+    ///
+    /// If the disk is full or fails. Nothing is changed.
+    pub fn change(&mut self, inode: Inode, change: Change) -> Result<(), DiskError> {
+        self.world.change_tree(self.observer, self.process, inode, change)
+    }
+
+    /// Starts a sync as [`Self::sync`] does, for one file or directory.
+    pub fn sync_only(&mut self, scope: Scope, epoch: u64) -> WriteId {
+        self.world.sync_tree(self.observer, self.process, scope, epoch)
+    }
+
+    /// Frees the files that were removed, except those that are still open.
+    pub fn keep_only_open(&mut self, open: impl IntoIterator<Item = Inode>) {
+        self.world.disks[self.process.index()].tree.as_mut().expect(MOUNTED).keep_only(open);
     }
 }
 

@@ -1,6 +1,7 @@
 //! Storage operations of processes: appends, replacements and syncs.
 
-use crate::disk::{Crash, Kind, Losses, Sync, SyncOutcome};
+use crate::disk::tree::{Change, Inode, Scope};
+use crate::disk::{Crash, Disk, Kind, Losses, Sync, SyncOutcome};
 use crate::latency::multiply_high;
 use crate::queue::Key;
 use crate::simulation::Simulation;
@@ -13,6 +14,30 @@ use crate::{
 /// Kinds of damage, to keep their draws apart.
 pub(crate) const FLIP: u32 = 0;
 const MISDIRECTION: u32 = 1;
+
+pub(crate) const MOUNTED: &str = "the process has mounted its tree";
+
+/// What faults need to know of an operation that changes a file.
+struct Modification {
+    file: FileId,
+    /// The room that it needs.
+    bytes: u64,
+    /// Whether it can be misdirected.
+    can_stray: bool,
+}
+
+/// Where a misdirected write lands: at an offset, or by a draw.
+struct Stray {
+    offset: Option<u64>,
+    draw: u64,
+}
+
+impl Stray {
+    /// Returns the offset, given the number of bytes before the write.
+    fn lands(self, older: u64) -> u64 {
+        self.offset.unwrap_or_else(|| multiply_high(self.draw, older))
+    }
+}
 
 impl<P: Process> World<P> {
     /// Stops the process whose handler is running.
@@ -37,7 +62,18 @@ impl<P: Process> World<P> {
         let disk = &mut self.disks[process.index()];
         disk.operations += 1;
         if disk.has_faults {
-            return self.modify_file_slow(observer, process, kind, file, bytes);
+            let write = Modification { file, bytes: bytes.len() as u64, can_stray: kind == Kind::Append };
+            return self.modify_slow(observer, process, write, |disk, stray| match kind {
+                Kind::Replace => disk.replace(file, bytes),
+                Kind::Append => {
+                    disk.append(file, bytes);
+                    if let Some(stray) = stray {
+                        disk.misdirect(|older| {
+                            usize::try_from(stray.lands(older as u64)).unwrap_or(usize::MAX)
+                        });
+                    }
+                }
+            });
         }
         match kind {
             Kind::Append => disk.append(file, bytes),
@@ -46,15 +82,37 @@ impl<P: Process> World<P> {
         Ok(())
     }
 
-    /// The slow path of [`Self::modify_file`], for a disk with pending faults.
-    #[cold]
-    fn modify_file_slow(
+    /// Changes a file or a directory of a process's tree.
+    pub(crate) fn change_tree(
         &mut self,
         observer: DynObserver<'_, P>,
         process: ProcessId,
-        kind: Kind,
-        file: FileId,
-        bytes: &[u8],
+        inode: Inode,
+        change: Change,
+    ) -> Result<(), DiskError> {
+        if self.halted.is_some() {
+            return Ok(());
+        }
+        let disk = &mut self.disks[process.index()];
+        disk.operations += 1;
+        let tree = disk.tree.as_ref().expect(MOUNTED);
+        let offset = if let Change::Write { offset, .. } = change { Some(offset) } else { None };
+        let write =
+            Modification { file: tree.file, bytes: tree.growth(inode, &change), can_stray: offset.is_some() };
+        self.modify_slow(observer, process, write, |disk, stray| {
+            let landed = stray.zip(offset).map(|(stray, offset)| stray.lands(offset));
+            disk.tree.as_mut().expect(MOUNTED).change(disk.operations, inode, change, landed);
+        })
+    }
+
+    /// Calls `modify` for the operation that was counted last, unless a fault prevents it.
+    #[cold]
+    fn modify_slow(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        process: ProcessId,
+        Modification { file, bytes, can_stray }: Modification,
+        modify: impl FnOnce(&mut Disk, Option<Stray>),
     ) -> Result<(), DiskError> {
         let disk = &mut self.disks[process.index()];
         let operation = disk.operations;
@@ -65,37 +123,44 @@ impl<P: Process> World<P> {
         }
         let device_fails = disk.faults.fail_in == 1;
         disk.set_faults(|faults| faults.fail_in = faults.fail_in.saturating_sub(1));
-        let room =
-            disk.faults.capacity.map_or(u64::MAX, |capacity| capacity.saturating_sub(disk.bytes_used()));
-        let outcome = if device_fails {
-            Err(DiskError::Device)
-        } else if bytes.len() as u64 > room {
-            Err(DiskError::NoSpace)
+        let error = if device_fails {
+            Some(DiskError::Device)
         } else {
-            Ok(())
+            (bytes > disk.room()).then_some(DiskError::NoSpace)
         };
-        match (outcome, kind) {
-            (Err(error), _) => {
-                self.emit(observer, Record::OperationFailed { process, file, operation, error });
+        if let Some(error) = error {
+            self.emit(observer, Record::OperationFailed { process, file, operation, error });
+        } else {
+            let mut stray = None;
+            if let Some(index) =
+                disk.faults.misdirect.iter().position(|(other, _)| can_stray && *other == file)
+            {
+                let draw = self.chance.damage(process, MISDIRECTION, operation).0;
+                disk.set_faults(|faults| {
+                    stray = Some(Stray { offset: faults.misdirect.remove(index).1, draw })
+                });
             }
-            (Ok(()), Kind::Replace) => disk.replace(file, bytes),
-            (Ok(()), Kind::Append) => {
-                disk.append(file, bytes);
-                if let Some(index) = disk.faults.misdirect.iter().position(|(other, _)| *other == file) {
-                    let mut landed = None;
-                    disk.set_faults(|faults| landed = faults.misdirect.remove(index).1);
-                    let draw = self.chance.damage(process, MISDIRECTION, operation).0;
-                    disk.misdirect(|older| {
-                        let landed = landed.unwrap_or_else(|| multiply_high(draw, older as u64));
-                        usize::try_from(landed).unwrap_or(usize::MAX)
-                    });
-                }
-            }
+            modify(disk, stray);
         }
         if let Some(point) = point {
-            self.halt(Some(operation), point == CrashPoint::Torn && outcome.is_ok());
+            self.halt(Some(operation), point == CrashPoint::Torn && error.is_none());
         }
-        outcome
+        error.map_or(Ok(()), Err)
+    }
+
+    /// Starts a sync of one file or directory of a process's tree.
+    pub(crate) fn sync_tree(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        process: ProcessId,
+        scope: Scope,
+        epoch: u64,
+    ) -> WriteId {
+        let disk = &mut self.disks[process.index()];
+        if self.halted.is_none() {
+            disk.tree.as_mut().expect(MOUNTED).syncs.insert(disk.operations + 1, scope);
+        }
+        self.sync(observer, process, epoch)
     }
 
     /// Starts a sync of a process's files.
@@ -186,7 +251,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let Some(sync) = disk.complete(key) else { return false };
         world.now = key.due();
         disk.operations += 1;
-        if disk.has_faults || sync.outcome != SyncOutcome::Honest {
+        if disk.has_faults || sync.outcome != SyncOutcome::Honest || disk.tree.is_some() {
             self.complete_sync_slow(process, sync);
             return true;
         }
@@ -197,7 +262,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         true
     }
 
-    /// The slow path of [`Self::write_due`], for a sync with a fault or a disk with pending faults.
+    /// The slow path of [`Self::write_due`], for a sync with a fault, or a disk with pending faults or a tree.
     #[cold]
     fn complete_sync_slow(&mut self, process: ProcessId, sync: Sync) {
         let disk = &mut self.world.disks[process.index()];
@@ -208,19 +273,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             return self.crash_process(process, Halt { operation, is_torn: point == Some(CrashPoint::Torn) });
         }
         let (write, error) = (sync.id, DiskError::Device);
+        disk.end_sync(sync.number, sync.outcome);
         let (outcome, record) = match sync.outcome {
-            SyncOutcome::Honest => {
-                disk.make_durable(sync.number);
-                (Ok(()), Record::WriteDurable { process, write })
-            }
-            SyncOutcome::Lie => {
-                disk.claim(sync.number);
-                (Ok(()), Record::WriteDurable { process, write })
-            }
-            SyncOutcome::Failure(unsynced) => {
-                disk.fail(sync.number, unsynced);
-                (Err(error), Record::WriteFailed { process, write, error })
-            }
+            SyncOutcome::Honest | SyncOutcome::Lie => (Ok(()), Record::WriteDurable { process, write }),
+            SyncOutcome::Failure(_) => (Err(error), Record::WriteFailed { process, write, error }),
         };
         self.world.emit(&mut self.observer, record);
         if point.is_some() {

@@ -32,7 +32,7 @@ pub(crate) struct Crash<'a> {
 
 /// How much of an operation survives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Survives {
+pub(super) enum Survives {
     Nothing,
     All,
     /// The first bytes.
@@ -43,7 +43,7 @@ const HALF: u64 = 1 << 63;
 
 impl Crash<'_> {
     /// Decides at random how much of each operation survives.
-    fn survivors(&self, mode: CrashMode, operations: &VecDeque<Operation>) -> Vec<Survives> {
+    pub(super) fn survivors(&self, mode: CrashMode, operations: &VecDeque<Operation>) -> Vec<Survives> {
         let at_stake = |operation: &Operation| match operation.durability {
             Durability::Volatile | Durability::Claimed => true,
             Durability::Gone | Durability::Durable => false,
@@ -98,6 +98,11 @@ impl Crash<'_> {
         survivors
     }
 
+    /// Returns whether a file has the size that a torn write would have given it.
+    pub(super) fn pads(&self, operation: u64) -> bool {
+        self.chance.crash(self.process, self.life, operation).0 & 1 != 0
+    }
+
     /// Returns a random proper prefix of an append. An empty append survives as a whole.
     fn prefix(&self, operation: &Operation) -> Survives {
         if operation.length == 0 {
@@ -118,8 +123,9 @@ impl Disk {
         self.last_due = VirtualTime::ZERO;
         self.set_faults(|faults| faults.crash = None);
         let losses = if self.volatile.is_empty() { Losses::default() } else { self.undo_and_redo(crash) };
+        let more = self.tree.as_mut().map(|tree| tree.crash(crash, self.mode)).unwrap_or_default();
         self.apply_damage();
-        Losses { writes, ..losses }
+        Losses { writes, synced: losses.synced + more.synced, unsynced: losses.unsynced + more.unsynced }
     }
 
     /// Undoes the operations that are not durable and redoes the survivors. Returns the number of lost operations.
@@ -202,6 +208,7 @@ impl Disk {
                 }
             }
         }
+        self.tree.iter_mut().for_each(|tree| tree.reload());
         self.has_anomalies = false;
     }
 
@@ -210,6 +217,9 @@ impl Disk {
         let mut copy = self.clone();
         copy.mode = CrashMode::default();
         copy.crash(crash);
+        if let Some(tree) = copy.tree {
+            copy.files[tree.file.index()] = tree.durable_bytes();
+        }
         copy.files
     }
 
@@ -238,6 +248,9 @@ impl Disk {
         };
         let bits = bits.unwrap_or_else(|| 1 << (upper(draws.1) & 7));
         let offset = usize::try_from(offset).expect("it is less than a length");
+        if let Some(tree) = self.tree.as_mut().filter(|tree| tree.file == file) {
+            return tree.flip(offset, bits);
+        }
         let generation = self.generations[file.index()];
         self.damage.push(Damage { file, offset, what: DamageKind::Flip(bits), generation });
         self.has_anomalies = true;
@@ -246,6 +259,7 @@ impl Disk {
     /// Empties every file. The process must be down.
     pub(crate) fn wipe(&mut self) {
         self.files.iter_mut().for_each(Vec::clear);
+        self.tree = None;
         self.damage.clear();
         self.has_anomalies = false;
     }

@@ -28,8 +28,9 @@ impl Disk {
             damage,
             flips,
             misdirected,
+            tree,
         } = self;
-        (mode, fsync, stalled, released, operations, has_faults, faults, last_id).hash(state);
+        (mode, fsync, stalled, released, operations, has_faults, faults, last_id, tree).hash(state);
         (files, volatile, generations, has_anomalies, damage, flips, misdirected, syncs.len()).hash(state);
         for Sync { id, key: _, number, outcome, notice } in syncs {
             (id, number, outcome, notice).hash(state);

@@ -5,6 +5,7 @@ mod hash;
 mod settings;
 #[cfg(test)]
 mod tests;
+pub mod tree;
 
 pub(crate) use crash::{Crash, Losses};
 pub use settings::{CrashKeeps, CrashMode, CrashPoint, DiskError, DiskQuality, FsyncMode, Unsynced};
@@ -13,6 +14,7 @@ use crate::ordinals::Ordinals;
 use crate::queue::Key;
 use crate::{FileId, Span, VirtualTime, WriteId};
 use std::collections::VecDeque;
+use tree::Tree;
 
 /// The memory that a file gets with its first append, so that it need not grow in a short run.
 const APPEND_CAPACITY: usize = 2048;
@@ -166,6 +168,7 @@ pub(crate) struct Disk {
     misdirected: Vec<Misdirected>,
     /// A buffer left over from a replacement, to be reused by the next one.
     spare: Option<Box<Extra>>,
+    pub(crate) tree: Option<Box<Tree>>,
 }
 
 impl Disk {
@@ -191,6 +194,7 @@ impl Disk {
             flips: 0,
             misdirected: vec![Misdirected::default(); files],
             spare: None,
+            tree: None,
         }
     }
 
@@ -212,7 +216,9 @@ impl Disk {
 
     /// Returns the misdirected appends to a file that reached the disk.
     pub(crate) fn misdirected(&self, file: FileId) -> Misdirected {
-        self.misdirected[file.index()]
+        let own = self.misdirected[file.index()];
+        let tree = self.tree.as_ref().filter(|tree| tree.file == file);
+        Misdirected { appends: own.appends + tree.map_or(0, |tree| tree.misdirected), ..own }
     }
 
     /// Returns the generation of a file.
@@ -227,7 +233,15 @@ impl Disk {
 
     /// Returns the total size of the files in bytes.
     pub(crate) fn bytes_used(&self) -> u64 {
-        self.files.iter().map(|file| file.len() as u64).sum()
+        let tree = self.tree.as_ref().map_or(0, |tree| tree.bytes_used());
+        tree + self.files.iter().map(|file| file.len() as u64).sum::<u64>()
+    }
+
+    /// Returns the number of bytes that still fit.
+    pub(crate) fn room(&self) -> u64 {
+        let room =
+            self.faults.capacity.map_or(u64::MAX, |capacity| capacity.saturating_sub(self.bytes_used()));
+        self.tree.as_ref().map_or(room, |tree| room.min(tree.room()))
     }
 
     /// Changes the faults that will affect future operations.
@@ -357,16 +371,19 @@ impl Disk {
         }
     }
 
-    /// Marks all operations below `number` as durable, although they are not.
-    pub(crate) fn claim(&mut self, number: u64) {
-        self.mark(number, Durability::Claimed);
-    }
-
-    /// Handles the failure of a sync that covers all operations below `number`.
-    pub(crate) fn fail(&mut self, number: u64, unsynced: Unsynced) {
-        if unsynced == Unsynced::Gone {
-            self.mark(number, Durability::Gone);
-            self.has_anomalies = true;
+    /// Applies the outcome of the sync that is the operation `number`.
+    pub(crate) fn end_sync(&mut self, number: u64, outcome: SyncOutcome) {
+        if self.tree.as_mut().is_some_and(|tree| tree.end_sync(number, outcome)) {
+            return;
+        }
+        match outcome {
+            SyncOutcome::Honest => self.make_durable(number),
+            SyncOutcome::Lie => self.mark(number, Durability::Claimed),
+            SyncOutcome::Failure(Unsynced::Kept) => {}
+            SyncOutcome::Failure(Unsynced::Gone) => {
+                self.mark(number, Durability::Gone);
+                self.has_anomalies = true;
+            }
         }
     }
 

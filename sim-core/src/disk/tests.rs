@@ -245,11 +245,7 @@ fn the_disk_agrees_with_a_simple_model() {
                 3 if !model.syncs.is_empty() => {
                     let sync = disk.complete(model.syncs[0].key).expect("it is the oldest");
                     disk.operations += 1;
-                    match sync.outcome {
-                        SyncOutcome::Honest => disk.make_durable(sync.number),
-                        SyncOutcome::Lie => disk.claim(sync.number),
-                        SyncOutcome::Failure(unsynced) => disk.fail(sync.number, unsynced),
-                    }
+                    disk.end_sync(sync.number, sync.outcome);
                     model.complete();
                     gone += u32::from(sync.outcome == SyncOutcome::Failure(Unsynced::Gone));
                 }
@@ -301,7 +297,7 @@ fn durable_operations_take_no_memory() {
     }
     // The same holds if an earlier operation is gone, as soon as its file is replaced.
     disk.append(FileId(0), b"a");
-    disk.fail(disk.operations + 1, Unsynced::Gone);
+    disk.end_sync(disk.operations + 1, SyncOutcome::Failure(Unsynced::Gone));
     for _ in 0..1_000 {
         disk.operations += 2;
         disk.append(FileId(0), b"a");

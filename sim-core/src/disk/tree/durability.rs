@@ -1,0 +1,180 @@
+//! What a sync makes durable in a tree, and what a crash keeps of the rest.
+//!
+//! It follows POSIX, with three promises that every common file system makes:
+//!
+//! - A rename is atomic, also between directories, and the changes of one name reach the disk in order.
+//! - A write within a file tears only between two sectors.
+//! - The sync of a new file or directory also stores its first name, unless the sync [is strict](Scope::is_strict).
+
+use super::{Change, Entry, Inode, Pending, Tree};
+use crate::disk::crash::{Crash, Losses, Survives};
+use crate::disk::{CrashMode, Durability, Kind, Operation, SyncOutcome, Unsynced};
+use std::collections::BTreeSet;
+
+/// The bytes that a disk overwrites at once.
+const SECTOR: u64 = 512;
+
+/// What a sync is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Scope {
+    /// The file whose bytes, or the directory whose entries, become durable.
+    pub inode: Inode,
+    /// Whether the name of a new file needs a sync of its directory too.
+    pub is_strict: bool,
+}
+
+/// What a crash left of a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+pub enum Survival {
+    /// Nothing.
+    Lost,
+    /// All of it.
+    Kept,
+    /// The first bytes of a write.
+    Torn {
+        /// How many.
+        bytes: u64,
+        /// Whether the file has grown by the whole write, with zeros for the rest.
+        is_padded: bool,
+    },
+}
+
+/// A change that was not durable at a crash.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Fate {
+    /// The number of its storage operation.
+    pub operation: u64,
+    /// What is left of it.
+    pub survival: Survival,
+    /// Whether the process had asked for a sync that covers it.
+    pub had_sync: bool,
+}
+
+impl Tree {
+    /// Returns for each pending change whether it is `chosen`, or a chosen one needs it.
+    fn with_earlier(&self, mut chosen: Vec<bool>) -> Vec<bool> {
+        let mut names: BTreeSet<&Entry> = BTreeSet::new();
+        // A directory is emptied before its removal, and has its name before a file moves into it.
+        let (mut removed, mut homes) = (BTreeSet::new(), BTreeSet::new());
+        for (one, is_chosen) in self.pending.iter().zip(&mut chosen).rev() {
+            let [from, to] = one.change.entries();
+            let is_home = to.is_some() && homes.contains(&one.inode);
+            let is_needed = |entry: &Entry| names.contains(entry) || removed.contains(&entry.directory);
+            *is_chosen |= is_home || from.into_iter().chain(to).any(is_needed);
+            if !*is_chosen {
+                continue;
+            }
+            names.extend(from.into_iter().chain(to));
+            match (from, to) {
+                (Some(_), None) => _ = removed.insert(one.inode),
+                (_, Some(to)) if is_home || from.is_some_and(|from| from.directory != to.directory) => {
+                    homes.insert(to.directory);
+                }
+                _ => {}
+            }
+        }
+        chosen
+    }
+
+    /// Returns for each pending change whether the sync of the operation `number` covers it.
+    fn covered(&self, number: u64, Scope { inode, is_strict }: Scope) -> Vec<bool> {
+        // The inode, and the new directories that lead to it.
+        let mut new = BTreeSet::from_iter((!is_strict).then_some(inode));
+        let mut covers = |one: &Pending| match &one.change {
+            Change::Write { .. } | Change::Resize(_) => one.inode == inode,
+            Change::Create { entry, .. } if new.contains(&one.inode) => {
+                new.insert(entry.directory);
+                true
+            }
+            change => change.entries().into_iter().flatten().any(|entry| entry.directory == inode),
+        };
+        let mut covered: Vec<bool> =
+            self.pending.iter().rev().map(|one| one.number < number && covers(one)).collect();
+        covered.reverse();
+        self.with_earlier(covered)
+    }
+
+    /// Makes a change durable.
+    pub(super) fn store(&mut self, Pending { inode, change, landed, .. }: &Pending) {
+        let (Change::Write { offset, bytes }, Some(landed)) = (change, *landed) else {
+            return self.durable.apply(*inode, change);
+        };
+        let file = self.durable.file(*inode);
+        file.resize(file.size().max(offset + bytes.len() as u64));
+        let fitting = usize::try_from(file.size().saturating_sub(landed)).unwrap_or(usize::MAX);
+        file.write(landed, &bytes[..bytes.len().min(fitting)]);
+        (self.misdirected, self.is_damaged) = (self.misdirected + 1, true);
+    }
+
+    /// Ends the sync of the operation `number`. Returns false if that is no sync of this tree.
+    pub(in crate::disk) fn end_sync(&mut self, number: u64, outcome: SyncOutcome) -> bool {
+        let Some(scope) = self.syncs.remove(&number) else { return false };
+        let covered = self.covered(number, scope);
+        for (mut one, is_covered) in core::mem::take(&mut self.pending).into_iter().zip(covered) {
+            let is_data = matches!(one.change, Change::Write { .. } | Change::Resize(_));
+            match outcome {
+                SyncOutcome::Honest if is_covered => self.store(&one),
+                SyncOutcome::Failure(Unsynced::Gone) if is_covered && is_data && !one.is_claimed => {}
+                _ => {
+                    one.is_claimed |= is_covered && outcome == SyncOutcome::Lie;
+                    self.pending.push(one);
+                }
+            }
+        }
+        true
+    }
+
+    /// Stores what a crash leaves of a write whose first `bytes` survive.
+    fn tear(&mut self, write: &Pending, bytes: usize, pads: bool) -> Survival {
+        let Change::Write { offset, bytes: all } = &write.change else { unreachable!("only writes tear") };
+        let file = self.durable.file(write.inode);
+        let (size, whole, mut end) = (file.size(), offset + all.len() as u64, offset + bytes as u64);
+        if end < size {
+            end = (end - end % SECTOR).max(*offset);
+        }
+        let bytes = end - offset;
+        file.write(*offset, &all[..usize::try_from(bytes).expect("it is less than a length")]);
+        let is_padded = pads && size <= end;
+        if is_padded {
+            file.resize(whole);
+        }
+        if bytes == 0 && !is_padded { Survival::Lost } else { Survival::Torn { bytes, is_padded } }
+    }
+
+    /// Decides what a crash keeps of the pending changes, as it does for appends and replacements.
+    pub(in crate::disk) fn crash(&mut self, crash: &Crash<'_>, mode: CrashMode) -> Losses {
+        let operation = |one: &Pending| Operation {
+            number: one.number,
+            file: self.file,
+            kind: if one.change.bytes().is_empty() { Kind::Replace } else { Kind::Append },
+            durability: Durability::Volatile,
+            offset: 0,
+            length: one.change.bytes().len(),
+            extra: None,
+        };
+        let drawn = crash.survivors(mode, &self.pending.iter().map(operation).collect());
+        let kept = self.with_earlier(drawn.iter().map(|survives| *survives == Survives::All).collect());
+        let syncs = core::mem::take(&mut self.syncs);
+        let covered: Vec<Vec<bool>> =
+            syncs.iter().map(|(number, scope)| self.covered(*number, *scope)).collect();
+        let mut losses = Losses::default();
+        self.last_crash.clear();
+        for (index, one) in core::mem::take(&mut self.pending).iter().enumerate() {
+            let survival = match drawn[index] {
+                _ if kept[index] => {
+                    self.store(one);
+                    Survival::Kept
+                }
+                Survives::Prefix(bytes) => self.tear(one, bytes, crash.pads(one.number)),
+                Survives::All | Survives::Nothing => Survival::Lost,
+            };
+            let count = if one.is_claimed { &mut losses.synced } else { &mut losses.unsynced };
+            *count += u32::from(survival != Survival::Kept);
+            let had_sync = one.is_claimed || covered.iter().any(|covered| covered[index]);
+            self.last_crash.push(Fate { operation: one.number, survival, had_sync });
+        }
+        self.is_damaged |= losses.synced > 0;
+        losses
+    }
+}

@@ -1,0 +1,281 @@
+//! Files and directories, for a process that brings its own storage code.
+//!
+//! Each has the contents that the process reads and those that are durable. The changes between the two are pending.
+//! `durability.rs` decides which of them a sync or a crash makes durable.
+
+mod contents;
+mod durability;
+#[cfg(test)]
+mod tests;
+
+pub use contents::{Bytes, Contents, Entry, Inode};
+pub use durability::{Fate, Scope, Survival};
+
+use crate::FileId;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most bytes in the files of a tree, and in its pending changes.
+const BYTES_MAX: u64 = 64 << 20;
+
+/// The most pending changes. Older ones become durable by themselves, as an operating system writes them back.
+const PENDING_MAX: usize = 1_024;
+
+/// A change of one file or directory.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Change {
+    /// Creates it.
+    Create {
+        /// Its name.
+        entry: Entry,
+        /// Whether it is a directory.
+        is_directory: bool,
+    },
+    /// Gives it a name, takes one away, or does both at once. What had the new name loses it.
+    Move {
+        /// The name that it loses.
+        from: Option<Entry>,
+        /// The name that it gets.
+        to: Option<Entry>,
+    },
+    /// Writes to a file.
+    Write {
+        /// The position of the first byte.
+        offset: u64,
+        /// The bytes.
+        bytes: Vec<u8>,
+    },
+    /// Sets the size of a file.
+    Resize(u64),
+}
+
+impl Change {
+    /// Returns the entry that it removes, and the one that it sets.
+    const fn entries(&self) -> [Option<&Entry>; 2] {
+        match self {
+            Self::Create { entry, .. } => [None, Some(entry)],
+            Self::Move { from, to } => [from.as_ref(), to.as_ref()],
+            Self::Write { .. } | Self::Resize(_) => [None, None],
+        }
+    }
+
+    fn bytes(&self) -> &[u8] {
+        if let Self::Write { bytes, .. } = self { bytes } else { &[] }
+    }
+}
+
+/// A change that is not durable.
+#[derive(Clone, Debug, Hash)]
+struct Pending {
+    /// The number of its storage operation.
+    number: u64,
+    inode: Inode,
+    change: Change,
+    /// Whether a lying disk has reported it as durable.
+    is_claimed: bool,
+    /// The offset at which a misdirected write lands.
+    landed: Option<u64>,
+}
+
+/// The contents of all files and directories.
+#[derive(Clone, Debug, Hash)]
+struct Image(BTreeMap<Inode, Contents>);
+
+impl Image {
+    fn file(&mut self, inode: Inode) -> &mut Bytes {
+        let Some(Contents::File(bytes)) = self.0.get_mut(&inode) else { panic!("only a file has bytes") };
+        bytes
+    }
+
+    fn directory(&mut self, inode: Inode) -> &mut BTreeMap<Vec<u8>, Inode> {
+        let Some(Contents::Directory(names)) = self.0.get_mut(&inode) else {
+            panic!("only a directory has entries")
+        };
+        names
+    }
+
+    fn apply(&mut self, inode: Inode, change: &Change) {
+        match change {
+            Change::Write { offset, bytes } => self.file(inode).write(*offset, bytes),
+            Change::Resize(length) => self.file(inode).resize(*length),
+            Change::Create { .. } | Change::Move { .. } => {
+                let [from, to] = change.entries();
+                from.map(|from| self.directory(from.directory).remove(&from.name));
+                to.map(|to| self.directory(to.directory).insert(to.name.clone(), inode));
+            }
+        }
+    }
+
+    /// Returns all that can be reached from these inodes, themselves included.
+    fn reachable(&self, from: impl IntoIterator<Item = Inode>) -> BTreeSet<Inode> {
+        let (mut seen, mut next) = (BTreeSet::new(), Vec::from_iter(from));
+        while let Some(inode) = next.pop() {
+            if seen.insert(inode)
+                && let Some(Contents::Directory(names)) = self.0.get(&inode)
+            {
+                next.extend(names.values());
+            }
+        }
+        seen
+    }
+}
+
+/// The files and directories of one process. See [`Effects::mount`](crate::Effects::mount).
+#[derive(Clone, Debug, Hash)]
+pub struct Tree {
+    /// The file for which it stands in faults and records.
+    pub(crate) file: FileId,
+    current: Image,
+    durable: Image,
+    last_inode: Inode,
+    /// Oldest first.
+    pending: Vec<Pending>,
+    /// The syncs in progress, by the numbers of their operations.
+    pub(crate) syncs: BTreeMap<u64, Scope>,
+    last_crash: Vec<Fate>,
+    is_damaged: bool,
+    /// The number of misdirected writes that have reached the disk.
+    pub(super) misdirected: u64,
+}
+
+impl Tree {
+    /// Returns a tree whose root has these empty directories.
+    pub(crate) fn new(file: FileId, directories: &[&str]) -> Self {
+        let inodes = || (Inode::ROOT.0 + 1..).map(Inode).take(directories.len());
+        let names = directories.iter().map(|name| name.as_bytes().to_vec()).zip(inodes());
+        let root = (Inode::ROOT, Contents::Directory(names.collect()));
+        let image = Image(inodes().map(|inode| (inode, Contents::empty(true))).chain([root]).collect());
+        Self {
+            file,
+            current: image.clone(),
+            durable: image,
+            last_inode: inodes().last().unwrap_or(Inode::ROOT),
+            pending: Vec::new(),
+            syncs: BTreeMap::new(),
+            last_crash: Vec::new(),
+            is_damaged: false,
+            misdirected: 0,
+        }
+    }
+
+    /// Returns the contents that the process reads.
+    ///
+    /// # Panics
+    ///
+    /// If the inode has no name and is not [open](crate::Effects::keep_only_open).
+    #[must_use]
+    pub fn contents(&self, inode: Inode) -> &Contents {
+        &self.current.0[&inode]
+    }
+
+    /// Returns the inode that [`Change::Create`] needs.
+    #[must_use]
+    pub const fn next_inode(&self) -> Inode {
+        Inode(self.last_inode.0 + 1)
+    }
+
+    /// Returns the entry by which an inode is known, if it has one.
+    #[must_use]
+    pub fn entry_of(&self, inode: Inode) -> Option<Entry> {
+        self.current.0.iter().find_map(|(directory, contents)| {
+            let Contents::Directory(names) = contents else { return None };
+            let (name, _) = names.iter().find(|(_, other)| **other == inode)?;
+            Some(Entry { directory: *directory, name: name.clone() })
+        })
+    }
+
+    /// Returns the number of the oldest operation that is not durable.
+    #[must_use]
+    pub fn oldest_pending(&self) -> Option<u64> {
+        self.pending.first().map(|oldest| oldest.number)
+    }
+
+    /// Returns what the last crash did to each change that was not durable, oldest first.
+    #[must_use]
+    pub fn last_crash(&self) -> &[Fate] {
+        &self.last_crash
+    }
+
+    /// Returns whether a fault has ever changed or lost data that was reported as durable.
+    #[must_use]
+    pub const fn is_damaged(&self) -> bool {
+        self.is_damaged
+    }
+
+    /// Returns the bytes in the files that have a name.
+    pub(super) fn bytes_used(&self) -> u64 {
+        let named = self.current.reachable([Inode::ROOT]);
+        named.iter().map(|inode| self.contents(*inode).written().len() as u64).sum()
+    }
+
+    /// Returns the room that a change takes.
+    pub(crate) fn growth(&self, inode: Inode, change: &Change) -> u64 {
+        let Change::Write { offset, bytes } = change else { return 0 };
+        offset.saturating_add(bytes.len() as u64).saturating_sub(self.contents(inode).written().len() as u64)
+    }
+
+    /// Returns the room that is left on a disk without a capacity.
+    pub(super) fn room(&self) -> u64 {
+        BYTES_MAX.saturating_sub(self.current.0.values().map(|one| one.written().len() as u64).sum())
+    }
+
+    /// Makes the change of the operation `number`. `landed` is the offset at which it lands if it is misdirected.
+    pub(crate) fn change(&mut self, number: u64, inode: Inode, change: Change, landed: Option<u64>) {
+        if let Change::Create { is_directory, .. } = change {
+            assert_eq!(inode, self.next_inode(), "a new file gets the next inode");
+            self.last_inode = inode;
+            self.current.0.insert(inode, Contents::empty(is_directory));
+            self.durable.0.insert(inode, Contents::empty(is_directory));
+        }
+        self.current.apply(inode, &change);
+        self.pending.push(Pending { number, inode, change, is_claimed: false, landed });
+        let bytes = |all: &[Pending]| all.iter().map(|one| one.change.bytes().len() as u64).sum::<u64>();
+        while self.pending.len() > PENDING_MAX || bytes(&self.pending) > BYTES_MAX {
+            let oldest = self.pending.remove(0);
+            self.store(&oldest);
+        }
+    }
+
+    /// Frees what has no name, cannot get one back in a crash, and is not open.
+    pub(crate) fn keep_only(&mut self, open: impl IntoIterator<Item = Inode>) {
+        let directories = |one: &Pending| one.change.entries().map(|entry| Some(entry?.directory));
+        let pending =
+            self.pending.iter().flat_map(|one| directories(one).into_iter().flatten().chain([one.inode]));
+        let mut kept: BTreeSet<Inode> = pending
+            .chain(self.syncs.values().map(|sync| sync.inode))
+            .chain(open)
+            .chain([Inode::ROOT])
+            .collect();
+        loop {
+            let more = self.durable.reachable(self.current.reachable(kept.iter().copied()));
+            if core::mem::replace(&mut kept, more).len() == kept.len() {
+                break;
+            }
+        }
+        for image in [&mut self.current, &mut self.durable] {
+            image.0.retain(|inode, _| kept.contains(inode));
+        }
+    }
+
+    /// Returns the durable bytes of all files, from the oldest file to the newest.
+    pub(super) fn durable_bytes(&self) -> Vec<u8> {
+        let named = self.durable.reachable([Inode::ROOT]);
+        named.iter().flat_map(|inode| self.durable.0[inode].written()).copied().collect()
+    }
+
+    /// Flips bits of one of the [durable bytes](Self::durable_bytes).
+    pub(super) fn flip(&mut self, mut offset: usize, bits: u8) {
+        self.is_damaged = true;
+        for inode in self.durable.reachable([Inode::ROOT]) {
+            match offset.checked_sub(self.durable.0[&inode].written().len()) {
+                Some(rest) => offset = rest,
+                None => return self.durable.file(inode).written[offset] ^= bits,
+            }
+        }
+    }
+
+    /// Lets the process read what is durable. Nothing is pending.
+    pub(super) fn reload(&mut self) {
+        self.current.clone_from(&self.durable);
+        self.keep_only([]);
+    }
+}

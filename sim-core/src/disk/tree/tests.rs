@@ -1,0 +1,267 @@
+//! What syncs and crashes leave of a tree.
+
+use super::{Change, Contents, Entry, Inode, Scope, Survival, Tree};
+use crate::chance::Chance;
+use crate::disk::{Crash, CrashKeeps, CrashMode, SyncOutcome, Unsynced};
+use crate::{FileId, ProcessId, RandomStream};
+use std::collections::{BTreeMap, BTreeSet};
+
+const ANY: CrashMode = CrashMode { kept: CrashKeeps::Any, torn: false };
+const TORN: CrashMode = CrashMode { kept: CrashKeeps::Prefix, torn: true };
+
+/// A tree that counts its operations.
+#[derive(Clone)]
+struct Desk(Tree, u64);
+
+fn entry(directory: Inode, name: &str) -> Entry {
+    Entry { directory, name: name.into() }
+}
+
+impl Desk {
+    fn new() -> Self {
+        Self(Tree::new(FileId(0), &[]), 0)
+    }
+
+    fn change(&mut self, inode: Inode, change: Change) {
+        self.1 += 1;
+        self.0.change(self.1, inode, change, None);
+    }
+
+    fn create(&mut self, directory: Inode, name: &str, is_directory: bool) -> Inode {
+        let inode = self.0.next_inode();
+        self.change(inode, Change::Create { entry: entry(directory, name), is_directory });
+        inode
+    }
+
+    fn write(&mut self, inode: Inode, offset: u64, text: &str) {
+        self.change(inode, Change::Write { offset, bytes: text.into() });
+    }
+
+    /// Creates a durable file in the root.
+    fn stored(&mut self, name: &str, text: &str) -> Inode {
+        let inode = self.create(Inode::ROOT, name, false);
+        self.write(inode, 0, text);
+        self.sync(inode);
+        inode
+    }
+
+    fn rename(&mut self, inode: Inode, from: &str, to: Option<&str>) {
+        let at = |name| entry(Inode::ROOT, name);
+        self.change(inode, Change::Move { from: Some(at(from)), to: to.map(at) });
+    }
+
+    fn begin_sync(&mut self, inode: Inode, is_strict: bool) -> u64 {
+        self.1 += 1;
+        self.0.syncs.insert(self.1, Scope { inode, is_strict });
+        self.1
+    }
+
+    fn sync_with(&mut self, inode: Inode, is_strict: bool, outcome: SyncOutcome) {
+        let number = self.begin_sync(inode, is_strict);
+        assert!(self.0.end_sync(number, outcome));
+    }
+
+    fn sync(&mut self, inode: Inode) {
+        self.sync_with(inode, false, SyncOutcome::Honest);
+    }
+
+    fn crashed(&self, seed: u64, mode: CrashMode) -> Self {
+        let (mut copy, chance) = (self.clone(), Chance::new(seed));
+        copy.0.crash(&Crash { chance: &chance, process: ProcessId(0), life: 1, torn: None }, mode);
+        copy.0.reload();
+        copy
+    }
+
+    /// Returns all that is below a directory, as `a=text d/(b=)`.
+    fn list(&self, inode: Inode) -> String {
+        match self.0.contents(inode) {
+            Contents::File(bytes) => {
+                format!("={}", String::from_utf8_lossy(&bytes.read(0, u64::MAX)).replace('\0', "_"))
+            }
+            Contents::Directory(names) => {
+                let each = names
+                    .iter()
+                    .map(|(name, inode)| format!("{}{}", String::from_utf8_lossy(name), self.list(*inode)));
+                let all = each.collect::<Vec<_>>().join(" ");
+                if inode == Inode::ROOT { all } else { format!("/({all})") }
+            }
+        }
+    }
+
+    /// Returns what a crash can leave.
+    fn outcomes(&self, mode: CrashMode) -> Vec<String> {
+        let all: BTreeSet<String> = (0..400).map(|seed| self.crashed(seed, mode).list(Inode::ROOT)).collect();
+        Vec::from_iter(all)
+    }
+
+    fn durable(&self) -> String {
+        self.crashed(0, CrashMode::default()).list(Inode::ROOT)
+    }
+}
+
+#[test]
+fn a_sync_covers_only_its_file_and_only_what_came_before_it() {
+    let mut desk = Desk::new();
+    let [a, b] = ["a", "b"].map(|name| desk.stored(name, "1"));
+    [a, b].into_iter().for_each(|inode| desk.write(inode, 1, "2"));
+    let sync = desk.begin_sync(a, false);
+    desk.write(a, 2, "3");
+    let had_sync = desk.crashed(0, ANY).0.last_crash().iter().map(|fate| fate.had_sync).collect::<Vec<_>>();
+    assert_eq!(had_sync, [true, false, false]);
+    desk.0.end_sync(sync, SyncOutcome::Honest);
+    assert_eq!((desk.list(Inode::ROOT), desk.durable()), ("a=123 b=12".into(), "a=12 b=1".into()));
+}
+
+#[test]
+fn a_new_file_needs_a_sync_of_its_directory_only_if_syncs_are_strict() {
+    let mut desk = Desk::new();
+    let directory = desk.create(Inode::ROOT, "d", true);
+    let [file, _] = ["a", "b"].map(|name| desk.create(directory, name, false));
+    desk.write(file, 0, "1");
+    let mut common = desk.clone();
+    common.sync(file);
+    assert_eq!(common.durable(), "d/(a=1)");
+    for (inode, durable) in [(file, ""), (directory, ""), (Inode::ROOT, "d/(a=1 b=)")] {
+        desk.sync_with(inode, true, SyncOutcome::Honest);
+        assert_eq!(desk.durable(), durable);
+    }
+}
+
+#[test]
+fn a_rename_is_atomic_and_needs_both_syncs() {
+    let mut desk = Desk::new();
+    desk.stored("log", "old");
+    let new = desk.create(Inode::ROOT, "new", false);
+    desk.write(new, 0, "new");
+    desk.rename(new, "new", Some("log"));
+    assert_eq!(desk.outcomes(ANY), ["log=", "log=new", "log=old", "log=old new=", "log=old new=new"]);
+    desk.sync(new);
+    assert_eq!(desk.outcomes(ANY), ["log=new", "log=old new=new"]);
+    desk.sync(Inode::ROOT);
+    assert_eq!(desk.outcomes(ANY), ["log=new"]);
+}
+
+#[test]
+fn a_rotated_file_is_not_lost_under_its_successor() {
+    let mut desk = Desk::new();
+    let old = desk.stored("log", "1");
+    desk.rename(old, "log", Some("old"));
+    let new = desk.create(Inode::ROOT, "log", false);
+    assert_eq!(desk.outcomes(ANY), ["log= old=1", "log=1", "old=1"]);
+    desk.sync(new);
+    assert_eq!(desk.outcomes(ANY), ["log= old=1"]);
+}
+
+#[test]
+fn a_file_that_moves_to_another_directory_always_has_a_name() {
+    let mut desk = Desk::new();
+    let old = desk.create(Inode::ROOT, "old", true);
+    let file = desk.create(old, "a", false);
+    desk.sync(file);
+    let outer = desk.create(Inode::ROOT, "new", true);
+    let inner = desk.create(outer, "in", true);
+    desk.change(file, Change::Move { from: Some(entry(old, "a")), to: Some(entry(inner, "a")) });
+    desk.rename(old, "old", None);
+    assert!(
+        desk.outcomes(ANY).iter().all(|outcome| outcome.matches("a=").count() == 1),
+        "{:?}",
+        desk.outcomes(ANY)
+    );
+    for (directory, durable) in [(old, "new/(in/(a=)) old/()"), (Inode::ROOT, "new/(in/(a=))")] {
+        let mut desk = desk.clone();
+        desk.sync_with(directory, true, SyncOutcome::Honest);
+        assert_eq!(desk.durable(), durable);
+    }
+}
+
+#[test]
+fn an_append_tears_anywhere_and_an_overwrite_between_sectors() {
+    let mut desk = Desk::new();
+    let file = desk.stored("a", "1");
+    desk.write(file, 1, "23");
+    assert_eq!(desk.outcomes(TORN), ["a=1", "a=12", "a=123", "a=12_", "a=1__"]);
+    let mut desk = Desk::new();
+    let file = desk.stored("a", &"o".repeat(1_100));
+    desk.write(file, 100, &"n".repeat(1_000));
+    let new: BTreeSet<usize> = desk.outcomes(TORN).iter().map(|text| text.matches('n').count()).collect();
+    assert_eq!(new, BTreeSet::from([0, 412, 924, 1_000]));
+}
+
+#[test]
+fn data_whose_sync_failed_stays_lost_and_a_lie_is_damage() {
+    let mut desk = Desk::new();
+    let file = desk.stored("a", "1");
+    desk.write(file, 1, "2");
+    desk.sync_with(file, false, SyncOutcome::Failure(Unsynced::Gone));
+    desk.write(file, 2, "3");
+    desk.sync(file);
+    assert_eq!((desk.list(Inode::ROOT), desk.durable()), ("a=123".into(), "a=1_3".into()));
+    desk.write(file, 3, "4");
+    assert!(!desk.crashed(0, CrashMode::default()).0.is_damaged());
+    desk.sync_with(file, false, SyncOutcome::Lie);
+    let after = desk.crashed(0, CrashMode::default());
+    assert!(after.0.is_damaged() && after.0.last_crash()[0].survival == Survival::Lost);
+}
+
+#[test]
+fn damage_shows_after_the_next_crash() {
+    let mut desk = Desk::new();
+    let [_, file] = [("a", "11"), ("b", "222")].map(|(name, text)| desk.stored(name, text));
+    desk.0.flip(2, 1);
+    desk.0.change(99, file, Change::Write { offset: 3, bytes: "4".into() }, Some(1));
+    desk.1 = 99;
+    desk.sync(file);
+    assert_eq!((desk.list(Inode::ROOT), desk.durable()), ("a=11 b=2224".into(), "a=11 b=342_".into()));
+    assert_eq!((desk.0.misdirected, desk.0.is_damaged()), (1, true));
+}
+
+#[test]
+fn memory_stays_bounded() {
+    let mut desk = Desk::new();
+    let open = desk.stored("open", "1");
+    desk.rename(open, "open", None);
+    desk.change(open, Change::Resize(1 << 40));
+    for _ in 0..3_000 {
+        let file = desk.create(Inode::ROOT, "a", false);
+        desk.rename(file, "a", None);
+    }
+    desk.0.keep_only([open]);
+    assert!(desk.0.current.0.len() <= 515 && desk.0.bytes_used() == 0);
+    desk.sync(Inode::ROOT);
+    desk.0.keep_only([open]);
+    assert_eq!(desk.0.current.0.len(), 2);
+}
+
+/// Whatever else is pending, a crash keeps what was synced, and one that keeps all leaves what the process read.
+#[test]
+fn random_changes_survive_as_promised_and_in_the_same_way_twice() {
+    for seed in 0..300 {
+        let (mut desk, stream) = (Desk::new(), &mut RandomStream::new(seed, "tree", 0));
+        let mut files: BTreeMap<&str, Inode> = BTreeMap::new();
+        for _ in 0..30 {
+            let (name, other) = (*stream.pick(&["a", "b", "c"]), *stream.pick(&["a", "b", "c"]));
+            match (files.get(name).copied(), stream.below(6)) {
+                (None, _) => _ = files.insert(name, desk.create(Inode::ROOT, name, false)),
+                (Some(file), 0 | 1) => desk.write(file, stream.below(4), other),
+                (Some(file), 2) => desk.change(file, Change::Resize(stream.below(4))),
+                (Some(file), 3) => desk.sync(*stream.pick(&[file, Inode::ROOT])),
+                (Some(file), _) => {
+                    desk.rename(file, name, (other != name).then_some(other));
+                    files.insert(other, file);
+                    files.remove(name);
+                }
+            }
+            desk.0.keep_only([]);
+        }
+        let twice = [(); 2].map(|()| desk.crashed(seed, CrashMode { torn: true, ..ANY }));
+        assert_eq!(twice[0].list(Inode::ROOT), twice[1].list(Inode::ROOT));
+        let Contents::Directory(names) = twice[0].0.contents(Inode::ROOT) else { panic!("it is the root") };
+        assert_eq!(
+            names.values().collect::<BTreeSet<_>>().len(),
+            names.len(),
+            "seed {seed}: a file has two names"
+        );
+        files.values().chain([&Inode::ROOT]).for_each(|inode| desk.sync(*inode));
+        assert_eq!(desk.crashed(seed, ANY).list(Inode::ROOT), desk.list(Inode::ROOT), "seed {seed}");
+    }
+}
