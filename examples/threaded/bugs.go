@@ -1,6 +1,6 @@
 package threaded
 
-// Bug names a mistake that [Config.Bug] switches on.
+// Bug names a mistake that [Config.Bug] or [FileStorage.Bug] switches on.
 type Bug string
 
 // The bugs. Search for a name to find its lines.
@@ -12,6 +12,9 @@ const (
 	ReplyBeforeWrite Bug = "reply_before_write"
 	RacingAppliers   Bug = "racing_appliers"
 	RestoreInHandler Bug = "restore_in_handler"
+	MissingSync      Bug = "missing_sync"
+	UnsyncedRename   Bug = "unsynced_rename"
+	TornRecord       Bug = "torn_record"
 )
 
 // Bugs describes all bugs.
@@ -26,6 +29,9 @@ var Bugs = []struct {
 	{ReplyBeforeWrite, "A follower accepts entries, and writes them in the background."},
 	{RacingAppliers, "Each batch of committed entries is applied by a goroutine of its own."},
 	{RestoreInHandler, "InstallSnapshot restores the state machine while the applier may still have older entries."},
+	{MissingSync, "The storage syncs only records with entries, so a crash can lose a term or a vote."},
+	{UnsyncedRename, "The storage renames a new file over its log, and does not sync the directory."},
+	{TornRecord, "Recovery checks the length of a record, but not its checksum."},
 }
 
 func (n *Node) has(bug Bug) bool { return n.config.Bug == bug }

@@ -1,7 +1,7 @@
 // Package threaded is a small Raft in the usual style of Go: one mutex, a goroutine for each call, and sleeps.
 //
-// It has elections, replication, persistence and snapshots. The members of a cluster are fixed. [Config.Bug] switches on one of
-// seven mistakes; without one, the code is meant to be correct.
+// It has elections, replication, a log in files and snapshots. The members of a cluster are fixed. A [Bug] switches on one of
+// ten mistakes; without one, the code is meant to be correct.
 package threaded
 
 import (

@@ -6,23 +6,11 @@ package threaded
 
 import "seaworthy/sim"
 
-// simulated is the network, the disk and the state machine of a node.
+// simulated is the network and the state machine of a node. Its storage needs no replacement.
 type simulated struct{}
 
 func (simulated) Call(to int, method string, request, reply any) error {
 	return sim.Call(to, method, request, reply)
-}
-
-func (simulated) Load() (state State, err error) {
-	if data := sim.Read("state"); data != nil {
-		sim.Decode(data, &state)
-	}
-	return state, nil
-}
-
-func (simulated) Save(state State) error {
-	sim.Write(sim.Put("state", sim.Encode(state)))
-	return nil
 }
 
 func (simulated) Apply(index int, command string) { sim.Applied(index, command) }
@@ -37,7 +25,8 @@ func init() {
 		Start: func(n sim.Node) {
 			var err error
 			node, err = Start(Config{
-				ID: n.ID, Peers: n.Peers(), Transport: simulated{}, Storage: simulated{}, Machine: simulated{},
+				ID: n.ID, Peers: n.Peers(), Transport: simulated{}, Machine: simulated{},
+				Storage:   &FileStorage{Directory: "/", Bug: Bug(n.Bug)},
 				Heartbeat: n.Heartbeat, ElectionMin: n.ElectionMin, ElectionMax: n.ElectionMax,
 				BatchMax: n.EntriesPerAppend, SnapshotAfter: n.SnapshotAfter, SnapshotKeep: n.SnapshotKeep, Bug: Bug(n.Bug),
 			})
@@ -52,6 +41,7 @@ func init() {
 			return nil
 		},
 		TakeSnapshot: func() { node.TakeSnapshot() },
+		Files:        sim.StrictFiles,
 		Features:     []string{"entries_per_append"},
 		Differences:  []string{"always_noop"},
 	}

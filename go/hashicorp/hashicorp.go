@@ -2,7 +2,8 @@
 
 // Package hashicorp runs github.com/hashicorp/raft inside Seaworthy, in the version that your go.mod chooses: 1.7.0 or later.
 //
-// It supplies the transport, the stores and a key-value state machine. You need it only to add your own FSM or configuration:
+// It supplies the transport, the stores and a key-value state machine. You need it only to add your own FSM, stores or
+// configuration:
 //
 //	//go:build seaworthy
 //
@@ -44,6 +45,10 @@ type Setup struct {
 	State func(raft.FSM) string
 	// Configure changes the configuration after the scenario has set it. Leave the timeouts as they are: the checks know them.
 	Configure func(*raft.Config)
+	// OpenStores opens your stores at each start of a node. The directory is on the node's simulated disk.
+	OpenStores func(directory string) (Stores, error)
+	// Files is the kind of file system for your stores. The default is [sim.CommonFiles].
+	Files sim.Files
 }
 
 // node is this instance's Raft.
@@ -85,6 +90,9 @@ func Register(setup Setup) {
 			{Name: "leader_lease", Values: []string{"half", "whole"}},
 			{Name: "snapshot_interval", Values: []string{"short", "long"}},
 		},
+	}
+	if setup.OpenStores != nil {
+		program.Files = max(setup.Files, sim.CommonFiles)
 	}
 	if setup.State != nil {
 		program.State = func() string { return strconv.FormatUint(n.machine.afterCommand, 16) }
@@ -150,7 +158,7 @@ func (n *node) start(options sim.Node) {
 	}
 	n.timeout, n.store = config.ElectionTimeout, openStore()
 	n.transport.open(options)
-	snapshots := openSnapshots()
+	stores := n.open()
 	n.machine = &machine{state: n.State}
 	if n.NewFSM != nil {
 		n.machine.own = n.NewFSM()
@@ -164,11 +172,31 @@ func (n *node) start(options sim.Node) {
 		founders.Servers = append(founders.Servers, server)
 	}
 	isFounder := slices.Contains(options.Voters, options.ID) || slices.Contains(options.Learners, options.ID)
-	if isFounder && len(sim.Keys()) == 0 {
+	if isFounder && n.OpenStores != nil {
+		bootstrapInSteps(config, stores, n.transport, founders)
+	} else if isFounder && len(sim.Keys()) == 0 {
 		// An operator would bootstrap again after a crash between these writes.
-		n.store.atOnce(func() { must(0, raft.BootstrapCluster(config, n.store, n.store, snapshots, n.transport, founders)) })
+		n.store.atOnce(func() {
+			must(0, raft.BootstrapCluster(config, n.store, n.store, stores.Snapshot, n.transport, founders))
+		})
 	}
-	n.raft = must(raft.NewRaft(config, n.machine.fsm(), n.store, n.store, snapshots, n.transport))
+	n.raft = must(raft.NewRaft(config, n.machine.fsm(), stores.Log, stores.Stable, stores.Snapshot, n.transport))
+}
+
+// bootstrapInSteps bootstraps stores whose writes cannot be made one. After a crash it goes on, as an operator would.
+func bootstrapInSteps(config *raft.Config, stores Stores, transport raft.Transport, founders raft.Configuration) {
+	const key = "bootstrapped"
+	if sim.Read(key) != nil {
+		return
+	}
+	model, entry := raft.NewInmemStore(), new(raft.Log)
+	must(0, raft.BootstrapCluster(config, model, model, raft.NewInmemSnapshotStore(), transport, founders))
+	must(0, model.GetLog(1, entry))
+	must(0, stores.Stable.SetUint64([]byte(currentTerm), entry.Term))
+	if must(stores.Log.LastIndex()) == 0 {
+		must(0, stores.Log.StoreLog(entry))
+	}
+	sim.Write(sim.Put(key, []byte{1}))
 }
 
 func (n *node) status() sim.Status {

@@ -124,9 +124,10 @@ type machineSnapshot struct {
 }
 
 func (s *machineSnapshot) Persist(to raft.SnapshotSink) error {
-	s.head.Index, s.head.StoreLength = to.(*sink).Meta.Index, uint64(len(s.store))
-	must(0, binary.Write(to, binary.BigEndian, s.head))
-	must(to.Write(s.store))
+	s.head.Index, s.head.StoreLength = to.(interface{ index() uint64 }).index(), uint64(len(s.store))
+	if _, err := to.Write(append(must(binary.Append(nil, binary.BigEndian, s.head)), s.store...)); err != nil {
+		return err
+	}
 	if s.own != nil {
 		return s.own.Persist(to)
 	}

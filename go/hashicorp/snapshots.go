@@ -87,6 +87,7 @@ type sink struct {
 	hasEnded bool
 }
 
+func (s *sink) index() uint64 { return s.Meta.Index }
 func (s *sink) ID() string    { return s.Meta.ID }
 func (s *sink) Cancel() error { s.hasEnded = true; return nil }
 

@@ -15,6 +15,13 @@ import (
 
 const logPrefix = "log/"
 
+// The keys of the library in its stable store.
+const (
+	currentTerm   = "CurrentTerm"
+	voteTerm      = "LastVoteTerm"
+	voteCandidate = "LastVoteCand"
+)
+
 // errNotFound has the text by which the library recognises a missing key.
 var errNotFound = errors.New("not found")
 
@@ -39,7 +46,7 @@ func openStore() *store {
 			s.entries[entry.Index] = entry
 		}
 	}
-	s.term, _ = s.GetUint64([]byte("CurrentTerm"))
+	s.term, _ = s.GetUint64([]byte(currentTerm))
 	return s
 }
 
@@ -141,8 +148,8 @@ func (s *store) Set(key, value []byte) error {
 	s.write(func() []sim.Part {
 		parts := []sim.Part{sim.Put(string(key), value)}
 		// The library writes the term of a vote first, and then its candidate.
-		if string(key) == "LastVoteCand" {
-			term, _ := s.GetUint64([]byte("LastVoteTerm"))
+		if string(key) == voteCandidate {
+			term, _ := s.GetUint64([]byte(voteTerm))
 			parts = append(parts, sim.Vote(int(term), nodeOf(string(value))))
 		}
 		return parts
@@ -152,7 +159,7 @@ func (s *store) Set(key, value []byte) error {
 
 func (s *store) SetUint64(key []byte, value uint64) error {
 	parts := []sim.Part{sim.Put(string(key), binary.BigEndian.AppendUint64(nil, value))}
-	isTerm := string(key) == "CurrentTerm"
+	isTerm := string(key) == currentTerm
 	if isTerm {
 		parts = append(parts, sim.Term(int(value)))
 	}

@@ -21,6 +21,12 @@ type Method struct {
 	run              func(arguments []byte) (reply any, err error)
 }
 
+// Name returns the name by which [Call] knows the method.
+func (m Method) Name() string { return m.name }
+
+// Types returns the types that its arguments and its reply point to.
+func (m Method) Types() (arguments, reply reflect.Type) { return m.arguments, m.reply }
+
 func newMethod(name string, arguments, reply reflect.Type, run func([]byte) (any, error)) Method {
 	// A node starts from the memory that init functions leave, so this is done only once.
 	codecOf(arguments)
@@ -84,15 +90,19 @@ func methodNamed(name string) int {
 	panic("sim: Program.Methods has no method " + name)
 }
 
-func serve(number, method int, arguments []byte) {
+// run handles a call.
+func run(method int, arguments []byte) answer {
 	<-started
-	if reply, err := program.Methods[method].run(arguments); err != nil {
-		text := err.Error()
-		frame(fromReply, 3).number(number).flag(false).text(text).emit()
-	} else {
-		data := encode(reply)
-		frame(fromReply, 3).number(number).flag(true).bytes(data).emit()
+	reply, err := program.Methods[method].run(arguments)
+	if err != nil {
+		return answer{false, []byte(err.Error())}
 	}
+	return answer{true, encode(reply)}
+}
+
+func serve(number, method int, arguments []byte) {
+	result := run(method, arguments)
+	frame(fromReply, 3).number(number).flag(result.isOK).bytes(result.data).emit()
 }
 
 // Call calls a method of a node, and blocks until it has filled reply, which is a pointer. It returns the method's error, or
@@ -118,22 +128,13 @@ func (s *Stream) Send(method string, arguments any) Pending {
 	position, data := methodNamed(method), encode(arguments)
 	number, waiter := await()
 	if s.To == self {
-		go serveOwn(number, position, data)
+		// A call of a node to itself needs no network.
+		go func() { wake(number, run(position, data)) }()
 	} else {
 		frame(fromCall, 5).number(number).number(s.To).number(position).number(s.last).bytes(data).emit()
 		s.last = number
 	}
 	return Pending{waiter}
-}
-
-// serveOwn serves a call of a node to itself, which needs no network.
-func serveOwn(number, method int, arguments []byte) {
-	<-started
-	if reply, err := program.Methods[method].run(arguments); err != nil {
-		wake(number, answer{false, []byte(err.Error())})
-	} else {
-		wake(number, answer{true, encode(reply)})
-	}
 }
 
 // Wait blocks until the call has ended, as [Call] does.

@@ -34,6 +34,7 @@ const (
 	fromRefused
 	fromReadReady
 	fromStatus
+	fromFile
 )
 
 // No lock guards the variables of this package: goroutines switch only where they block.
@@ -48,7 +49,7 @@ var (
 	lastNumber int
 )
 
-// answer ends a call, a write or a request for a snapshot.
+// answer ends a call, a write, a call for a file or a request for a snapshot.
 type answer struct {
 	isOK bool
 	data []byte
@@ -96,6 +97,7 @@ func receive(frames []byte) {
 		case toDescribe:
 			describe()
 		case toStart:
+			host.ServeFiles(callFile)
 			go start(readNode(r))
 		case toRequest:
 			go serve(r.number(), r.number(), r.bytes())
@@ -202,7 +204,7 @@ func describe() {
 			features = append(features, name)
 		}
 	}
-	w := frame(fromDescription, 1).list(11).text(p.Name).text(p.Version).list(len(p.Methods))
+	w := frame(fromDescription, 1).list(15).text(p.Name).text(p.Version).list(len(p.Methods))
 	for _, method := range p.Methods {
 		w = w.list(3).text(method.name).schema(method.arguments, 0).schema(method.reply, 0)
 	}
@@ -215,5 +217,5 @@ func describe() {
 	for _, bug := range p.Bugs {
 		w = w.texts([]string{bug.Name, bug.Description})
 	}
-	w.emit()
+	w.number(int(p.Files)).texts(p.Lacks).flag(p.CourseFaults).flag(p.IsLab).emit()
 }

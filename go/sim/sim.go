@@ -4,7 +4,7 @@
 // in an init function, and gives the Raft a network and a disk:
 //
 //   - [Call] makes a call to another node, and [Program.Methods] serves it.
-//   - [Write] and [Read] store data that outlasts a crash.
+//   - The package os works on the simulated disk: see [Program.Files]. [Write] and [Read] are a simpler store.
 //   - [Program.Propose] gets commands, and [Applied] reports each one when it is committed.
 //   - [Snapshot] and [Restored] take and install snapshots.
 //
@@ -24,7 +24,7 @@ type Program struct {
 	// Name and Version stand in reports. Each has up to 64 letters, digits and . _ + -. The version defaults to "0".
 	Name, Version string
 
-	// Start creates the Raft from what [Read] returns. It may block; calls and proposals wait until it has returned.
+	// Start creates the Raft from its files, or from what [Read] returns. It may block; calls and proposals wait until it has returned.
 	Start func(Node)
 	// Methods are what other nodes can [Call]. See [MethodsOf] and [Handle].
 	Methods []Method
@@ -52,6 +52,15 @@ type Program struct {
 	// CountsFromZero says that the first entry of a log has index 0. Reports still count from 1.
 	CountsFromZero bool
 
+	// Files says that the Raft keeps its state in files, so that the search tests them with more faults.
+	Files Files
+	// Lacks names what a Raft that is half done cannot do yet: "commands" or "persistence". No scenario then needs that.
+	Lacks []string
+	// IsLab says that Timing is only a guess, so that the expectations of scenarios wait as long as a course's tester does.
+	IsLab bool
+	// CourseFaults limits the search to crashes, partitions, stalls, and lost or late messages. A write then takes no time.
+	CourseFaults bool
+
 	// Timing is the Raft's own timing, if it does not follow that of [Node].
 	Timing Timing
 	// Features and Differences have the names that `seaworthy-go manual node-protocol` lists, such as "pre_vote" and
@@ -62,6 +71,16 @@ type Program struct {
 	// Bugs are mistakes that --mutation can switch on, to see that the search finds them.
 	Bugs []Bug
 }
+
+// Files is a kind of file system. `seaworthy-go manual go-files` describes what a crash keeps.
+type Files int
+
+// The kinds of file system.
+const (
+	NoFiles     Files = iota // The Raft needs no files after a crash.
+	CommonFiles              // The sync of a new file also stores its name, as on ext4, XFS and Btrfs.
+	StrictFiles              // Only the sync of its directory does, which is all that POSIX promises.
+)
 
 // Timing has the intervals of a Raft.
 type Timing struct {

@@ -6,6 +6,7 @@
 //! receiver, kind, term and number.
 
 mod keep;
+mod nearby;
 mod read;
 mod replay;
 mod schedule;
@@ -14,22 +15,25 @@ mod tests;
 
 #[doc(hidden)]
 pub use crate::compat::in_capsule::*;
-#[cfg(feature = "strategy")]
+#[cfg(any(feature = "strategy", feature = "cli"))]
 pub(crate) use keep::write;
 pub use keep::{KeepError, keep};
 #[cfg(feature = "cli")]
 pub(crate) use keep::{replace, target};
+pub use nearby::Nearby;
 pub use read::CapsuleError;
 pub use replay::{Answer, Replayed};
 pub use schedule::Schedule;
 
 use crate::SIM_VERSION;
+use crate::execute::build::is_program;
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::fingerprint::Fingerprint;
 use crate::scenario::{Scenario, Seed};
-use crate::shrink::{Progress, Shrunk, Size, shrink_with_progress};
+use crate::shrink::{Progress, Shrunk, Size, shrink_with_progress, stalling_functions};
 use crate::violation::{Signature, Violation};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// The version of the document.
 pub const CAPSULE_VERSION: u32 = 1;
@@ -65,6 +69,9 @@ pub struct Capsule {
     pub size: Size,
     /// Every delivery, timer, fault and command up to the violation.
     pub schedule: Schedule,
+    /// The function of each line at which a thread stalls. An edit moves the lines.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub functions: BTreeMap<String, String>,
     /// The minimal reproduction, or `None` if there was no search for one, or the search failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub story: Option<MinimalReproduction>,
@@ -121,6 +128,11 @@ impl Capsule {
             digest: Fingerprint::of(outcome),
             size,
             schedule,
+            functions: if is_program(&scenario) {
+                stalling_functions(&scenario, limits)?
+            } else {
+                BTreeMap::new()
+            },
             scenario,
             story: None,
         }))

@@ -160,12 +160,12 @@ impl Capsule {
         // Keep the limit of each run: the result of a run that exceeds it is unknown.
         let bound = |scenario: &Scenario| self.limits().within(scenario).events_max;
         let mut others = vec![(first, bound(&scheduled))];
-        if let Some(reproduction) = &self.story {
-            let (outcome, _) = self.follow(&reproduction.scenario)?;
+        if let Some(reproduction) = self.patient_story() {
+            let (outcome, _) = self.follow(&reproduction)?;
             if self.breaks(&outcome) {
                 return Ok(Replayed { answer: Answer::StillFails, outcome });
             }
-            others.push((outcome, bound(&reproduction.scenario)));
+            others.push((outcome, bound(&reproduction)));
         }
         // Liveness violations and failed expectations may depend on more than the schedule.
         let scenario = self.expecting_nothing(&self.scenario);
@@ -241,8 +241,13 @@ impl Capsule {
             return Some(format!("the capsule has sim_version {own}, this program has {SIM_VERSION}"));
         }
         let recorded = self.scenario.implementation.as_deref().filter(|label| label.contains('@'))?;
-        let running = crate::node::find(recorded)?.declaration().label();
+        let running = self.running_label()?;
         (running != recorded).then(|| format!("the capsule has {recorded}, this program has {running}"))
+    }
+
+    /// Returns the name and the version that the capsule's node has in this program.
+    pub(super) fn running_label(&self) -> Option<String> {
+        Some(crate::node::find(self.scenario.implementation.as_deref()?)?.declaration().label())
     }
 
     /// Returns whether the run was too long to keep its schedule.
@@ -255,7 +260,7 @@ impl Capsule {
         Scenario { expect: Expect::Pass, ..scenario.clone() }
     }
 
-    fn breaks(&self, outcome: &Outcome) -> bool {
+    pub(super) fn breaks(&self, outcome: &Outcome) -> bool {
         outcome.violation().is_some_and(|found| self.is_same_failure(found))
     }
 }

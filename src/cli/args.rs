@@ -3,7 +3,7 @@
 mod batch;
 mod explore;
 
-pub(crate) use batch::{Fuzz, Merge, Regress, ReportOptions, Run};
+pub(crate) use batch::{Fuzz, Merge, NearbyOptions, Regress, ReportOptions, Run};
 pub(crate) use explore::Explore;
 
 use crate::cli::check_node::CheckNode;
@@ -102,8 +102,7 @@ pub(crate) enum Command {
     Score(ScoreArgs),
     /// Shrink a failure to a minimal reproduction
     Shrink(Shrink),
-    /// Replay capsules, as `replay` does for a directory
-    #[command(hide = true)]
+    /// Check whether the failures of capsules are fixed
     Regress(Regress),
     /// Explain a failure, event by event
     Explain(Explain),
@@ -181,7 +180,7 @@ pub(crate) fn processors() -> usize {
     std::thread::available_parallelism().map_or(1, core::num::NonZero::get)
 }
 
-#[derive(Args, Debug)]
+#[derive(Args, Debug, Default)]
 pub(crate) struct Jobs {
     /// Number of threads; results do not depend on it [default: all processors]
     #[arg(short, long, value_name = "N", env = "SEAWORTHY_JOBS", hide_env = true)]

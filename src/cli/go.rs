@@ -11,11 +11,30 @@ use std::sync::OnceLock;
 #[derive(Clone, Copy, Debug)]
 pub struct Go {
     /// Builds the package in a directory.
-    pub load: fn(&Path, Progress<'_>) -> Result<GoNode, String>,
+    pub load: fn(&Path, Option<Lab>, Progress<'_>) -> Result<GoNode, String>,
     /// Returns the text of a first adapter for the package in a directory.
     pub adapter: fn(&Path) -> Result<String, String>,
     /// The path and the text of each file of the Go module `seaworthy`.
     pub module: &'static [(&'static str, &'static str)],
+}
+
+/// What to test of a solution of the Raft lab of MIT 6.5840. Each includes the earlier ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
+pub enum Lab {
+    /// Part A
+    #[value(alias = "A", alias = "2A", alias = "3A")]
+    Elections,
+    /// Part B
+    #[value(alias = "B", alias = "2B", alias = "3B")]
+    Log,
+    /// Part C
+    #[value(alias = "C", alias = "2C", alias = "3C")]
+    Persistence,
+    /// Part D
+    #[value(alias = "D", alias = "2D", alias = "3D")]
+    Snapshots,
+    /// All parts, with more faults than the course assumes
+    AllFaults,
 }
 
 /// A package that was built.
@@ -60,9 +79,15 @@ pub(super) fn failure(what: &str, why: &str) -> Failure {
 }
 
 /// Builds the package in a directory, and returns its node. `what` names the option that asks for it.
-pub(super) fn load(what: &str, directory: &Path, output: &mut Output) -> Result<Implementation, Failure> {
-    let GoNode { node, digest } = (support(what)?.load)(directory, &mut |line| output.info(&escaped(line)))
-        .map_err(|why| failure(what, &why))?;
+pub(super) fn load(
+    what: &str,
+    directory: &Path,
+    lab: Option<Lab>,
+    output: &mut Output,
+) -> Result<Implementation, Failure> {
+    let GoNode { node, digest } =
+        (support(what)?.load)(directory, lab, &mut |line| output.info(&escaped(line)))
+            .map_err(|why| failure(what, &why))?;
     DIGEST.get_or_init(|| digest);
     Ok(node)
 }
@@ -74,11 +99,15 @@ pub(super) fn is_package(directory: &Path) -> bool {
     GO.get().is_some() && entries().any(|entry| is_go(&entry.file_name().to_string_lossy()))
 }
 
-/// Returns the package that a command line without a node means: the current directory, anywhere in a Go module.
+/// Returns the package that a command line without a node means: the current directory, anywhere in a Go module, or above
+/// the module of the Raft lab.
 pub(super) fn implied(output: &mut Output) -> Option<PathBuf> {
     GO.get()?;
     let is_in_module = |here: PathBuf| here.ancestors().any(|directory| directory.join("go.mod").is_file());
-    if is_package(Path::new(".")) || std::env::current_dir().is_ok_and(is_in_module) {
+    if is_package(Path::new("."))
+        || Path::new("src/labrpc").is_dir()
+        || std::env::current_dir().is_ok_and(is_in_module)
+    {
         return Some(".".into());
     }
     output.warn(

@@ -8,7 +8,7 @@ use clap::{Arg, Command, CommandFactory};
 /// The commands as `--help` groups them.
 const GROUPS: [(&str, &[&str]); 4] = [
     ("Run and search", &["init", "check-node", "run", "fuzz", "explore", "merge", "score"]),
-    ("Work on a failure", &["replay", "explain", "shrink", "debug", "show", "diff"]),
+    ("Work on a failure", &["replay", "explain", "regress", "shrink", "debug", "show", "diff"]),
     ("Check files", &["validate", "check-history", "check-events", "import"]),
     ("Look up", &["list", "mutations", "nodes", "schema", "manual", "man", "completions"]),
 ];
@@ -37,6 +37,7 @@ const EXAMPLES: &[(&str, &str, &str)] = &[
     ("replay", "bug.json --html bug.html", "draw a capsule"),
     ("replay", ".seaworthy", "check all capsules"),
     ("explain", "", "explain the newest capsule"),
+    ("regress", "bug.json", "see whether a fix has worked"),
     ("shrink", "mine.json --output small.json", "shrink a failed scenario"),
     ("debug", "bug.json", "step through a capsule"),
     ("show", "bug.json --format mermaid", "draw a diagram for an issue"),

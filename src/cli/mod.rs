@@ -27,6 +27,7 @@ pub mod limits;
 mod lists;
 mod man_page;
 mod merge;
+mod nearby;
 mod nodes;
 mod output;
 mod output_paths;
@@ -47,7 +48,7 @@ mod text_file;
 mod wrap;
 
 pub use exit::Exit;
-pub use go::{Go, GoNode, Progress};
+pub use go::{Go, GoNode, Lab, Progress};
 
 use crate::execute::Unavailable;
 use crate::text::escaped;

@@ -10,7 +10,7 @@ use crate::report::{argument, quoted};
 use crate::scenario::{Expect, Scenario};
 use crate::text::diagnostics::did_you_mean;
 use crate::text::escaped;
-use clap::Args;
+use clap::{Args, ValueEnum};
 use seaworthy_process::{Pipeline, Program};
 use serde_json::{Value, json};
 use sim_core::Span;
@@ -33,6 +33,10 @@ pub(crate) struct NodeArgs {
     /// Directory of a Go package to build and run, with the program seaworthy-go [default there: the current one]
     #[arg(long, value_name = "DIR", help_heading = "Raft implementation", conflicts_with = "node_command")]
     go: Option<PathBuf>,
+    /// Last part to test of a solution of the Raft lab; see `seaworthy manual labs` [default: the last one that has code]
+    #[arg(long, value_name = "PART", help_heading = "Raft implementation", conflicts_with_all = ["node", "node_command"])]
+    #[arg(value_enum, ignore_case = true)]
+    lab: Option<go::Lab>,
     /// Time limit for each answer of a node's command [default: 1s]
     #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
     #[arg(value_parser = timeout)]
@@ -43,7 +47,16 @@ pub(crate) struct NodeArgs {
 
 impl NodeArgs {
     pub(crate) const fn is_used(&self) -> bool {
-        self.node.is_some() || self.node_command.is_some() || self.go.is_some()
+        self.node.is_some() || self.node_command.is_some() || self.go.is_some() || self.lab.is_some()
+    }
+
+    /// Returns the directory of the Go package that the options mean, if any.
+    fn package(&self, output: &mut Output) -> Option<PathBuf> {
+        if self.is_used() {
+            self.go.clone().or_else(|| self.lab.map(|_| ".".into()))
+        } else {
+            go::implied(output)
+        }
     }
 }
 
@@ -111,9 +124,13 @@ pub(super) fn start(command: &str, timeout: Option<Span>) -> Result<Started, Fai
 }
 
 /// Builds the package of `--go`.
-pub(super) fn start_go(directory: &Path, output: &mut Output) -> Result<Started, Failure> {
+pub(super) fn start_go(
+    directory: &Path,
+    lab: Option<go::Lab>,
+    output: &mut Output,
+) -> Result<Started, Failure> {
     let what = format!("--go {}", quoted(&argument(directory)));
-    Ok(Started { node: go::load(&what, directory, output)?, program: None })
+    Ok(Started { node: go::load(&what, directory, lab, output)?, program: None })
 }
 
 /// Starts the node that the project file has for `--node`, unless this program has a node of that name.
@@ -133,7 +150,7 @@ pub(super) fn start_named(
         }
         Source::Go(package) => {
             let directory = project.directory().map_or_else(|| package.into(), |own| own.join(package));
-            Started { node: go::load(&what(package), &directory, output)?, program: None }
+            Started { node: go::load(&what(package), &directory, None, output)?, program: None }
         }
     };
     Ok(Some(started))
@@ -273,8 +290,8 @@ impl Nodes {
         let timeout = args.node_timeout;
         let started = if let Some(command) = &args.node_command {
             Some((start(command, timeout)?, "--node-command", command.clone()))
-        } else if let Some(directory) = if args.is_used() { args.go.clone() } else { go::implied(output) } {
-            let started = start_go(&directory, output).map_err(|failure| {
+        } else if let Some(directory) = args.package(output) {
+            let started = start_go(&directory, args.lab, output).map_err(|failure| {
                 let others = if args.is_used() { String::new() } else { advice(&nodes.project, "") };
                 Failure::new(failure.exit, failure.message + &others)
             })?;
@@ -284,7 +301,10 @@ impl Nodes {
             None
         };
         if let Some((started, option, value)) = started {
-            let node = connect(started, vec![option.to_string(), value], timeout);
+            let lab = args.lab.and_then(|lab| lab.to_possible_value());
+            let lab = lab.iter().flat_map(|part| ["--lab", part.get_name()].map(String::from));
+            let node =
+                connect(started, [option.to_string(), value].into_iter().chain(lab).collect(), timeout);
             let own = node.declaration().name();
             if let Some(label) = args.node.as_deref().filter(|label| name(label) != own) {
                 let message = format!("--node {}: {option} starts the node {own}", escaped(label));

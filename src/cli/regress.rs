@@ -1,18 +1,21 @@
 //! Replays capsules as a regression suite: fixed bugs must stay fixed, and injected bugs must still fail.
 
 use crate::capsule::{Answer, Capsule, Replayed};
-use crate::cli::args::{Format, Regress};
+use crate::cli::args::{Format, NearbyOptions, Regress};
 use crate::cli::capsules::{about, explained, read, word};
 use crate::cli::junit::{self, Finding, Package};
+use crate::cli::nearby::Search;
 use crate::cli::nodes::{self, NodeArgs, Nodes};
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::progress::Watch;
 use crate::cli::subject::replay_of;
 use crate::cli::{Exit, Failure, files};
+use crate::execute::build::is_program;
 use crate::report::Replay;
 use crate::text::escaped;
 use quick_junit::TestCase;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// The capsules of a regression suite, and how to report on them.
@@ -21,12 +24,13 @@ pub(crate) struct Suite<'a> {
     pub(crate) junit: Option<&'a Path>,
     pub(crate) format: Format,
     pub(crate) node: &'a NodeArgs,
+    pub(crate) nearby: &'a NearbyOptions,
 }
 
-/// `seaworthy regress`, the old name of `replay` for a suite.
+/// `seaworthy regress`, which `replay` also does for a suite.
 pub(crate) fn regress(args: &Regress, output: &mut Output) -> Result<Exit, Failure> {
-    Suite { files: &args.files, junit: args.junit.as_deref(), format: args.format, node: &args.node }
-        .run(output)
+    let Regress { files, junit, format, node, nearby } = args;
+    Suite { files, junit: junit.as_deref(), format: *format, node, nearby }.run(output)
 }
 
 impl Suite<'_> {
@@ -40,11 +44,11 @@ fn check_all(args: &Suite<'_>, junit: &mut junit::Report, output: &mut Output) -
     let nodes = Nodes::for_any_file(args.node, output)?;
     let (mut of_other_versions, mut next) = (0usize, None);
     let mut exits = Vec::new();
-    let mut rows = Vec::new();
+    let (mut rows, mut written) = (Vec::new(), BTreeSet::new());
     for path in &paths {
         let watch = Watch::start();
         // An invalid capsule does not stop the others.
-        let (exit, what, row, test) = match check(path, &nodes) {
+        let (exit, what, row, test) = match check(path, &nodes, (args.nearby, &mut written), output) {
             Ok(checked) => {
                 of_other_versions += usize::from(checked.is_of_other_version);
                 next = next.or(checked.next);
@@ -105,17 +109,46 @@ struct Checked {
     next: Option<String>,
 }
 
-fn check(path: &Path, nodes: &Nodes) -> Result<Checked, Failure> {
+fn check(
+    path: &Path,
+    nodes: &Nodes,
+    (nearby, written): (&NearbyOptions, &mut BTreeSet<PathBuf>),
+    output: &mut Output,
+) -> Result<Checked, Failure> {
     let capsule = read(path, nodes)?;
+    let property = capsule.violation.property;
+    let node = capsule.scenario.implementation.as_deref().and_then(crate::node::find);
+    if node.is_some_and(|node| node.declaration().program().is_some_and(|program| !program.checks(property)))
+    {
+        return Err(Failure::file(
+            path,
+            format!("{property} is no longer checked for this program; `nodes` says why"),
+        ));
+    }
     let mut replayed = capsule.replay().map_err(|error| Failure::file(path, error))?;
     // An injected bug must still fail; every other bug was fixed.
     let is_injected = capsule.scenario.mutation.is_some();
-    if matches!(replayed.answer, Answer::Differs { .. }) && !is_injected {
+    let is_program = is_program(&capsule.scenario);
+    // An edit of a program also moves the lines in its capsule.
+    let is_edited =
+        matches!(replayed.answer, Answer::StoryDiffers { .. } | Answer::Edited { .. }) && is_program;
+    if is_edited || (matches!(replayed.answer, Answer::Differs { .. }) && (is_program || !is_injected)) {
         // After a fix the same seed gives another run, so follow the recorded schedule instead.
         let approximate = capsule.replay_approximately().map_err(|error| Failure::file(path, error))?;
-        if matches!(approximate.answer, Answer::Fixed | Answer::StillFails | Answer::FailsOtherwise { .. }) {
+        if is_program || !matches!(approximate.answer, Answer::NotPossible { .. }) {
             replayed = approximate;
         }
+    }
+    let may_search = is_program && !matches!(replayed.answer, Answer::Reproduced | Answer::OtherViolation);
+    let search = may_search.then(|| Search::near(&capsule, nearby, written, output)).transpose();
+    let search = search.map_err(|error| Failure::file(path, error))?;
+    match search.as_ref().map(|search| &search.found) {
+        Some(Some(outcome)) => replayed = Replayed { answer: Answer::StillFails, outcome: outcome.clone() },
+        // A fix is likely to make the schedule impossible.
+        Some(None) if matches!(replayed.answer, Answer::NotPossible { .. }) => {
+            replayed.answer = Answer::Fixed
+        }
+        _ => {}
     }
     let exit = match (&replayed.answer, is_injected) {
         (Answer::Reproduced | Answer::StillFails, true) | (Answer::Fixed, false) => Exit::Clean,
@@ -138,17 +171,27 @@ fn check(path: &Path, nodes: &Nodes) -> Result<Checked, Failure> {
         (Answer::Fixed, false) => "fixed".to_string(),
         (answer, _) => explained(answer, &capsule).0,
     };
+    result = match (&search, &replayed.answer) {
+        (Some(search), Answer::FailsOtherwise { .. }) => format!("{}; its schedule {result}", search.text()),
+        (Some(search), Answer::StillFails) if search.found.is_none() => format!("still there: {result}"),
+        (Some(search), _) if is_injected => format!("{result}: {}", search.text()),
+        (Some(search), _) => search.text(),
+        (None, Answer::Reproduced) if is_program => format!("still there; {result}"),
+        (None, _) => result,
+    };
     if let Some(note) = note.as_ref().filter(|_| exit != Exit::Clean) {
         result = format!("{result} ({})", escaped(note));
     }
     let node = nodes.arguments(capsule.scenario.implementation.as_deref());
-    let replay = Replay { node, ..replay_of(path) };
-    let row = json!({
+    let newest = search.as_ref().and_then(|search| search.capsule.as_deref()).unwrap_or(path);
+    let replay = Replay { node, ..replay_of(newest) };
+    let mut row = json!({
         "capsule": about(Some(path), &capsule),
         "answer": word(&replayed.answer),
         "as_it_should": exit == Exit::Clean,
     });
-    let name = capsule.violation.property.name();
+    search.iter().for_each(|search| row["nearby"] = search.json());
+    let name = property.name();
     let test = if exit == Exit::Clean {
         junit::passed(name, &result)
     } else {

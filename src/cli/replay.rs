@@ -1,7 +1,7 @@
 //! `seaworthy replay`: replays a seed or a capsule exactly. [`regress`] replays several capsules.
 
 use crate::capsule::Answer;
-use crate::cli::args::{Format, Replay as Args, SeedOrCapsule};
+use crate::cli::args::{Format, NearbyOptions, Replay as Args, SeedOrCapsule};
 use crate::cli::campaign::DETERMINISM;
 use crate::cli::nodes::{self, Nodes};
 use crate::cli::output::{Output, shown};
@@ -9,6 +9,7 @@ use crate::cli::play::{Play, next_command, print_result};
 use crate::cli::subject::Subject;
 use crate::cli::{Exit, Failure, capsules, regress};
 use crate::execute::Outcome;
+use crate::execute::build::is_program;
 use crate::fingerprint::Fingerprint;
 use crate::report;
 use crate::scenario::{Expect, Scenario, Seed};
@@ -52,6 +53,7 @@ pub(crate) fn replay(args: &Args, output: &mut Output) -> Result<Exit, Failure> 
                 junit: args.junit.as_deref(),
                 format: args.format,
                 node: &args.node,
+                nearby: &NearbyOptions::default(),
             };
             suite.run(output)
         }
@@ -144,7 +146,12 @@ fn replay_capsule(path: &Path, args: &Args, output: &mut Output) -> Result<Exit,
     let is_drawn = replayed.answer == Answer::Reproduced && args.format == Format::Text;
     let played =
         (is_drawn || args.trace.is_some() || args.html.is_some()).then(|| play.play(output)).transpose()?;
-    let next = (exit == Exit::Violation).then(|| subject.replay.command("explain", None));
+    let next = match exit {
+        Exit::Violation => Some("explain"),
+        // The program may have been edited.
+        _ => is_program(&capsule.scenario).then_some("regress"),
+    };
+    let next = next.map(|command| subject.replay.command(command, None));
     if args.format == Format::Json {
         let document = json!({
             "schema_version": 1,

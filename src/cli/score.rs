@@ -171,7 +171,7 @@ fn nodes(
     let names_none = args.node.is_empty() && args.node_command.is_empty() && args.go.is_empty();
     let implied = if names_none { super::go::implied(output) } else { None };
     for directory in args.go.iter().chain(&implied) {
-        started.push(register(super::nodes::start_go(directory, output)?)?);
+        started.push(register(super::nodes::start_go(directory, None, output)?)?);
     }
     for label in &args.node {
         let node = match super::nodes::start_named(&project, label, args.node_timeout, output)? {

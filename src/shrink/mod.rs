@@ -33,7 +33,7 @@ mod values;
 
 pub use budget::{EVENTS_MAX, REPLAYS_MAX};
 pub use recorded::Size;
-pub(crate) use recorded::{ByHand, by_hand, is_set_up, run_reproduction};
+pub(crate) use recorded::{ByHand, as_it_ran, by_hand, is_set_up, run_reproduction, stalling_functions};
 
 use crate::execute::{Limits, Outcome, Run, Unavailable};
 use crate::scenario::{End, Expect, Scenario, Seed};

@@ -3,10 +3,11 @@
 use super::disks;
 use super::plan::{self, Event, FailedRun, Form, Plan, Recorder};
 use super::stalls::Stalled;
-use crate::execute::{Done, Limits, Outcome, Run, Unavailable};
+use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run, Unavailable};
 use crate::scenario::{Scenario, Step};
 use crate::violation::{Property, Violation};
 use sim_core::{Span, Stamp};
+use std::collections::BTreeMap;
 
 /// The size of a run up to the violation.
 #[derive(
@@ -39,9 +40,13 @@ pub(super) struct Recorded {
 
 impl Recorded {
     pub(super) fn run(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
+        Self::run_in(Manner::default(), scenario, seed, limits)
+    }
+
+    fn run_in(manner: Manner, scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         let (mut recorder, mut done) = (Recorder::of(scenario), Vec::new());
-        let outcome =
-            Run::new(scenario).seed(seed).limits(limits).log(&mut done).observer(&mut recorder).run()?;
+        let run = Run::new(scenario).seed(seed).limits(limits).manner(manner);
+        let outcome = run.log(&mut done).observer(&mut recorder).run()?;
         let begins_with = disks::size(scenario);
         Ok(Self { outcome, recorder, done, begins_with })
     }
@@ -122,6 +127,22 @@ pub(crate) fn by_hand(
     let events = if failed.is_cut() { Vec::new() } else { events };
     let events = events.into_iter().map(|event| (event.at, event.step)).collect();
     Ok((ByHand { events, over }, run.size(), run.outcome))
+}
+
+/// Returns the function of each line at which a thread stalls in a run.
+pub(crate) fn stalling_functions(
+    scenario: &Scenario,
+    limits: Limits,
+) -> Result<BTreeMap<String, String>, Unavailable> {
+    let run = Recorded::run(scenario, scenario.seed.0, limits)?;
+    let frames = run.stalls().iter().flat_map(|one| &one.stall.site.frames);
+    Ok(frames.map(|frame| (frame.to_string(), frame.function.clone())).collect())
+}
+
+/// Runs a scenario as closely as possible. If it fails, returns a scenario with the steps that really ran.
+pub(crate) fn as_it_ran(scenario: &Scenario, limits: Limits) -> Result<Option<Scenario>, Unavailable> {
+    let run = Recorded::run_in(Manner::AsNear(Nearest::Oldest), scenario, scenario.seed.0, limits)?;
+    Ok(run.outcome.violation().map(|violation| plan::timed(scenario, &run.failed_run(violation)).scenario()))
 }
 
 /// Runs a minimal reproduction. Returns its outcome and size.

@@ -10,8 +10,8 @@ use crate::timeline::Timeline;
 use crate::{random_node, step_of, stream_for};
 use seaworthy_node::{Declaration, Feature, Program};
 use seaworthy_scenario::{
-    Answer, Change, Crash, End, Isolate, Keep, Live, MemberChange, MemberChanges, NetworkOptions, Nodes,
-    Propose, Scenario, Seed, StallRandomly, Step, Target, Transfer,
+    Answer, Change, Crash, DiskOperation, End, FailWrite, Isolate, Keep, Live, MemberChange, MemberChanges,
+    NetworkOptions, Nodes, Propose, Scenario, Seed, StallRandomly, Step, StorageOptions, Target, Transfer,
 };
 use sim_core::{Fault, InFlight, Latency, ProcessId, RandomStream, Ratio, Span};
 
@@ -29,10 +29,12 @@ enum Happening {
     Transfer,
     Change,
     Snapshot,
+    PowerLoss,
+    DiskError,
 }
 
 /// Each happening, with the feature that it needs.
-const HAPPENINGS: [(Happening, Option<Feature>); 11] = [
+const HAPPENINGS: [(Happening, Option<Feature>); 13] = [
     (Happening::Partition, None),
     (Happening::Isolate, None),
     (Happening::CutOneWay, None),
@@ -44,7 +46,24 @@ const HAPPENINGS: [(Happening, Option<Feature>); 11] = [
     (Happening::Transfer, Some(Feature::Transfer)),
     (Happening::Change, Some(Feature::ConfigurationChanges)),
     (Happening::Snapshot, Some(Feature::Snapshots)),
+    (Happening::PowerLoss, None),
+    (Happening::DiskError, None),
 ];
+
+impl Happening {
+    /// Returns whether it tells anything about a program, and is among the faults that the program has to survive.
+    const fn suits(self, program: &Program) -> bool {
+        match self {
+            Self::CutOneWay | Self::Pause | Self::Campaign => !program.has_course_faults,
+            Self::Crash | Self::CrashInWrite => !program.lacks_persistence,
+            Self::PowerLoss => program.has_files || (program.has_course_faults && !program.lacks_persistence),
+            Self::DiskError => program.has_files,
+            Self::Partition | Self::Isolate | Self::Heal | Self::Transfer | Self::Change | Self::Snapshot => {
+                true
+            }
+        }
+    }
+}
 
 struct Drawing {
     stream: RandomStream,
@@ -64,10 +83,12 @@ pub(super) fn draw(seed: u64, node: &Declaration, program: &Program) -> Scenario
     let mut drawing = Drawing { stream, scenario, timeline: Timeline::default() };
     let horizon = drawing.between(1_500, 3_500);
     drawing.options(program);
-    drawing.environment();
+    drawing.environment(program);
     drawing.stalls();
-    drawing.commands(horizon);
-    drawing.happenings(node, horizon);
+    if !program.lacks_commands {
+        drawing.commands(horizon);
+    }
+    drawing.happenings(node, program, horizon);
     // A program may retry less and less often while the faults last.
     let within = Some(horizon.times(2).plus(drawing.percent(6_000)));
     let end = End::Live(Live { within, stable_for: Some(drawing.percent(100)), ..Live::default() });
@@ -115,8 +136,9 @@ impl Drawing {
         raft.snapshot_keep = *stream.pick(&[0, 1, 3, 10]) * u64::from(raft.snapshot_after.is_some());
     }
 
-    fn environment(&mut self) {
-        let (least, usual, slow) = (Span::from_micros(100), self.one_of(&[1, 3, 10, 25]), self.percent(350));
+    fn environment(&mut self, program: &Program) {
+        let usual = self.one_of(if program.has_course_faults { &[1, 3, 6] } else { &[1, 3, 10, 25] });
+        let (least, slow) = (Span::from_micros(100), self.percent(350));
         let (write, slow_write) = (self.one_of(&[1, 3, 8]), self.percent(250));
         let Self { stream, scenario, .. } = self;
         let mut mostly =
@@ -129,6 +151,13 @@ impl Drawing {
         let latency = mostly(usual, slow, &[0, 1, 4, 15]);
         scenario.storage.write = mostly(write, slow_write, &[0, 1, 3]);
         scenario.storage.crash = *stream.pick(&[Keep::Lose, Keep::Prefix]);
+        if program.has_files {
+            (scenario.storage.crash, scenario.storage.torn) =
+                (*stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any]), stream.coin());
+        } else if program.has_course_faults {
+            scenario.storage =
+                StorageOptions { write: Latency::Constant(Span::from_micros(1)), ..Default::default() };
+        }
         let loss = Ratio::from_percent(*stream.pick(&[0, 0, 2, 10]));
         scenario.network = NetworkOptions { latency, loss, ..NetworkOptions::default() };
     }
@@ -166,9 +195,9 @@ impl Drawing {
         }
     }
 
-    fn happenings(&mut self, node: &Declaration, horizon: Span) {
+    fn happenings(&mut self, node: &Declaration, program: &Program, horizon: Span) {
         let weights = HAPPENINGS.map(|(happening, needs)| match happening {
-            _ if needs.is_some_and(|feature| !node.has(feature)) => 0,
+            _ if needs.is_some_and(|feature| !node.has(feature)) || !happening.suits(program) => 0,
             Happening::Heal => *self.stream.pick(&[4, 8, 16]),
             _ => *self.stream.pick(&[0, 0, 1, 2, 8]),
         });
@@ -217,6 +246,15 @@ impl Drawing {
                 later = later.plus(self.percent(100));
                 let crash = faults::crash_at(victim.clone(), self.stream.between(1, 8), &mut self.stream);
                 (Some(aimed(Step::CrashAt(crash))), Some(Step::Restart(nodes(Target::Crashed))))
+            }
+            Happening::PowerLoss => {
+                (Some(Step::Crash(Crash::of(Target::All))), Some(Step::Restart(nodes(Target::Crashed))))
+            }
+            Happening::DiskError => {
+                later = later.plus(self.percent(100));
+                let what = *self.stream.pick(&[DiskOperation::Append, DiskOperation::Fsync]);
+                let fail = FailWrite { nodes: victim, what, after: self.stream.below(4) };
+                (Some(aimed(Step::FailWrite(fail))), Some(Step::Restart(nodes(Target::Crashed))))
             }
             Happening::Pause => {
                 later = at.plus(self.between(1, 500));
@@ -274,6 +312,37 @@ mod tests {
             set += scenario.program.settings.len();
         }
         assert!((120..180).contains(&stalling) && (50..110).contains(&set), "{stalling} and {set} of 200");
+    }
+
+    #[test]
+    fn a_program_gets_the_faults_that_it_has_to_survive() {
+        let steps = ["propose", "crash", "crash_at", "pause", "campaign", "cut", "fail_write", "isolate"];
+        let drawn = |declare: fn(&mut Program)| {
+            let mut program = Program::default();
+            declare(&mut program);
+            let node = Declaration::new("some", "1").with_program(program);
+            let all: String =
+                (0..100).map(|seed| draw_for(Strategy::Portfolio, seed, &node).to_json()).collect();
+            // The options of the storage have a field `crash` too.
+            let all = all.replace("\"crash\": \"lose\"", "").replace("\"crash\": \"prefix\"", "");
+            let texts = steps.map(|step| (step, format!("\"{step}\":"))).into_iter();
+            let texts = texts.chain([("torn", "\"torn\": true".into()), ("clients", "\"workload\"".into())]);
+            texts.filter(|(_, text)| all.contains(text)).map(|(step, _)| step).collect::<Vec<_>>().join(" ")
+        };
+        assert_eq!(drawn(|_| ()), "propose crash crash_at pause campaign cut isolate clients");
+        assert_eq!(
+            drawn(|it| it.has_files = true),
+            "propose crash crash_at pause campaign cut fail_write isolate torn clients"
+        );
+        assert_eq!(drawn(|it| it.has_course_faults = true), "propose crash crash_at isolate clients");
+        assert_eq!(
+            drawn(|it| (it.has_course_faults, it.lacks_persistence) = (true, true)),
+            "propose isolate clients"
+        );
+        assert_eq!(
+            drawn(|it| (it.lacks_commands, it.lacks_persistence) = (true, true)),
+            "pause campaign cut isolate"
+        );
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use crate::TimeoutRange;
 pub use seaworthy_checker::record::Recognition;
+use seaworthy_checker::violation::Property;
 
 /// The part of a [`Declaration`](crate::Declaration) that only a whole program has.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,6 +16,24 @@ pub struct Program {
     pub timing: Option<(u64, TimeoutRange)>,
     /// What the checks can know about it.
     pub recognition: Recognition,
+    /// Whether it keeps its state in files.
+    pub has_files: bool,
+    /// Whether it is half done, and only elects leaders.
+    pub lacks_commands: bool,
+    /// Whether it is half done, and loses its state in a crash.
+    pub lacks_persistence: bool,
+    /// Whether the search draws only the faults that courses assume: crashes, partitions, stalls, and lost or late messages.
+    pub has_course_faults: bool,
+    /// Whether its timing is only a guess, so that the expectations of scenarios wait as long as a course's tester does.
+    pub is_lab: bool,
+}
+
+impl Program {
+    /// Returns whether the program shows enough for a property to be checked.
+    #[must_use]
+    pub fn checks(&self, property: Property) -> bool {
+        !self.recognition.unchecked.iter().any(|(properties, _)| properties.contains(&property))
+    }
 }
 
 /// A setting of a program.

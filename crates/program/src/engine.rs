@@ -58,6 +58,8 @@ pub enum Output {
     Frame(Vec<u8>),
     /// It printed a line, here without its end.
     Line(String),
+    /// The next frame comes from a call in this line, if its own code has made the call.
+    At(Option<Frame>),
     /// A thread stalled. It waits until a frame names its `id`.
     Stalled {
         /// The number of the stall, which is unique in this instance.

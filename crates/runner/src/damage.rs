@@ -26,7 +26,7 @@ pub(super) struct Damages {
 
 impl Damages {
     /// Returns the damaged files of a node.
-    fn of(&self, node: ProcessId) -> Vec<FileId> {
+    pub(super) fn of(&self, node: ProcessId) -> Vec<FileId> {
         self.files.keys().filter(|(damaged, _)| *damaged == node).map(|(_, file)| *file).collect()
     }
 

@@ -115,6 +115,14 @@ impl Runner<'_> {
     pub(super) fn waive_for_restart(&mut self, node: ProcessId) {
         self.follow_disks();
         self.declare_contents(node);
+        // No record shows what a program recovers, so it may have lost anything.
+        if self.is_program(node) && !self.damages.of(node).is_empty() {
+            self.waive(
+                self.needs_disks(),
+                Cause::DamagedFiles,
+                format!("the files of node {node} were damaged"),
+            );
+        }
         let has_late_promises = self.damages.late_promises.remove(&node);
         let Some(cause) = self.damages.losses.remove(&node) else { return };
         if !has_late_promises

@@ -79,6 +79,11 @@ pub(crate) trait RunningNode {
     /// Returns whether it waits for a write, and takes no request until then.
     fn is_blocked(&self) -> bool;
 
+    /// Returns whether it runs on after an error of its disk.
+    fn has_disk_error(&self) -> bool {
+        false
+    }
+
     /// Returns the number of reads that it has neither served nor refused.
     fn waiting_reads(&self) -> usize;
 

@@ -110,7 +110,10 @@ fn is_worth(note: &Note) -> bool {
         Note::Role { role, .. } => !matches!(role, Role::Follower),
         Note::Recovered { term, last_index, .. } => *term > 0 || *last_index > 0,
         Note::Members { index, .. } => *index > 0,
-        Note::Program(note) => matches!(**note, ProgramNote::Continued(_) | ProgramNote::Rewound { .. }),
+        Note::Program(note) => matches!(
+            **note,
+            ProgramNote::Continued(_) | ProgramNote::Rewound { .. } | ProgramNote::Unsynced(_)
+        ),
         Note::Persist { .. }
         | Note::PersistSnapshot { .. }
         | Note::PersistCompacted { .. }

@@ -8,12 +8,15 @@ mod guest;
 mod overlay;
 
 use cache::Cache;
-use seaworthy::cli::{Go, GoNode, Progress};
+use guest::lab::Solution;
+use seaworthy::cli::{Go, GoNode, Lab, Progress};
 use std::path::Path;
 use std::process::ExitCode;
 
 /// A digest of the engine's sources and dependencies.
 const ENGINE_DIGEST: &str = include_str!(concat!(env!("OUT_DIR"), "/engine.digest"));
+
+const SEE_LABS: &str = "see `seaworthy-go manual labs`";
 
 /// Runs the program.
 #[must_use]
@@ -22,12 +25,19 @@ pub fn main() -> ExitCode {
     seaworthy::cli::main_with_go(Go { load, adapter, module: guest::MODULE })
 }
 
-/// Builds the Go package in a directory, and returns its node.
+/// Builds the Go package in a directory, and returns its node. `part` is what to test of a solution of the Raft lab.
 ///
 /// # Errors
 ///
 /// If the package cannot be built or started. The text says what to do.
-pub fn load(directory: &Path, progress: Progress<'_>) -> Result<GoNode, String> {
+pub fn load(directory: &Path, part: Option<Lab>, progress: Progress<'_>) -> Result<GoNode, String> {
+    let lab = Solution::find(directory, part);
+    match &lab {
+        Some(solution) => progress(&solution.describe()),
+        None if part.is_some() => return Err(format!("--lab needs a solution of the Raft lab\n{SEE_LABS}")),
+        None => {}
+    }
+    let directory = lab.as_ref().map_or(directory, |solution| &solution.directory);
     let package = guest::directory(directory)?;
     let cache = Cache::open()?;
     let name = cache::name(&[package.as_os_str().as_encoded_bytes()]);
@@ -37,8 +47,9 @@ pub fn load(directory: &Path, progress: Progress<'_>) -> Result<GoNode, String> 
             progress("compiling the Go package for WebAssembly; the next start uses the result");
         }
     };
-    let guest =
-        cache.in_turn(&name, || guest::build(directory, &cache, &format!("{name}.wasm"), &mut busy))?;
+    let guest = cache.in_turn(&name, || {
+        guest::build(directory, lab.as_ref(), &cache, &format!("{name}.wasm"), &mut busy)
+    })?;
 
     let digest = cache::name(&[&guest.wasm]);
     let code = cache::name(&[&*digest, &*engine::version(), ENGINE_DIGEST].map(str::as_bytes)) + ".code";
@@ -54,5 +65,6 @@ pub fn load(directory: &Path, progress: Progress<'_>) -> Result<GoNode, String> 
         progress("this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine");
     }
     let node = seaworthy::adapter::program::implementation(module);
-    Ok(GoNode { node: node.map_err(|why| format!("{why}\n{}", guest::SEE_MANUAL))?, digest })
+    let manual = if lab.is_some() { SEE_LABS } else { guest::SEE_MANUAL };
+    Ok(GoNode { node: node.map_err(|why| format!("{why}\n{manual}"))?, digest })
 }

@@ -16,12 +16,40 @@ enum Patch {
     Body(&'static str, &'static str),
     /// Lets the compiler inline all functions that write no pointer.
     Inline,
+    /// Gives a body to each of the [`FILE_CALLS`] that the file imports. The text is the name of the package `syscall` there.
+    FileCalls(&'static str),
 }
-use Patch::{After, Body, Inline, Replace};
+use Patch::{After, Body, FileCalls, Inline, Replace};
 
 const ADDED: &[(&str, &str)] = &[
     ("runtime/seaworthy.go", include_str!("../overlay/runtime.go")),
     ("sync/seaworthy.go", include_str!("../overlay/sync.go")),
+    ("syscall/seaworthy.go", include_str!("../overlay/syscall.go")),
+];
+
+/// The system calls for files, each with its result. `$` stands for the package `syscall`.
+const FILE_CALLS: &[(&str, &str)] = &[
+    (
+        "fd_prestat_get",
+        "func() Errno { if fd != simRoot { return EBADF }; prestat.dir.prNameLen = 1; return 0 }()",
+    ),
+    ("fd_prestat_dir_name", "func() Errno { *path = '/'; return 0 }()"),
+    ("fd_close", "simDo(simClose, fd, 0)"),
+    ("fd_sync", "simDo(simSync, fd, 0)"),
+    ("fd_filestat_set_size", "simDo(simResize, fd, int64(set_size))"),
+    ("fd_seek", "simSeekTo(fd, offset, whence, newoffset)"),
+    ("fd_readdir", "simListAt(fd, buf, bufLen, cookie, nwritten)"),
+    ("fd_filestat_get", "SimStatus(fd, nil, 0, buf)"),
+    ("path_open", "simOpenAt(rootFD, path, pathLen, oflags, fsRightsBase, fsFlags, fd)"),
+    ("path_filestat_get", "$SimStatus(fd, path, pathLen, buf)"),
+    ("path_create_directory", "$SimAt($SimMakeDirectory, fd, path, pathLen)"),
+    ("path_unlink_file", "$SimAt($SimRemoveFile, fd, path, pathLen)"),
+    ("path_remove_directory", "$SimAt($SimRemoveDirectory, fd, path, pathLen)"),
+    ("path_rename", "$SimBetween($SimRename, oldFd, oldPath, oldPathLen, newFd, newPath, newPathLen)"),
+    ("path_link", "$SimBetween($SimLink, oldFd, oldPath, oldPathLen, newFd, newPath, newPathLen)"),
+    ("path_symlink", "$ENOSYS"),
+    ("path_readlink", "$EINVAL"),
+    ("path_filestat_set_times", "$ENOSYS"),
 ];
 
 const NEEDED: &[(&str, &[Patch])] = &[
@@ -110,6 +138,30 @@ const NEEDED: &[(&str, &[Patch])] = &[
             After("\t\trw.rUnlockSlow(r)\n\t}", "simPoint(simAfterUnlock)"),
         ],
     ),
+    (
+        "syscall/fs_wasip1.go",
+        &[
+            FileCalls(""),
+            // Their system calls take an address as a number, which is wrong once the stack has moved.
+            After(
+                "func Read(fd int, b []byte) (int, error) {",
+                "if fd >= simRoot { return simReadAt(fd, b, -1) }",
+            ),
+            After(
+                "func Write(fd int, b []byte) (int, error) {",
+                "if fd >= simRoot { return simWriteAt(fd, b, -1) }",
+            ),
+            Body(
+                "func Pread(fd int, b []byte, offset int64) (int, error) {",
+                "return simReadAt(fd, b, offset)",
+            ),
+            Body(
+                "func Pwrite(fd int, b []byte, offset int64) (int, error) {",
+                "return simWriteAt(fd, b, offset)",
+            ),
+        ],
+    ),
+    ("internal/syscall/unix/at_wasip1.go", &[FileCalls("syscall.")]),
 ];
 
 /// Patches that only save time, most of them because there is one thread. A Go that lacks an anchor does without that patch.
@@ -155,6 +207,18 @@ impl Patch {
             Body(anchor, body) => {
                 let (_, signature) = anchor.split_once('(').expect("a function has parameters");
                 (anchor, format!("{anchor} {body} }}\n\nfunc _({signature}"))
+            }
+            // The import stays, without a name that is used.
+            FileCalls(package) => {
+                let divert = |line: &str| {
+                    let (name, rest) = line.strip_prefix("func ")?.split_once('(')?;
+                    let result = FILE_CALLS.iter().find(|(call, _)| *call == name)?.1.replace('$', package);
+                    Some(format!("func unused_{name}({rest}\n\n{line} {{ return {result} }}\n"))
+                };
+                return Ok(text
+                    .lines()
+                    .map(|line| divert(line).unwrap_or_else(|| format!("{line}\n")))
+                    .collect());
             }
             Inline => {
                 let inline = |item: &str| match item.contains("new unsafe.Pointer") {

@@ -30,3 +30,12 @@ func PointAfter() { point(1) }
 
 // Continue ends the stall with this id.
 func Continue(id uint32) { resume(id) }
+
+// Position tells the simulator the line of the program's own code that causes the next frame.
+func Position() { point(4) }
+
+// FileCall makes a system call for a file. changes says that it may change the disk, and syncs that it waits for the disk.
+type FileCall = func(call int, numbers [3]int64, text, other string, changes, syncs bool) (errno int, result int64, data []byte)
+
+// ServeFiles makes the package os use this function. Until then, there are no files.
+func ServeFiles(serve FileCall) { files = serve }

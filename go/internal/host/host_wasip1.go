@@ -2,7 +2,7 @@ package host
 
 import "unsafe"
 
-// Seaworthy adds the functions of package runtime that this file names when it builds the program.
+// Seaworthy adds what this file names of the packages runtime and syscall when it builds the program.
 
 //go:linkname begin runtime.simBegin
 func begin(now int64, random uint64)
@@ -18,6 +18,9 @@ func point(kind uint32)
 
 //go:linkname resume runtime.simContinue
 func resume(id uint32)
+
+//go:linkname files syscall.simFiles
+var files FileCall
 
 //go:wasmimport seaworthy receive
 //go:noescape

@@ -100,7 +100,7 @@ pub(crate) struct Fuzz {
 #[command(next_help_heading = "Output")]
 pub(crate) struct ReportOptions {
     /// Directory for capsules, one per kind of failure
-    #[arg(long, value_name = "DIR", default_value = ".seaworthy")]
+    #[arg(long, value_name = "DIR", default_value = CAPSULES)]
     pub(crate) capsules: PathBuf,
     /// Write no capsules
     #[arg(long, conflicts_with = "capsules")]
@@ -150,7 +150,31 @@ pub(crate) struct Regress {
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
     #[command(flatten)]
+    pub(crate) nearby: NearbyOptions,
+    #[command(flatten)]
     pub(crate) node: NodeArgs,
+}
+
+const CAPSULES: &str = ".seaworthy";
+const NEARBY: u64 = 1_000;
+
+/// How to search near the capsule of a program that was edited.
+#[derive(Args, Debug)]
+pub(crate) struct NearbyOptions {
+    /// Number of similar runs in which to look for a failure after a Go package was edited
+    #[arg(long, value_name = "N", default_value_t = NEARBY, value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) nearby: u64,
+    /// Directory for the new capsule if a failure is still there
+    #[arg(long, value_name = "DIR", default_value = CAPSULES)]
+    pub(crate) capsules: PathBuf,
+    #[command(flatten)]
+    pub(crate) jobs: Jobs,
+}
+
+impl Default for NearbyOptions {
+    fn default() -> Self {
+        Self { nearby: NEARBY, capsules: CAPSULES.into(), jobs: Jobs::default() }
+    }
 }
 
 fn strategy_help() -> String {

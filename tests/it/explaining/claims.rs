@@ -461,7 +461,7 @@ impl Truth<'_> {
                 messages(count, true, [from, to], |it| matches!(it, AppendEntries { .. }))
                     && messages(0, false, [to, from], acknowledges)
             }
-            [to, count, from, installed] if has("snapshot chunks") => {
+            [to, count, from, installed] if has("snapshot chunks") || has("snapshots from") => {
                 messages(count, true, [from, to], |it| matches!(it, InstallSnapshot { .. }))
                     && messages(installed, false, [to, from], |it| {
                         matches!(it, InstallSnapshotResponse { installed: true, .. })

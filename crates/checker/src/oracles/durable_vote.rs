@@ -129,8 +129,9 @@ impl DurableVote {
         let winner = cluster.winner(term);
         let ballot = self.ballot(voter, term);
         let first = *ballot.given.get_or_insert(candidate);
-        // A node that is still a candidate would count its own vote too.
-        let has_given_up = first == voter && winner != Some(voter) && node.role != Role::Candidate;
+        // A node that is still a candidate of this term would count its own vote too.
+        let is_candidate = node.role == Role::Candidate && node.term <= term;
+        let has_given_up = first == voter && winner != Some(voter) && !is_candidate;
         if has_given_up && is_lenient {
             ballot.given = Some(candidate);
         }
@@ -138,6 +139,7 @@ impl DurableVote {
         let twice = (first != candidate)
             .then_some((Facts::SentTwoVotes { term, first, second: candidate }, has_given_up || is_decided));
         let is_late = ballot.durable.is_none() && node.durable.term > term;
+        let has_moved_on = has_given_up && node.durable.term > term;
         let is_durable = node.durable.term >= term && ballot.durable == Some(candidate);
         let is_safe = is_durable || (is_late && node.differences.late_sends);
         let early = (!is_safe).then(|| {
@@ -151,7 +153,7 @@ impl DurableVote {
                 candidate == voter && (node.durable.term >= term || asks_with_durable_log(node, facts));
             (
                 Facts::VoteNotDurable { term, candidate, disk },
-                is_late || is_decided || names_winner || may_ask,
+                is_late || has_moved_on || is_decided || names_winner || may_ask,
             )
         });
         worst(twice.into_iter().chain(early), is_lenient)

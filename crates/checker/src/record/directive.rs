@@ -89,6 +89,8 @@ pub enum Cause {
     Leases,
     /// A node does not report what the checks need.
     MissingReports,
+    /// A whole program restarted from files that were damaged.
+    DamagedFiles,
 }
 
 impl Cause {
@@ -99,6 +101,7 @@ impl Cause {
             Self::WipedDisk => "a wiped disk",
             Self::LyingFsync => "an fsync that lied",
             Self::DoubleDamage => "damage to both copies of a write",
+            Self::DamagedFiles => "damage to the files of a program",
             Self::Leases => "clocks that break leases",
             Self::MissingReports => "reports that a node lacks",
         }

@@ -19,7 +19,10 @@ pub use facts::{MESSAGE_KINDS, MessageFacts, Reply, STANDARD_KINDS};
 pub use kind_name::KindName;
 pub use members::Members;
 pub use note::{Effect, Note, Refusal, SnapshotFacts};
-pub use program::{Frame, ProgramNote, Recognition, Site, Stall, Thread};
+pub use program::{
+    FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, Thread, Unsynced,
+    UnsyncedOperation,
+};
 
 use core::fmt;
 use core::str::FromStr;

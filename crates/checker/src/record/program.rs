@@ -4,6 +4,7 @@ use crate::record::Hash64;
 use crate::violation::Property;
 pub use seaworthy_program::{Frame, Site, Stall, Thread};
 use serde::{Deserialize, Serialize};
+use sim_core::disk::tree::Survival;
 use sim_core::{Digest, Encode};
 
 /// What only a program notes.
@@ -29,6 +30,75 @@ pub enum ProgramNote {
     Stack(Vec<Frame>),
     /// What the threads of a node do when the run fails.
     Threads(Vec<Thread>),
+    /// The node begins to change or to sync a file.
+    File(FileOperation),
+    /// Such an operation returns an error of the disk.
+    FileFailed(FileOperation),
+    /// The node starts, and its crash has lost or torn some of these operations.
+    Unsynced(Vec<UnsyncedOperation>),
+}
+
+/// A storage operation on a file or a directory of a program.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileOperation {
+    /// Its number, which `crash_at` takes.
+    pub number: u64,
+    /// What it does.
+    pub action: FileAction,
+    /// The path of the file.
+    pub path: String,
+    /// The line that asked for it, if that is in the program's own code.
+    pub at: Option<Frame>,
+}
+
+/// What a [`FileOperation`] does.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum FileAction {
+    /// Creates the file.
+    Create,
+    /// Creates the directory.
+    MakeDirectory,
+    /// Writes to the file.
+    Write {
+        /// The position of the first byte.
+        offset: u64,
+        /// The number of bytes.
+        bytes: u64,
+    },
+    /// Sets its size.
+    Resize(u64),
+    /// Moves it to this path.
+    Rename(String),
+    /// Gives it this path too.
+    Link(String),
+    /// Removes it.
+    Remove,
+    /// Syncs it.
+    Sync,
+}
+
+/// An operation that was not durable when its node crashed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnsyncedOperation {
+    /// The operation.
+    pub operation: FileOperation,
+    /// What is left of it.
+    pub survival: Survival,
+    /// Why it was not durable.
+    pub why: Unsynced,
+}
+
+/// Why an operation was not durable at a crash. Only the last one is suspect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Unsynced {
+    /// Its sync had not ended.
+    DuringSync,
+    /// The program had not come to its sync.
+    BeforeSync,
+    /// The program had gone on without a sync, and sent a message.
+    NoSync,
 }
 
 /// What is known about a program before a run.
@@ -54,6 +124,22 @@ impl Encode for ProgramNote {
             Self::Continued(_) => digest.word(4),
             Self::Stack(_) => digest.word(5),
             Self::Threads(_) => digest.word(6),
+            Self::File(operation) => {
+                digest.pair(7, operation.number);
+                digest.text(&operation.path);
+            }
+            Self::FileFailed(operation) => digest.pair(9, operation.number),
+            Self::Unsynced(all) => {
+                digest.word(8);
+                for UnsyncedOperation { operation, survival, .. } in all {
+                    let left = match *survival {
+                        Survival::Lost => 0,
+                        Survival::Kept => 1,
+                        Survival::Torn { bytes, is_padded } => 2 + 2 * bytes + u64::from(is_padded),
+                    };
+                    digest.pair(operation.number, left);
+                }
+            }
         }
     }
 }

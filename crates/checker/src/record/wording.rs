@@ -30,11 +30,12 @@ pub enum Tense {
 }
 
 /// How the message of a program begins if its end is no panic, and the words for that in each [`Tense`].
-const DEATHS: [(&str, [&str; 2]); 4] = [
+const DEATHS: [(&str, [&str; 2]); 5] = [
     ("fatal error: ", ["dies of a fatal error: ", "died of a fatal error: "]),
     ("exit with status ", ["exits with status ", "exited with status "]),
     ("endless or busy loop: ", ["hangs in an endless or busy loop: ", "hung in an endless or busy loop: "]),
     ("out of memory: ", ["runs out of memory: ", "ran out of memory: "]),
+    ("panic: the tester ", ["fails the lab's tester, which ", "failed the lab's tester, which "]),
 ];
 
 /// Returns whether a process that ends with this message has panicked.

@@ -268,12 +268,18 @@ impl Process for AnyProcess {
         } else if let Self::Guest(node) = self {
             node.on_durable(write, fx);
         } else if let Self::Program(node) = self {
-            node.on_durable(write, fx);
+            node.on_sync(write, Ok(()), fx);
         }
     }
 
     /// Stops the node: after a failed sync, the state of the data is unknown (PostgreSQL's "fsyncgate", 2018; etcd stops too).
-    fn on_write_failed(&mut self, _: WriteId, error: DiskError, fx: &mut Effects<'_, Self>) {
+    /// A program decides that itself for its files.
+    fn on_write_failed(&mut self, write: WriteId, error: DiskError, fx: &mut Effects<'_, Self>) {
+        if let Self::Program(node) = self
+            && node.on_sync(write, Err(error), fx)
+        {
+            return;
+        }
         notes::rare(fx, Note::StorageFailed { what: format!("a sync failed: {error}").into() });
         fx.stop();
     }

@@ -1,5 +1,6 @@
 //! Fits a scenario to the declaration of a node, or says why it cannot hold for that node.
 
+mod labs;
 mod options;
 mod programs;
 mod steps;
@@ -36,6 +37,7 @@ pub fn adapt_written(scenario: &mut Scenario, node: &Declaration) {
     if let Some(fixed) = without_builtin_bug(scenario, node) {
         *scenario = fixed;
     }
+    labs::relax(scenario, node);
     remove_lacking(scenario, node);
 }
 
@@ -64,7 +66,9 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
         return Some(format!("only for the built-in node: {}", escaped(why)));
     }
     let fixed = without_builtin_bug(scenario, node).filter(|fixed| holds(&on_builtin(fixed), fixed.seed.0));
-    let scenario = fixed.as_ref().unwrap_or(scenario);
+    let mut scenario = fixed.unwrap_or_else(|| scenario.clone());
+    labs::relax(&mut scenario, node);
+    let scenario = &scenario;
     if let Some(reason) = lacks_bug(scenario, node) {
         return Some(reason);
     }

@@ -1,13 +1,16 @@
-//! What a whole program lacks: it keeps its timers, its files and its state machine to itself.
+//! What a whole program lacks: it keeps its timers, its format on disk and its state machine to itself. One that is half
+//! done lacks more.
 
 use super::steps::predicate_of;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::Program;
-use seaworthy_scenario::{Pin, Predicate, RaftChange, Scenario, Step, Which};
+use seaworthy_scenario::{File, MisdirectWrite, Pin, Predicate, RaftChange, Rot, Scenario, Step, Which};
 use sim_core::Span;
 
 const TIMERS: &str = "runs its own timers";
 const FILES: &str = "has no files that a scenario can fill, damage or inspect";
+const FORMAT: &str = "has its own format on disk";
+const COMMANDS: &str = "does not replicate commands yet";
 const APPLIES: &str = "applies entries at its own pace";
 
 /// Returns why a program cannot do a step.
@@ -17,21 +20,38 @@ pub(super) fn against_step(step: &Step, program: &Program) -> Option<&'static st
         Step::Pin(Pin::ElectionTimeout(_)) => Some(TIMERS),
         Step::HoldApplies(_) | Step::CompleteApply(_) | Step::ReleaseApplies(_) => Some(APPLIES),
         Step::Compact(_) => Some("compacts its log by itself"),
-        Step::Rot(_) | Step::MisdirectWrite(_) | Step::LieAboutFsync(_) | Step::Wipe(_) => Some(FILES),
+        Step::Rot(_) | Step::MisdirectWrite(_) | Step::LieAboutFsync(_) if !program.has_files => Some(FILES),
+        Step::Rot(Rot { file, .. }) | Step::MisdirectWrite(MisdirectWrite { file, .. }) => {
+            (*file != File::Log).then_some("has all its files under the name `log`")
+        }
+        Step::Propose(_) | Step::Call(_) | Step::Read(_) if program.lacks_commands => Some(COMMANDS),
+        Step::Crash(_)
+        | Step::CrashAt(_)
+        | Step::Reboot(_)
+        | Step::Shutdown(_)
+        | Step::FailWrite(_)
+        | Step::FillDisk(_)
+            if program.lacks_persistence =>
+        {
+            Some("does not persist its state yet")
+        }
         _ => against_predicate(predicate_of(step)?, program),
     }
 }
 
 fn against_predicate(predicate: &Predicate, program: &Program) -> Option<&'static str> {
     // Only its writes show what a program removes from its log.
-    let is_hidden =
-        |(unchecked, _): &(Vec<Property>, _)| unchecked.contains(&Property::NoTruncationBelowCommit);
     let compacted =
-        || program.recognition.unchecked.iter().any(is_hidden).then_some("does not show what it compacts");
+        || (!program.checks(Property::NoTruncationBelowCommit)).then_some("does not show what it compacts");
     match predicate {
-        Predicate::DiskBytes(_) | Predicate::StorageOperations(_) => Some(FILES),
+        Predicate::DiskBytes(_) | Predicate::StorageOperations(_) => Some(FORMAT),
         Predicate::LogLength(_) => compacted(),
         Predicate::Index(index) if index.which == Which::Base => compacted(),
+        Predicate::Entries(entries)
+            if entries.which == Which::Last && !program.checks(Property::LogMatching) =>
+        {
+            Some("does not show its log")
+        }
         Predicate::BuiltinOnly(_) => None,
         _ => predicate.parts().iter().find_map(|part| against_predicate(part, program)),
     }
@@ -47,9 +67,14 @@ pub(super) struct Change {
 }
 
 /// Every such change.
-pub(super) const CHANGES: [Change; 5] = [
-    Change { why: FILES, is_tuning: false, apply: |scenario, _| scenario.initial.clear() },
-    Change { why: FILES, is_tuning: false, apply: |scenario, _| remove_capacities(scenario) },
+pub(super) const CHANGES: [Change; 6] = [
+    Change { why: FORMAT, is_tuning: false, apply: |scenario, _| scenario.initial.clear() },
+    Change { why: FILES, is_tuning: false, apply: remove_capacities },
+    Change {
+        why: COMMANDS,
+        is_tuning: false,
+        apply: |scenario, program| _ = scenario.workload.take_if(|_| program.lacks_commands),
+    },
     Change {
         why: TIMERS,
         is_tuning: false,
@@ -60,7 +85,10 @@ pub(super) const CHANGES: [Change; 5] = [
 ];
 
 /// A number of bytes means nothing for storage whose format is the simulator's.
-fn remove_capacities(Scenario { storage, .. }: &mut Scenario) {
+fn remove_capacities(Scenario { storage, .. }: &mut Scenario, program: &Program) {
+    if program.has_files {
+        return;
+    }
     storage.capacity = None;
     storage.nodes.retain(|_, disk| disk.capacity.take().is_none() || *disk != Default::default());
 }

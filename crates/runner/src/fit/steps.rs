@@ -80,7 +80,7 @@ pub(super) fn needs_disorder(scenario: &Scenario) -> bool {
     scenario.pins.iter().any(is_overtaken) || any(&scenario.steps)
 }
 
-fn for_each_block(step: &mut Step, mut visit: impl FnMut(&mut Vec<Step>)) {
+pub(super) fn for_each_block(step: &mut Step, mut visit: impl FnMut(&mut Vec<Step>)) {
     match step {
         Step::Repeat(repeat) => visit(&mut repeat.steps),
         Step::Choose(branches) => branches.iter_mut().for_each(|branch| visit(&mut branch.steps)),

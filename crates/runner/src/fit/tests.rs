@@ -42,11 +42,11 @@ fn stalls_are_only_for_programs() {
 fn what_a_program_keeps_to_itself_skips_a_written_scenario_and_leaves_a_drawn_one() {
     let node = program(None);
     for (fields, why) in [
-        (r#""initial": { "0": { "log": [1] } }"#, "no files"),
+        (r#""initial": { "0": { "log": [1] } }"#, "own format"),
         (r#""storage": { "nodes": { "1": { "capacity": 900 } } }"#, "no files"),
         (r#""steps": [{ "rot": { "nodes": 0, "file": "log" } }]"#, "no files"),
         (r#""steps": [{ "lie_about_fsync": 0 }]"#, "no files"),
-        (r#""steps": [{ "assert": { "not": { "disk_bytes": { "of": 0, "at_least": 9 } } } }]"#, "no files"),
+        (r#""steps": [{ "assert": { "not": { "disk_bytes": { "of": 0, "at_least": 9 } } } }]"#, "own format"),
         (r#""pins": [{ "election_timeout": { "node": 0, "delays": ["150ms"] } }]"#, "timers"),
         (r#""steps": [{ "hold_timers": 0 }, { "tick": { "nodes": 0, "timer": "election" } }]"#, "timers"),
         (r#""steps": [{ "hold_applies": 0 }]"#, "own pace"),

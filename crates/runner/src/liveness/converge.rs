@@ -9,7 +9,7 @@ use crate::kind::{RunningNode, running};
 use crate::programs::snapshot_loop;
 use crate::{Cluster, Halt, Runner, state_of};
 use seaworthy_checker::record::{Directive, Hash64, Role};
-use seaworthy_checker::violation::{Facts, Goal};
+use seaworthy_checker::violation::{Facts, Goal, Property};
 use seaworthy_scenario::{Propose, Step, Target};
 use sim_core::{Fault, ProcessId, Span, VirtualTime};
 
@@ -155,6 +155,8 @@ impl Runner<'_> {
         let (long, rest) = (self.leadership_min(), self.quiet_min());
         let rested = due.at.after(long.times(2)).after(rest.times(8));
         let is_calm = self.heartbeats_suffice();
+        let only_elects =
+            self.kinds.declarations().any(|it| it.program().is_some_and(|it| it.lacks_commands));
         let mut attempt = 0;
         let mut stopped = Vec::new();
         loop {
@@ -178,7 +180,7 @@ impl Runner<'_> {
             let since = self.sim.now();
             // Before the followers catch up, which may take long and must not be disrupted.
             self.stop_removed(core, &leadership, &mut stopped)?;
-            if !self.commit(&leadership, &clients, &stopped, &mut attempt, due)? {
+            if !only_elects && !self.commit(&leadership, &clients, &stopped, &mut attempt, due)? {
                 continue;
             }
             self.stop_removed(core, &leadership, &mut stopped)?;
@@ -191,7 +193,9 @@ impl Runner<'_> {
                 return Ok(());
             }
             let until = since.after(long);
-            if self.lasts_until(&leadership, until)? && self.become_quiet(&leadership, rest, rested)? {
+            if self.lasts_until(&leadership, until)?
+                && (only_elects || self.become_quiet(&leadership, rest, rested)?)
+            {
                 self.annotate(format_args!(
                     "live: node {} leads term {}, {all} agree and are quiet",
                     leadership.leader, leadership.term
@@ -235,8 +239,10 @@ impl Runner<'_> {
                     return Ok(false);
                 }
                 if self.sim.now() >= due.at {
+                    let program = self.kinds[leadership.leader].declaration().program();
+                    let shows_log = program.is_none_or(|it| it.checks(Property::LogMatching));
                     return Err(self.no_progress(
-                        Goal::Accept,
+                        if shows_log { Goal::Accept } else { Goal::Commit },
                         due.within,
                         leadership.core,
                         Pending::Refused,

@@ -85,8 +85,9 @@ impl Runner<'_> {
         let is_node = process.0 < self.scenario.nodes;
         if is_node {
             self.release_timers(process);
-            self.heal_program(process);
             self.inject(&Fault::HealDisk { process })?;
+            // Its threads go on at once, and must find the disk healed.
+            self.heal_program(process);
             let quality = self.healed_disk(process);
             if self.sim.disk_quality(process) != quality {
                 self.inject(&Fault::SetDisk { process, quality: Box::new(quality) })?;

@@ -120,10 +120,12 @@ impl Runner<'_> {
         }
     }
 
-    /// Crashes the nodes whose next sync will fail: they would stop by themselves later, when others rely on them.
+    /// Crashes the nodes whose next sync will fail, or that have had such an error: they may stop by themselves later, when
+    /// others rely on them.
     fn crash_nodes_with_failed_syncs(&mut self) -> Result<(), Halt> {
         for process in all_nodes(&self.sim) {
-            if self.sim.is_up(process) && self.sim.sync_will_fail(process) {
+            let has_failed = running(&self.sim, process).is_some_and(RunningNode::has_disk_error);
+            if has_failed || (self.sim.is_up(process) && self.sim.sync_will_fail(process)) {
                 self.inject(&Fault::Crash { process })?;
             }
         }

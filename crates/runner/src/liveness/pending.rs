@@ -3,7 +3,7 @@
 use super::core::Core;
 use crate::{Runner, state_of};
 use seaworthy_checker::record::Role;
-use seaworthy_checker::violation::node_list;
+use seaworthy_checker::violation::{Property, node_list};
 use sim_core::ProcessId;
 
 /// What is still missing.
@@ -32,6 +32,8 @@ impl Runner<'_> {
     pub(super) fn obstacle(&self, pending: Pending, core: &Core, leader: Option<ProcessId>) -> String {
         let obstacle = match leader {
             Some(leader) => self.obstacle_under(pending, leader),
+            // A program may have won an election, and not shown it.
+            None if self.is_program(core.nodes[0]) => "no node acts as the leader".to_string(),
             None => "no node leads".to_string(),
         };
         if core.nodes.len() == usize::from(self.scenario.nodes) {
@@ -43,7 +45,16 @@ impl Runner<'_> {
     fn obstacle_under(&self, pending: Pending, leader: ProcessId) -> String {
         let (state, name) = (state_of(&self.sim, leader), format!("the leader (node {leader})"));
         let (term, last) = (state.term, state.log.last_index());
+        let hides_log =
+            self.kinds[leader].declaration().program().is_some_and(|it| !it.checks(Property::LogMatching));
         match pending {
+            Pending::Refused if hides_log => format!("{name} does not apply a new command"),
+            Pending::Log(node) if hides_log => {
+                format!(
+                    "node {node} has applied up to index {}, but {name} up to index {last}",
+                    state_of(&self.sim, node).applied
+                )
+            }
             Pending::NoLeader | Pending::Deposed => {
                 format!("a leader was deposed, and node {leader} leads term {term}")
             }

@@ -238,7 +238,10 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                 self.stats.stalls += u64::from(matches!(**note, ProgramNote::Stalled(_)));
                 if !matches!(
                     **note,
-                    ProgramNote::Kept | ProgramNote::Rewound { .. } | ProgramNote::Printed(_)
+                    ProgramNote::Kept
+                        | ProgramNote::Rewound { .. }
+                        | ProgramNote::Printed(_)
+                        | ProgramNote::File(_)
                 ) {
                     self.keep_as_evidence(stamp, record);
                 }

@@ -15,7 +15,7 @@ use sim_core::Latency;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum File {
-    /// The write-ahead log.
+    /// The write-ahead log. For a whole program, all its files, from the oldest to the newest.
     Log,
     /// The second copy of the newest part of the log.
     Tail,

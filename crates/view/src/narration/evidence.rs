@@ -1,9 +1,10 @@
-//! What the failure of a whole program shows besides its events: its last printed lines, the stalls that matter, the goroutines
-//! of a stuck node, and the stack with which it ended.
+//! What the failure of a whole program shows besides its events: its last printed lines, the stalls that matter, what
+//! crashes did to its files, the goroutines of a stuck node, and the stack with which it ended.
 
 use super::decisive::{self, Counted};
 use super::{ExplainOptions, aligned};
 use crate::describe::many;
+use crate::program::files::{LossyCrash, failures};
 use crate::program::goroutines::Goroutines;
 use crate::program::stalls::{self, Stalled};
 use crate::program::{clipped, note_in, past_leaders, stack};
@@ -110,6 +111,13 @@ impl<'a> Evidence<'a> {
             }
             count => Some(format!("The run has {}.", many(count, "other stall"))),
         });
+        let records = self.run.up_to(self.violation.record);
+        let failures = failures(self.violation, records);
+        lines.extend((!failures.is_empty()).then(|| "File operations that failed:".to_string()));
+        lines.extend(failures.iter().map(|line| format!("  {line}")));
+        for crash in LossyCrash::before(self.violation, records) {
+            lines.extend(crash.table(records, |restart| format!("{noun} {}", number(restart))));
+        }
         lines.extend(self.stuck_nodes().iter().flat_map(|node| node.lines(self.is_verbose)));
         lines
     }

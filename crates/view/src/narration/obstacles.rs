@@ -39,6 +39,8 @@ struct Link {
     installs: u64,
     /// Calls to a program that it has answered with an error.
     errors: u64,
+    /// The messages that are not recognised, and may be answers.
+    unknown: u64,
 }
 
 /// What happened in the loop.
@@ -188,7 +190,9 @@ impl Traffic {
                     MessageFacts::InstallSnapshotResponse { installed, .. } => {
                         link.installs += u64::from(installed)
                     }
-                    other => link.errors += u64::from(other == MessageFacts::other("Error", 0)),
+                    other if other == MessageFacts::other("Error", 0) => link.errors += 1,
+                    MessageFacts::Other { .. } => link.unknown += 1,
+                    _ => {}
                 }
             }
             _ => {}
@@ -259,7 +263,7 @@ impl Link {
                 self.reason.as_ref().map(|reason| format!(", the last time {reason}")).unwrap_or_default();
             return Some(format!("node {to} refuses node {from} its {vote} {refusals} times{reason}"));
         }
-        (self.grants + refusals + self.errors == 0 && requests > 1)
+        (self.grants + refusals + self.errors + self.unknown == 0 && requests > 1)
             .then(|| format!("node {to} answers none of {requests} requests of node {from} for a {vote}"))
     }
 
@@ -270,13 +274,18 @@ impl Link {
             found.push(format!(
                 "node {to} rejects {rejections} AppendEntries of node {from} and accepts none (last at prevLogIndex {rejected})"
             ));
-        } else if self.acknowledgements + rejections + self.errors == 0 && appends > 1 {
+        } else if self.acknowledgements + rejections + self.errors + self.unknown == 0 && appends > 1 {
             found.push(format!("node {to} answers none of {appends} AppendEntries of node {from}"));
         }
         if self.errors > 1 {
             found.push(format!("node {to} answers {} calls of node {from} with an error", self.errors));
         }
-        if chunks > 1 {
+        if chunks > 1 && chunks.abs_diff(self.installs) <= 1 {
+            found.push(format!(
+                "node {to} gets {chunks} snapshots from node {from}, and acknowledges {}",
+                self.installs
+            ));
+        } else if chunks > 1 {
             let complete = many(self.installs, "snapshot");
             found.push(format!(
                 "node {to} gets {chunks} snapshot chunks from node {from}, and reports {complete} as installed"

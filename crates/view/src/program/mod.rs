@@ -1,12 +1,14 @@
-//! What only the run of a whole program has: stalls, goroutines, printed lines, and what was recognised in it.
+//! What only the run of a whole program has: stalls, goroutines, files, printed lines, and what was recognised in it.
 //!
 //! Names of functions and files, and all that a program prints, are user text.
 
+pub(crate) mod files;
 pub(crate) mod goroutines;
 pub(crate) mod stalls;
 
 use crate::describe::{Words, many};
 use crate::records::Records;
+use files::LossyCrash;
 use goroutines::Goroutines;
 use seaworthy_checker::record::{Directive, Frame, Note, ProgramNote, Recognition, Record, Role, Stall};
 use seaworthy_checker::violation::{Property, Violation};
@@ -129,6 +131,11 @@ impl Words {
                 format!("is at {}", frames.join(", called from "))
             }
             ProgramNote::Threads(threads) => format!("has {}", many(threads.len() as u64, "goroutine")),
+            ProgramNote::File(operation) => files::in_words(operation),
+            ProgramNote::FileFailed(operation) => {
+                format!("gets a disk error as it {}", files::in_words(operation))
+            }
+            ProgramNote::Unsynced(all) => format!("finds that its crash {}", files::losses(all)),
         };
         inert(&text, self.ascii)
     }
@@ -158,13 +165,19 @@ impl<'a> Records<'a> {
         }
     }
 
-    /// Returns a few lines about the failure of a program: the stack with which it ended, the goroutines that are blocked, and
-    /// the stalls, of which the run had `stalls`. Needs only the records of stalls, crashes, stacks and goroutines.
+    /// Returns a few lines about the failure of a program: the stack with which it ended, the goroutines that are blocked,
+    /// what crashes did to files, and the stalls, of which the run had `stalls`. Needs only the records of those.
     #[must_use]
     pub fn gist(self, violation: &Violation, stalls: u64) -> Vec<String> {
         let mut lines = stack(self.stack_of(violation).unwrap_or_default(), GIST_MAX, 2);
         let blocked = Goroutines::at_end(self).into_iter().map(|node| node.blocked());
         lines.extend(blocked.filter(|lines| !lines.is_empty()).take(GIST_MAX).flatten());
+        lines.extend(files::failures(violation, self.up_to(violation.record)));
+        let crashes = LossyCrash::before(violation, self.up_to(violation.record));
+        let mut losses: Vec<String> =
+            crashes.iter().filter(|it| it.is_suspect()).map(LossyCrash::sentence).collect();
+        losses.dedup();
+        lines.extend(losses);
         lines.extend(self.last_stalls(violation, stalls));
         lines
     }

@@ -64,6 +64,12 @@ impl Host {
 
     /// Returns the number of the stall if the goroutine must wait, and 0 otherwise.
     fn visit(&mut self, memory: &[u8], visit: Visit) -> u32 {
+        if visit.point == Point::Position {
+            let frame =
+                self.sites.find(&mut self.walker, memory, visit, |_, site| site.frames.first().cloned());
+            self.outputs.push(Output::At(frame));
+            return 0;
+        }
         let stall =
             self.sites.find(&mut self.walker, memory, visit, |key, site| self.stalls.visit(key, site));
         let Some(stall) = stall else { return 0 };
@@ -142,7 +148,8 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
         },
     )?;
     let visit = |mut caller: Caller<'_, Host>, pc: u64, sp: u32, depth: u32, kind: u32| {
-        let Some(&point) = Point::ALL.get(kind as usize).filter(|_| !caller.data().stalls.is_idle()) else {
+        let matters = |point: &&Point| **point == Point::Position || !caller.data().stalls.is_idle();
+        let Some(&point) = Point::ALL.get(kind as usize).filter(matters) else {
             return Ok(0);
         };
         let visit = Visit { point, cursor: Cursor::calling(pc, sp), depth };

@@ -16,15 +16,18 @@ pub(super) enum Point {
     After,
     BeforeLock,
     AfterUnlock,
+    /// No stall point: the program only says where it is.
+    Position,
 }
 
 impl Point {
-    pub(super) const ALL: [Self; 4] = [Self::Before, Self::After, Self::BeforeLock, Self::AfterUnlock];
+    pub(super) const ALL: [Self; 5] =
+        [Self::Before, Self::After, Self::BeforeLock, Self::AfterUnlock, Self::Position];
 
     /// Returns whether this is a stall point although a function with this name lies between it and the program's own code.
     fn counts_inside(self, name: &str) -> bool {
         match self {
-            Self::Before | Self::After => true,
+            Self::Before | Self::After | Self::Position => true,
             // Our own packages switch goroutines only where they say so. A pool locks only after a collection.
             Self::BeforeLock => !name.starts_with("seaworthy/") && !name.starts_with("sync.(*Pool)"),
             Self::AfterUnlock => name.starts_with("sync.") && name.ends_with("Unlock"),

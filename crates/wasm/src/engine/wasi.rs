@@ -1,6 +1,7 @@
 //! The system calls of a program (WASI preview 1). It can print, exit, and read its simulated clock and randomness.
 //!
-//! It has no environment, and no descriptor besides the standard ones. So it cannot name a file or a socket.
+//! It has no environment, and no descriptor besides the standard ones. So it cannot name a file or a socket of
+//! this machine. Calls for its simulated files never come here: see `overlay/syscall.go`.
 
 use super::host::{Host, Stop, serve};
 use super::memory::{bytes, bytes_mut, half, write};

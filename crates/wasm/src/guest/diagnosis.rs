@@ -46,10 +46,12 @@ pub(super) fn of_modules(errors: &str, directory: &Path) -> String {
 
 /// Returns the message for errors in the user's code.
 pub(super) fn of_own_code(errors: &str, directory: &Path) -> String {
+    let may_be_platform = errors.contains("undefined") || errors.contains("build constraints");
+    let advice = may_be_platform.then(|| format!("\nmove code that needs an operating system to {EXCLUDE}"));
     format!(
-        "your code does not compile\n{}\nit is built for GOOS=wasip1 with the tag `seaworthy`\n\
-         move code that needs an operating system to {EXCLUDE}",
-        shown(errors, directory)
+        "your code does not compile\n{}\nit is built for GOOS=wasip1 with the tag `seaworthy`{}",
+        shown(errors, directory),
+        advice.unwrap_or_default()
     )
 }
 
@@ -90,9 +92,16 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
         );
     }
     // The files of the overlay are gone when the user reads this.
-    let renamed = build.overlay.iter().fold(errors.to_string(), |text, (path, copy)| {
-        text.replace(copy, path.rsplit(['/', '\\']).next().unwrap_or(path))
-    });
+    let rename = |line: &str| {
+        let renamed = build.overlay.iter().find_map(|(path, copy)| {
+            // Go makes a path relative if that is shorter.
+            let (_, rest) = line.split_once(&*Path::new(copy).file_name()?.to_string_lossy())?;
+            let is_copy = line.contains(&*build.scratch.path().file_name()?.to_string_lossy());
+            is_copy.then(|| format!("{}{rest}", path.rsplit(['/', '\\']).next().unwrap_or(path)))
+        });
+        renamed.unwrap_or_else(|| line.to_string())
+    };
+    let renamed: String = errors.split_inclusive('\n').map(rename).collect();
     let output = shown(&renamed, if module.path == "seaworthy" { Path::new(".") } else { build.named });
     // The standard library has no module. It fails if the changes of the engine do not fit it.
     if matches!(&*module.path, "seaworthy" | "") {

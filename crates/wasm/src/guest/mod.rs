@@ -4,6 +4,7 @@
 
 pub(crate) mod adapter;
 mod diagnosis;
+pub(crate) mod lab;
 mod modules;
 #[cfg(test)]
 mod tests;
@@ -12,6 +13,7 @@ mod toolchain;
 pub(crate) use modules::MODULE;
 
 use crate::cache::Cache;
+use lab::Solution;
 use modules::{Module, Overlay};
 use serde::Deserialize;
 use serde_json::json;
@@ -203,15 +205,16 @@ impl<'a> Build<'a> {
     }
 
     /// Returns the program. The cache has the previous one as `name`, which saves Go the linking if it is up to date.
-    fn compile(&self, target: &str, name: &str, busy: Busy<'_>) -> Result<Vec<u8>, String> {
+    fn compile(&self, target: &str, name: &str, is_lab: bool, busy: Busy<'_>) -> Result<Vec<u8>, String> {
         let unusable = |error: io::Error| self.cache.unusable(&error);
         let (output, mut previous) = (self.scratch.path().join("program.wasm"), Vec::new());
         if self.cache.find(name).is_some_and(|mut file| file.read_to_end(&mut previous).is_ok()) {
             fs::write(&output, &previous).map_err(unusable)?;
         }
         let language = format!("-gcflags=seaworthy/...=-lang=go{}", modules::language());
-        let mut command =
-            self.command(&["build", "-v", "-trimpath", "-buildmode=c-shared", "-ldflags=-s", &language]);
+        // A solution of the lab has its state in a `Persister`, and uses files only for its debugging log.
+        let link = if is_lab { "-ldflags=-s -X syscall.simPrints=yes" } else { "-ldflags=-s" };
+        let mut command = self.command(&["build", "-v", "-trimpath", "-buildmode=c-shared", link, &language]);
         toolchain::run(command.arg("-o").arg(&output).arg(target), busy)
             .map_err(|errors| diagnosis::of_build(self, target, &errors))?;
         let wasm = fs::read(output).map_err(unusable)?;
@@ -223,13 +226,19 @@ impl<'a> Build<'a> {
 }
 
 /// Builds the package in a directory. `name` is its file in the cache.
-pub(crate) fn build(directory: &Path, cache: &Cache, name: &str, busy: Busy<'_>) -> Result<Guest, String> {
+pub(crate) fn build(
+    directory: &Path,
+    lab: Option<&Solution>,
+    cache: &Cache,
+    name: &str,
+    busy: Busy<'_>,
+) -> Result<Guest, String> {
     let mut build = Build::new(directory, cache, busy)?;
     let environment = &build.go.environment;
     let runtime =
         crate::overlay::files(&environment.goroot).map_err(|why| format!("{why}\n{}", toolchain::INSTALL))?;
     let (imported, package) = build.survey(busy)?;
-    let has_adapter = has_adapter(&imported);
+    let has_adapter = lab.is_some() || has_adapter(&imported);
     if !has_adapter {
         let is_empty = package.go_files.is_empty() && package.ignored_go_files.is_empty();
         let uses_hashicorp = build.uses_hashicorp(&imported)?;
@@ -245,11 +254,19 @@ pub(crate) fn build(directory: &Path, cache: &Cache, name: &str, busy: Busy<'_>)
         }
     }
     build.add(runtime)?;
+    if let Some(solution) = lab {
+        build.add(solution.overlay(&build.directory, (&package.name, &package.import_path))?)?;
+    }
     let target = build.generate(&package, has_adapter)?;
-    let wasm = build.compile(target, name, busy)?;
+    let wasm = build.compile(target, name, lab.is_some(), busy)?;
 
-    let modules = imported.iter().chain([&package]).map(|one| &one.module).filter(|_| has_adapter);
-    let own = modules.filter(|module| module.main || module.path.to_lowercase().contains("raft"));
+    // What the adapter's package imports may be the user's store.
+    let is_direct = |one: &Package| {
+        lab.is_none() && !one.module.path.is_empty() && package.imports.contains(&one.import_path)
+    };
+    let is_own =
+        |one: &&Package| one.module.main || one.module.path.to_lowercase().contains("raft") || is_direct(one);
+    let own = imported.iter().chain([&package]).filter(|_| has_adapter).filter(is_own).map(|one| &one.module);
     let own: BTreeSet<&str> =
         own.map(|module| &*module.path).filter(|path| *path != "seaworthy").chain([HASHICORP]).collect();
     Ok(Guest { wasm, own: own.into_iter().map(String::from).collect(), has_adapter })

@@ -18,7 +18,7 @@ const FINDINGS: [(&str, &str); 9] = [
     ("pipeline_deadlock", "replication.go:520"),
     ("snapshot_loop_after_compaction", "50 times in a row"),
     ("old_snapshot_installed", "log not found (raft.go:1329)"),
-    ("removed_leader_never_campaigns", "no node leads"),
+    ("removed_leader_never_campaigns", "no node acts as the leader"),
 ];
 
 /// The signatures of the issues 695, 696 and 697.

@@ -1,7 +1,9 @@
 //! Tests of `seaworthy-go` from outside. They need Go.
 
 mod command_line;
+mod files;
 mod hashicorp;
+mod labs;
 mod messages;
 mod package;
 mod schedule;

@@ -53,8 +53,8 @@ fn a_leader_that_stalls_with_its_lock_is_replaced() {
         write(&directory, &format!(r#""steps": [{steps}]"#));
         on("threaded", &directory, "run s.json")
     };
-    let stall = r#"{ "nodes": 0, "before": "Save", "at": "Propose", "for": "2s" }"#;
-    let first = run(stall).ends(0, &["before `Save` at "]);
+    let stall = r#"{ "nodes": 0, "before": "Write", "at": "Propose", "for": "2s" }"#;
+    let first = run(stall).ends(0, &["before `Write` at "]);
     assert_eq!(first.stdout, run(stall).stdout);
     for (own, other) in
         [("Propose", "AppendEntries"), (r#""for""#, r#""nth": 2, "for""#), ("2s", "2ms"), (": 0", ": 1")]

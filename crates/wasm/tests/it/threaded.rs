@@ -2,11 +2,12 @@
 
 use crate::support::{Package, Ran, bulk, go, program, root};
 use serde_json::Value;
+use std::path::Path;
 
 const THREADED: &str = "examples/threaded";
 
 /// Each bug, the property that it breaks, and a part of the report on its scenario.
-const BUGS: [(&str, &str, &str); 7] = [
+const BUGS: [(&str, &str, &str); 10] = [
     ("blocking_wake_up", "convergence", "wakeLeader"),
     ("stale_vote", "election_safety", "too few votes"),
     ("term_after_unlock", "election_safety", "after `Unlock` at leader.go:"),
@@ -14,6 +15,9 @@ const BUGS: [(&str, &str, &str); 7] = [
     ("reply_before_write", "leader_completeness", "without a committed entry"),
     ("racing_appliers", "state_machine_safety", "before `Apply` at applier.go:"),
     ("restore_in_handler", "state_machine_safety", "out of order"),
+    ("missing_sync", "durable_vote", "lost; the node sent messages without a sync"),
+    ("unsynced_rename", "leader_completeness", "renames /log.new to /log (files.go:"),
+    ("torn_record", "durable_vote", "kept, then zeros"),
 ];
 
 fn json(text: &str) -> Value {
@@ -39,6 +43,51 @@ fn the_default_search_finds_and_shrinks_each_bug() {
         let package = Package::new(&[]);
         let mut fuzz = program(THREADED, &format!("fuzz --seed 1 --runs 5000 --mutation {bug} --capsules"));
         Ran::of(fuzz.arg(package.path())).ends(1, &["minimal reproduction"]);
+    }
+}
+
+/// Returns a copy of the example in which all lines have moved, all timeouts differ, and a candidate prints a line.
+fn edited(fix: impl Fn(String) -> String) -> Package {
+    let package = Package::new(&[]);
+    for path in root().join(THREADED).read_dir().expect("it is there").flatten().map(|entry| entry.path()) {
+        let Ok(text) = std::fs::read_to_string(&path) else { continue };
+        let text = text
+            .replace("\nfunc (", "\n\n\nfunc (")
+            .replace("\tn.deadline = ", "\trand.Int()\nn.deadline = ");
+        let text = text.replace(
+            "\tn.observe(n.state.Term + 1)",
+            "println(\"a candidate\")\nn.observe(n.state.Term + 1)",
+        );
+        package.write(&path.file_name().unwrap_or_default().to_string_lossy(), &fix(text));
+    }
+    package
+}
+
+#[test]
+fn regress_finds_a_bug_again_after_an_edit_and_not_after_its_fix() {
+    let other = edited(|text| text);
+    let fixed = edited(|text| text.replace("Bug(n.Bug)", "\"\""));
+    let bugs = BUGS.iter().map(|(bug, ..)| *bug).filter(|bug| bulk(*bug == "racing_appliers", true));
+    for bug in bugs {
+        let found = other.path().join(bug);
+        let search = bulk("scenarios/racing_appliers.json --runs 1 --no-shrink", "--runs 5000");
+        let mut fuzz = program(THREADED, &format!("fuzz {search} --seed 1 --mutation {bug} --capsules"));
+        Ran::of(fuzz.arg(&found)).ends(1, &[]);
+        let regress = |directory: &Path, options: &str| {
+            Ran::of(program(directory, &format!("regress {options}")).arg(&found))
+        };
+        regress(&root().join(THREADED), "").ends(0, &["still there"]);
+
+        let again =
+            |jobs| json(&regress(other.path(), &format!("--format json --jobs {jobs}")).ends(0, &[]).stdout);
+        let row = again(1)["capsules"][0].clone();
+        assert_eq!((&row, &row["answer"]), (&again(3)["capsules"][0], &Value::from("still_fails")));
+        go(other.path(), &format!("replay {}", row["nearby"]["capsule"].as_str().unwrap()))
+            .ends(1, &["reproduced"]);
+
+        let runs = bulk(40, 1_000);
+        regress(fixed.path(), &format!("--nearby {runs}"))
+            .ends(1, &[&format!("not found in {runs} nearby runs\n")]);
     }
 }
 

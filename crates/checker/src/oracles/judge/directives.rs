@@ -90,7 +90,7 @@ impl Judge {
 
     pub(super) fn waive(&mut self, properties: &[Property], cause: Cause, because: &str) {
         self.losses.has_left_the_model |=
-            matches!(cause, Cause::WipedDisk | Cause::LyingFsync | Cause::DoubleDamage);
+            matches!(cause, Cause::WipedDisk | Cause::LyingFsync | Cause::DoubleDamage | Cause::DamagedFiles);
         let before = self.findings.waivers.len();
         for property in properties {
             if !self.is_waived(*property) {

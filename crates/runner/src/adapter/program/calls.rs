@@ -27,6 +27,8 @@ pub(super) enum PacketKind {
         method: usize,
         after: u64,
         said: Said,
+        /// What the records show of it.
+        shown: MessageFacts,
     },
     Reply {
         is_ok: bool,
@@ -37,7 +39,7 @@ pub(super) enum PacketKind {
 impl Packet {
     pub(in crate::adapter) const fn facts(&self) -> MessageFacts {
         match &self.kind {
-            PacketKind::Request { said: Said { facts, .. }, .. } | PacketKind::Reply { facts, .. } => *facts,
+            PacketKind::Request { shown: facts, .. } | PacketKind::Reply { facts, .. } => *facts,
         }
     }
 
@@ -162,8 +164,8 @@ mod tests {
             entries: Vec::new(),
             has_text: false,
         };
-        let request =
-            Packet { call, kind: PacketKind::Request { method: 0, after, said }, bytes: Vec::new() };
+        let kind = PacketKind::Request { method: 0, after, shown: said.facts, said };
+        let request = Packet { call, kind, bytes: Vec::new() };
         calls.arrive(CALLER, &Arc::new(request), after)
     }
 

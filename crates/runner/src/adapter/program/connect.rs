@@ -18,6 +18,8 @@ pub(super) struct Connected {
     /// 1 if the program counts entries from 0, else 0.
     pub(super) shift: i64,
     pub(super) shows: Shows,
+    /// Whether a new file needs a sync of its directory.
+    pub(super) has_strict_files: bool,
 }
 
 /// What a program shows of itself, besides the entries that it applies.
@@ -60,13 +62,14 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String>
         votes: methods.iter().any(|method| method.kind == Kind::Vote),
         entries: methods.iter().any(Method::shows_entries) && !methods.iter().any(Method::hides_entries),
     };
-    if !shows.status && methods.iter().all(|method| method.kind != Kind::Append) {
-        return Err("no method is recognised as AppendEntries, so no leader can be seen: give it the fields `Term` and \
-             `PrevLogIndex`, or set `Program.Status`"
+    let shows_leader =
+        |method: &Method| method.kind == Kind::Append || (shows.votes && method.may_be_heartbeat());
+    if !shows.status && !methods.iter().any(shows_leader) {
+        return Err("no method is recognised as AppendEntries, so no leader can be seen: give it that name and the field `Term`, \
+             or set `Program.Status`"
             .into());
     }
     let mut program = Program::default();
-    program.recognition = recognition(&methods, shows);
     let timing = |position: usize| field(8).at(&[position]).number();
     program.timing = match (timing(0), timing(1), timing(2)) {
         (0, 0, 0) => None,
@@ -87,6 +90,21 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String>
         program.settings.push(Setting { name, values });
     }
     program.bugs = field(10).items().iter().map(|bug| (bug.at(&[0]).text(), bug.at(&[1]).text())).collect();
+    (program.has_files, program.has_course_faults) = (field(11).is_true(), field(13).is_true());
+    program.is_lab = field(14).is_true();
+    for lacked in texts(field(12)) {
+        match &*lacked {
+            "commands" => program.lacks_commands = true,
+            "persistence" => program.lacks_persistence = true,
+            _ => {
+                return Err(format!(
+                    "`Program.Lacks` has `{}`: expected commands or persistence",
+                    escaped(&lacked)
+                ));
+            }
+        }
+    }
+    program.recognition = recognition(&methods, shows, program.lacks_commands);
     let declaration = Declaration::try_new(&field(0).text(), &field(1).text())?
         .with_features(texts(field(6)).iter().map(|name| name.parse()).collect::<Result<Vec<_>, _>>()?)
         .with_differences(texts(field(7)).iter().map(|name| name.parse()).collect::<Result<Vec<_>, _>>()?)
@@ -97,8 +115,8 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String>
     if declaration.name() == BUILTIN {
         return Err(format!("the name `{BUILTIN}` belongs to Seaworthy's own node"));
     }
-    let shift = field(3).is_true().into();
-    Ok(Implementation::of_program(declaration, Connected { module, methods, shift, shows }))
+    let (shift, has_strict_files) = (field(3).is_true().into(), field(11).number() == 2);
+    Ok(Implementation::of_program(declaration, Connected { module, methods, shift, shows, has_strict_files }))
 }
 
 fn describe(module: &dyn Module) -> Result<Vec<Output>, Death> {
@@ -117,7 +135,7 @@ fn texts(list: &Value<'_>) -> Vec<String> {
 }
 
 /// Lists what is recognised, and leaves out every check that would rest on a guess.
-fn recognition(methods: &[Method], shows: Shows) -> Recognition {
+fn recognition(methods: &[Method], shows: Shows, lacks_commands: bool) -> Recognition {
     use Property::*;
     let mut recognised: Vec<String> = methods
         .iter()
@@ -126,7 +144,7 @@ fn recognition(methods: &[Method], shows: Shows) -> Recognition {
         .collect();
     recognised.extend(shows.stores.then(|| "terms, votes, entries and snapshots in its writes".to_string()));
     recognised.extend(shows.status.then(|| "roles and commits in its status".to_string()));
-    recognised.push("commands in the entries that it applies".to_string());
+    recognised.extend((!lacks_commands).then(|| "commands in the entries that it applies".to_string()));
     let racing = [
         CommitLegality,
         CommitMonotonic,
@@ -144,6 +162,19 @@ fn recognition(methods: &[Method], shows: Shows) -> Recognition {
         unchecked
             .extend(unchecked_in_calls(methods, shows).map(|(properties, why)| (properties, escaped(&why))));
     }
+    if lacks_commands {
+        let needing = [
+            LogMatching,
+            LeaderCompleteness,
+            StateMachineSafety,
+            SnapshotConsistency,
+            Linearizability,
+            ExactlyOnce,
+        ];
+        unchecked.iter_mut().for_each(|(properties, _)| properties.retain(|one| !needing.contains(one)));
+        unchecked.retain(|(properties, _)| !properties.is_empty());
+        unchecked.push((needing.to_vec(), "the program does not replicate commands yet".to_string()));
+    }
     Recognition { recognised, unchecked }
 }
 
@@ -158,7 +189,8 @@ fn unchecked_in_calls(methods: &[Method], shows: Shows) -> impl Iterator<Item = 
             || format!("no AppendEntries has {fields}"),
             |name| format!("{name} may carry entries, but is no AppendEntries with {fields}"),
         );
-        (vec![LogMatching, LeaderCompleteness], why)
+        let twice = name(|method| method.has_two_indexes).map(|name| format!("the entries of {name} have two indexes"));
+        (vec![LogMatching, LeaderCompleteness], twice.unwrap_or(why))
     });
     // Only a request for votes shows where the log of a new leader ends.
     let votes = (!shows.votes).then(|| {

@@ -2,6 +2,7 @@
 //!
 //! The program carries the other end, `go/sim/frames.go`, so the two never differ in version.
 
+use super::files::Call;
 use super::value::Value;
 use seaworthy_checker::record::{Hash64, Members};
 use sim_core::ProcessId;
@@ -17,7 +18,7 @@ pub(super) enum ToProgram {
     Request,
     /// The number of a call, whether it succeeded, and the reply or the error.
     Reply,
-    /// The number of a write that is durable, or of a snapshot that it wanted, and then its bytes.
+    /// The number of a write that is durable; or that of a snapshot or of a call for a file, and then the answer.
     Done,
     /// The number by which to refuse, and the command.
     Propose,
@@ -86,6 +87,11 @@ pub(super) enum FromProgram<'a> {
         index: u64,
     },
     Status(Status),
+    File {
+        number: u64,
+        descriptor: u64,
+        call: Call<'a>,
+    },
 }
 
 /// What a program says about itself, if it can.
@@ -142,6 +148,10 @@ impl<'a> FromProgram<'a> {
                 campaigns: field(3).is_true(),
                 commit: field(4).shifted(shift),
             }),
+            10 => {
+                let (descriptor, call) = Call::read(frame.items().get(2..)?)?;
+                Self::File { number, descriptor, call }
+            }
             _ => return None,
         })
     }

@@ -145,9 +145,9 @@ impl NodeKind for ProgramKind {
         None
     }
 
-    /// Its storage is ours, so damage to it would show nothing about the program.
-    fn file(&self, _: File) -> Option<FileId> {
-        None
+    /// Its own files count as its log. Damage to our store of keys would show nothing about the program.
+    fn file(&self, role: File) -> Option<FileId> {
+        (role == File::Log && self.declaration().program()?.has_files).then_some(LOG)
     }
 
     fn files(&self) -> &[FileId] {
@@ -183,6 +183,10 @@ impl RunningNode for ProgramProcess {
 
     fn is_blocked(&self) -> bool {
         false
+    }
+
+    fn has_disk_error(&self) -> bool {
+        self.files.has_failed
     }
 
     fn waiting_reads(&self) -> usize {

@@ -16,18 +16,26 @@ const LIST: u64 = 3;
 const STRUCT: u64 = 4;
 
 /// The names of fields, in lower case and without underscores.
-const TERM: &[&str] = &["term", "currentterm", "curterm", "leaderterm", "candidateterm"];
+const TERM: &[&str] = &["term", "currentterm", "curterm", "leaderterm", "candidateterm", "followerterm"];
 const PREVIOUS_INDEX: &[&str] = &["prevlogindex", "prelogindex", "prevlogidx", "previndex", "prevlogentry"];
 const PREVIOUS_TERM: &[&str] = &["prevlogterm", "prelogterm", "prevterm"];
 const ENTRIES: &[&str] = &["entries", "logentries", "logs", "log"];
 const ENTRY_TERM: &[&str] = &["term", "logterm", "entryterm", "commandterm"];
+const ENTRY_INDEX: &[&str] = &["index", "logindex", "commandindex", "cmdindex", "applyindex"];
 const LEADER_COMMIT: &[&str] = &["leadercommit", "leadercommitindex", "leadercommitidx"];
-const COMMIT: &[&str] = &["commitindex", "commit"];
-const LAST_INDEX: &[&str] = &["lastlogindex", "lastlogidx", "lastindex"];
-const LAST_TERM: &[&str] = &["lastlogterm", "lastterm"];
-const SNAPSHOT_INDEX: &[&str] =
-    &["lastincludedindex", "lastincludeindex", "snapshotindex", "lastlogindex", "lastindex"];
-const GRANTED: &[&str] = &["votegranted", "granted", "votegrant"];
+const COMMIT: &[&str] = &["commitindex", "committedindex", "commit"];
+const LAST_INDEX: &[&str] = &["lastlogindex", "lastlogidx", "lastindex", "candidatelastlogindex"];
+const LAST_TERM: &[&str] = &["lastlogterm", "lastterm", "candidatelastlogterm"];
+const SNAPSHOT_INDEX: &[&str] = &[
+    "lastincludedindex",
+    "lastincludeindex",
+    "lastincludedlogindex",
+    "snapshotindex",
+    "lastlogindex",
+    "lastindex",
+    "index",
+];
+const GRANTED: &[&str] = &["votegranted", "granted", "votegrant", "grant", "voted"];
 const SUCCESS: &[&str] = &["success", "succeeded", "accepted"];
 const CONFLICT: &[&str] = &["conflictindex", "xindex", "nextindex"];
 const PRE_VOTE: &[&str] = &["prevote", "isprevote"];
@@ -35,6 +43,7 @@ const TRANSFER: &[&str] = &["leadershiptransfer", "transfer"];
 /// Fields that cannot make a request for a vote mean something else.
 const HARMLESS: &[&str] = &[
     "candidateid",
+    "candidateindex",
     "candidate",
     "id",
     "nodeid",
@@ -95,6 +104,15 @@ impl<'a> Fields<'a> {
         self.0.iter().find(|field| !is_known(field)).map(|field| field.name.as_str())
     }
 
+    /// Returns whether an entry has two indexes. The program then applies it under another one than it has in the log.
+    fn has_two_indexes(&self) -> bool {
+        self.0
+            .iter()
+            .filter(|field| field.is(NUMBER) && ENTRY_INDEX.contains(&plain(&field.name).as_str()))
+            .count()
+            > 1
+    }
+
     /// Returns whether a list may hold log entries.
     fn may_have_entries(&self) -> bool {
         let has_terms = |list: &Field<'_>| Fields::of(list.of.at(&[1])).find(NUMBER, ENTRY_TERM).is_some();
@@ -133,6 +151,7 @@ pub(super) struct Method {
     /// Whether its name or its fields are those of a request for a vote.
     may_be_vote: bool,
     may_have_entries: bool,
+    pub(super) has_two_indexes: bool,
     term: Option<Path>,
     /// The entry before the new ones, the last one of a candidate, or that of a snapshot: its index and its term.
     position: (Option<Path>, Option<Path>),
@@ -176,6 +195,7 @@ impl Method {
         let name = description.at(&[0]).text();
         let (asked, reply) = (Fields::of(description.at(&[1])), Fields::of(description.at(&[2])));
         let (word, entries) = (plain(&name), asked.find(LIST, ENTRIES));
+        let entry = entries.map(|field| Fields::of(field.of.at(&[1])));
         let has = |names| asked.find(NUMBER, names).is_some();
         let is_named_vote = word.contains("vote") && !word.contains("prevote");
         // Next to another boolean, `Success` may only say that the request was handled.
@@ -195,6 +215,8 @@ impl Method {
             word if word.contains("prevote") => Kind::PreVote,
             _ if is_named_vote => Kind::Vote,
             word if word.contains("append") && (is_from_leader || has(COMMIT)) => Kind::Append,
+            // A Raft that only elects leaders has no other fields yet.
+            word if word == "appendentries" || word == "appendentry" => Kind::Append,
             // All nodes may send heartbeats, to detect failures.
             word if word.contains("heartbeat") && is_from_leader => Kind::Append,
             word if word.contains("installsnap") && has(SNAPSHOT_INDEX) => Kind::Snapshot,
@@ -216,7 +238,8 @@ impl Method {
             term: asked.path(NUMBER, TERM),
             position: (asked.path(NUMBER, index), asked.path(NUMBER, term)),
             entries: entries.map(|field| field.path.clone()),
-            entry_term: entries.and_then(|field| Fields::of(field.of.at(&[1])).path(NUMBER, ENTRY_TERM)),
+            entry_term: entry.as_ref().and_then(|entry| entry.path(NUMBER, ENTRY_TERM)),
+            has_two_indexes: entry.as_ref().is_some_and(Fields::has_two_indexes),
             commit: asked.path(NUMBER, LEADER_COMMIT).or_else(|| asked.path(NUMBER, COMMIT)),
             is_pre_vote: asked.path(BOOLEAN, PRE_VOTE),
             is_transfer: asked.path(BOOLEAN, TRANSFER),
@@ -236,6 +259,7 @@ impl Method {
         matches!(self.kind, Kind::Append)
             && self.has_position()
             && self.entry_term.is_some()
+            && !self.has_two_indexes
             && self.is_granted.is_some()
     }
 

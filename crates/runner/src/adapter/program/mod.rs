@@ -8,10 +8,12 @@
 //! | `connect.rs`, `methods.rs` | what a program declares, and what is recognised in it |
 //! | `process.rs`, `requests.rs` | turn events into frames, and frames into effects |
 //! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
+//! | `files/` | the system calls for its files |
 //! | `witness/` | infers terms, votes, leaders and entries from what the program does |
 
 mod calls;
 mod connect;
+mod files;
 mod frames;
 mod journal;
 mod kind;
@@ -53,6 +55,7 @@ pub(crate) struct Notebook {
     witness: Witness,
     stalls: Vec<Stalls>,
     installs: BTreeMap<ProcessId, Installs>,
+    file_operations: BTreeMap<ProcessId, files::Operations>,
 }
 
 /// The snapshots that a node has restored since it last appended an entry.

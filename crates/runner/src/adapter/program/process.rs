@@ -1,6 +1,7 @@
 //! A program as a process of the simulator: turns events into frames, and what the program does into effects and records.
 
 use super::calls::{Calls, Packet, PacketKind};
+use super::files::Files;
 use super::frames::{FromProgram, ToProgram};
 use super::journal::Journal;
 use super::machine::StateMachine;
@@ -15,14 +16,14 @@ use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Effect, Hash64, MessageFacts, Note, ProgramNote, Site};
 use seaworthy_kv::Answer;
 use seaworthy_program::{Death, Input, Instance, Module, Output};
-use sim_core::{DiskView, Effects, PanicReport, ProcessId, Span, WriteId};
+use sim_core::{DiskError, DiskView, Effects, PanicReport, ProcessId, Span, WriteId};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The purpose of the draw of [`Input::random`].
 const RANDOM: u32 = 19;
 
 /// The most steps that one event can cause. The simulator answers some frames at once, so a program could ask for ever.
-const STEPS_MAX: u32 = 10_000;
+const STEPS_MAX: u32 = 100_000;
 
 pub(super) type Fx<'a, 'w> = &'a mut Effects<'w, AnyProcess>;
 
@@ -52,6 +53,7 @@ pub struct ProgramProcess {
     pub(super) frames: Vec<u8>,
     calls: Calls,
     journal: Journal,
+    pub(super) files: Files,
     pub(super) machine: StateMachine,
     pub(super) asked: Asked,
 }
@@ -91,6 +93,22 @@ fn invalid(what: &str, fx: Fx<'_, '_>) -> ! {
     die(Death { message: format!("invalid action: {what}"), stack: Vec::new() }, fx)
 }
 
+/// Returns whether a program may have chosen to end with this message.
+fn is_on_purpose(message: &str) -> bool {
+    message.starts_with("exit")
+        || (message.starts_with("panic")
+            && !message.contains("runtime error:")
+            && !message.contains("nil map"))
+}
+
+fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
+    let id = fx.id();
+    if let Some(operations) = fx.notebook::<Notebook>().file_operations.get_mut(&id) {
+        operations.note_message();
+    }
+    fx.send(to, Message::Program(Arc::new(packet)));
+}
+
 /// Returns what the records say about the node.
 pub(super) fn known<'a>(fx: Fx<'a, '_>) -> &'a NodeState {
     let id = fx.id();
@@ -109,6 +127,7 @@ impl ProgramProcess {
         let variant = (u32::from(fx.id().0) + life) % u32::from(<dyn Module>::VARIANTS);
         let instance = program.module.start(variant.to_le_bytes()[0]).unwrap_or_else(|death| die(death, fx));
         let (journal, contents) = Journal::open(disk.read(LOG), program.shift);
+        let (files, is_wiped) = Files::mount(program.has_strict_files, fx);
         let mut node = Self {
             config: config.clone(),
             instance: Running(Mutex::new(instance)),
@@ -124,15 +143,17 @@ impl ProgramProcess {
             frames: Vec::new(),
             calls: Calls::default(),
             journal,
+            files,
             machine: StateMachine::new(config.node.service.machine),
             asked: Asked::default(),
         };
         fx.notebook::<Notebook>().witness.begin(config.kind.nodes, || config.founders());
         node.hear(fx, |node| {
-            node.boot(life);
+            node.boot(life, is_wiped, contents.last());
             contents.writes.iter().for_each(|(number, meanings)| node.has_written(*number, meanings));
             node.lead_if_alone();
         });
+        Files::report_crash(fx);
         config.start(&contents.pairs, &mut node.frames);
         node.run(fx);
         node
@@ -182,7 +203,13 @@ impl ProgramProcess {
             if self.frames.is_empty() || fx.has_stopped() {
                 break;
             } else if step == STEPS_MAX {
-                invalid("the program asks for snapshots without end", fx);
+                die(
+                    Death {
+                        message: Death::ENDLESS_LOOP.into(),
+                        stack: Vec::from_iter(self.files.at.take()),
+                    },
+                    fx,
+                );
             }
         }
         self.machine.serve(known(fx).applied, fx);
@@ -214,6 +241,7 @@ impl ProgramProcess {
                 // It has crashed at a write.
                 _ if fx.has_stopped() => return,
                 Output::Frame(frame) => self.act(&frame, fx),
+                Output::At(frame) => self.files.at = frame,
                 Output::Line(line) => fx.note(ProgramNote::Printed(line.into()).into()),
                 Output::Stalled { id, stall } => {
                     self.stalled.push((self.now.saturating_add(stall.span.nanos()), id, stall.site.clone()));
@@ -221,7 +249,21 @@ impl ProgramProcess {
                 }
             }
         }
-        self.timer = result.unwrap_or_else(|death| die(death, fx));
+        match result {
+            Ok(timer) => self.timer = timer,
+            Err(_) if fx.has_stopped() => {}
+            // That is the right answer to a disk that fails.
+            Err(Death { message, .. })
+                if fx.tree().is_damaged() || (self.files.has_failed && is_on_purpose(&message)) =>
+            {
+                let why = if self.files.has_failed { "an error of its disk" } else { "damage to its files" };
+                fx.note(Note::StorageFailed {
+                    what: format!("the program ended after {why}: {message}").into(),
+                });
+                fx.stop();
+            }
+            Err(death) => die(death, fx),
+        }
     }
 
     fn act(&mut self, bytes: &[u8], fx: Fx<'_, '_>) {
@@ -254,8 +296,7 @@ impl ProgramProcess {
                 self.machine.answer(hash, &Answer::Done(response), index, fx);
             }
             FromProgram::WantsSnapshot { number } => {
-                ToProgram::Done
-                    .write(&mut self.frames, [number.into(), self.machine.store().snapshot()[..].into()]);
+                self.done(number, &self.machine.store().snapshot());
                 if !self.config.kind.program.shows.stores {
                     let applied = known(fx).applied;
                     self.hear(fx, |node| node.took_snapshot(applied));
@@ -274,7 +315,15 @@ impl ProgramProcess {
             FromProgram::Refused { number, is_not_leader } => self.on_refusal(number, is_not_leader, fx),
             FromProgram::ReadReady { number, index } => self.on_read_ready(number, index, fx),
             FromProgram::Status(status) => self.hear(fx, |node| node.has_status(status, before)),
+            FromProgram::File { number, descriptor, call } => {
+                let answer = self.files.call(number, descriptor, call, fx);
+                answer.iter().for_each(|answer| self.done(number, answer));
+            }
         }
+    }
+
+    fn done(&mut self, number: u64, answer: &[u8]) {
+        ToProgram::Done.write(&mut self.frames, [number.into(), answer.into()]);
     }
 
     fn call(
@@ -296,13 +345,16 @@ impl ProgramProcess {
         let said = program.methods[method].call(&value, program.shift);
         self.campaigns +=
             u64::from(matches!(said.facts, MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. }));
-        self.hear(fx, |node| node.calls(&said));
+        let id = fx.id();
+        let is_stray = fx.notebook::<Notebook>().witness.is_stray(id, said.facts);
+        let shown =
+            if is_stray { MessageFacts::other("StrayRequestVote", said.facts.term()) } else { said.facts };
+        if !is_stray {
+            self.hear(fx, |node| node.calls(&said));
+        }
         self.calls.begin(number, self.now.saturating_add(self.config.call_timeout()));
-        let kind = PacketKind::Request { method, after, said };
-        fx.send(
-            to,
-            Message::Program(Arc::new(Packet { call: (self.life, number), kind, bytes: arguments.to_vec() })),
-        );
+        let kind = PacketKind::Request { method, after, said, shown };
+        send(to, Packet { call: (self.life, number), kind, bytes: arguments.to_vec() }, fx);
     }
 
     fn reply(&mut self, number: u64, is_ok: bool, reply: &[u8], fx: Fx<'_, '_>) {
@@ -319,10 +371,7 @@ impl ProgramProcess {
             self.hear(fx, |node| node.replies(caller, said, facts));
         }
         let kind = PacketKind::Reply { is_ok, facts };
-        fx.send(
-            caller,
-            Message::Program(Arc::new(Packet { call: request.call, kind, bytes: reply.to_vec() })),
-        );
+        send(caller, Packet { call: request.call, kind, bytes: reply.to_vec() }, fx);
         if let Some((number, next)) = self.calls.next_after(caller, request.call) {
             self.pass_on(number, &next);
         }
@@ -358,27 +407,40 @@ impl ProgramProcess {
         self.run(fx);
     }
 
-    pub(in crate::adapter) fn on_durable(&mut self, sync: WriteId, fx: Fx<'_, '_>) {
-        while let Some(write) = self.journal.take_durable(sync) {
-            self.hear(fx, |node| node.has_written(write.number, &write.meanings));
-            ToProgram::Done.write(&mut self.frames, [write.waiter.into(), Value::Nil]);
+    /// Passes on the result of a sync. Returns false if a write has failed, for which the program has no error.
+    pub(in crate::adapter) fn on_sync(
+        &mut self,
+        sync: WriteId,
+        result: Result<(), DiskError>,
+        fx: Fx<'_, '_>,
+    ) -> bool {
+        if let Some((waiter, answer)) = self.files.end_sync(sync, result, fx) {
+            self.done(waiter, &answer);
+        } else if result.is_err() {
+            return false;
+        } else {
+            while let Some(write) = self.journal.take_durable(sync) {
+                self.hear(fx, |node| node.has_written(write.number, &write.meanings));
+                self.done(write.waiter, &[]);
+            }
         }
         self.run(fx);
         if self.is_to_campaign {
             self.campaign(fx);
         }
+        true
+    }
+
+    fn is_writing(&self) -> bool {
+        self.journal.is_writing() || self.files.is_syncing()
     }
 
     /// Runs the program's clock ahead until it asks for votes. Does nothing if the node leads, is no voter, or is blocked.
     pub(super) fn campaign(&mut self, fx: Fx<'_, '_>) {
-        self.is_to_campaign = self.journal.is_writing();
+        self.is_to_campaign = self.is_writing();
         let (before, longest) = (self.campaigns, self.config.node.raft.options.election_timeout_ns.1);
         let end = self.read_clock(fx).saturating_add(longest.saturating_mul(3));
-        while self.campaigns == before
-            && !known(fx).leads()
-            && !fx.has_stopped()
-            && !self.journal.is_writing()
-        {
+        while self.campaigns == before && !known(fx).leads() && !fx.has_stopped() && !self.is_writing() {
             let Some(next) = self.timer.filter(|next| *next <= end) else { break };
             let skipped = next.saturating_sub(self.now).max(1);
             self.ahead += skipped;

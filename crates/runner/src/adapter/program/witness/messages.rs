@@ -1,7 +1,7 @@
 //! What the calls and replies of a node show.
 
-use super::Hearing;
 use super::entries::Position;
+use super::{Hearing, remember};
 use crate::adapter::program::methods::Said;
 use seaworthy_checker::record::{MessageFacts, Role};
 use sim_core::ProcessId;
@@ -46,6 +46,7 @@ impl Hearing<'_> {
                 self.uses_term(term);
                 if granted {
                     self.votes(term, caller);
+                    remember(&mut self.other().granted, term);
                     if term == self.node().term && !self.shows.status && !self.node().leads() {
                         self.set_role(Role::Follower);
                     }

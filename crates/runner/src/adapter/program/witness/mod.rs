@@ -17,7 +17,7 @@ mod writes;
 use super::connect::Shows;
 use entries::SentEntries;
 use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
-use seaworthy_checker::record::{Hash64, Members, Note, ProgramNote, Record, Role};
+use seaworthy_checker::record::{Hash64, Members, MessageFacts, Note, ProgramNote, Record, Role};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -52,6 +52,8 @@ struct Other {
     campaigns: bool,
     /// The terms that it has led.
     led: Vec<u64>,
+    /// The terms in which it has granted its vote since it started.
+    granted: Vec<u64>,
     /// The last term in which it asked for votes.
     asked_in: u64,
     /// The last term in which it did so with a log that is known.
@@ -60,6 +62,11 @@ struct Other {
     won: Option<u64>,
     /// The leader that it has heard from last, with its term.
     leader: Option<(u64, ProcessId)>,
+}
+
+fn remember(terms: &mut Vec<u64>, term: u64) {
+    terms.drain(..terms.len().saturating_sub(TERMS_MAX));
+    terms.push(term);
 }
 
 impl Default for Witness {
@@ -97,6 +104,12 @@ impl Witness {
 
     pub(super) const fn has_opaque_entries(&self) -> bool {
         self.sent.are_opaque()
+    }
+
+    /// Returns whether a call asks for votes in a term in which the node has just voted for another. Such a request, which a
+    /// thread makes with a term that it has read too late, shows no vote of the node for itself.
+    pub(super) fn is_stray(&self, id: ProcessId, call: MessageFacts) -> bool {
+        matches!(call, MessageFacts::RequestVote { term, .. } if self.others[id.index()].granted.contains(&term))
     }
 
     /// Returns the leader of the node's term, if the node has heard from it.
@@ -152,11 +165,14 @@ impl Hearing<'_> {
         }
     }
 
-    /// The node starts.
-    pub(super) fn boot(&mut self, life: u32) {
+    /// The node starts. `written` is the number of the last write on its disk.
+    pub(super) fn boot(&mut self, life: u32, is_wiped: bool, written: u64) {
+        if is_wiped {
+            self.all.cluster.nodes[self.id.index()] = ClusterState::new(1).nodes.remove(0);
+        }
         let stamp = Stamp { number: 0, at: VirtualTime::ZERO };
         self.all.cluster.apply(stamp, &Record::Booted { process: self.id, life });
-        *self.other() = Other { written: self.other().written, ..Other::default() };
+        *self.other() = Other { written: self.other().written.min(written), ..Other::default() };
         let disk = self.node().durable.clone();
         if disk.log.base() > 0 {
             self.note(Note::RecoveredBase { base: disk.log.base() });
@@ -218,9 +234,7 @@ impl Hearing<'_> {
             return;
         }
         if is_new {
-            let led = &mut self.other().led;
-            led.drain(..led.len().saturating_sub(TERMS_MAX));
-            led.push(term);
+            remember(&mut self.other().led, term);
         }
         // Unless it has shown where its log ends, it may have stored entries that no reply has shown.
         if !self.shows.stores && self.other().exact_in != term {

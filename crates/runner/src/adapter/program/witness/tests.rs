@@ -44,6 +44,25 @@ fn a_leader_needs_votes_and_a_term_has_one() {
 }
 
 #[test]
+fn a_request_for_votes_after_a_vote_is_harmless_unless_the_node_restarts_or_leads() {
+    let voted = Script::raft().vote((0, 1), 1, START);
+    voted.clone().vote((1, 2), 1, START).passes();
+    // The vote leaves only when the node is a candidate of the next term.
+    let late = Script::raft().call_late((0, 1), 0, numbers(&[1, 0, 0]), (&[1, 1], 9));
+    late.call((1, 2), 0, &[1, 0, 0], &[1, 0]).call((1, 2), 0, &[2, 0, 0], &[2, 0]).wait(12).passes();
+    voted.clone().restart(1).vote((1, 2), 1, START).breaks(VoteAfterSentVote);
+    voted.vote((1, 2), 1, START).append((1, 2), 1, START, &[]).breaks(TooFewVotes);
+}
+
+#[test]
+fn entries_with_two_indexes_show_no_log() {
+    let arguments = "Term PrevLogIndex PrevLogTerm Entries[Term,Command$,LogIndex,CommandIndex] LeaderCommit";
+    // The program does not count its empty entry when it applies.
+    let script = Script::of(&[VOTE, [APPEND[0], arguments, APPEND[2]]]).vote((0, 1), 1, START);
+    script.append((0, 1), 1, START, &[(1, ""), (1, A)]).apply(0, 1, A).apply(1, 1, A).passes();
+}
+
+#[test]
 fn a_candidate_may_forget_the_vote_that_it_has_not_written() {
     let asked = Script::raft().call((0, 1), 0, &[2, 0, 0], &[]).restart(0);
     asked.clone().vote((2, 0), 2, START).append((2, 0), 2, START, &[(2, A)]).passes();

@@ -19,6 +19,9 @@ impl Hearing<'_> {
                     self.votes(term, candidate);
                     if candidate == self.id && term == self.node().term && self.node().role != Role::Leader {
                         self.note(Note::Role { role: Role::Candidate, term });
+                    } else if candidate != self.id && self.node().role == Role::Candidate {
+                        // It may have asked for votes, and failed to write its own.
+                        self.set_role(Role::Follower);
                     }
                 }
                 Stored::Entry { index, term, command, ref members } => {

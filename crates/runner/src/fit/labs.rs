@@ -1,0 +1,48 @@
+//! Fits a written scenario to a solution of a course, whose timeouts and compaction are unknown.
+
+use super::steps::for_each_block;
+use seaworthy_checker::violation::Property;
+use seaworthy_node::{Declaration, Program};
+use seaworthy_scenario::{Answer, Assert, Predicate, Scenario, Step, Until, Which};
+use sim_core::Span;
+
+/// How long the course's tester waits for an agreement.
+const PATIENCE: Span = Span::from_secs(10);
+
+/// Makes each expectation wait as the course's tester does, and leaves out those about the size of a log.
+pub(super) fn relax(scenario: &mut Scenario, node: &Declaration) {
+    if let Some(program) = node.program().filter(|program| program.is_lab) {
+        relax_steps(&mut scenario.steps, program);
+    }
+}
+
+fn relax_steps(steps: &mut Vec<Step>, program: &Program) {
+    for step in steps {
+        // Only its log shows that a leader has accepted a command.
+        if let Step::Propose(propose) = step
+            && propose.expect == Answer::Accepted
+            && !program.checks(Property::LogMatching)
+        {
+            propose.expect = Answer::Any;
+        }
+        if let Step::Assert(Assert { that, bind }) = step {
+            *step = Step::Until(Until { that: that.clone(), within: PATIENCE, bind: bind.clone() });
+        }
+        if let Step::Until(Until { that, within, .. }) = step {
+            *within = PATIENCE.max(*within);
+            leave_out_sizes(that);
+        }
+        for_each_block(step, |steps| relax_steps(steps, program));
+    }
+}
+
+fn leave_out_sizes(predicate: &mut Predicate) {
+    match predicate {
+        Predicate::All(parts) => parts.iter_mut().for_each(leave_out_sizes),
+        Predicate::Index(index) if index.which != Which::Base => {}
+        Predicate::Index(_) | Predicate::LogLength(_) | Predicate::DiskBytes(_) => {
+            *predicate = Predicate::All(Vec::new())
+        }
+        _ => {}
+    }
+}

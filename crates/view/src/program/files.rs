@@ -1,0 +1,168 @@
+//! The file operations of a program, and what its crashes kept of them.
+
+use super::note_in;
+use crate::describe::many;
+use seaworthy_checker::record::wording::joined;
+use seaworthy_checker::record::{
+    FileAction, FileOperation, ProgramNote, Record, Unsynced, UnsyncedOperation,
+};
+use seaworthy_checker::violation::Violation;
+use seaworthy_text::{escaped, time, width};
+use sim_core::disk::tree::Survival;
+use sim_core::{ProcessId, Stamp};
+
+/// The most crashes or errors that are described, and the most operations of a crash.
+const CRASHES_MAX: usize = 3;
+const OPERATIONS_MAX: usize = 8;
+
+/// Returns an operation as what its node does: "renames /log.new to /log".
+pub(crate) fn in_words(FileOperation { action, path, .. }: &FileOperation) -> String {
+    match action {
+        FileAction::Create => format!("creates {path}"),
+        FileAction::MakeDirectory => format!("creates the directory {path}"),
+        FileAction::Write { offset, bytes } => {
+            format!("writes {} to {path} at offset {offset}", many(*bytes, "byte"))
+        }
+        FileAction::Resize(bytes) => format!("resizes {path} to {}", many(*bytes, "byte")),
+        FileAction::Rename(to) => format!("renames {path} to {to}"),
+        FileAction::Link(to) => format!("links {path} to {to}"),
+        FileAction::Remove => format!("removes {path}"),
+        FileAction::Sync => format!("syncs {path}"),
+    }
+}
+
+/// Returns what a crash did to some operations: "lost 2 file operations and tore 1".
+pub(crate) fn losses(all: &[UnsyncedOperation]) -> String {
+    let lost = all.iter().filter(|one| one.survival == Survival::Lost).count() as u64;
+    let is_torn = all.iter().any(|one| matches!(one.survival, Survival::Torn { .. }));
+    let parts = [
+        (lost > 0).then(|| format!("lost {}", many(lost, "file operation"))),
+        is_torn.then(|| "tore a write".into()),
+    ];
+    joined(&Vec::<String>::from_iter(parts.into_iter().flatten()))
+}
+
+fn fate(one: &UnsyncedOperation) -> String {
+    let what = match one.survival {
+        Survival::Lost => "lost".to_string(),
+        Survival::Kept => "kept".to_string(),
+        Survival::Torn { bytes, is_padded } => {
+            format!("torn: {} kept{}", many(bytes, "byte"), if is_padded { ", then zeros" } else { "" })
+        }
+    };
+    let why = match one.why {
+        Unsynced::DuringSync => "its sync had not ended",
+        Unsynced::BeforeSync => "the crash came before any sync",
+        Unsynced::NoSync => "the node sent messages without a sync",
+    };
+    format!("{what}; {why}")
+}
+
+/// Returns what a node does, with its line: "node 0 syncs /log (files.go:68)".
+fn with_line(node: ProcessId, operation: &FileOperation) -> String {
+    let at = operation.at.as_ref().map(|at| format!(" ({at})")).unwrap_or_default();
+    escaped(&format!("node {node} {}{at}", in_words(operation)))
+}
+
+/// Returns a line for each of the last operations that have failed. A program that ignores such an error loses data later.
+pub(crate) fn failures(violation: &Violation, lines: &[(Stamp, Record)]) -> Vec<String> {
+    let of = |(stamp, record): &(Stamp, Record)| {
+        let (node, ProgramNote::FileFailed(operation)) = note_in(record)? else { return None };
+        let text =
+            format!("{}, and gets a disk error at {}", with_line(node, operation), time(stamp.at.nanos()));
+        Some((violation.node == Some(node), stamp.number, text))
+    };
+    let mut all: Vec<(bool, u64, String)> = lines.iter().filter_map(of).collect();
+    all.sort();
+    all.drain(all.len().saturating_sub(CRASHES_MAX)..).map(|(.., text)| text).collect()
+}
+
+/// A crash that has lost or torn file operations.
+pub(crate) struct LossyCrash<'a> {
+    node: ProcessId,
+    /// The record of the restart, which shows the loss.
+    restart: Stamp,
+    unsynced: &'a [UnsyncedOperation],
+}
+
+impl<'a> LossyCrash<'a> {
+    /// Returns those that may explain a violation, in order. Every correct program loses writes that it has not come to sync,
+    /// so these are the suspect crashes, or else the last one of the violation's node.
+    pub(crate) fn before(violation: &Violation, lines: &'a [(Stamp, Record)]) -> Vec<Self> {
+        let of = |(restart, record): &'a (Stamp, Record)| match note_in(record)? {
+            (node, ProgramNote::Unsynced(unsynced)) if !unsynced.is_empty() => {
+                Some(Self { node, restart: *restart, unsynced })
+            }
+            _ => None,
+        };
+        let mut all: Vec<Self> = lines.iter().filter_map(of).collect();
+        all.retain(|crash| crash.unsynced.iter().any(|one| crash.is_lasting(one)));
+        all.sort_by_key(|one| (one.is_suspect(), violation.node == Some(one.node), one.restart.number));
+        let count = all.iter().filter(|one| one.is_suspect()).count().clamp(1, CRASHES_MAX);
+        let mut chosen = all.split_off(all.len().saturating_sub(count));
+        chosen.sort_by_key(|one| one.restart.number);
+        chosen
+    }
+
+    /// Returns whether an operation did more than make a directory, to a file that was not removed again.
+    fn is_lasting(&self, one: &UnsyncedOperation) -> bool {
+        let FileOperation { action, path, .. } = &one.operation;
+        let mut all = self.unsynced.iter().map(|other| &other.operation);
+        *action != FileAction::MakeDirectory
+            && !all.any(|other| other.action == FileAction::Remove && other.path == *path)
+    }
+
+    /// Returns whether such an operation was torn, or lost without a sync.
+    fn may_matter(&self, one: &UnsyncedOperation) -> bool {
+        let is_torn = matches!(one.survival, Survival::Torn { .. });
+        self.is_lasting(one) && (is_torn || (one.survival, one.why) == (Survival::Lost, Unsynced::NoSync))
+    }
+
+    /// Returns whether it may have done harm.
+    pub(crate) fn is_suspect(&self) -> bool {
+        self.unsynced.iter().any(|one| self.may_matter(one))
+    }
+
+    /// Returns one line about the crash.
+    pub(crate) fn sentence(&self) -> String {
+        let worst = self.unsynced.iter().rfind(|one| self.may_matter(one)).unwrap_or(&self.unsynced[0]);
+        format!("{} and crashes: {}", with_line(self.node, &worst.operation), fate(worst))
+    }
+
+    /// Returns a heading, and what the node did with the affected files from the first damaged operation to the crash.
+    /// `restart` names a record.
+    pub(crate) fn table(&self, lines: &[(Stamp, Record)], restart: impl Fn(u64) -> String) -> Vec<String> {
+        let is_affected = |path: &String| {
+            let mut operations = self.unsynced.iter().map(|one| &one.operation);
+            operations
+                .any(|it| it.path == *path || matches!(&it.action, FileAction::Rename(to) if to == path))
+        };
+        let first = self.unsynced[0].operation.number;
+        let row = |(stamp, record): &(Stamp, Record)| {
+            let (node, ProgramNote::File(operation)) = note_in(record)? else { return None };
+            let is_before =
+                node == self.node && operation.number >= first && stamp.number < self.restart.number;
+            (is_before && is_affected(&operation.path)).then(|| {
+                let own = self.unsynced.iter().find(|one| one.operation.number == operation.number);
+                let at = operation.at.as_ref().map(ToString::to_string).unwrap_or_default();
+                [time(stamp.at.nanos()), in_words(operation), at, own.map(fate).unwrap_or_default()]
+                    .map(|it| escaped(&it))
+            })
+        };
+        let mut rows: Vec<[String; 4]> = lines.iter().filter_map(row).collect();
+        let more = rows.drain(rows.len().min(OPERATIONS_MAX)..).count() as u64;
+        let widths = [0, 1, 2, 3].map(|column| rows.iter().map(|row| width(&row[column])).max().unwrap_or(0));
+        let line = |[at, rest @ ..]: &[String; 4]| {
+            let cells = rest
+                .iter()
+                .zip(&widths[1..])
+                .map(|(cell, widest)| format!("  {cell}{:1$}", "", widest - width(cell)));
+            format!("  {at:>0$}{1}", widths[0], cells.collect::<String>().trim_end())
+        };
+        let (node, restart) = (self.node, restart(self.restart.number));
+        let heading =
+            format!("Before the restart in {restart}, the crash of node {node} {}:", losses(self.unsynced));
+        let more = (more > 0).then(|| format!("  and {} until the crash", many(more, "more operation")));
+        [heading].into_iter().chain(rows.iter().map(line)).chain(more).collect()
+    }
+}

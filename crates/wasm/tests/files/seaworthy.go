@@ -1,0 +1,52 @@
+//go:build seaworthy
+
+package files
+
+import (
+	"fmt"
+	"os"
+	"time"
+
+	"seaworthy/sim"
+)
+
+// do runs a command of a scenario, and prints its results.
+func do(command string) {
+	switch command {
+	case "cmd:calls":
+		root, _ := os.MkdirTemp("", "")
+		for _, line := range Calls(root, 1, 3000) {
+			fmt.Println(line)
+			// The lines of one step are limited.
+			time.Sleep(time.Microsecond)
+		}
+	case "cmd:spin":
+		for {
+			os.Stat("/")
+		}
+	default:
+		file, _ := os.OpenFile("data", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+		_, err := file.WriteString(command[4:])
+		if err == nil {
+			err = file.Sync()
+		}
+		if err != nil && command == "cmd:careless" {
+			fmt.Println(command[len(err.Error())])
+		} else if err != nil {
+			panic(err)
+		}
+	}
+}
+
+func init() {
+	_, early := os.Stat("/")
+	sim.Register(sim.Program{
+		Name: "files", Files: sim.CommonFiles,
+		Status:  func() sim.Status { return sim.Status{} },
+		Propose: func(command string) error { do(command); return sim.ErrNotLeader },
+		Start: func(sim.Node) {
+			data, _ := os.ReadFile("/data")
+			fmt.Printf("found [%s] after %v\n", data, early)
+		},
+	})
+}

@@ -1,0 +1,130 @@
+//! The package `os` on the simulated disk, the faults of that disk, and the user's stores for hashicorp/raft.
+
+use crate::support::{Package, Ran, bulk, go, program, root};
+use serde_json::Value;
+
+const FILES: &str = "crates/wasm/tests/files";
+const STORES: &str = "examples/hashicorp/filestore";
+
+/// Runs a command on a scenario with these steps for one node.
+fn on_one_node(command: &str, steps: &str) -> Ran {
+    let text = format!(
+        r#"{{ "name": "s", "nodes": 1, "steps": [{steps}, {{ "sleep": "9ms" }}], "end": {{ "stop": "done" }} }}"#
+    );
+    let package = Package::new(&[("s.json", &text)]);
+    Ran::of(program(package.path(), &format!("{command} --go")).arg(root().join(FILES)))
+}
+
+fn command(text: &str) -> String {
+    format!(r#"{{ "propose": {{ "to": 0, "command": "{text}" }} }}, {{ "sleep": "5s" }}"#)
+}
+
+/// Returns the lines that the node prints.
+fn printed(steps: &str) -> Vec<String> {
+    let trace = tempfile::NamedTempFile::new().expect("there is a temporary file");
+    on_one_node(&format!("run s.json --trace {}", trace.path().display()), steps).ends(0, &[]);
+    fn find(value: &Value) -> Option<String> {
+        value["printed"].as_str().map(String::from).or_else(|| value.as_object()?.values().find_map(find))
+    }
+    let text = std::fs::read_to_string(trace.path()).expect("the trace is written");
+    text.lines().filter_map(|line| find(&serde_json::from_str(line).expect("it is JSON"))).collect()
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn random_calls_give_the_same_results_as_on_linux() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut native = std::process::Command::new("go");
+    let native =
+        Ran::of(native.args(["run", "./native"]).arg(directory.path()).current_dir(root().join(FILES)));
+    let (expected, found) =
+        (native.ends(0, &["ENOTEMPTY", "EISDIR", "EOF"]).stdout, printed(&command("calls")));
+    assert_eq!(found[0], "found [] after stat /: No such device");
+    for (expected, found) in expected.lines().zip(&found[1..]) {
+        assert_eq!(found, expected);
+    }
+    assert_eq!(found.len(), 1 + expected.lines().count());
+}
+
+#[test]
+fn each_fault_of_a_disk_reaches_the_files() {
+    let (a, b) = (command("aaaa"), command("bbbb"));
+    for (before, after, found) in [
+        (r#""heal""#, r#""heal""#, "aaaabbbb"),
+        (r#"{ "hold_writes": 0 }"#, r#""heal""#, "aaaa"),
+        (r#"{ "hold_writes": 0 }"#, r#"{ "complete_write": 0 }"#, "aaaabbbb"),
+        (r#"{ "slow_disk": { "nodes": 0, "write": { "constant": "6s" } } }"#, r#""heal""#, "aaaa"),
+        (r#"{ "crash_at": { "node": 0, "operation": "+2", "when": "before" } }"#, r#""heal""#, "aaaa"),
+        (r#"{ "crash_at": { "node": 0, "operation": "+3", "when": "after" } }"#, r#""heal""#, "aaaabbbb"),
+        (r#"{ "fail_write": { "nodes": 0, "what": "append" } }"#, r#""heal""#, "aaaa"),
+        (r#"{ "fail_write": { "nodes": 0, "what": "fsync" } }"#, r#""heal""#, "aaaa"),
+        (r#"{ "fill_disk": { "nodes": 0, "free": 3 } }"#, r#""heal""#, "aaaa"),
+        (r#"{ "fill_disk": { "nodes": 0, "free": 4 } }"#, r#""heal""#, "aaaabbbb"),
+        (r#"{ "lie_about_fsync": { "nodes": 0 } }"#, r#""heal""#, "aaaa"),
+        (r#"{ "misdirect_write": { "nodes": 0, "file": "log", "at": 0 } }"#, r#""heal""#, "bbbb\0\0\0\0"),
+        (r#""heal""#, r#"{ "rot": { "nodes": 0, "file": "log", "at": 5, "bits": 8 } }"#, "aaaab\u{fffd}bb"),
+        (r#""heal""#, r#"{ "crash": 0 }, { "wipe": 0 }"#, ""),
+    ] {
+        let steps = format!(r#"{a}, {before}, {b}, {after}, {{ "crash": 0 }}, {{ "restart": 0 }}"#);
+        let lines = printed(&steps);
+        assert!(
+            lines.last().unwrap().starts_with(&format!("found [{found}]")),
+            "{before} {after}: {lines:?}"
+        );
+    }
+}
+
+#[test]
+fn an_explanation_shows_what_a_crash_kept_and_is_the_same_twice() {
+    let crash = r#"{ "crash_at": { "node": 0, "operation": "+2", "when": "torn" } }"#;
+    let steps = format!(
+        r#"{crash}, {}, {{ "restart": 0 }}, {{ "assert": "single_leader" }}"#,
+        command(&"x".repeat(200))
+    );
+    let explain = || {
+        let texts = [
+            "the crash of node 0 tore a write:",
+            "writes 200 bytes to /data at offset 0  seaworthy.go:",
+            "torn: ",
+        ];
+        on_one_node("explain s.json --quick", &steps).ends(0, &texts).stdout
+    };
+    assert_eq!(explain(), explain());
+}
+
+#[test]
+fn a_failed_sync_is_named_and_excuses_only_an_end_on_purpose() {
+    let fail = r#"{ "fail_write": { "nodes": 0, "what": "fsync" } }"#;
+    on_one_node("run s.json", &format!("{fail}, {}", command("x"))).ends(0, &[]);
+    let texts = ["index out of range", "node 0 syncs /data (seaworthy.go:", "and gets a disk error"];
+    on_one_node("run s.json", &format!("{fail}, {}", command("careless"))).ends(1, &texts);
+}
+
+#[test]
+fn a_loop_that_only_asks_for_files_is_a_busy_loop() {
+    on_one_node("run s.json", &command("spin")).ends(1, &["busy loop", "seaworthy.go:"]);
+}
+
+#[test]
+fn hashicorp_raft_runs_on_its_file_snapshot_store_and_a_log_in_a_file() {
+    go(STORES, &format!("run crashes.json --seeds 0..{}", bulk(5, 500))).ends(0, &["PASS"]);
+}
+
+#[test]
+fn a_store_that_loses_what_it_has_promised_is_named() {
+    let package = Package::new(&[]);
+    for name in ["go.mod", "go.sum", "filestore/seaworthy.go", "filestore/store.go", "filestore/crashes.json"]
+    {
+        let text = std::fs::read_to_string(root().join("examples/hashicorp").join(name)).unwrap();
+        package.write(
+            name,
+            &text.replace(
+                "s.err == nil {\n\t\ts.err = s.file.Sync",
+                "s.err == nil && one.Key != nil {\ns.err = s.file.Sync",
+            ),
+        );
+    }
+    let texts =
+        ["the log store has lost the entry at index", "/changes at offset", "sent messages without a sync"];
+    go(package.path().join("filestore"), "run crashes.json").ends(1, &texts);
+}

@@ -1,0 +1,151 @@
+//! The Raft lab in the layouts of its years. The solution is a wrapper around `examples/threaded`.
+
+use crate::support::{Package, bulk, go, root};
+
+const MESSAGE: &str = "type ApplyMsg struct { CommandValid, SnapshotValid bool; Command interface{}; Snapshot []byte\n\
+    CommandIndex, SnapshotIndex, SnapshotTerm int }";
+
+/// Returns the folder of a year. `edit` changes the solution.
+fn lab(year: u16, edit: impl Fn(&str) -> String) -> Package {
+    let threaded = root().join("examples/threaded");
+    let manifest = std::fs::read_to_string(threaded.join("go.mod")).expect("the example is there");
+    let path = manifest.split_whitespace().nth(1).expect("it begins with its module");
+    let (module, save) = if year < 2023 { ("6.824", "SaveStateAndSnapshot") } else { ("6.5840", "Save") };
+    let package = Package::new(&[("src/labrpc/labrpc.go", include_str!("../lab/labrpc.txt"))]);
+    for file in threaded.read_dir().expect("it is there").flatten().map(|entry| entry.file_name()) {
+        let name = file.to_string_lossy();
+        if name.ends_with(".go") && name != "seaworthy.go" || name == "go.mod" {
+            let text = std::fs::read_to_string(threaded.join(&file)).expect("it is there");
+            package.write(&format!("threaded/{name}"), &text);
+        }
+    }
+    let requirement = format!("require {path} v0.0.0\nreplace {path} => ../threaded\n");
+    package.write("src/go.mod", &format!("module {module}\ngo 1.24\n{requirement}"));
+    let persister = include_str!("../lab/persister.txt").replace("SAVE", save);
+    let (file, imports, types, result) = if year < 2025 {
+        // As an editor on Windows saves it.
+        let persister = format!("\u{feff}{}", persister.replace("PACKAGE", "raft").replace('\n', "\r\n"));
+        package.write("src/raft/persister.go", &persister);
+        let asks = if year < 2023 { "rf.CondInstallSnapshot(0, 0, nil)" } else { "" };
+        package.write(
+            "src/raft/config.go",
+            &format!("package raft\nfunc (rf *Raft) applierSnap() {{ {asks} }}\n"),
+        );
+        ("src/raft/raft.go", "", MESSAGE, "*Raft")
+    } else {
+        package.write("src/tester1/persister.go", &persister.replace("PACKAGE", "tester"));
+        package
+            .write("src/raftapi/api.go", &format!("package raftapi\ntype Raft interface{{}}\n{MESSAGE}\n"));
+        let types = "type Persister = tester.Persister\ntype ApplyMsg = raftapi.ApplyMsg";
+        ("src/raft1/raft.go", "\"6.5840/raftapi\"; tester \"6.5840/tester1\"", types, "raftapi.Raft")
+    };
+    let values =
+        [("MODULE", module), ("IMPORTS", imports), ("TYPES", types), ("RESULT", result), ("SAVE", save)];
+    let solution = edit(include_str!("../lab/raft.txt")).replace("THREADED", path).replace("BUG", "");
+    package.write(file, &values.iter().fold(solution, |text, (name, value)| text.replace(name, value)));
+    package
+}
+
+/// Turns the lines of these parts into comments.
+fn without(solution: &str, parts: &[&str]) -> String {
+    let is_out = |line: &str| parts.iter().any(|part| line.ends_with(&format!("// {part}")));
+    solution.lines().map(|line| format!("{}{line}\n", if is_out(line) { "//" } else { "" })).collect()
+}
+
+const ALL_PARTS: &str = "testing elections (A), the log (B), persistence (C), snapshots (D)\n";
+
+/// A follower misses entries, gets a snapshot, and restarts from it.
+const INSTALL: &str = r#"{ "name": "install", "nodes": 3, "raft": { "snapshot_after": 2 }, "steps": [
+    { "elect": 0 }, { "crash": 2 }, { "repeat": { "times": 6, "steps": [{ "propose": "x{round}" }, { "sleep": "200ms" }] } },
+    { "restart": 2 }, { "sleep": "1s" }, { "reboot": "all" }] }"#;
+
+#[test]
+fn a_whole_solution_of_any_year_passes_from_any_of_its_folders_and_stays_unchanged() {
+    for year in bulk(&[2021, 2025][..], &[2021, 2023, 2025]) {
+        let package = lab(*year, str::to_string);
+        package.write("install.json", INSTALL);
+        let before = package.files();
+        let fuzz = |folder: &str| {
+            let options = format!("--seed 1 --runs {} --no-capsule", bulk(10, 1_000));
+            let ran =
+                go(package.path().join(folder), &format!("fuzz {options}")).ends(0, &[ALL_PARTS, "on lab@0"]);
+            ran.stdout.lines().next().map(String::from)
+        };
+        assert_eq!(fuzz("."), fuzz(if *year < 2025 { "src/raft" } else { "src/raft1" }));
+        let ran = go(package.path(), "run install.json --view table")
+            .ends(0, &["node 2 of 3 is made", "InstallSnapshot"]);
+        assert_eq!(ran.stdout.contains("asked before the install"), *year < 2023);
+        go(package.path().join("src"), "init").ends(3, &["needs no adapter"]);
+        assert_eq!(package.files(), before);
+    }
+}
+
+#[test]
+fn the_scenarios_of_the_course_wait_for_a_solution_and_ignore_the_size_of_its_log() {
+    let package = lab(2025, str::to_string);
+    let examples =
+        "example:re_election_3a example:snapshot_install_crash_3d example:crash_then_restart_leader";
+    go(package.path(), &format!("run {examples}")).ends(0, &["3 scenarios passed\n"]);
+    package.write(
+        "s.json",
+        r#"{ "name": "s", "nodes": 3, "steps": [{ "assert": { "term": { "of": 0, "at_least": 9 } } }] }"#,
+    );
+    go(package.path(), "run s.json").ends(1, &["did not hold within 10s"]);
+}
+
+#[test]
+fn a_solution_that_only_elects_gets_no_commands_and_no_crashes() {
+    let package = lab(2024, |solution| without(solution, &["B", "C", "D"]));
+    package.write("install.json", INSTALL);
+    let said = "testing elections (A); not the log (B), because no code sets CommandValid";
+    go(package.path(), "fuzz --seed 1 --runs 20")
+        .ends(0, &[said, "does not replicate commands yet: log_matching"]);
+    go(package.path(), "run example:leader_disconnect_reconnect_5").ends(0, &["PASS"]);
+    let skipped = go(package.path(), "run install.json");
+    assert!(skipped.stdout.contains("does not persist its state yet"), "{skipped:?}");
+}
+
+#[test]
+fn a_solution_without_persistence_passes_until_that_part_is_asked_for() {
+    let package = lab(2022, |solution| without(solution, &["C", "D"]));
+    go(package.path(), "fuzz --seed 1 --runs 30").ends(0, &["the log (B); not persistence (C), because"]);
+    go(package.path(), "fuzz --seed 1 --runs 500 --lab 3c --no-shrink --no-capsule")
+        .ends(1, &["persistence (C)\n", "--go . --lab persistence"]);
+    go("examples/threaded", "fuzz --lab log").ends(3, &["--lab needs a solution of the Raft lab"]);
+}
+
+#[test]
+fn the_skeleton_has_nothing_to_test() {
+    let package = lab(2024, |solution| solution.replace("\"Raft.\"+method", "\"Raft.RequestVote\""));
+    go(package.path(), "fuzz").ends(3, &["no code sends AppendEntries, which part A needs"]);
+}
+
+#[test]
+fn a_busy_loop_is_named_with_its_line() {
+    let spin =
+        "go func() { for rf.history.Index == 0 { rf.persister.mu.Lock(); rf.persister.mu.Unlock() } }()";
+    let package = lab(2023, |solution| solution.replace("\treturn rf\n", &format!("{spin}\nreturn rf\n")));
+    let text = std::fs::read_to_string(package.path().join("src/raft/raft.go")).unwrap();
+    let line = 1 + text.lines().position(|line| line == spin).unwrap();
+    go(package.path(), "fuzz --seed 1 --no-shrink --no-capsule")
+        .ends(1, &["busy loop", &format!("(raft.go:{line})")]);
+}
+
+#[test]
+fn a_student_sees_whether_a_fix_has_worked() {
+    // The solution forgets its vote at a restart.
+    let forgets =
+        |solution: &str| solution.replace("\treturn state, nil", "state.HasVoted = false\nreturn state, nil");
+    let package = lab(2025, forgets);
+    let text = r#"{ "name": "twice", "nodes": 3, "steps": [{ "isolate": 2 }, { "campaign": 0 },
+        { "until": { "that": { "vote": { "of": 1, "is": 0 } } } }, { "crash": [0, 1] }, { "restart": 1 }, { "reconnect": 2 },
+        { "campaign": 2 }, { "sleep": "50ms" }], "end": { "stop": "done" } }"#;
+    package.write("twice.json", text);
+    go(package.path(), "fuzz twice.json --seed 1 --runs 1 --no-shrink").ends(1, &["voted twice"]);
+    go(package.path(), "regress .seaworthy").ends(1, &["still there; reproduced"]);
+    let path = package.path().join("src/raft1/raft.go");
+    std::fs::write(&path, std::fs::read_to_string(&path).unwrap().replace("state.HasVoted = false\n", "\t"))
+        .unwrap();
+    go(package.path(), "explain").ends(5, &["the code has changed", " regress "]);
+    go(package.path(), "regress .seaworthy --nearby 30").ends(0, &["ok  ", "not found in 30 nearby runs\n"]);
+}

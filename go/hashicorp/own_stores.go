@@ -1,0 +1,217 @@
+//go:build seaworthy
+
+package hashicorp
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"seaworthy/sim"
+)
+
+// Stores has the stores of a node. Seaworthy supplies those that are nil.
+type Stores struct {
+	Log      raft.LogStore
+	Stable   raft.StableStore
+	Snapshot raft.SnapshotStore
+}
+
+// Each of the user's stores runs beside ours, which holds what the user's has promised to keep: a write reaches ours last, and a
+// removal first. The simulator learns from ours what the writes mean. After a crash, the user's store must have all that ours
+// has, and ours then follows it in the rest.
+
+// broken ends the node because a store has broken its promise.
+func broken(format string, values ...any) { panic(fmt.Sprintf(format, values...)) }
+
+// ownLog is the user's log store.
+type ownLog struct {
+	raft.LogStore
+	promised *store
+}
+
+func (l ownLog) IsMonotonic() bool {
+	monotonic, ok := l.LogStore.(raft.MonotonicLogStore)
+	return ok && monotonic.IsMonotonic()
+}
+
+func (l ownLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
+
+func (l ownLog) StoreLogs(entries []*raft.Log) error {
+	// The library may write over the entries of a gap without removing them.
+	if slices.ContainsFunc(entries, func(entry *raft.Log) bool { return l.promised.entries[entry.Index].Index != 0 }) {
+		must(0, l.promised.DeleteRange(entries[0].Index, entries[len(entries)-1].Index))
+	}
+	if err := l.LogStore.StoreLogs(entries); err != nil {
+		return err
+	}
+	return l.promised.StoreLogs(entries)
+}
+
+func (l ownLog) DeleteRange(first, last uint64) error {
+	must(0, l.promised.DeleteRange(first, last))
+	return l.LogStore.DeleteRange(first, last)
+}
+
+// recover checks the log after a start, and passes on the entries of a write that the crash has interrupted.
+func (l ownLog) recover() {
+	first, last := must(l.FirstIndex()), must(l.LastIndex())
+	if last > 0 && l.GetLog(last, new(raft.Log)) != nil {
+		broken("the log store gives %d as its last index, but has no such entry", last)
+	}
+	for _, index := range slices.Sorted(maps.Keys(l.promised.entries)) {
+		var found raft.Log
+		entry, err := l.promised.entries[index], l.GetLog(index, &found)
+		if err != nil || index < first || index > last {
+			broken("the log store has lost the entry at index %d, although StoreLogs had returned", index)
+		}
+		if found.Index != index || found.Term != entry.Term || found.Type != entry.Type || !bytes.Equal(found.Data, entry.Data) {
+			broken("the log store has another entry at index %d than the last one for which StoreLogs had returned", index)
+		}
+		if !bytes.Equal(found.Extensions, entry.Extensions) {
+			broken("the log store does not keep the field Extensions of the entry at index %d", index)
+		}
+	}
+	var more []*raft.Log
+	for index := max(first, 1); index <= last; index++ {
+		if _, exists := l.promised.entries[index]; !exists {
+			if found := new(raft.Log); l.GetLog(index, found) == nil {
+				more = append(more, found)
+			}
+		}
+	}
+	if len(more) > 0 {
+		must(0, l.promised.StoreLogs(more))
+	}
+}
+
+// ownStable is the user's stable store.
+type ownStable struct {
+	raft.StableStore
+	promised *store
+}
+
+func (s ownStable) Set(key, value []byte) error {
+	if err := s.StableStore.Set(key, value); err != nil {
+		return err
+	}
+	return s.promised.Set(key, value)
+}
+
+func (s ownStable) SetUint64(key []byte, value uint64) error {
+	if err := s.StableStore.SetUint64(key, value); err != nil {
+		return err
+	}
+	return s.promised.SetUint64(key, value)
+}
+
+// recover does what that of the log does. The checks notice a candidate that is not the promised one.
+func (s ownStable) recover() {
+	for _, key := range [][]byte{[]byte(currentTerm), []byte(voteTerm)} {
+		promised, _ := s.promised.GetUint64(key)
+		if found, _ := s.GetUint64(key); found < promised {
+			broken("the stable store has %d as %s, although SetUint64 had returned for %d", found, key, promised)
+		} else if found > promised {
+			must(0, s.promised.SetUint64(key, found))
+		}
+	}
+	promised, _ := s.promised.Get([]byte(voteCandidate))
+	if found, _ := s.Get([]byte(voteCandidate)); len(found) == 0 && len(promised) > 0 {
+		broken("the stable store has lost %s, although Set had returned", voteCandidate)
+	} else if !bytes.Equal(found, promised) {
+		must(0, s.promised.Set([]byte(voteCandidate), found))
+	}
+}
+
+// newestKey holds the position of the newest snapshot that the user's store has promised.
+const newestKey = "newest snapshot"
+
+// position orders snapshots as the library's own store does.
+type position struct{ Term, Index uint64 }
+
+func (p position) isBefore(other position) bool {
+	return cmp.Or(cmp.Compare(p.Term, other.Term), cmp.Compare(p.Index, other.Index)) < 0
+}
+
+func newestPromised() (newest position) {
+	if data := sim.Read(newestKey); data != nil {
+		sim.Decode(data, &newest)
+	}
+	return newest
+}
+
+// ownSnapshots is the user's snapshot store.
+type ownSnapshots struct{ raft.SnapshotStore }
+
+func (s ownSnapshots) Create(
+	version raft.SnapshotVersion, index, term uint64, members raft.Configuration, membersIndex uint64, transport raft.Transport,
+) (raft.SnapshotSink, error) {
+	sink, err := s.SnapshotStore.Create(version, index, term, members, membersIndex, transport)
+	if err != nil {
+		return nil, err
+	}
+	return &ownSink{SnapshotSink: sink, position: position{term, index}}, nil
+}
+
+// recover checks that the newest snapshot is still there.
+func (s ownSnapshots) recover() {
+	all, promised := must(s.List()), newestPromised()
+	if promised.Index > 0 && (len(all) == 0 || position{all[0].Term, all[0].Index}.isBefore(promised)) {
+		broken("the snapshot store has lost the snapshot up to index %d, although Close had returned", promised.Index)
+	}
+}
+
+type ownSink struct {
+	raft.SnapshotSink
+	position
+	hasEnded bool
+}
+
+func (s *ownSink) index() uint64 { return s.Index }
+
+func (s *ownSink) Cancel() error {
+	s.hasEnded = true
+	return s.SnapshotSink.Cancel()
+}
+
+func (s *ownSink) Close() error {
+	hadEnded, err := s.hasEnded, s.SnapshotSink.Close()
+	if s.hasEnded = true; hadEnded || err != nil {
+		return err
+	}
+	parts := []sim.Part{sim.SnapshotAt(int(s.Index))}
+	if newestPromised().isBefore(s.position) {
+		parts = append(parts, sim.Put(newestKey, sim.Encode(s.position)))
+	}
+	sim.Write(parts...)
+	return nil
+}
+
+// open returns the stores of a node that starts: ours, or the user's after a check.
+func (n *node) open() Stores {
+	stores := Stores{n.store, n.store, openSnapshots()}
+	if n.OpenStores == nil {
+		return stores
+	}
+	own := must(n.OpenStores("/"))
+	if own.Stable != nil {
+		stable := ownStable{own.Stable, n.store}
+		stable.recover()
+		stores.Stable = stable
+	}
+	if own.Log != nil {
+		log := ownLog{own.Log, n.store}
+		log.recover()
+		stores.Log = log
+	}
+	if own.Snapshot != nil {
+		snapshots := ownSnapshots{own.Snapshot}
+		snapshots.recover()
+		stores.Snapshot = snapshots
+	}
+	return stores
+}
