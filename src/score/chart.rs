@@ -1,12 +1,12 @@
 //! Draws a scorecard as SVG: a group of bars for each situation and figure.
 
+use super::Scorecard;
 use super::figures::{Cell, HEADINGS};
-use super::{Heading, Scorecard};
 use crate::text::{escaped, wrap};
 
 /// The palette of Okabe and Ito, which readers with colour blindness can tell apart.
 const COLOURS: [&str; 8] =
-    ["#0072b2", "#e69f00", "#009e73", "#cc79a7", "#56b4e9", "#d55e00", "#555555", "#f0e442"];
+    ["#0072b2", "#e69f00", "#009e73", "#cc79a7", "#56b4e9", "#d55e00", "#808080", "#f0e442"];
 const TITLES: [[&str; 2]; HEADINGS.len()] = [
     ["outage", "ms per run"],
     ["longest gap", "ms"],
@@ -19,7 +19,9 @@ const TITLES: [[&str; 2]; HEADINGS.len()] = [
     ["calls served", "per second"],
 ];
 const STYLE: &str = "text{font:12px system-ui,sans-serif;fill:#1b1f24}.head{font-weight:700}.soft{fill:#57606a}\
-                     .bad{fill:#b3261e;font-weight:700}";
+                     .bad{fill:#b3261e;font-weight:700}.paper{fill:#fff}path{stroke:#d0d7de}\
+                     @media(prefers-color-scheme:dark){text{fill:#e6edf3}.soft{fill:#a3adb8}.bad{fill:#ff8d85}\
+                     .paper{fill:#0f1318}path{stroke:#363f49}}";
 
 // In pixels.
 const MARGIN: usize = 16;
@@ -54,8 +56,7 @@ impl Canvas {
     }
 
     fn situation(&mut self, card: &Scorecard, name: &str, scales: [u64; TITLES.len()]) {
-        self.body +=
-            &format!("<path d=\"M{MARGIN} {}H{}\" stroke=\"#d0d7de\"/>\n", self.y - 7, WIDTH - MARGIN);
+        self.body += &format!("<path d=\"M{MARGIN} {}H{}\"/>\n", self.y - 7, WIDTH - MARGIN);
         self.y += 10;
         self.text((MARGIN, LEFT), "head", name);
         for (contender, colour) in card.contenders.iter().zip(COLOURS.iter().cycle()) {
@@ -82,10 +83,12 @@ impl Canvas {
     }
 }
 
-/// Returns the number that fills a bar, for each figure in these situations.
-fn scales(card: &Scorecard, situations: &[Heading]) -> [u64; TITLES.len()] {
-    let all =
-        situations.iter().flat_map(|one| card.contenders.iter().flat_map(|each| each.figures(&one.name)));
+/// Returns the number that fills a bar, for each figure.
+fn scales(card: &Scorecard) -> [u64; TITLES.len()] {
+    let all = card
+        .situations
+        .iter()
+        .flat_map(|one| card.contenders.iter().flat_map(|each| each.figures(&one.name)));
     let (mut largest, mut factors) = ([1; TITLES.len()], [1; TITLES.len()]);
     for (index, cell) in all.flat_map(|figures| figures.cells().into_iter().enumerate()) {
         match cell {
@@ -102,10 +105,8 @@ fn scales(card: &Scorecard, situations: &[Heading]) -> [u64; TITLES.len()] {
 #[must_use]
 pub fn chart(card: &Scorecard) -> String {
     let mut canvas = Canvas { body: String::new(), y: MARGIN + 10 };
-    let common = (card.contenders.len() == 1).then(|| scales(card, &card.situations));
-    let scope = if common.is_some() { "column" } else { "group of bars" };
     let title = format!(
-        "Seeds {}, virtual time. Shorter is better, except for calls served. Each {scope} has its own scale from 0.",
+        "Seeds {}, virtual time. Shorter is better, except for calls served. Each column has one scale from 0.",
         card.seed_range()
     );
     canvas.text((MARGIN, WIDTH), "soft", &title);
@@ -122,14 +123,14 @@ pub fn chart(card: &Scorecard) -> String {
         }
         canvas.y += LINE;
     }
+    let scales = scales(card);
     for situation in &card.situations {
-        let own = || scales(card, core::slice::from_ref(situation));
-        canvas.situation(card, &situation.name, common.unwrap_or_else(own));
+        canvas.situation(card, &situation.name, scales);
     }
     let Canvas { body, y: height } = canvas;
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\">\n\
          <title>Seaworthy scorecard</title>\n<style>{STYLE}</style>\n\
-         <rect width=\"100%\" height=\"100%\" fill=\"#fff\"/>\n{body}</svg>\n"
+         <rect width=\"100%\" height=\"100%\" class=\"paper\"/>\n{body}</svg>\n"
     )
 }
