@@ -24,7 +24,7 @@ pub(crate) struct Tally {
 }
 
 /// Draws a small history of a random shape.
-fn draw_small(stream: &mut Stream) -> Drawn {
+pub(super) fn draw_small(stream: &mut Stream) -> Drawn {
     let weights = match stream.below(5) {
         0 => [4, 4, 0, 0, 0],
         1 => [3, 2, 4, 0, 0],

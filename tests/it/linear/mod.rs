@@ -6,6 +6,7 @@ mod compare;
 mod formats;
 mod history_file;
 mod initial;
+mod orders;
 mod random;
 
 use crate::support::bulk;

@@ -100,6 +100,8 @@ pub struct History {
     begins_absent: bool,
     /// Whether some events have no time. Theirs is 0.
     lacks_times: bool,
+    faults: Vec<(u64, String)>,
+    is_fault_open: bool,
 }
 
 /// What a history leaves open, as Jepsen's do.
@@ -258,6 +260,20 @@ impl History {
     #[must_use]
     pub fn operations(&self) -> &[Operation] {
         &self.operations
+    }
+
+    /// Returns the events of Jepsen's nemesis, each with its number and its name.
+    #[must_use]
+    pub fn faults(&self) -> &[(u64, String)] {
+        &self.faults
+    }
+
+    /// Adds an event of the nemesis, unless it is the second of its operation.
+    pub(crate) fn add_fault(&mut self, number: u64, name: String) {
+        self.is_fault_open = !self.is_fault_open || self.faults.last().is_none_or(|(_, last)| *last != name);
+        if self.is_fault_open {
+            self.faults.push((number, name));
+        }
     }
 
     /// Sets the minimum number of the next event. Numbers only increase.

@@ -76,6 +76,16 @@ const OTHER_NAMES: [(&str, &str); 8] = [
     ("release", "a lock"),
 ];
 
+/// Returns the name of the operation, if the event is one of the nemesis.
+pub(super) fn fault(raw: &Raw<'_>) -> Option<String> {
+    let text =
+        |names: &[&str]| match &raw.fields.iter().find(|field| names.contains(&&*field.name))?.value.value {
+            Json::Text(text) => Some(plain(text)),
+            _ => None,
+        };
+    (text(&["process"])? == "nemesis").then(|| text(&["f", "op"]).unwrap_or("fault").to_string())
+}
+
 /// Understands an event. Returns `None` for an event of the nemesis, which is no client.
 pub(super) fn read(raw: Raw<'_>, number: u64, numbered: Numbered) -> Result<Option<Event<'_>>, Flaw> {
     let Raw { fields, range, .. } = raw;

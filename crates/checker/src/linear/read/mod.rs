@@ -181,6 +181,9 @@ impl Reader {
             }
             last = raw.line;
             let number = if self.known.numbered == Numbered::Lines { raw.line } else { count };
+            if let Some(name) = event::fault(&raw) {
+                self.history.add_fault(number, name);
+            }
             let Some(mut event) = event::read(raw, number, self.known.numbered)? else { continue };
             if self.layout.keys {
                 event.split()?;

@@ -129,6 +129,27 @@ impl<'h> Search<'h> {
         self.progress
     }
 
+    /// Searches for about `budget` steps. Returns the valid order that gets furthest, and the operation whose return ends it.
+    pub(crate) fn furthest(&mut self, budget: u64) -> (Vec<usize>, Option<usize>) {
+        // `shared` operations at the beginning of `best` are still executed, so only the others are copied.
+        let (mut best, mut shared, mut reach, mut blocked) = (Vec::new(), 0, (0, 0), None);
+        while self.progress == Progress::Open && self.steps() < budget {
+            if let (false, Event::Return(operation)) = (self.fresh, self.events[self.cursor])
+                && (self.cursor, self.taken.len()) > reach
+            {
+                best.truncate(shared);
+                best.extend(self.taken[shared..].iter().map(|taken| taken.operation));
+                (shared, reach, blocked) = (best.len(), (self.cursor, best.len()), Some(operation));
+            }
+            self.run(1);
+            shared = shared.min(self.taken.len());
+        }
+        match self.progress {
+            Progress::Decided(true) => (self.taken.iter().map(|taken| taken.operation).collect(), None),
+            Progress::Decided(false) | Progress::Open => (best, blocked),
+        }
+    }
+
     /// Executes all reads that fit. Then the configuration is either new, or known to lead nowhere.
     fn take_reads(&mut self) {
         let mut at = self.next[BORDER];
