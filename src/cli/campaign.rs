@@ -1,6 +1,7 @@
-//! The report of a campaign as text and JSON. [`junit`] writes the reports for build servers.
+//! The report of a campaign as text and JSON. `page.rs` writes it as a page, and [`junit`] writes the reports for build servers.
 
 mod kind;
+mod page;
 
 pub(crate) use kind::Kind;
 
@@ -190,14 +191,20 @@ pub(crate) fn print_report(
         print_totals(results, &groups, output)?;
         failures.iter().find_map(Kind::explain).map_or(Ok(()), |command| output.next(&command))?;
     }
+    let replay = replay_command(results.campaign(), context);
+    let rest: Vec<_> = groups
+        .iter()
+        .skip(GROUPS_SHOWN)
+        .map(|group| Kind::recorded(group, &replay, context.accepted))
+        .collect();
+    let all: Vec<&Kind<'_>> = failures.iter().chain(&rest).collect();
     if let Some(path) = &args.junit {
-        let replay = replay_command(results.campaign(), context);
-        let rest: Vec<_> = groups
-            .iter()
-            .skip(GROUPS_SHOWN)
-            .map(|group| Kind::recorded(group, &replay, context.accepted))
-            .collect();
-        junit::write_campaign(path, results, failures.iter().chain(&rest), context, &known, output);
+        junit::write_campaign(path, results, all.iter().copied(), context, &known, output);
+    }
+    if let Some(path) = &args.html
+        && let Err(error) = page::write(path, results, &all, context, &known)
+    {
+        output.not_written(Failure::file(path, error));
     }
     if args.github {
         failures.iter().for_each(|one| output.warn(&junit::annotation(one)));

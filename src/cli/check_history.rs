@@ -1,6 +1,7 @@
 //! `seaworthy check-history`: checks whether client histories are linearizable.
 
 mod doubts;
+mod page;
 
 use crate::cli::args::Format;
 use crate::cli::output::{Output, counted, source_name};
@@ -44,12 +45,18 @@ pub(crate) struct CheckHistory {
     /// [default: 500 for each operation, at least 5000000 and at most 100000000]
     #[arg(long, value_name = "STEPS", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) budget: Option<u64>,
+    /// Write a page that draws the calls, their longest valid order, and the call that fits nowhere
+    #[arg(long, value_name = "FILE")]
+    pub(crate) html: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
 }
 
 pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<Exit, Failure> {
+    if args.html.is_some() && args.files.len() > 1 {
+        return Err(Failure::new(Exit::Usage, "--html draws one history: give one file"));
+    }
     let model = match args.model {
         ModelName::Register => Model::register(),
         ModelName::Kv => Model::kv(),
@@ -91,6 +98,11 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
             Verdict::Linearizable => {}
             Verdict::Violation(_) => violated = true,
             Verdict::Undecided { .. } => undecided = true,
+        }
+        if let Some(path) = &args.html
+            && let Err(error) = std::fs::write(path, page::page(name, history, &model, &checked, &doubts))
+        {
+            output.not_written(Failure::file(path, error));
         }
         if args.format == Format::Json {
             documents.push(document(name, history, &checked, &doubts));

@@ -38,7 +38,7 @@ impl<'a> Paths<'a> {
 
     fn report(mut self, report: &'a ReportOptions) -> Self {
         self.capsules = (!report.no_capsule).then_some(&report.capsules);
-        self.junit(report.junit.as_ref(), Package::Fuzz)
+        self.junit(report.junit.as_ref(), Package::Fuzz).output("--html", report.html.as_ref())
     }
 
     fn junit(mut self, path: Option<&'a PathBuf>, package: Package) -> Self {
@@ -100,7 +100,9 @@ impl<'a> Paths<'a> {
             Command::Explain(args) => paths.input(Some(&args.file)),
             Command::Debug(args) => paths.input(Some(&args.file)),
             Command::Show(args) => paths.input(Some(&args.file)),
-            Command::CheckHistory(args) => Self { inputs: args.files.clone(), ..paths },
+            Command::CheckHistory(args) => {
+                Self { inputs: args.files.clone(), ..paths }.output("--html", args.html.as_ref())
+            }
             Command::Check(_)
             | Command::CheckNode(_)
             | Command::Init(_)

@@ -43,9 +43,8 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
         warnings: serde_json::from_value(of_end("warnings").clone()).unwrap_or_default(),
         inevitable: serde_json::from_value(of_end("inevitable").clone()).unwrap_or_default(),
         likelihood: serde_json::from_value(of_end("likelihood").clone()).unwrap_or_default(),
-        captions: scenario.as_ref().map(Scenario::captions).unwrap_or_default(),
-        disks: scenario.map(|scenario| disks_of(&scenario, header)).unwrap_or_default(),
-        ..About::default()
+        disks: scenario.as_ref().map(|scenario| disks_of(scenario, header)).unwrap_or_default(),
+        ..scenario.as_ref().map(report::about_scenario).unwrap_or_default()
     }
 }
 
@@ -109,6 +108,7 @@ pub(crate) fn next_to(path: &Path, capsule: &Capsule) -> Result<Option<PathBuf>,
     let likelihood = Likelihood::of_steps(shown, &outcome, limits).map_err(unknown)?;
     let about = About {
         warnings: warnings(&outcome),
+        is_minimal: capsule.story.is_some(),
         ..likelihood.about(shown, &outcome, replay_of(path).command("replay", None))
     };
     let mut text = Vec::new();

@@ -18,6 +18,9 @@ pub fn about_scenario(scenario: &Scenario) -> About {
         shows: scenario.shows.clone(),
         captions: scenario.captions(),
         disks: beginnings(scenario).collect(),
+        options: super::options::options(scenario),
+        scenario: scenario.to_text(),
+        is_minimal: is_by_hand(scenario),
         ..About::default()
     }
 }

@@ -3,6 +3,7 @@
 mod about;
 mod command;
 mod json;
+mod options;
 mod text;
 
 #[doc(hidden)]

@@ -15,7 +15,9 @@ function measureTexts() {
     top: Math.max(box.top, frame.top),
     bottom: Math.min(box.bottom, frame.bottom),
   });
-  const shapes = [...document.querySelectorAll("rect, circle")].map((shape) => [shape, shape.getBoundingClientRect()]);
+  const shapes = [...document.querySelectorAll("rect, circle")]
+    .filter((shape) => getComputedStyle(shape).fill !== "none")
+    .map((shape) => [shape, shape.getBoundingClientRect()]);
   const fillOf = (style) => colour(style.fill, style.fillOpacity);
 
   /** Returns the colours behind the start, middle and end of an SVG text: its halo, or the shapes below it. */

@@ -71,7 +71,7 @@ testReport("a time is at the same place in the diagram, the overview and the sli
   assert.equal(await selectedEvent(page), late.n);
   assert.ok((await page.textContent("#event-title")).endsWith(`at ${shown}`));
   const [slider, picture] = [await page.locator("#scrub").boundingBox(), await page.locator("#picture").boundingBox()];
-  for (const x of [200, 300, 1000, 1100]) {
+  for (const x of [200, 300, 700, 800]) {
     await page.mouse.click(picture.x + x, slider.y + slider.height / 2);
     await redrawn(page);
     // The selection moves back to the last event.
@@ -118,7 +118,7 @@ testReport("calls show operation and duration, and the slowest can be selected",
   assert.equal(await selectedEvent(page), calls[2].n);
   await page.click("#slowest button");
   assert.equal(await selectedEvent(page), slowest.n);
-  assert.ok((await textsOf(page, ".call-label")).includes(`${operation} · ${duration}`));
+  assert.ok((await textsOf(page, ".call-label")).includes(`${operation}: ${result} · ${duration}`));
   assert.ok((await page.textContent("#links")).startsWith(`${client}: ${operation} took ${duration}`));
   await page.fill("#search", `→ ${client}`);
   const replies = records.filter(({ record }) => record.sent?.id.to === slowest.client + header.processes);

@@ -107,7 +107,7 @@ test("no label covers another", { skip }, async () => {
   }
   const { page, seen } = await openPage();
   await page.goto(`file://${join(root, "docs/figure_8.svg")}`);
-  assert.deepEqual(await covered(page, "text"), [], "the picture in the README");
+  assert.deepEqual(await covered(page, "text"), [], "the picture of Figure 8");
   assertQuiet(seen);
   await page.close();
 });
@@ -146,7 +146,10 @@ test("each key jumps to the right event", { skip }, async () => {
   await press(page, "End");
   assert.equal(await selectedEvent(page), records.length);
   await press(page, "Home", "f");
-  const faults = ofKind(records, "crashed", "panicked", "paused", "injected", "write_failed").map((line) => line.n);
+  const isFault = ({ record }) => !/^."(hold|release|deliver)/.test(JSON.stringify(record.injected?.fault ?? ""));
+  const faults = ofKind(records, "crashed", "panicked", "paused", "injected", "write_failed")
+    .filter(isFault)
+    .map((line) => line.n);
   assert.equal(await selectedEvent(page), faults[0]);
   await press(page, "f", "Shift+F");
   assert.equal(await selectedEvent(page), faults[0]);

@@ -5,7 +5,8 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { legibilityProblems } from "./legibility.mjs";
-import { assertQuiet, browserPath, close, open, openPage, playground, press, redrawn, run } from "./support.mjs";
+import { assertQuiet, browserPath, close, folder, found, open, openPage, playground, press, redrawn } from "./support.mjs";
+import { run, seaworthy } from "./support.mjs";
 
 const skip = browserPath ? false : "no browser found: install chromium, or set SEAWORTHY_BROWSER to one";
 after(close);
@@ -22,7 +23,11 @@ const directory = process.env.SEAWORTHY_SCREENSHOTS;
 async function problemsOf(page, report = page) {
   await redrawn(report);
   const problems = (await Promise.all(page.frames().map(legibilityProblems))).flat();
-  const { y, height } = await report.locator("#diagram").boundingBox();
+  // The explanation comes first. It shares the first screen with the history or the diagram, except on a phone.
+  const isPhone = page.viewportSize().width < 600;
+  const first = report.locator(isPhone ? "#why:visible, #diagram" : "#views > #history, #diagram").first();
+  if ((await first.count()) === 0) return problems;
+  const { y, height } = await first.boundingBox();
   return y + height > page.viewportSize().height ? [...problems, "the diagram is not on the first screen"] : problems;
 }
 
@@ -57,6 +62,32 @@ for (const [name, file] of [
   });
 }
 
+for (const [name, mutation] of [
+  ["stuck-cluster", "parts_in_any_order"],
+  ["stale-read", "read_before_applied"],
+]) {
+  test(`the report of the ${name} is legible on every screen`, { skip }, async () => {
+    const { page, seen } = await open(found(mutation).page, SCREENS[0]);
+    await checkScreens(name, page);
+    assertQuiet(seen);
+    await page.close();
+  });
+}
+
+test("the pages of a history and of a campaign are legible on every screen", { skip }, async () => {
+  const [history, campaign] = [join(folder, "history.html"), join(folder, "campaign.html")];
+  seaworthy(["check-history", "tests/histories/lost_update.ndjson", "--html", history], [1]);
+  const search = ["fuzz", "--seed", "3", "--runs", "60", "--max-fail", "60", "--mutation", "commit_not_capped"];
+  seaworthy([...search, "--no-shrink", "--capsules", join(folder, "kinds"), "--html", campaign], [1]);
+  for (const [name, path] of Object.entries({ history, campaign })) {
+    const { page, seen } = await openPage(SCREENS[0]);
+    await page.goto(`file://${path}`);
+    await checkScreens(name, page);
+    assertQuiet(seen);
+    await page.close();
+  }
+});
+
 test("the playground is legible on every screen", { skip: skip || (!existsSync(playground) && "it is not built") }, async () => {
   const { page, seen } = await openPage(SCREENS[0]);
   await page.goto(`file://${playground}`);
@@ -71,7 +102,7 @@ test("each check finds its defect, and every term has a legible colour", { skip 
   const { page } = await open(run("defects", MINIMAL).page);
   for (const [content, wanted] of [
     [".lane-name { translate: 30px } .on-role { translate: -40px }", /^overlap: node 0 \| /],
-    ["#summary { margin-top: -20px }", /^overlap: Node \d committed/],
+    ["#details { margin-top: -20px }", /^overlap: Node \d committed/],
     ["#summary { font-size: 10.5px }", /^too small: Rule/],
     ["#picture { scale: 0.9 }", /^too small: node 0/],
     // 4.48 to 1.

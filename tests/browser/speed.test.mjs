@@ -74,15 +74,23 @@ test("a report of 300,000 records is written, opened and navigated fast enough",
     }
     return times.sort((one, other) => one - other);
   });
+  await press(page, "0", "Home", "l", "l", "Space");
+  const gaps = await page.evaluate(async () => {
+    const times = [];
+    while (times.length < 200) times.push(await new Promise(requestAnimationFrame));
+    return times.slice(1).map((time, frame) => time - times[frame]);
+  });
+  await press(page, "Space");
   const summary =
     `${records.length} records: written in ${Math.round(written)} ms, drawn ${Math.round(took)} ms after opening, ` +
     `${Math.round(memory / 1e6)} MB of memory, ${Math.round(frames[frames.length >> 1])} ms per frame (median), ` +
-    `${Math.round(frames.at(-1))} ms at most`;
+    `${Math.round(frames.at(-1))} ms at most, ${Math.round(Math.max(...gaps))} ms at most between two frames of play`;
   t.diagnostic(summary);
   const slow = Number(process.env.SEAWORTHY_BROWSER_SLOW ?? 1);
   assert.ok(written < 1000 * slow, summary);
   assert.ok(took < 2000 * slow, summary);
   assert.ok(frames[frames.length >> 1] < 50 * slow, summary);
+  assert.ok(Math.max(...gaps) < 100 * slow, summary);
   const draw = randomNumbers(11);
   for (let moment = 0; moment < 5; moment++) await compareState(page, trace, 1 + draw(records.length));
   assertQuiet(seen);

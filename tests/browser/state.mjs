@@ -36,8 +36,9 @@ function expectedFields(state) {
   const last = lastIndex(state.disk.log);
   const diskVote = state.disk.vote === null ? "" : `, vote for node ${state.disk.vote}`;
   const diskSnapshot = state.disk.snapshot ? `, snapshot up to index ${state.disk.snapshot.index}` : "";
+  const role = state.role === "follower" && state.members.learners?.includes(state.node) ? "learner" : state.role;
   return {
-    role: state.life === 0 ? "not started" : !state.up ? "down" : state.paused ? "paused" : state.role.replace("_", "-"),
+    role: state.life === 0 ? "not started" : !state.up ? "down" : state.paused ? "paused" : role.replace("_", "-"),
     ...Object.fromEntries(["term", "vote", "commit", "applied"].map(inMemory)),
     restarts: state.life > 1 ? `${state.life - 1}` : "",
     snapshot: snapshot(state.snapshot),

@@ -42,6 +42,14 @@ export function scenario(name, value) {
   return path;
 }
 
+/** Searches for an injected bug. Returns the paths of its capsule, of the report beside it, and of the campaign's page. */
+export function found(mutation) {
+  const [capsules, campaign] = [join(folder, `capsules of ${mutation}`), join(folder, `campaign_${mutation}.html`)];
+  const search = ["fuzz", "--seed", "2", "--runs", "5000", "--mutation", mutation, "--format", "json"];
+  const capsule = JSON.parse(seaworthy([...search, "--capsules", capsules, "--html", campaign], [1])).runs[0].capsule.file;
+  return { capsule, page: capsule.replace(/json$/, "html"), campaign };
+}
+
 // The headless shell is the same engine without a window, and needs a third less time.
 const paths = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"].map((name) => `/usr/bin/${name}`);
 export const browserPath = process.env.SEAWORTHY_BROWSER ?? paths.find(existsSync);

@@ -41,6 +41,7 @@ mod nodes;
 mod old_names;
 mod other_viewers;
 mod output_files;
+mod plain_pages;
 mod point_of_no_return;
 #[cfg(all(unix, feature = "mutations"))]
 mod project_file;

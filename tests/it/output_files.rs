@@ -23,13 +23,15 @@ fn directory(name: &str) -> PathBuf {
 }
 
 /// Every option that names an output, after a command that would run.
-const OUTPUTS: [&str; 13] = [
+const OUTPUTS: [&str; 15] = [
     "run scenario.json --junit",
     "run scenario.json --trace",
     "run scenario.json --html",
     "fuzz scenario.json --runs 3 --results",
     "fuzz scenario.json --runs 3 --junit",
     "merge results.ndjson --junit",
+    "fuzz scenario.json --runs 3 --html",
+    "merge results.ndjson --html",
     "merge results.ndjson --output",
     "replay 1 --scenario scenario.json --trace",
     "replay 1 --scenario scenario.json --html",
@@ -40,7 +42,8 @@ const OUTPUTS: [&str; 13] = [
 ];
 
 /// These have no scenario or trace as their input.
-const MORE: [&str; 3] = ["import log --output", "replay 1 --output", "replay scenario.json --junit"];
+const MORE: [&str; 4] =
+    ["check-history log --html", "import log --output", "replay 1 --output", "replay scenario.json --junit"];
 
 #[test]
 fn every_option_that_names_an_output_is_tested_here() {

@@ -84,7 +84,7 @@ fn every_command_respects_the_width_and_leaves_json_alone() {
 
 #[test]
 fn roles_have_the_terminal_colour_that_is_nearest_to_theirs_in_the_report() {
-    let css = std::fs::read_to_string(root().join("crates/view/src/page/style.css")).unwrap();
+    let css = std::fs::read_to_string(root().join("crates/view/src/page/base.css")).unwrap();
     let level = |step: i32| if step == 0 { 0 } else { 55 + 40 * step };
     let rgb = |number: i32| match number - 16 {
         cube @ ..216 => [cube / 36, cube / 6 % 6, cube % 6].map(level),

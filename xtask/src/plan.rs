@@ -85,6 +85,7 @@ static TASKS: &[Task] = &[
     task("dist", When::Night, dist::run, "write the release archive for this machine to target/dist"),
     task("slurm", When::Night, slurm::run, "docs/clusters.md on a private Slurm").with(Priority::Alone),
     task("page-speed", When::Night, pages::speed, "a long HTML report is fast").with(Priority::Alone),
+    task("picture", When::ByName, pages::picture, "write docs/report.png, which the README shows"),
     task("playground", When::ByName, playground::run, "write playground.html"),
     task("scorecard", When::ByName, scorecard::run, "measure docs/scorecard.md again"),
     task("figures", When::ByName, examples::figures::run, "measure the figures of docs/other-rafts/ again"),

@@ -260,6 +260,27 @@ impl Tally {
         })
     }
 
+    /// Returns what a run can do, each with the number of runs that did it.
+    #[must_use]
+    pub fn reached(&self) -> Vec<(String, u64)> {
+        let stalled = self.recognition.as_ref().map(|_| ("stalled a goroutine", self.stalled));
+        let actions = self.actions().into_iter().chain(stalled).map(|(what, runs)| (what.to_string(), runs));
+        let faults = DISK_FAULTS.iter().filter_map(|name| self.disk_faults.get_key_value(*name));
+        actions.chain(faults.map(|(name, runs)| (format!("met the disk fault {name}"), *runs))).collect()
+    }
+
+    const fn actions(&self) -> [(&'static str, u64); 7] {
+        [
+            ("committed something", self.committed),
+            ("held several elections", self.elected_again),
+            ("installed a snapshot", self.installed_snapshot),
+            ("changed the configuration", self.changed_members),
+            ("lost unsynced data", self.lost_unsynced),
+            ("crashed at a storage operation", self.crashed_at_operation),
+            ("used clients", self.used_clients),
+        ]
+    }
+
     /// Returns the statistics as text.
     #[must_use]
     pub fn text(&self) -> String {
@@ -267,20 +288,13 @@ impl Tally {
             let permille = count.saturating_mul(1_000).checked_div(self.runs).unwrap_or(0);
             format!("{count} ({}.{}%)", permille / 10, permille % 10)
         };
-        let rows = [
-            ("committed something", share(self.committed)),
-            ("held several elections", share(self.elected_again)),
-            ("installed a snapshot", share(self.installed_snapshot)),
-            ("changed the configuration", share(self.changed_members)),
-            ("lost unsynced data", share(self.lost_unsynced)),
-            ("crashed at a storage operation", share(self.crashed_at_operation)),
-            ("used clients", share(self.used_clients)),
+        let others = [
             ("client operations", format!("{} called, {} answered", self.client_calls, self.client_answers)),
             ("skipped the liveness check", share(self.excused)),
             ("skipped a check of service", share(self.skipped_drill)),
         ];
-        let mut lines: Vec<String> =
-            rows.into_iter().map(|(name, value)| format!("  {name:<32}{value}")).collect();
+        let rows = self.actions().into_iter().map(|(name, runs)| (name, share(runs))).chain(others);
+        let mut lines: Vec<String> = rows.map(|(name, value)| format!("  {name:<32}{value}")).collect();
         lines.extend(
             self.recognition
                 .as_ref()

@@ -75,6 +75,7 @@ async function play(moment = "", digest = null, input = currentInput()) {
   const head = JSON.parse(end < 0 ? answer : answer.slice(0, end));
   if (end < 0) return showErrors(head);
   seedBox.value = head.seed;
+  shown = { ...input, seed: head.seed };
   await remember(head, moment, input);
   showVerdict(head, digest, input.text);
   showReport(answer.slice(end + 1), head.name, moment);
@@ -175,10 +176,29 @@ const momentOf = (parts) => {
 
 addEventListener("message", (event) => {
   const frame = at("frame").querySelector("iframe");
-  if (!frame || event.source !== frame.contentWindow || typeof event.data?.moment !== "string") return;
+  if (!frame || event.source !== frame.contentWindow) return;
+  if (event.data?.step) return void takeOver(event.data);
+  if (typeof event.data?.moment !== "string") return;
   address.moment = momentOf(new URLSearchParams(event.data.moment.slice(1)));
   writeAddress();
 });
+
+/** The input of the run that is shown. */
+let shown = null;
+
+/** Replaces what follows a moment of the run that is shown by the step of a click. */
+async function takeOver({ step, record, nanos, plays, speed }) {
+  if (!(await leave())) return;
+  const answer = await runTask("Running", () => ask("take_over", JSON.stringify({ ...shown, step, record, nanos })));
+  if (answer === undefined) return;
+  const changed = JSON.parse(answer);
+  if (!changed) return setStatus("This run cannot be changed by a click. Edit its scenario instead.", "failed");
+  if (!changed.text) return setStatus(changed.remark, "failed");
+  setText(changed.text);
+  seedBox.value = shown.seed;
+  await play(`e=${changed.record}&axis=time&speed=${Number(speed)}${plays ? "&play=1" : ""}`);
+  if (changed.remark) statusLine.append(` · ${changed.remark}`);
+}
 
 /** Loads a scenario into the editor. */
 function load(path, text) {

@@ -16,6 +16,14 @@ const VERBS = {
   },
   set_bug: (exports) => text(exports, exports.set_bug()),
   bugs: (exports) => text(exports, exports.bugs()),
+  take_over(exports) {
+    try {
+      return text(exports, exports.take_over());
+    } catch (error) {
+      if (!exports.has_panicked()) throw error;
+      return "null";
+    }
+  },
   /** Returns the errors in a scenario or its seed, or an empty text if it can run. */
   wrong: (exports) => text(exports, exports.wrong()),
   /** Tries `count` seeds from `first` on. Returns the first that fails, or null. */

@@ -6,6 +6,7 @@
 mod bug;
 mod panic;
 mod play;
+mod take_over;
 
 use seaworthy::capsule::{Answer, Capsule, Replayed};
 use seaworthy::execute::{Limits, Run};
@@ -92,6 +93,12 @@ pub extern "C" fn bugs() -> usize {
 #[unsafe(no_mangle)]
 pub extern "C" fn set_bug() -> usize {
     put_answer(bug::with_bug(&question_text()))
+}
+
+/// Returns the scenario of the question with the step of a click. See [`take_over::take_over`].
+#[unsafe(no_mangle)]
+pub extern "C" fn take_over() -> usize {
+    put_answer(take_over::take_over(&question_text()))
 }
 
 /// Runs the scenario that is the question and returns the digest, or 0 if the text is not a scenario.

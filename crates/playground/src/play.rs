@@ -35,21 +35,21 @@ impl Observer<MessageFacts, Note> for KeepRecords {
 }
 
 /// A question: `{"text": the scenario, "file": its file name, "seed": a seed, or empty for the scenario's own}`.
-struct Question {
+pub(crate) struct Question {
     text: String,
     file: String,
     seed: String,
 }
 
 impl Question {
-    fn read(question: &str) -> Self {
+    pub(crate) fn read(question: &str) -> Self {
         let question: Value = serde_json::from_str(question).unwrap_or_default();
         let word = |name: &str| question[name].as_str().unwrap_or_default().to_string();
         Self { text: word("text"), file: word("file"), seed: word("seed") }
     }
 
     /// Returns the scenario and the seed, or the errors in them as JSON.
-    fn scenario(&self) -> Result<(Scenario, u64), Value> {
+    pub(crate) fn scenario(&self) -> Result<(Scenario, u64), Value> {
         let file = Path::new(&self.file);
         let scenario = Scenario::of_bytes(file, self.text.as_bytes(), unknown_name);
         let scenario = scenario.map_err(|error| problems(&error))?;

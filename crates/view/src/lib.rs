@@ -24,8 +24,10 @@ mod compat;
 mod cuts;
 mod describe;
 pub mod diff;
+mod document;
 mod events;
 mod faults;
+mod history;
 mod json;
 mod keeper;
 mod layout;
@@ -58,6 +60,7 @@ pub use cluster::{Cluster, Mark, Reach, Standing};
 #[doc(hidden)]
 pub use compat::*;
 pub use describe::timer_name;
+pub use document::{Content, Document};
 pub use json::printable;
 pub use keeper::{Keeper, Kept};
 pub use likelihood::{Moment, PointOfNoReturn, course, since};

@@ -1,10 +1,17 @@
 //! Recognizes the marks that the steps of a scenario leave in the records.
 
+use seaworthy_checker::record::Record;
+
 /// How the marks of the liveness check start.
 pub(crate) const END: &str = "end: ";
 
 /// How the mark of a passed liveness check starts.
 pub(crate) const LIVE: &str = "live: ";
+
+/// Returns whether a record is a mark of the liveness check. The first one begins it.
+pub(crate) fn begins_check(record: &Record) -> bool {
+    matches!(record, Record::Marked { text } if text.starts_with(END))
+}
 
 /// Returns whether a step has only waited for something or checked it.
 pub(crate) fn is_check(step: &str) -> bool {

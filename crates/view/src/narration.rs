@@ -1,9 +1,10 @@
 //! A run in sentences: one per event, and the violation at the end.
 //!
-//! `sentences.rs` words the events and `brief.rs` shortens them. `decisive.rs` finds those that are always listed, and
-//! `listing.rs` fills the rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck.
-//! `evidence.rs` adds what only a whole program shows.
+//! `account.rs` collects the parts, for a terminal and for the HTML report. `sentences.rs` words the events and `brief.rs`
+//! shortens them. `decisive.rs` finds those that are always listed, and `listing.rs` fills the rest of a screen. `loops.rs` and
+//! `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only a whole program shows.
 
+mod account;
 mod brief;
 mod decisive;
 mod evidence;
@@ -13,26 +14,19 @@ mod obstacles;
 mod sentences;
 mod votes;
 
+pub(crate) use account::Account;
 pub(crate) use evidence::Evidence;
+pub(crate) use listing::{Event, LOOP};
 
 use crate::describe::Words;
-use crate::likelihood::{PointOfNoReturn, course};
+use crate::likelihood::PointOfNoReturn;
 use crate::records::Records;
-use decisive::Counted;
-use listing::{Listing, rows};
-use loops::Loop;
 use seaworthy_checker::record::{BEGINNINGS, Hash64, MessageFacts, Record};
-use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_text::{escaped, time};
-use sentences::{Sentence, describe, sentences};
+use seaworthy_checker::violation::Violation;
+use seaworthy_text::time;
+use sentences::{describe, sentences};
 use sim_core::{Stamp, VirtualTime};
 use std::collections::BTreeMap;
-
-/// The rows of 80 columns that an explanation fills: a screen of 60, without a heading and a next command.
-const ROWS: usize = 54;
-
-/// The same for a verbose explanation.
-const ROWS_VERBOSE: usize = 5_000;
 
 /// What an explanation holds besides the violation and the events that lead to it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -73,98 +67,16 @@ impl Records<'_> {
     /// Returns the parts of a [`narrative`].
     #[must_use]
     pub fn explanation(self, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Explanation {
-        let (words, mut sentences) = sentences(
-            self,
-            violation.map_or(u64::MAX, |violation| last_record(self, violation)),
-            options.is_verbose,
-        );
-        let counted = violation.and_then(|violation| Counted::of(self, violation));
-        let decisive =
-            violation.map(|found| decisive::records(self, found, counted.as_ref())).unwrap_or_default();
-        let evidence = violation.map(|violation| Evidence::new(self, violation, &decisive, options));
-        let stalls = evidence.iter().flat_map(|evidence| &evidence.stalls);
-        let stalls = stalls.flat_map(|(stall, _)| [Some(stall.begin), stall.end]).flatten();
-        for record in decisive.iter().copied().chain(stalls.map(|stamp| stamp.number)) {
-            let after = sentences.partition_point(|sentence| sentence.number <= record);
-            sentences[..after].last_mut().into_iter().for_each(Sentence::decide);
-        }
-        let point = options.point.and_then(PointOfNoReturn::clear_step).and_then(|(before, since)| {
-            let after = sentences.partition_point(|sentence| sentence.number <= since.after.number);
-            // That the last event makes the failure certain is no news.
-            let is_news = after < sentences.len();
-            let sentence = sentences[..after].last_mut().filter(|it| is_news && !it.head.is_empty())?;
-            sentence.decide();
-            Some((sentence.number, before, since))
-        });
-        sentences.retain(Sentence::is_shown);
-
-        let waited =
-            violation.filter(|it| it.property.needs_live_end() || it.property == Property::Expectation);
-        let repeated = waited.and_then(|violation| Loop::find(&sentences, violation.at));
-        let since = repeated.as_ref().map(|repeated| repeated.second_half);
-        let mut below =
-            waited.map(|violation| obstacles::describe(self, violation, since)).unwrap_or_default();
-        if let Some(point) = options.point.filter(|_| options.is_verbose) {
-            below.extend(course(self.nodes, self.lines, point).lines().map(ToString::to_string));
-        } else if let Some((record, before, since)) = point {
-            below.push(format!(
-                "Point of no return: event {}. From there, {} of {} random continuations fail; before it, {} of {}.",
-                sentences.partition_point(|sentence| sentence.number <= record),
-                since.failed,
-                since.of,
-                before.failed,
-                before.of
-            ));
-        }
-        let mut finding = match violation {
-            Some(violation) => finding(self, violation, counted.map(|counted| counted.describe(&words))),
-            None => vec!["No violation.".to_string()],
-        };
-        let used: usize = below.iter().chain(&finding).map(|line| rows(line, 0, 4)).sum();
-        let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
-        let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref() };
-        let events = listing.lines(self.dropped(), room, options.is_minimal);
-        // The evidence of a program takes no room from its events.
-        if let Some(evidence) = evidence {
-            let event = |record| sentences.partition_point(|sentence| sentence.number <= record) as u64;
-            below.extend(evidence.lines("event", event));
-            let rule = finding.len() - 1;
-            finding.splice(rule..rule, evidence.stack());
-        }
+        let Account { caveats, events, wait, likelihood, evidence, finding } =
+            Account::of(self, violation, options);
         let text = |lines: Vec<String>| lines.into_iter().map(|line| line + "\n").collect();
-        Explanation { events: text([events, below].concat()), finding: text(finding) }
-    }
-}
-
-/// Returns the last record of an explanation. The notes of a program come before the message from which they are inferred, so
-/// that message is included.
-fn last_record(run: Records<'_>, violation: &Violation) -> u64 {
-    let later = &run.lines[run.up_to(violation.record).len()..];
-    let is_note =
-        |record: &Record| matches!(record, Record::Noted { process, .. } if Some(*process) == violation.node);
-    match later.iter().find(|(_, record)| !is_note(record)) {
-        Some((stamp, Record::Sent { id, .. }))
-            if run.recognition().is_some() && Some(id.from) == violation.node =>
-        {
-            stamp.number
+        Explanation {
+            events: text([caveats, listing::lines(&events), wait.lines(), likelihood, evidence].concat()),
+            finding: text(
+                finding.map_or_else(|| vec!["No violation.".to_string()], |finding| finding.lines()),
+            ),
         }
-        _ => violation.record,
     }
-}
-
-fn finding(run: Records<'_>, violation: &Violation, counted: Option<String>) -> Vec<String> {
-    let (at, details) = (time(violation.at.nanos()), run.details(violation));
-    let mut text: Vec<String> =
-        details.trim_end().lines().map(|line| format!("  {}", escaped(line.trim_start()))).collect();
-    match text.as_mut_slice() {
-        [line] => *line = format!("Violation at {at}: {}.", line.trim_start()),
-        _ => text.insert(0, format!("Violation at {at}:")),
-    }
-    text.insert(0, format!("{}.", escaped(&violation.headline())));
-    text.extend(violation.cause.iter().map(|cause| format!("Cause: {}.", escaped(cause))));
-    text.extend(counted);
-    text.push(format!("Broken rule of {}: {}", violation.property, violation.rule()));
-    text
 }
 
 /// Returns times as texts of the same width.

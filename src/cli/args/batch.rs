@@ -111,6 +111,9 @@ pub(crate) struct ReportOptions {
     /// Write a JUnit report
     #[arg(long, value_name = "FILE")]
     pub(crate) junit: Option<PathBuf>,
+    /// Write a page about the campaign, with links to the reports of its failures
+    #[arg(long, value_name = "FILE")]
+    pub(crate) html: Option<PathBuf>,
     #[arg(long, help = NO_ACCEPT)]
     pub(crate) no_accept: bool,
     /// Print failures as GitHub annotations to standard error

@@ -32,6 +32,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     let go_program = content.join(format!("seaworthy-go{EXE_SUFFIX}"));
     fs::copy(built, content.join(&program))?;
     fs::copy(builds::seaworthy_go(job)?, &go_program)?;
+    write(content.join("playground.html"), super::playground::page(job)?)?;
     let documents = ["README.md", "CHANGELOG.md", "LICENSE"].map(|file| root().join(file));
     for path in files("scenarios", "")?.iter().chain(&documents) {
         write(content.join(path.strip_prefix(root())?), fs::read(path)?)?;

@@ -66,7 +66,7 @@ fn linted<'a>(files: &'a str, endings: &[&str]) -> Vec<&'a str> {
 
 pub(crate) fn scripts(job: &Job) -> Result<()> {
     let files = output(&mut job.command("git", "ls-files --cached --others --exclude-standard"))?;
-    let (python, javascript) = (linted(&files, &[".py"]), linted(&files, &[".js", ".mjs"]));
+    let (python, mut javascript) = (linted(&files, &[".py"]), linted(&files, &[".js", ".mjs"]));
     job.say(format!("{} files of Python and {} of JavaScript to check", python.len(), javascript.len()));
     if !python.is_empty() {
         job.run(job.command(tools::conda(job, "ruff")?, "check --no-cache").args(&python))?;
@@ -75,6 +75,8 @@ pub(crate) fn scripts(job: &Job) -> Result<()> {
     if !javascript.is_empty() {
         let npx = tools::program(job, "npx", "npm")?;
         job.run(job.command(&npx, "--yes eslint@9 --config xtask/eslint.config.mjs").args(&javascript))?;
+        // Tests need no types.
+        javascript.retain(|file| !file.starts_with("tests/"));
         // TypeScript reads all scripts of a report for their names, and checks those that ask for it.
         for file in &javascript {
             let is_checked = std::fs::read_to_string(root().join(file))?.starts_with("// @ts-check");

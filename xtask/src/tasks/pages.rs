@@ -12,8 +12,16 @@ use std::process::Command;
 const SPEED_TEST: &str = "speed.test.mjs";
 
 /// The files that the gate runs, and the names of its tests in them.
-const GATE_FILES: [&str; 2] = ["tests/browser/pages.test.mjs", "tests/browser/playground.test.mjs"];
-const GATE_TESTS: [&str; 7] = [
+const GATE_FILES: [&str; 4] = [
+    "tests/browser/explanation.test.mjs",
+    "tests/browser/pages.test.mjs",
+    "tests/browser/play.test.mjs",
+    "tests/browser/playground.test.mjs",
+];
+const GATE_TESTS: [&str; 10] = [
+    "the report has the events of explain",
+    "play moves the diagram and the cluster together",
+    "a click crashes a node",
     "the diagram has the lanes and arrows of the trace",
     "a violation that was expected is announced in red",
     "each key jumps to the right event",
@@ -79,6 +87,11 @@ pub(crate) fn browser(job: &Job) -> Result<()> {
         .run(command.args(GATE_TESTS.map(|name| format!("--test-name-pattern=^{name}"))).args(GATE_FILES))?;
     ensure!(count(&report, "pass") == Some(GATE_TESTS.len()), "expected {} tests to run", GATE_TESTS.len());
     Ok(())
+}
+
+/// Writes the picture of a report that the README shows.
+pub(crate) fn picture(job: &Job) -> Result<()> {
+    run_all(job, test_runner(job)?.arg("tests/browser/picture.mjs"))
 }
 
 pub(crate) fn speed(job: &Job) -> Result<()> {

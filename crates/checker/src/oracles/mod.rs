@@ -131,7 +131,7 @@ macro_rules! properties {
             NoPanic, "no_panic", [no_panic],
                 "No process panics.";
             Convergence, "convergence", [],
-                "After all faults are healed, the cluster elects a leader, commits, and agrees.";
+                "Once a quorum is healed, the cluster elects a leader, commits, and agrees.";
             Expectation, "expectation", [],
                 "The scenario's assertions hold.";
             CandidateIsVoter, "candidate_is_voter", [candidate_is_voter],

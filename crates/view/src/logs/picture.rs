@@ -49,8 +49,11 @@ pub(super) fn draw(about: &About, nodes: &[ProcessId], panels: &[Panel<'_>], lef
         y += canvas.paragraph("", MARGIN, y, across, &text);
     }
     let seed = if about.seed.is_empty() { String::new() } else { format!(", seed {}", about.seed) };
-    let source = format!("{}{seed}: {}. {}", about.name, about.verdict, left_out.join(" "));
-    y += canvas.paragraph("soft", MARGIN, y, across, source.trim_end()) + 12;
+    // The verdict and the seed matter only for a failure.
+    let is_plain = !about.failed && about.violations.is_empty();
+    let verdict = (!is_plain).then(|| format!("{}{seed}: {}.", about.name, about.verdict));
+    let source = verdict.iter().chain(left_out).cloned().collect::<Vec<_>>().join(" ");
+    y += canvas.paragraph("soft", MARGIN, y, across, &source) + 12;
 
     let grid = Grid::new(nodes, panels);
     // Captions such as "(a) …" have letters of their own.

@@ -84,6 +84,15 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
                 Note::Vote { term, candidate } if is_about_votes && named.terms.contains(term) => {
                     keep_first(("vote", node, candidate.0.into()));
                 }
+                // The mistake may be that of another node than the one that breaks the rule.
+                Note::Vote { candidate, .. }
+                    if violation.property == Property::LeaderCompleteness && is_named(*candidate) =>
+                {
+                    keep_last(("elects", node, 0));
+                }
+                Note::Truncate { from } if named.indexes.range(from..).next().is_some() => {
+                    keep_last(("truncate", node, 0))
+                }
                 Note::Append { index, term, .. } if named.indexes.contains(index) => {
                     keep_first(("entry", *index, *term));
                     if is_named(*process) {

@@ -79,21 +79,20 @@ impl<'a> Evidence<'a> {
         Some(Self::new(run, violation, &decisive, ExplainOptions::default()))
     }
 
-    /// Returns all but the stack. `number` says which `noun`, an event or a record, shows a record.
-    pub(crate) fn lines(&self, noun: &str, number: impl Fn(u64) -> u64) -> Vec<String> {
+    /// Returns all but the stack. `number` says which event shows a record.
+    pub(super) fn lines(&self, number: impl Fn(u64) -> u64) -> Vec<String> {
         let mut lines = self.printed();
         for (stall, spanned) in &self.stalls {
             let spanned = Vec::from_iter(spanned.iter().map(|it| number(*it)).collect::<BTreeSet<u64>>());
             let spans = match spanned.len() {
                 0 => String::new(),
-                1 => format!(", which spans the decisive {noun} {}", spanned[0]),
-                _ => format!(", which spans the decisive {noun}s {}", joined(&spanned)),
+                1 => format!(", which spans the decisive event {}", spanned[0]),
+                _ => format!(", which spans the decisive events {}", joined(&spanned)),
             };
-            lines.push(format!("The stall in {noun} {}{spans}:", number(stall.begin.number)));
+            lines.push(format!("The stall in event {}{spans}:", number(stall.begin.number)));
             lines.push(format!("  {}", stall.sentence()));
             lines.extend(stack(&stall.stall.site.frames, usize::MAX, 4));
-            let end =
-                stall.end.map(|end| format!("{} ({noun} {})", time(end.at.nanos()), number(end.number)));
+            let end = stall.end.map(|end| format!("{} (event {})", time(end.at.nanos()), number(end.number)));
             let end = match end {
                 None => "The goroutine is still stalled at the violation.".to_string(),
                 Some(end) if stall.leads_to(self.violation) => {
@@ -107,7 +106,7 @@ impl<'a> Evidence<'a> {
         lines.extend(match self.other_stalls as u64 {
             0 => None,
             count if self.stalls.is_empty() => {
-                Some(format!("None of the {count} stalls of the run spans a decisive {noun}."))
+                Some(format!("None of the {count} stalls of the run spans a decisive event."))
             }
             count => Some(format!("The run has {}.", many(count, "other stall"))),
         });
@@ -116,7 +115,7 @@ impl<'a> Evidence<'a> {
         lines.extend((!failures.is_empty()).then(|| "File operations that failed:".to_string()));
         lines.extend(failures.iter().map(|line| format!("  {line}")));
         for crash in LossyCrash::before(self.violation, records) {
-            lines.extend(crash.table(records, |restart| format!("{noun} {}", number(restart))));
+            lines.extend(crash.table(records, |restart| format!("event {}", number(restart))));
         }
         lines.extend(self.stuck_nodes().iter().flat_map(|node| node.lines(self.is_verbose)));
         lines

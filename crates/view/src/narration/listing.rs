@@ -6,8 +6,9 @@ use super::sentences::{Sentence, Weight};
 use crate::describe::Words;
 use crate::marks::END;
 use core::cmp::Reverse;
+use core::ops::RangeInclusive;
 use seaworthy_text::{time, width};
-use sim_core::Stamp;
+use sim_core::{Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
 /// The width for which rows are counted.
@@ -25,6 +26,32 @@ const ROUTINE_MIN: usize = 8;
 /// A minimal reproduction with more events than this has random ones that it does not need.
 const MINIMAL_MAX: usize = 80;
 
+/// The line before the events of a loop.
+pub(crate) const LOOP: &str = "From here on, the cluster repeats itself, with events like these:";
+
+/// An event that is listed.
+pub(crate) struct Event {
+    /// Its number among all events, from 1.
+    pub(crate) number: usize,
+    pub(crate) records: RangeInclusive<u64>,
+    at: VirtualTime,
+    pub(crate) text: String,
+    /// How much it says, from 0 to 3. The violation depends on the events with 3.
+    pub(crate) weight: u8,
+    pub(crate) begins_loop: bool,
+}
+
+/// Returns events with their numbers and times in columns.
+pub(super) fn lines(events: &[Event]) -> Vec<String> {
+    let digits = events.last().map_or(0, |last| last.number.to_string().len()).max(3) + 1;
+    let mut lines = Vec::new();
+    for (event, at) in events.iter().zip(aligned(events.iter().map(|event| event.at))) {
+        lines.extend(event.begins_loop.then(|| LOOP.to_string()));
+        lines.push(format!("{:>digits$}. {at}  {}", event.number, event.text));
+    }
+    lines
+}
+
 /// The events of a run.
 pub(super) struct Listing<'a> {
     pub(super) words: &'a Words,
@@ -33,8 +60,9 @@ pub(super) struct Listing<'a> {
 }
 
 impl Listing<'_> {
-    /// Returns the decisive events, and as many others as fit into `room` rows. `dropped` is the last record before them all.
-    pub(super) fn lines(&self, dropped: Stamp, room: usize, is_minimal: bool) -> Vec<String> {
+    /// Returns lines about what is left out, and the decisive events with as many others as fit into `room` rows. `dropped` is
+    /// the last record before them all.
+    pub(super) fn choose(&self, dropped: Stamp, room: usize, is_minimal: bool) -> (Vec<String>, Vec<Event>) {
         let count = self.sentences.len();
         let digits = count.to_string().len().max(3) + 1;
         let indent = digits + 4 + self.sentences.last().map_or(0, |last| time(last.at.nanos()).len());
@@ -58,15 +86,15 @@ impl Listing<'_> {
         if chosen.len() < count {
             lines.push(format!("These are {} of {count} events; the numbers skip the others.", chosen.len()));
         }
-        let times = aligned(chosen.keys().map(|index| self.sentences[*index].at));
-        let digits = chosen.keys().next_back().map_or(0, |last| (last + 1).to_string().len()).max(3) + 1;
-        for ((index, text), at) in chosen.into_iter().zip(times) {
-            if self.repeated.is_some_and(|repeated| repeated.round[0] == index) {
-                lines.push("From here on, the cluster repeats itself, with events like these:".to_string());
-            }
-            lines.push(format!("{:>digits$}. {at}  {text}", index + 1));
-        }
-        lines
+        let round = self.repeated.map_or(&[][..], |repeated| &repeated.round);
+        let event = |(index, text): (usize, String)| {
+            let Sentence { number, last, at, weight, .. } = self.sentences[index];
+            let weight =
+                if round.iter().take(ROUND_MIN).any(|it| *it == index) { Weight::Decisive } else { weight };
+            let begins_loop = round.first() == Some(&index);
+            Event { number: index + 1, records: number..=last, at, text, weight: weight as u8, begins_loop }
+        };
+        (lines, chosen.into_iter().map(event).collect())
     }
 
     /// Returns the indexes of the events that may be listed: the heaviest first, and of those the latest.

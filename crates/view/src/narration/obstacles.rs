@@ -3,14 +3,16 @@
 use super::votes::Votes;
 use crate::cluster::{Cluster, Reach};
 use crate::describe::many;
+use crate::marks::begins_check;
 use crate::notes::configuration;
 use crate::records::Records;
+use indexmap::IndexMap;
 use seaworthy_checker::cluster_state::{ClusterState, NodeState};
 use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
 use seaworthy_checker::violation::{Property, Violation, node_list};
 use seaworthy_text::{escaped, time};
-use sim_core::ProcessId;
-use std::collections::BTreeMap;
+use sim_core::{Fault, ProcessId};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most nodes, and the most obstacles, that are listed.
 const LINES_MAX: usize = 7;
@@ -49,59 +51,103 @@ struct Traffic {
     links: BTreeMap<(ProcessId, ProcessId), Link>,
     campaigns: u64,
     leaders: u64,
-    /// Why nodes have stopped by themselves, at any time.
-    stopped: BTreeMap<ProcessId, String>,
+    /// In which record nodes have stopped by themselves, at any time, and why.
+    stopped: BTreeMap<ProcessId, (u64, String)>,
 }
 
-/// Returns the state of the nodes at the violation, and the obstacles from the record `since` on. Returns nothing if
-/// the initial disks are not known.
-pub(super) fn describe(run: Records<'_>, violation: &Violation, since: Option<u64>) -> Vec<String> {
-    let (mut votes, mut cluster, mut traffic, mut began) =
-        (Votes::new(run), run.cluster(), Traffic::default(), None);
-    for (stamp, record) in run.lines.iter().take_while(|(stamp, _)| stamp.number <= violation.record) {
-        let reason = votes.observe(*stamp, record);
-        cluster.apply(record);
-        traffic.note_stops(record);
-        if since.is_some_and(|since| stamp.number >= since) {
-            began.get_or_insert(stamp.at);
-            traffic.count(record, reason);
+/// The state of a cluster when a wait failed.
+#[derive(Default)]
+pub(crate) struct Wait {
+    /// Which nodes the liveness check has healed.
+    pub(crate) healing: Option<String>,
+    /// A heading, and the state of the nodes. Empty if the initial disks are not known.
+    pub(crate) nodes: Vec<String>,
+    /// A heading, and what keeps failing.
+    pub(crate) obstacles: Vec<String>,
+    /// The first record in which a healed node has stopped for good.
+    pub(crate) stop: Option<u64>,
+}
+
+impl Wait {
+    /// Describes the nodes at the violation, and the obstacles from the record `since` on.
+    pub(super) fn of(run: Records<'_>, violation: &Violation, since: Option<u64>) -> Self {
+        let (mut votes, mut cluster, mut traffic, mut began) =
+            (Votes::new(run), run.cluster(), Traffic::default(), None);
+        for (stamp, record) in run.up_to(violation.record) {
+            let reason = votes.observe(*stamp, record);
+            cluster.apply(record);
+            traffic.note_stops(stamp.number, record);
+            if since.is_some_and(|since| stamp.number >= since) {
+                began.get_or_insert(stamp.at);
+                traffic.count(record, reason);
+            }
         }
-    }
-    if !votes.unknown_logs.is_empty() {
-        return Vec::new();
-    }
-    let state = &votes.state;
-    // Nodes in the same state share a line.
-    let mut groups: Vec<(String, Vec<ProcessId>)> = Vec::new();
-    for (id, node) in ProcessId::all(run.nodes).zip(&state.nodes) {
-        let line = node_line(id, node, &cluster, run.nodes, run.shows_disks());
-        match groups.iter_mut().find(|(other, _)| *other == line) {
-            Some((_, nodes)) => nodes.push(id),
-            None => groups.push((line, vec![id])),
+        let healed = healed(run, violation);
+        let is_relied_on = |node: &ProcessId| healed.is_empty() || healed.contains(node);
+        let stop = traffic
+            .stopped
+            .iter()
+            .filter(|(node, _)| is_relied_on(node))
+            .map(|(_, (record, _))| *record)
+            .min();
+        let mut wait = Self { healing: healing(run.nodes, &healed), stop, ..Self::default() };
+        if !votes.unknown_logs.is_empty() {
+            return wait;
         }
-    }
-    let nodes = groups.iter().map(|(line, nodes)| format!("{}: {line}", node_list(nodes)));
-    let source = if run.recognition().is_some() { ", as they have last shown themselves" } else { "" };
-    let mut text = listed(&format!("The nodes at the end{source}:"), nodes.collect());
-    if let Some(began) = began {
-        if violation.property == Property::Convergence {
+        wait.nodes = nodes(run, &votes.state, &cluster);
+        let Some(began) = began else { return wait };
+        let is_stuck = violation.property == Property::Convergence;
+        if is_stuck {
             // The liveness check cuts off the nodes that it does not heal.
             let is_healed =
                 |node: &ProcessId| node.0 >= run.nodes || cluster.mark(*node).reach != Reach::Isolated;
             traffic.links.retain(|(from, to), _| is_healed(from) && is_healed(to));
         }
         // A scenario may wait for anything, so its obstacle may be another one.
-        let what = if violation.property == Property::Convergence {
-            "Why the cluster is stuck"
-        } else {
-            "What keeps failing"
-        };
-        text.extend(listed(
-            &format!("{what} (counted from {} on):", time(began.nanos())),
-            traffic.obstacles(state, run.shows_disks()),
-        ));
+        let what = if is_stuck { "Why the cluster is stuck" } else { "What keeps failing" };
+        let heading = format!("{what} (counted from {} on):", time(began.nanos()));
+        wait.obstacles = listed(&heading, traffic.obstacles(&votes.state, run.shows_disks()));
+        wait
     }
-    text
+
+    pub(super) fn lines(&self) -> Vec<String> {
+        self.healing.iter().chain(&self.nodes).chain(&self.obstacles).cloned().collect()
+    }
+}
+
+/// Returns the nodes that the liveness check has healed, in order.
+fn healed(run: Records<'_>, violation: &Violation) -> Vec<ProcessId> {
+    let records = run.up_to(violation.record).iter().map(|(_, record)| record);
+    let check = records.skip_while(|record| !begins_check(record));
+    let healed = check.filter_map(|record| match record {
+        Record::Injected { fault: Fault::HealDisk { process } } => Some(*process),
+        _ => None,
+    });
+    Vec::from_iter(healed.collect::<BTreeSet<_>>())
+}
+
+fn healing(nodes: u16, healed: &[ProcessId]) -> Option<String> {
+    let others: Vec<ProcessId> = ProcessId::all(nodes).filter(|node| !healed.contains(node)).collect();
+    match (healed, &others[..]) {
+        ([], _) => None,
+        (_, []) => Some("The liveness check healed all nodes.".to_string()),
+        _ => Some(format!(
+            "The liveness check healed {}, a quorum, and left {} broken on purpose.",
+            node_list(healed),
+            node_list(&others)
+        )),
+    }
+}
+
+/// Describes the nodes. Those in the same state share a line.
+fn nodes(run: Records<'_>, state: &ClusterState, cluster: &Cluster) -> Vec<String> {
+    let mut groups: IndexMap<String, Vec<ProcessId>> = IndexMap::new();
+    for (id, node) in ProcessId::all(run.nodes).zip(&state.nodes) {
+        groups.entry(node_line(id, node, cluster, run.nodes, run.shows_disks())).or_default().push(id);
+    }
+    let nodes = groups.iter().map(|(line, nodes)| format!("{}: {line}", node_list(nodes)));
+    let source = if run.recognition().is_some() { ", as they have last shown themselves" } else { "" };
+    listed(&format!("The nodes at the end{source}:"), nodes.collect())
 }
 
 fn listed(heading: &str, mut lines: Vec<String>) -> Vec<String> {
@@ -138,13 +184,16 @@ fn node_line(id: ProcessId, node: &NodeState, cluster: &Cluster, nodes: u16, is_
 }
 
 impl Traffic {
-    fn note_stops(&mut self, record: &Record) {
+    fn note_stops(&mut self, number: u64, record: &Record) {
         match record {
             Record::Noted { process, note: Note::StorageFailed { what } | Note::StorageCorrupt { what } } => {
-                self.stopped.insert(*process, escaped(what));
+                self.stopped.insert(*process, (number, escaped(what)));
             }
             Record::Noted { process, note: Note::InvalidSnapshot { what } } => {
-                self.stopped.insert(*process, format!("it received an invalid snapshot: {}", escaped(what)));
+                self.stopped.insert(
+                    *process,
+                    (number, format!("it received an invalid snapshot: {}", escaped(what))),
+                );
             }
             Record::Booted { process, .. } => drop(self.stopped.remove(process)),
             _ => {}
@@ -201,7 +250,7 @@ impl Traffic {
 
     fn obstacles(&self, state: &ClusterState, are_logs_known: bool) -> Vec<String> {
         let mut found: Vec<_> =
-            self.stopped.iter().map(|(node, why)| format!("node {node} has stopped: {why}")).collect();
+            self.stopped.iter().map(|(node, (_, why))| format!("node {node} has stopped: {why}")).collect();
         let is_up = |id| state.node(id).is_some_and(|node| node.up);
         if !state.nodes.iter().any(|node| node.up && node.members.is_quorum(is_up)) {
             found.push("too few nodes are up for a quorum".to_string());

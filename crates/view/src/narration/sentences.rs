@@ -58,8 +58,9 @@ impl Shape {
 
 /// An event and its effects.
 pub(super) struct Sentence {
-    /// Its first record.
+    /// Its first record, and its last.
     pub(super) number: u64,
+    pub(super) last: u64,
     pub(super) at: VirtualTime,
     pub(super) head: String,
     /// The acting process; none for steps and faults.
@@ -127,6 +128,17 @@ pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words
             _ => words.learn(record),
         }
         brief.describe(&words, *stamp, record, votes.observe(*stamp, record), &mut sentences);
+        if let Some(sentence) = sentences.last_mut().filter(|it: &&mut Sentence| it.at == stamp.at) {
+            match record.kind() {
+                RecordKind::Noted | RecordKind::Sent => sentence.last = stamp.number,
+                RecordKind::Injected
+                    if sentence.cause == Cause::Step && sentence.last + 1 == stamp.number =>
+                {
+                    sentence.last = stamp.number;
+                }
+                _ => {}
+            }
+        }
     }
     (words, sentences)
 }
@@ -148,6 +160,7 @@ impl Sentence {
         let Stamp { number, at } = stamp;
         Self {
             number,
+            last: number,
             at,
             head,
             actor,

@@ -41,7 +41,7 @@ function arrowOf(message) {
 }
 
 function drawArrows(first, last) {
-  const selected = messageOf(chosen.record);
+  const selected = selectedMessage();
   // Messages can be in flight across a part without records.
   const between = [...messagesBetween(Math.max(Math.min(first, last), 0), last)];
   const all = between.filter((message) => isShown(message) && laneY.has(from[message]) && laneY.has(to[message]));
@@ -55,6 +55,7 @@ function drawArrows(first, last) {
     [from[message], to[message]].includes(call.client) && call.begin <= sent[message] && sent[message] <= call.last;
   if (call) for (const message of thinned(all.filter(isOfCall), room)) lines.add(message);
   if (all.includes(selected)) lines.add(selected);
+  for (const message of all) if (explainedMessages.has(message)) lines.add(message);
   arrows = [...new Set([...lines, ...lost])].map(arrowOf);
   const layer = make("g", { "clip-path": "url(#plot)" });
   for (const arrow of arrows) {
@@ -75,7 +76,7 @@ function drawArrow({ message, begin, end, x1, y1, x2, y2 }, layer, isSelected) {
     !areHeld && marks[message] & HELD && "held",
     marks[message] & COPIED && "copied",
     !(isPast(begin) && isPast(end)) && "faded",
-    isSelected && "chosen",
+    isSelected ? "chosen" : stressOf(message),
   );
   const path = make("path", { class: name, d: `M${x1.toFixed(1)},${y1}L${x2.toFixed(1)},${y2}` }, layer);
   if (fate[message] === DELIVERED) path.setAttribute("marker-end", `url(#head-${group(message)})`);
@@ -91,7 +92,7 @@ function drawCrosses(layer, radius) {
     if (fate[message] !== DROPPED) continue;
     shapes.add(`M${Math.round(x2) - radius},${y2 - radius}l${size},${size}m0,-${size}l-${size},${size}`);
   }
-  make("path", { class: "cross", d: [...shapes].join(""), "stroke-width": radius / 2 }, layer);
+  make("path", { class: classes("cross", radius < 3 && "many"), d: [...shapes].join(""), "stroke-width": radius / 2 }, layer);
 }
 
 /** Returns the text of a message without its details. */
@@ -107,13 +108,14 @@ function heightsAlong({ y1, y2 }) {
 
 /** Labels the selected arrow in full, and the others briefly where there is room. */
 function labelArrows() {
-  const selected = arrows.find(({ message }) => message === messageOf(chosen.record));
-  if (selected) {
+  const selected = arrows.find(({ message }) => message === selectedMessage());
+  if (selected && stressOf(selected.message) !== "stressed") {
     const beside = (y) => flag(texts[wordsAt[selected.message]], clampX(xAt(selected, y)), [y], "selected");
     heightsAlong(selected).some(beside);
   }
   if (arrows.length > LABELLED_MAX) return;
-  const others = arrows.filter((arrow) => arrow !== selected && arrow.y1 !== arrow.y2 && isPast(arrow.end));
+  const isPlain = ({ message }) => !["stressed", "recedes"].includes(stressOf(message));
+  const others = arrows.filter((arrow) => arrow !== selected && arrow.y1 !== arrow.y2 && isPast(arrow.end) && isPlain(arrow));
   others.sort((one, other) => (marks[one.message] & QUIET) - (marks[other.message] & QUIET));
   const moments = [...broken, ...(sooner ? [sooner] : [])].map(({ index }) => across(index));
   const obstacles = [[...arrows, ...moments.map((x) => ({ x1: x, x2: x, y1: 0, y2: Infinity }))], arrows];

@@ -1,19 +1,25 @@
-// The horizontal axis: virtual time or equal distances between events, and its visible part.
+// The horizontal axis: virtual time or the order of events, and its visible part.
 // The diagram, the overview and the slider all use it.
 const LEFT = 68,
   RIGHT = 12;
 
 const axis = {
   mode: "time",
-  /** The visible part, in nanoseconds or records. */
+  /** The visible part, in nanoseconds or places. */
   first: 0,
   last: 1,
   width: 800,
 };
 
-const unit = (record) => (axis.mode === "time" ? when[record] : record);
-const whole = () => (axis.mode === "time" ? [when[0] ?? 0, when[count - 1] ?? 0] : [0, Math.max(count - 1, 0)]);
-const spanMin = () => (axis.mode === "time" ? 1000 : 4);
+/** The places that a record takes on the axis of events. Bookkeeping takes one, and the events of the explanation take more. */
+const PLACES = 8;
+const places = new Int32Array(count);
+for (const { last, isDecisive } of explained) if (last + 1 < count) places[last + 1] = isDecisive ? 5 * PLACES : 2 * PLACES;
+for (let record = 1; record < count; record++) places[record] += places[record - 1] + (isMinor(record) ? 1 : PLACES);
+
+const unit = (record) => (axis.mode === "time" ? when[record] : places[record]);
+const whole = () => [unit(0) ?? 0, unit(count - 1) ?? 0];
+const spanMin = () => (axis.mode === "time" ? 1000 : 4 * PLACES);
 const plotWidth = () => axis.width - LEFT - RIGHT;
 const clampX = (x) => clamp(x, LEFT, axis.width - RIGHT);
 
@@ -34,7 +40,7 @@ function look(first, last) {
 
 /** Shows a range of records, with a share of its length as a margin on each side. */
 function lookAround(first, last, share) {
-  const margin = Math.max((unit(last) - unit(first)) * share, 0.9);
+  const margin = Math.max((unit(last) - unit(first)) * share, 0.9 * PLACES);
   look(unit(first) - margin, unit(last) + margin);
 }
 
@@ -46,7 +52,7 @@ const unitAt = (x) => axis.first + ((x - LEFT) / plotWidth()) * (axis.last - axi
 const recordFrom = (units) => firstNot(count, (record) => unit(record) < units);
 
 /** Returns the record to select at a unit. */
-const recordAt = (units) => (axis.mode === "time" ? recordAtTime(units) : clamp(Math.round(units), 0, count - 1));
+const recordAt = (units) => Math.max(firstNot(count, (record) => unit(record) <= units) - 1, 0);
 
 /** Returns the ticks of a range, each as its unit and its time in words. */
 function ticks(first, last) {
@@ -59,7 +65,7 @@ function ticks(first, last) {
   // Rounded up, a tick could show a later time than the selected event to its right.
   const roundedDown = (record) => rounded(when[record] - (when[record] % precision), precision);
   return Array.from({ length }, (_, index) => start + index * step)
-    .map((units) => [units, axis.mode === "time" ? rounded(units, step) : roundedDown(units)])
+    .map((units) => [units, axis.mode === "time" ? rounded(units, step) : roundedDown(recordAt(units))])
     .filter(([, text], index, all) => text !== all[index - 1]?.[1]);
 }
 

@@ -1,12 +1,12 @@
 //! Partitions and cuts, with their duration.
 
-use super::data::{Texts, number};
+use super::data::{Texts, number, process};
 use crate::cuts::Cut;
 use crate::describe::Words;
 use seaworthy_checker::record::Record;
 use sim_core::Fault;
 
-/// The bands so far: first record, last record or -1, text.
+/// The bands so far: first record, last record or -1, text, and the sender and receiver of a single link or else -1.
 #[derive(Default)]
 pub(super) struct Bands {
     rows: Vec<i64>,
@@ -27,7 +27,8 @@ impl Bands {
     /// Starts the band of a fault.
     pub(super) fn begin(&mut self, cut: Cut, at: usize, fault: &Fault, words: &Words, texts: &mut Texts) {
         self.open.push((cut, self.rows.len()));
-        self.rows.extend([number(at as u64), -1, texts.index_of(words.fault(fault))]);
+        let (from, to) = if let Cut::Link(from, to) = cut { (process(from), process(to)) } else { (-1, -1) };
+        self.rows.extend([number(at as u64), -1, texts.index_of(words.fault(fault)), from, to]);
     }
 
     pub(super) fn finish(self) -> Vec<i64> {

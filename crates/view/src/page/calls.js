@@ -2,10 +2,10 @@
 const SLOWEST = 8;
 
 /** The calls in the order of their start. One without an answer has `end` -1, and lasts until the run ends. */
-const calls = Array.from({ length: data.calls.length / 4 }, (_, row) => {
-  const [client, begin, end, effect] = data.calls.slice(4 * row, 4 * row + 4);
+const calls = Array.from({ length: data.calls.length / 5 }, (_, row) => {
+  const [client, begin, end, effect, hasResult] = data.calls.slice(5 * row, 5 * row + 5);
   const last = end < 0 ? count - 1 : end;
-  return { client, begin, end, last, effect, nanos: when[last] - when[begin] };
+  return { client, begin, end, last, effect, hasResult, nanos: when[last] - when[begin] };
 });
 
 /** Returns the text of the start or end of a call, without the number of the call. */
@@ -17,7 +17,8 @@ const durationOf = (call) => `${call.end < 0 ? "≥ " : ""}${roughly(call.nanos)
 /** Returns the labels of a call, longest first. */
 function callLabels(call) {
   const verb = operationOf(call).split(" ")[0];
-  return [`${operationOf(call)} · ${durationOf(call)}`, `${verb} · ${durationOf(call)}`, verb];
+  const whole = `${operationOf(call)}: ${resultOf(call)}`;
+  return [`${whole} · ${durationOf(call)}`, whole, operationOf(call), verb];
 }
 
 /** Returns the call that a record belongs to, if any. */
@@ -38,9 +39,9 @@ function drawCalls(first, last) {
     const name = classes("call", conflicting.has(call.begin) && "broken", call.end < 0 && "open", call === selected && "chosen");
     const box = make("rect", { class: name, x, y: y - BAR / 2, width, height: BAR, rx: 2, "data-record": call.begin });
     const choices = callLabels(call);
-    titled(box, `${choices[0]}: ${resultOf(call)}`);
+    titled(box, choices[0]);
     labelInside(choices, x, width, y, "call-label");
-    if (call.begin === chosen.record && widthOf(choices[0]) + 6 > width) flag(choices[0], x, [y - BAR], "selected");
+    if (call.begin === chosen.record && widthOf(choices[1]) + 6 > width) flag(choices[0], x, [y - BAR], "selected");
     if (width > 12 && call.effect >= first && call.effect <= last) {
       const point = { class: "effect", cx: across(call.effect), cy: y + BAR / 2 + 1, r: 3, "data-record": call.effect };
       titled(make("circle", point), "the call took effect here");

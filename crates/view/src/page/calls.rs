@@ -1,12 +1,12 @@
 //! Client calls: their start, end, and effect.
 
 use super::data::{index_or_none, number, process};
-use seaworthy_checker::record::{Effect, Hash64, Note, Record};
+use seaworthy_checker::record::{Effect, Hash64, Note, Outcome, Record};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
 /// The calls so far: client, record of the call, record of its return or -1, record in which a node first applied its command or
-/// -1.
+/// -1, and 1 if it has a result or else 0.
 #[derive(Default)]
 pub(super) struct Calls {
     pub(super) rows: Vec<i64>,
@@ -20,16 +20,18 @@ impl Calls {
         match note {
             Note::Call(_) => {
                 self.open.insert(*client, self.rows.len());
-                self.rows.extend([process(*client), index_or_none(Some(at)), -1, -1]);
+                self.rows.extend([process(*client), index_or_none(Some(at)), -1, -1, 0]);
             }
             Note::Submitted { command, .. } => {
                 if let Some(row) = self.open.get(client) {
                     self.commands.insert(*command, *row);
                 }
             }
-            Note::Return(_) => {
+            Note::Return(back) => {
                 if let Some(row) = self.open.remove(client) {
                     self.rows[row + 2] = number(at as u64);
+                    self.rows[row + 4] =
+                        (!matches!(back.outcome, Outcome::Unknown | Outcome::Refused)).into();
                 }
             }
             Note::Apply { command, effect: Effect::Done, .. } => {

@@ -6,11 +6,15 @@ use super::About;
 use super::bands::Bands;
 use super::calls::Calls;
 use super::captions::Captions;
+use super::explanation::Explained;
+use super::kinds::kind;
 use super::messages::Messages;
-use super::programs::{Program, kind};
+use super::programs::Program;
 use super::states::States;
+use crate::marks::begins_check;
 use crate::records::Records;
 use indexmap::IndexSet;
+use seaworthy_checker::record::timers::ELECTION;
 use seaworthy_checker::record::{MESSAGE_KINDS, Note, Record};
 use serde::Serialize;
 use sim_core::ProcessId;
@@ -87,13 +91,18 @@ pub(super) struct Data<'a> {
     seed: &'a str,
     digest: &'a str,
     replay: &'a str,
+    options: &'a [String],
+    scenario: &'a str,
     nodes: u16,
     /// The active processes beyond the nodes.
     clients: Vec<u16>,
     violations: Vec<Broken<'a>>,
+    explanation: Option<Explained>,
     inevitable: Option<(u64, &'a str)>,
     likelihood: &'a [(u64, u32, u32)],
     window: Option<(u64, u64)>,
+    /// The record with which the liveness check begins.
+    check: Option<u64>,
     message_kinds: &'static [&'static str],
     /// The number of the first record.
     first: u64,
@@ -103,9 +112,11 @@ pub(super) struct Data<'a> {
     messages: Vec<i64>,
     /// Changes of the nodes' state, see `states.rs`.
     changes: Vec<i64>,
-    /// Four per call, see `calls.rs`.
+    /// Five per call, see `calls.rs`.
     calls: Vec<i64>,
-    /// Three per partition or cut: first record, last record or -1, text.
+    /// Two each time an election timer is set or fires: records since the last time, and the nanoseconds until it is due or -1.
+    timers: Vec<i64>,
+    /// Five per partition or cut, see `bands.rs`.
     bands: Vec<i64>,
     /// Two per caption: record, text.
     captions: Vec<i64>,
@@ -130,7 +141,7 @@ impl<'a> Data<'a> {
         let mut captions = Captions::new(&about.captions);
         let mut records = Vec::with_capacity(4 * lines.len());
         let (mut calls, mut clients) = (Calls::default(), BTreeSet::new());
-        let mut before = 0;
+        let (mut before, mut timers, mut timed) = (0, Vec::new(), 0);
         for (index, (stamp, record)) in lines.iter().enumerate() {
             words.learn(record);
             let acts = record.process();
@@ -153,6 +164,17 @@ impl<'a> Data<'a> {
                 text,
             ]);
             before = stamp.at.nanos();
+            let left = match record {
+                Record::TimerSet { timer: ELECTION, due, .. } => {
+                    Some(number(due.nanos().saturating_sub(before)))
+                }
+                Record::TimerFired { timer: ELECTION, .. } => Some(-1),
+                _ => None,
+            };
+            if let Some(left) = left {
+                timers.extend([number((index - timed) as u64), left]);
+                timed = index;
+            }
             states.take(index, *stamp, record, &words, &mut texts);
             bands.take(index, record, &words, &mut texts);
             calls.take(index, record);
@@ -178,18 +200,23 @@ impl<'a> Data<'a> {
             seed: &about.seed,
             digest: &about.digest,
             replay: &about.replay,
+            options: &about.options,
+            scenario: &about.scenario,
             nodes,
             clients: clients.into_iter().collect(),
             violations: broken.collect(),
+            explanation: about.violations.first().map(|first| Explained::of(run, first, about.is_minimal)),
             inevitable: about.inevitable.as_ref().map(|(record, text)| (*record, text.as_str())),
             likelihood: &about.likelihood,
             window: about.window.as_ref().map(|window| (*window.start(), *window.end())),
+            check: lines.iter().find(|(_, record)| begins_check(record)).map(|(stamp, _)| stamp.number),
             message_kinds: MESSAGE_KINDS,
             first: lines.first().map_or(1, |(stamp, _)| stamp.number),
             records,
             messages: messages.rows,
             changes: states.changes,
             calls: calls.rows,
+            timers,
             bands: bands.finish(),
             captions: captions.rows,
             program: Program::of(run, about.violations.first(), &mut texts),

@@ -15,19 +15,19 @@ const laneY = new Map();
 function laneHeight(process) {
   const lanes = data.nodes + data.clients.length - filter.hidden.size;
   if (!isNode(process)) return 36;
-  return lanes <= 2 ? 110 : lanes <= 3 ? 80 : lanes <= 5 && axis.width > 600 ? 58 : 44;
+  return lanes <= 2 ? 110 : lanes <= 3 ? 88 : lanes <= 5 && axis.width > 600 ? 58 : 44;
 }
 
 /** Places the lanes, and returns where they end. */
 function placeLanes() {
   laneY.clear();
-  let y = RULER + ROW * (data.bands.length > 0 ? 2 : 1) + 20;
+  let y = RULER + ROW * (data.bands.length > 0 ? 2 : 1) + (explained.length > 0 ? 32 : 20);
   for (const process of [...nodes.keys(), ...data.clients].filter((process) => !filter.hidden.has(process))) {
     if (laneY.size > 0) y += laneHeight(process);
     laneY.set(process, y);
     take(0, y - BAR / 2, axis.width, BAR);
   }
-  return y + 20;
+  return y + (explained.length > 0 ? 32 : 20);
 }
 
 function draw() {
@@ -51,6 +51,9 @@ function draw() {
   drawLanes(first, last);
   drawCalls(first, last);
   drawDot();
+  drawNumbers();
+  labelDecisiveArrows(arrows);
+  drawMarks(first, last);
   labelArrows();
   picture.append(labels);
   const range = `${time(when[first] ?? 0)} to ${time(when[last] ?? 0)}`;
@@ -76,8 +79,7 @@ function definitions(height) {
 function drawBands(bottom) {
   const y = RULER + ROW;
   if (data.bands.length > 0) write("network", 8, y + ROW / 2, "soft");
-  for (let row = 0; row < data.bands.length; row += 3) {
-    const [begin, over, text] = data.bands.slice(row, row + 3);
+  for (const { begin, end: over, text } of bands) {
     const [start, end] = [across(begin), over < 0 ? axis.width : across(over)];
     if (end < LEFT || start > axis.width - RIGHT) continue;
     const x = clampX(start);
@@ -108,8 +110,6 @@ function drawSteps(first, last) {
   let free = LEFT;
   for (let record = first; record <= last && free < axis.width; record++) {
     if (kind[record] !== KIND.marked || across(record) < free) continue;
-    // The arrows show these steps.
-    if (areHeld && /^(deliver|hold)/.test(wordsOf(record))) continue;
     const x = across(record);
     // The arguments of a condition are in the tooltip.
     const words = shortened(wordsOf(record).replace(/:[{[].*/, "…"), Math.min(260, axis.width - x - 14));

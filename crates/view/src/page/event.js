@@ -13,7 +13,9 @@ function drawEvent() {
   if (sooner?.index === record) notes.push(element("span", { class: "note sooner" }, sooner.text));
   if (conflicting.has(record)) notes.push(element("span", { class: "note broken" }, "The calls in red are not linearizable."));
   byId("sentence").replaceChildren(sentenceOf(record), ...notes);
-  byId("readout").textContent = sentenceOf(record);
+  let shown = record;
+  while (shown > 0 && isMinor(shown)) shown--;
+  byId("readout").textContent = explainedAt(shown)?.text ?? sentenceOf(shown);
   const [message, call] = [messageOf(record), callAt(record)];
   const links = [message >= 0 ? describeMessage(message) : [], call ? describeCall(call) : [], describeStall(record)];
   byId("links").replaceChildren(...links.flat());
@@ -22,12 +24,12 @@ function drawEvent() {
   if (hasFocus) byId("around").querySelector("[aria-current]").focus({ preventScroll: true });
 }
 
-/** Returns a record among its neighbours, without the bookkeeping of programs. */
+/** Returns a record among its neighbours, without bookkeeping. */
 function recordsAround(record) {
   const neighbours = (by) => {
     const found = [];
     for (let other = record + by; other >= 0 && other < count && found.length < AROUND - 1; other += by) {
-      if (kind[other] !== KIND.bookkeeping) found.push(other);
+      if (!isMinor(other)) found.push(other);
     }
     return found;
   };

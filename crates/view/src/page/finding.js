@@ -21,11 +21,11 @@ function drawFinding() {
   const warning = (text) => element("p", { class: "warning" }, capital(text));
   byId("summary").after(...data.warnings.filter((text) => text !== "").map(warning));
   // The playground has its own verdict, and a lesson must not give its end away.
-  byId("finding").classList.toggle("unseen", isEmbedded && (!violation || chapters.length > 0));
+  const isUnseen = isEmbedded && (!violation || chapters.length > 0);
+  byId("finding").classList.toggle("unseen", isUnseen);
+  drawExplanation(!isUnseen);
   byId("wrong").hidden = !violation;
   byId("wrong").append(...data.violations.map(describeViolation));
-  const evidence = data.program?.evidence.join("\n");
-  if (evidence) byId("wrong").append(element("pre", { id: "evidence" }, evidence));
   if (sooner) {
     const link = button({ class: "link" }, () => visit(sooner.index), "Show");
     byId("wrong").append(element("div", { class: "sooner" }, `${sooner.text} `, link));
@@ -61,6 +61,8 @@ function drawFacts() {
     data.digest && `digest ${data.digest}`,
   ];
   byId("about").textContent = facts.filter(Boolean).join(" · ");
+  byId("scenario").hidden = !data.scenario;
+  byId("scenario").lastElementChild.textContent = data.scenario;
   byId("about").after(...(data.program?.recognition ?? []).map((text) => element("p", { class: "aside" }, capital(text))));
   const [code, control] = byId("replay").children;
   byId("replay").hidden = !data.replay;

@@ -41,7 +41,8 @@ function drawRoles(node, y, first, last) {
     labelInside(roleLabels(state), x, width - 1, y, classes("on-role", name, ["down", "paused"].includes(name) && "halo"));
   });
   forPeriods(node, first, last, (state) => state.reach, ({ reach }, x, width) => {
-    if (reach > 0) titled(make("rect", { class: "apart", x, y: y + BAR / 2 + 1, width, height: 2 }), reachName(reach));
+    const name = reach > 2 ? `apart side${reach % 3}` : "apart";
+    if (reach > 0) titled(make("rect", { class: name, x, y: y + BAR / 2 + 1, width, height: 2 }), reachName(reach));
   });
 }
 

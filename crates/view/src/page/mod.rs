@@ -2,7 +2,8 @@
 //!
 //! This module prepares everything as numbers and texts; the script only draws. So the words are the same as in other views, and
 //! the state of nodes comes from the [`ClusterState`](seaworthy_checker::cluster_state::ClusterState) that the oracles used. No
-//! text of a run becomes markup: all texts are in one block of data without any `<`, and the script inserts them as text.
+//! text of a run becomes markup: the texts are in one block of data without any `<`, and the script inserts them as text. Those
+//! of a history are escaped.
 //!
 //! The page loads nothing: its Content-Security-Policy is `default-src 'none'`.
 
@@ -10,6 +11,8 @@ mod bands;
 mod calls;
 mod captions;
 mod data;
+mod explanation;
+mod kinds;
 mod messages;
 mod parts;
 mod programs;
@@ -65,6 +68,12 @@ pub struct About {
     pub disks: Vec<(ProcessId, DiskState)>,
     /// The records to open with. By default all of a short run, and those around the first violation of a long one.
     pub window: Option<RangeInclusive<u64>>,
+    /// The options that matter, each with its value.
+    pub options: Vec<String>,
+    /// The text of the scenario; may be empty.
+    pub scenario: String,
+    /// Whether the run is a minimal reproduction: see [`ExplainOptions`](crate::ExplainOptions).
+    pub is_minimal: bool,
 }
 
 /// The longest run that is also written as sentences, for browsers without scripts.
@@ -100,6 +109,7 @@ impl Records<'_> {
                         writeln!(out, "{}", escaped(sentence))?;
                     }
                 }
+                "history" => out.write_all(self.history(about.violations.first()).as_bytes())?,
                 "data" => {
                     Data::of(self, about).serialize(&mut Serializer::with_formatter(&mut *out, Inert))?;
                 }
@@ -113,7 +123,7 @@ impl Records<'_> {
 }
 
 /// Escapes text for use between tags.
-pub(super) fn escaped(text: &str) -> String {
+pub(crate) fn escaped(text: &str) -> String {
     // HTML does not allow control characters.
     seaworthy_text::escaped(text)
         .replace('&', "&amp;")

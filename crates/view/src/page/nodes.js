@@ -20,8 +20,9 @@ const FIELDS = [
 ];
 const MEMORY = FIELDS.length;
 const STANDINGS = ["absent", "up", "down", "paused"];
-const ROLES = ["follower", "candidate", "leader", "precandidate"];
+const ROLES = ["follower", "candidate", "leader", "precandidate", "learner"];
 const LETTERS = { follower: "F", candidate: "C", leader: "L", precandidate: "P", paused: "Z", down: "X", absent: "" };
+LETTERS.learner = LETTERS.follower;
 
 const nodes = Array.from({ length: data.nodes }, (_, id) => ({
   id,
@@ -51,8 +52,9 @@ const termAt = new Float64Array(count).fill(-1);
   const names = FIELDS.map((name) => (name in (now[0] ?? {}) ? name : null));
   for (let record = 0, change = 0; record < count; record++) {
     for (; change < changeAt.length && changeOf[change] <= record; change++) {
-      const [, node, which, value] = data.changes.slice(changeAt[change], changeAt[change] + 4);
+      const which = data.changes[changeAt[change] + 2];
       if (which >= MEMORY || names[which] === null) continue;
+      const [, node, , value] = data.changes.slice(changeAt[change], changeAt[change] + 4);
       now[node] = { ...now[node], [names[which]]: value };
       const list = stretches[node];
       if (list.at(-1)?.record === record) list.pop();

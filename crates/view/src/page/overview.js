@@ -5,10 +5,8 @@ const scrub = byId("scrub");
 /** Records with a mark: faults and new leaders. */
 const faults = [],
   elections = [];
-for (let record = 0; record < count; record++) {
-  if ([KIND.crashed, KIND.panicked, KIND.paused, KIND.injected, KIND["write failed"], KIND.stalled].includes(kind[record]))
-    faults.push(record);
-}
+const FAULTS = [KIND.crashed, KIND.panicked, KIND.paused, KIND.injected, KIND["write failed"], KIND.stalled];
+for (let record = 0; record < count; record++) if (FAULTS.includes(kind[record])) faults.push(record);
 stretches.forEach((list) =>
   list.forEach((state, index) => {
     // A node that leads right after a pause has led before it.
@@ -65,7 +63,7 @@ function drawBase() {
   base = { width: axis.width, mode: axis.mode, frame, cursor };
 }
 
-/** Draws how many records each part of the run has. On the axis of events all parts have the same number. */
+/** Draws how many records each part of the run has. That says nothing on the axis of events. */
 function drawActivity(bottom) {
   const before = (index) => recordFrom(unitOnMap(LEFT + 3 * index));
   const sizes = Array.from({ length: plotWidth() / 3 }, (_, index) => Math.sqrt(before(index + 1) - before(index)));

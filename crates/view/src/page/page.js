@@ -1,18 +1,25 @@
 // Interaction: selecting events, keys and filters. Starts the page.
 let waiting = false;
 
+function drawAll() {
+  draw();
+  drawMap();
+  drawCaption();
+  drawEvent();
+  drawStates();
+  markExplained();
+  drawLoad(elections);
+  drawMotion();
+  remember();
+}
+
 /** Redraws everything in the next frame. */
 function redraw() {
   if (waiting) return;
   waiting = true;
   requestAnimationFrame(() => {
     waiting = false;
-    draw();
-    drawMap();
-    drawCaption();
-    drawEvent();
-    drawStates();
-    remember();
+    drawAll();
   });
 }
 
@@ -40,6 +47,7 @@ const stops = (record) =>
   (filter.term === null || termAt[record] < 0 || termAt[record] === filter.term);
 
 function step(by, isWanted = stops) {
+  setPlay(0);
   for (let record = chosen.record + by; record >= 0 && record < count; record += by) {
     if (isWanted(record)) return choose(record);
   }
@@ -55,6 +63,8 @@ function cycle(records, by) {
 }
 
 const KEYS = [
+  [[" ", "Shift+ "], "Space", "play and pause; with Shift, backwards", (key) => togglePlay(key === " " ? 1 : -1)],
+  [["e", "Shift+E"], "e E", "next and previous event of the explanation", (key) => stepExplained(key === "e" ? 1 : -1)],
   [
     ["ArrowRight", "ArrowLeft"],
     "→ ←",
@@ -116,10 +126,11 @@ function pickAxis(mode) {
 }
 
 addEventListener("keydown", (event) => {
-  const isTyping = event.target.matches?.("input[type=search], input[type=text], dialog *");
+  const isTyping = event.target.matches?.("input[type=search], input[type=text], select, dialog *");
   const isScrolling = event.target.matches?.(".scrolls:focus-visible") && /Arrow/.test(event.key);
-  if (isTyping || isScrolling || event.ctrlKey || event.metaKey || event.altKey) return;
-  const name = event.shiftKey && event.key.length > 1 ? `Shift+${event.key}` : event.key;
+  const isPressing = event.key === " " && event.target.matches?.("button, summary, input, [role=button]");
+  if (isTyping || isScrolling || isPressing || event.ctrlKey || event.metaKey || event.altKey) return;
+  const name = event.shiftKey && (event.key.length > 1 || event.key === " ") ? `Shift+${event.key}` : event.key;
   const wanted = event.shiftKey && /^[A-Z]$/.test(event.key) ? `Shift+${event.key}` : name;
   const found = KEYS.find(([keys]) => keys.includes(wanted));
   // Arrow keys belong to a focused radio button.
@@ -154,6 +165,7 @@ function addControls() {
   if (stalls.length > 0) explain("swatch stall", "stall");
   if (kind.includes(KIND.printed)) explain("swatch printed", "printed line");
   if (data.bands.length > 0) explain("stroke apart", "links cut");
+  explainMarks();
   for (const process of [...nodes.keys(), ...data.clients]) {
     tick("lanes", processName(process), (isOn) => put(filter.hidden, process, !isOn));
   }
@@ -185,11 +197,13 @@ function start() {
   const target = violation ?? count - 1;
   // Short runs and lessons are easier to read event by event, long runs by time.
   const isShort = count <= (violation === undefined && chapters.length === 0 ? 600 : 2000);
-  pickAxis(isShort ? "events" : "time");
+  const opening = openingOfExplanation();
+  pickAxis(isShort || opening ? "events" : "time");
   fit();
   const causes = stalls.filter(({ matters }) => matters).map(({ begin }) => begin);
   const earliest = Math.min(target - Math.round(picture.clientWidth / 3), ...causes);
   if (data.window) look(...data.window.map((number) => unit(recordOf(number))));
+  else if (opening) lookAround(opening.first, opening.last, 0.05);
   else if (violation !== undefined && earliest > 0) lookAround(earliest, target, 0.05);
   if (recall()) return;
   if (data.window) return choose(clamp(violation ?? 0, ...data.window.map(recordOf)), false);
@@ -200,6 +214,13 @@ function start() {
   if (wrong.length > 0 && broken[0]?.property === "linearizability") {
     lookAround(wrong[0].begin, Math.max(...wrong.map((call) => call.last)), 0.05);
     return choose(wrong.at(-1).begin, false);
+  }
+  if (opening) return choose(opening.chosen, false);
+  // The liveness check of a run that passes is mostly idle.
+  const lastStep = violation === undefined && data.check !== null ? recordOf(data.check) : 0;
+  if (lastStep > 0 && when[lastStep] > 0 && unit(lastStep) < 0.6 * unit(count - 1)) {
+    lookAround(0, lastStep, 0.02);
+    return choose(lastStep, false);
   }
   showChapter(chapterAt(target));
   choose(target, false);
@@ -213,3 +234,6 @@ addControls();
 drawFinding();
 listSlowestCalls();
 start();
+const asked = new URLSearchParams(location.hash.slice(1));
+if ([...byId("speed").options].some(({ value }) => value === asked.get("speed"))) byId("speed").value = asked.get("speed");
+if (asked.get("play") === "1") setPlay(1);

@@ -4,9 +4,10 @@
 
 /// The template around the data. Each `{{name}}` is replaced by the value of that name.
 pub(crate) const TEMPLATE: &str = include_str!("page.html");
-pub(crate) const STYLE: &str = include_str!("style.css");
+pub(crate) const STYLE: &str =
+    concat!(include_str!("base.css"), include_str!("style.css"), include_str!("../history/style.css"));
 /// The parts of the script, in the order in which they need each other.
-pub(crate) const SCRIPT: [&str; 20] = [
+pub(crate) const SCRIPT: [&str; 25] = [
     include_str!("run.js"),
     include_str!("nodes.js"),
     include_str!("elements.js"),
@@ -18,10 +19,15 @@ pub(crate) const SCRIPT: [&str; 20] = [
     include_str!("arrows.js"),
     include_str!("calls.js"),
     include_str!("finding.js"),
+    include_str!("explanation.js"),
+    include_str!("marks.js"),
     include_str!("event.js"),
     include_str!("logs.js"),
     include_str!("overview.js"),
     include_str!("likelihood.js"),
+    include_str!("load.js"),
+    include_str!("play.js"),
+    include_str!("cluster.js"),
     include_str!("captions.js"),
     include_str!("search.js"),
     include_str!("address.js"),

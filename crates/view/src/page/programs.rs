@@ -2,36 +2,17 @@
 
 use super::data::{Texts, number};
 use crate::narration::Evidence;
-use crate::program::{self, is_bookkeeping, note_in, stack, stall_in_words, stalls};
+use crate::program::{self, stack, stall_in_words, stalls};
 use crate::records::Records;
-use seaworthy_checker::record::{ProgramNote, Record};
 use seaworthy_checker::violation::Violation;
 use seaworthy_text::escaped;
 use serde::Serialize;
-
-/// The kinds of record that the script has besides those of the simulator.
-const BOOKKEEPING: i64 = 20;
-const STALLED: i64 = 21;
-const PRINTED: i64 = 22;
-
-/// Returns the kind of a record, as `run.js` names it.
-pub(super) fn kind(record: &Record, is_of_program: bool) -> i64 {
-    match (record, note_in(record)) {
-        (Record::TimerSet { .. } | Record::TimerFired { .. }, _) if is_of_program => BOOKKEEPING,
-        (_, Some((_, note))) if is_bookkeeping(note) => BOOKKEEPING,
-        (_, Some((_, ProgramNote::Stalled(_)))) => STALLED,
-        (_, Some((_, ProgramNote::Printed(_)))) => PRINTED,
-        _ => record.kind() as i64,
-    }
-}
 
 /// The data of the script about programs.
 #[derive(Serialize)]
 pub(super) struct Program {
     recognition: Vec<String>,
     shows_disks: bool,
-    /// What `explain` adds to the first violation.
-    evidence: Vec<String>,
     /// Five per stall: its first record, its last or -1, 1 if it matters for the violation, its label, its frames.
     stalls: Vec<i64>,
 }
@@ -53,12 +34,6 @@ impl Program {
             ]
         };
         let stalls = stalls::all(run.lines).into_iter().flat_map(row).collect();
-        let evidence = evidence.map(|it| [it.stack(), it.lines("record", |record| record)].concat());
-        Some(Self {
-            recognition,
-            shows_disks: run.shows_disks(),
-            evidence: evidence.unwrap_or_default(),
-            stalls,
-        })
+        Some(Self { recognition, shows_disks: run.shows_disks(), stalls })
     }
 }

@@ -28,10 +28,16 @@ const KINDS = [
   "marked",
   "write failed",
   "operation failed",
-  // Only programs have these.
+  // kinds.rs adds these.
   "bookkeeping",
   "stalled",
   "printed",
+  "committed",
+  "truncated",
+  "read asked",
+  "read served",
+  "read refused",
+  "stopped",
 ];
 const KIND = Object.fromEntries(KINDS.map((name, index) => [name, index]));
 
@@ -56,8 +62,11 @@ const QUIET = 1,
   COPIED = 4;
 const messageCount = data.messages.length / 8;
 /** Returns one of the eight numbers of each message. */
-const column = (index) =>
-  Int32Array.from({ length: messageCount }, (_, message) => data.messages[8 * message + index]);
+function column(index) {
+  const numbers = new Int32Array(messageCount);
+  for (let message = 0; message < messageCount; message++) numbers[message] = data.messages[8 * message + index];
+  return numbers;
+}
 const from = column(0),
   to = column(1),
   sort = column(2),
@@ -156,6 +165,20 @@ const sooner =
   data.inevitable && isKept(Math.max(data.inevitable[0], 1))
     ? { index: recordOf(data.inevitable[0]), text: data.inevitable[1] }
     : null;
+
+/** The events of the explanation, each with its first and its last record. */
+const explained = (data.explanation?.events ?? []).map((event) => ({
+  ...event,
+  first: recordOf(event.first),
+  last: recordOf(event.last),
+  isDecisive: event.weight === 3,
+}));
+
+/** The partitions and cuts. One that never ends has `end` -1, and one that is not a single link has `source` -1. */
+const bands = Array.from({ length: data.bands.length / 5 }, (_, row) => {
+  const [begin, end, text, source, target] = data.bands.slice(5 * row, 5 * row + 5);
+  return { begin, end, text, source, target };
+});
 
 const NANOS = { s: 1e9, ms: 1e6, µs: 1e3, ns: 1 };
 

@@ -34,6 +34,7 @@ function indexRecords() {
     if (word && data.changes[index + 3] > 0) add(data.changes[index], `${word} ${data.changes[index + 3]}`);
   }
   for (const call of calls) add(call.begin, ...callLabels(call), call.end < 0 ? resultOf(call) : "");
+  for (const event of explained) add(event.last, `event ${event.number}`, event.text);
   chapters.forEach((chapter, index) => add(chapter.first, `caption ${index + 1}`, chapter.text));
   for (const violation of broken)
     add(violation.index, violationLabel(violation), violation.headline, violation.what, violation.rule);

@@ -6,7 +6,7 @@ use crate::describe::Words;
 use crate::notes::configuration;
 use crate::records::Records;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState, LogState, NodeState};
-use seaworthy_checker::record::{Hash64, Members, Record, SnapshotFacts};
+use seaworthy_checker::record::{Hash64, Members, Record, Role, SnapshotFacts};
 use sim_core::{ProcessId, Stamp};
 use std::sync::Arc;
 
@@ -14,6 +14,9 @@ use std::sync::Arc;
 const FIELDS: usize = 17;
 /// The field with the text of the configuration.
 const MEMBERS: usize = 9;
+
+/// The role of a follower that has no vote, after those of [`Role`].
+const LEARNER: i64 = 4;
 
 /// The logs of a change: numbers after those of the fields.
 const MEMORY: i64 = 17;
@@ -103,7 +106,7 @@ impl States {
             written.members = Some(state.members.clone());
             texts.index_of(configuration(&state.members))
         };
-        let fields = fields(state, self.cluster.mark(node).reach, members);
+        let fields = fields(node, state, self.cluster.mark(node).reach, members);
         for (field, (value, before)) in fields.iter().zip(&mut written.fields).enumerate() {
             if value != before {
                 self.changes.extend([
@@ -126,7 +129,7 @@ impl States {
     }
 }
 
-fn fields(node: &NodeState, reach: Reach, members: i64) -> [i64; FIELDS] {
+fn fields(id: ProcessId, node: &NodeState, reach: Reach, members: i64) -> [i64; FIELDS] {
     let vote = |vote: Option<ProcessId>| vote.map_or(-1, process);
     let snapshot = |facts: Option<&SnapshotFacts>| {
         facts.map_or([0, 0], |facts| [number(facts.index), number(facts.term)])
@@ -148,7 +151,11 @@ fn fields(node: &NodeState, reach: Reach, members: i64) -> [i64; FIELDS] {
     [
         standing,
         i64::from(node.life),
-        node.role as i64,
+        if node.role == Role::Follower && node.members.learners.contains(&id) {
+            LEARNER
+        } else {
+            node.role as i64
+        },
         number(node.term),
         vote(node.vote),
         number(node.commit),

@@ -6,6 +6,7 @@ use crate::records::Records;
 use crate::tests::trace::{Trace, append, heartbeat, isolate};
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::Record;
+use seaworthy_checker::record::Role;
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_runner::Limits;
 use seaworthy_scenario::Scenario;
@@ -108,7 +109,7 @@ fn bands_last_from_what_cuts_to_what_heals() {
     let data = data(&text(4, &trace.lines, &About::default()));
     let bands = numbers(&data["bands"]);
     let shown: Vec<(i64, i64, &str)> = bands
-        .chunks(3)
+        .chunks(5)
         .map(|row| {
             let text = data["texts"][usize::try_from(row[2]).expect("a place")].as_str().expect("a text");
             (row[0] - first, if row[1] < 0 { -1 } else { row[1] - first }, text)
@@ -174,7 +175,11 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
         let (state, fields) = (&cluster_state.nodes[node.index()], &fields[node.index()]);
         let vote = |vote: Option<ProcessId>| vote.map_or(-1, |vote| i64::from(vote.0));
         let wanted = [
-            state.role as i64,
+            if state.role == Role::Follower && state.members.learners.contains(&node) {
+                4
+            } else {
+                state.role as i64
+            },
             number(state.term),
             vote(state.vote),
             number(state.commit),

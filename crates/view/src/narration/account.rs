@@ -1,0 +1,153 @@
+//! The parts of an explanation. `explain` prints them, and the HTML report lays them out.
+
+use super::decisive::{self, Counted};
+use super::listing::{Event, Listing, rows};
+use super::loops::Loop;
+use super::obstacles::Wait;
+use super::sentences::{Sentence, sentences};
+use super::{Evidence, ExplainOptions};
+use crate::likelihood::{PointOfNoReturn, course};
+use crate::records::Records;
+use seaworthy_checker::record::Record;
+use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_text::{escaped, time};
+
+/// The rows of 80 columns that an explanation fills: a screen of 60, without a heading and a next command.
+const ROWS: usize = 54;
+
+/// The same for a verbose explanation.
+const ROWS_VERBOSE: usize = 5_000;
+
+/// A run up to its violation. Each text is one line.
+pub(crate) struct Account {
+    /// What is left out of the events.
+    pub(crate) caveats: Vec<String>,
+    pub(crate) events: Vec<Event>,
+    pub(crate) wait: Wait,
+    pub(crate) likelihood: Vec<String>,
+    /// What only a whole program shows.
+    pub(crate) evidence: Vec<String>,
+    pub(crate) finding: Option<Finding>,
+}
+
+/// A violation in words.
+pub(crate) struct Finding {
+    headline: String,
+    details: Vec<String>,
+    /// Its cause, and the messages that the node had to count.
+    pub(crate) reasons: Vec<String>,
+    /// The stack with which a program ended.
+    pub(crate) stack: Vec<String>,
+    rule: String,
+}
+
+impl Account {
+    pub(crate) fn of(run: Records<'_>, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Self {
+        let last = violation.map_or(u64::MAX, |violation| last_record(run, violation));
+        let (words, mut sentences) = sentences(run, last, options.is_verbose);
+        let counted = violation.and_then(|violation| Counted::of(run, violation));
+        let decisive =
+            violation.map(|found| decisive::records(run, found, counted.as_ref())).unwrap_or_default();
+        let evidence = violation.map(|violation| Evidence::new(run, violation, &decisive, options));
+        let stalls = evidence.iter().flat_map(|evidence| &evidence.stalls);
+        let stalls = stalls.flat_map(|(stall, _)| [Some(stall.begin), stall.end]).flatten();
+        for record in decisive.iter().copied().chain(stalls.map(|stamp| stamp.number)) {
+            let after = up_to(&sentences, record);
+            sentences[..after].last_mut().into_iter().for_each(Sentence::decide);
+        }
+        let point = options.point.and_then(PointOfNoReturn::clear_step).and_then(|(before, since)| {
+            let after = up_to(&sentences, since.after.number);
+            // That the last event makes the failure certain is no news.
+            let is_news = after < sentences.len();
+            let sentence = sentences[..after].last_mut().filter(|it| is_news && !it.head.is_empty())?;
+            sentence.decide();
+            Some((sentence.number, before, since))
+        });
+        sentences.retain(Sentence::is_shown);
+
+        let waited =
+            violation.filter(|it| it.property.needs_live_end() || it.property == Property::Expectation);
+        let repeated = waited.and_then(|violation| Loop::find(&sentences, violation.at));
+        let since = repeated.as_ref().map(|repeated| repeated.second_half);
+        let wait = waited.map(|violation| Wait::of(run, violation, since)).unwrap_or_default();
+        let likelihood = match (options.point.filter(|_| options.is_verbose), point) {
+            (Some(point), _) => {
+                course(run.nodes, run.lines, point).lines().map(ToString::to_string).collect()
+            }
+            (None, Some((record, before, since))) => vec![format!(
+                "Point of no return: event {}. From there, {} of {} random continuations fail; before it, {} of {}.",
+                up_to(&sentences, record),
+                since.failed,
+                since.of,
+                before.failed,
+                before.of
+            )],
+            (None, None) => Vec::new(),
+        };
+        let mut finding =
+            violation.map(|violation| Finding::of(run, violation, counted.map(|it| it.describe(&words))));
+        let others =
+            [wait.lines(), likelihood.clone(), finding.as_ref().map_or(vec![String::new()], Finding::lines)];
+        let used: usize = others.iter().flatten().map(|line| rows(line, 0, 4)).sum();
+        let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
+        let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref() };
+        let (caveats, events) = listing.choose(run.dropped(), room, options.is_minimal);
+        // The evidence of a program takes no room from its events.
+        if let Some((finding, evidence)) = finding.as_mut().zip(evidence.as_ref()) {
+            finding.stack = evidence.stack();
+        }
+        let evidence =
+            evidence.map(|it| it.lines(|record| up_to(&sentences, record) as u64)).unwrap_or_default();
+        Self { caveats, events, wait, likelihood, evidence, finding }
+    }
+}
+
+/// Returns how many sentences begin at or before a record.
+fn up_to(sentences: &[Sentence], record: u64) -> usize {
+    sentences.partition_point(|sentence| sentence.number <= record)
+}
+
+/// Returns the last record of an explanation. The notes of a program come before the message from which they are inferred, so
+/// that message is included.
+fn last_record(run: Records<'_>, violation: &Violation) -> u64 {
+    let later = &run.lines[run.up_to(violation.record).len()..];
+    let is_note =
+        |record: &Record| matches!(record, Record::Noted { process, .. } if Some(*process) == violation.node);
+    match later.iter().find(|(_, record)| !is_note(record)) {
+        Some((stamp, Record::Sent { id, .. }))
+            if run.recognition().is_some() && Some(id.from) == violation.node =>
+        {
+            stamp.number
+        }
+        _ => violation.record,
+    }
+}
+
+impl Finding {
+    fn of(run: Records<'_>, violation: &Violation, counted: Option<String>) -> Self {
+        let (at, details) = (time(violation.at.nanos()), run.details(violation));
+        let mut details: Vec<String> =
+            details.trim_end().lines().map(|line| format!("  {}", escaped(line.trim_start()))).collect();
+        match details.as_mut_slice() {
+            [line] => *line = format!("Violation at {at}: {}.", line.trim_start()),
+            _ => details.insert(0, format!("Violation at {at}:")),
+        }
+        Self {
+            headline: format!("{}.", escaped(&violation.headline())),
+            details,
+            reasons: violation
+                .cause
+                .iter()
+                .map(|cause| format!("Cause: {}.", escaped(cause)))
+                .chain(counted)
+                .collect(),
+            stack: Vec::new(),
+            rule: format!("Broken rule of {}: {}", violation.property, violation.rule()),
+        }
+    }
+
+    pub(super) fn lines(&self) -> Vec<String> {
+        let middle = self.details.iter().chain(&self.reasons).chain(&self.stack);
+        [&self.headline].into_iter().chain(middle).chain([&self.rule]).cloned().collect()
+    }
+}

@@ -1,0 +1,63 @@
+//! The explanation of the first violation, as the script of the report needs it.
+
+use crate::narration::{Account, Event, ExplainOptions, LOOP};
+use crate::records::Records;
+use seaworthy_checker::violation::Violation;
+use serde::Serialize;
+
+/// The parts of an [`Account`].
+#[derive(Serialize)]
+pub(super) struct Explained {
+    reasons: Vec<String>,
+    /// A heading and its lines, as is `nodes`.
+    obstacles: Vec<String>,
+    healing: Option<String>,
+    nodes: Vec<String>,
+    /// Says that the first events were not kept.
+    caveat: Option<String>,
+    events: Vec<Line>,
+    evidence: Vec<String>,
+    /// The record in which the trouble of a stuck cluster begins.
+    trouble: Option<u64>,
+}
+
+/// A numbered event.
+#[derive(Serialize)]
+struct Line {
+    number: usize,
+    first: u64,
+    last: u64,
+    text: String,
+    weight: u8,
+    /// The text above it.
+    heading: Option<&'static str>,
+}
+
+impl Explained {
+    pub(super) fn of(run: Records<'_>, violation: &Violation, is_minimal: bool) -> Self {
+        let options = ExplainOptions { is_minimal, ..ExplainOptions::default() };
+        let Account { caveats, events, wait, evidence, finding, .. } =
+            Account::of(run, Some(violation), options);
+        let (reasons, stack) = finding.map(|finding| (finding.reasons, finding.stack)).unwrap_or_default();
+        let repeats = events.iter().find(|event| event.begins_loop).map(|event| *event.records.start());
+        let line = |event: Event| Line {
+            number: event.number,
+            first: *event.records.start(),
+            last: *event.records.end(),
+            text: event.text,
+            weight: event.weight,
+            heading: event.begins_loop.then_some(LOOP),
+        };
+        Self {
+            reasons,
+            obstacles: wait.obstacles,
+            healing: wait.healing,
+            nodes: wait.nodes,
+            // The numbers show that events are left out, and the page folds more.
+            caveat: caveats.into_iter().next().filter(|_| run.dropped().number > 0),
+            events: events.into_iter().map(line).collect(),
+            evidence: [stack, evidence].concat(),
+            trouble: wait.stop.or(repeats),
+        }
+    }
+}

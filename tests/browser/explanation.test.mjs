@@ -1,0 +1,92 @@
+// Tests the first screen of a failure: its explanation, the diagnosis of a stuck cluster, and the history of its calls.
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { assertQuiet, browserPath, close, found, open, openPage, press, redrawn, run, seaworthy } from "./support.mjs";
+import { selectedEvent } from "./support.mjs";
+
+const skip = browserPath ? false : "no browser found: install chromium, or set SEAWORTHY_BROWSER to one";
+after(close);
+
+const SCREEN = { width: 1440, height: 900 };
+const textsOf = (page, selector) => page.locator(selector).allTextContents();
+const isOnScreen = (page, selector) =>
+  page.$$eval(selector, (all) => all.length > 0 && all.every((it) => it.getBoundingClientRect().bottom <= innerHeight));
+
+test("the report has the events of explain, and each line selects its event", { skip }, async () => {
+  const { capsule, page: path } = found("stale_term_votes_counted");
+  const printed = [...seaworthy(["explain", capsule, "--quick"]).matchAll(/^ +(\d+)\. +(\S+ms) {2}(.*)$/gm)];
+  const { page, seen } = await open(path, SCREEN);
+  assert.ok(printed.length > 8);
+  assert.deepEqual(
+    await textsOf(page, "#events b"),
+    printed.map((line) => line[1]),
+  );
+  assert.deepEqual(
+    await textsOf(page, "#events .words"),
+    printed.map((line) => line[3]),
+  );
+  assert.ok(await isOnScreen(page, "#events .decisive, #diagram"));
+  const stale = (await textsOf(page, "#events .broken .words"))[0].match(/receives a vote \((term \d+)\)/)[1];
+  assert.ok((await textsOf(page, "text.on-plate.vote")).includes(`grants its vote (${stale})`), "the old vote has a label");
+  assert.ok((await page.locator(".arrow.recedes").count()) > 0);
+  let before = 0;
+  for (const [index, [, number, moment, text]] of printed.entries()) {
+    await page.locator("#events button").nth(index).click();
+    const record = await selectedEvent(page);
+    assert.ok(record > before, text);
+    before = record;
+    assert.deepEqual(await textsOf(page, "#events [aria-current] b"), [number]);
+    assert.ok((await page.textContent("#event-title")).endsWith(`at ${moment}`), text);
+    assert.equal(await page.textContent("#readout"), text);
+    assert.doesNotMatch((await textsOf(page, "#around")).join(), /released|deliver one|held|issued/);
+  }
+  await press(page, "Shift+E");
+  assert.deepEqual(await textsOf(page, "#events [aria-current] b"), [printed.at(-2)[1]]);
+  assert.match(await page.textContent("#scenario pre"), /"mutation": "stale_term_votes_counted"/);
+  assertQuiet(seen);
+  await page.close();
+});
+
+test("a stuck cluster opens with its diagnosis, where its trouble began", { skip }, async () => {
+  const { page, seen } = await open(found("parts_in_any_order").page, SCREEN);
+  const [, node] = (await page.textContent("#why > :first-child #obstacles")).match(/^(node \d) has stopped/);
+  assert.match(await page.textContent("#diagnosis"), /healed nodes \d and \d, a quorum, and left node \d broken on purpose/);
+  await redrawn(page);
+  assert.ok((await page.textContent("#sentence")).startsWith(`${node} stops`));
+  assert.equal(await page.locator("#picture .mark.broken").count(), 1);
+  assert.match(await page.textContent("#options"), /snapshot_chunk \d+/);
+  assertQuiet(seen);
+  await page.close();
+});
+
+test("events that do not fit the screen are folded, but no decisive one", { skip }, async () => {
+  const { page, seen } = await open(run("folded", "docs/figure_8_story.json").page, { width: 1440, height: 500 });
+  const hidden = () => page.locator("#events li[hidden]").count();
+  assert.equal(await page.textContent("#unfold"), `Show ${await hidden()} more events`);
+  assert.equal(await page.locator("#events li[hidden] .decisive").count(), 0);
+  await page.click("#unfold");
+  assert.equal(await hidden(), 0);
+  assertQuiet(seen);
+  await page.close();
+});
+
+test("a stale read is red in the history, and has its marks in the diagram", { skip }, async () => {
+  const { page, seen } = await open(found("read_before_applied").page, SCREEN);
+  assert.ok(await isOnScreen(page, "#history figure"));
+  const [, number] = (await page.textContent("#history .misfit text")).match(/^#(\d+) get → nothing$/);
+  assert.ok((await textsOf(page, "#picture text.read")).some((text) => text.startsWith("serves read")));
+  assert.ok((await page.locator("#picture .mark.snapshot").count()) > 0, "commits");
+  await press(page, "Home");
+  await page.click("#history .misfit");
+  assert.equal(await selectedEvent(page), Number(number));
+  assertQuiet(seen);
+  await page.close();
+});
+
+test("the page of a campaign links to the report of each failure", { skip }, async () => {
+  const { page } = await openPage();
+  await page.goto(`file://${found("commit_not_capped").campaign}`);
+  await page.getByText("Open the report").click();
+  await page.waitForSelector("#events .broken");
+  await page.close();
+});
