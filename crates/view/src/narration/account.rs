@@ -86,8 +86,11 @@ impl Account {
         };
         let mut finding =
             violation.map(|violation| Finding::of(run, violation, counted.map(|it| it.describe(&words))));
-        let others =
-            [wait.lines(), likelihood.clone(), finding.as_ref().map_or(vec![String::new()], Finding::lines)];
+        let others = [
+            wait.lines(),
+            likelihood.clone(),
+            finding.as_ref().map_or_else(|| vec![String::new()], Finding::lines),
+        ];
         let used: usize = others.iter().flatten().map(|line| rows(line, 0, 4)).sum();
         let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
         let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref() };

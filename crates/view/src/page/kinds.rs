@@ -30,7 +30,7 @@ pub(super) fn kind(record: &Record, is_of_program: bool) -> i64 {
         Record::Noted { note, .. } => of_note(note),
         _ => None,
     };
-    further.map_or(record.kind() as i64, |kind| kind as i64)
+    further.map_or_else(|| record.kind() as i64, |kind| kind as i64)
 }
 
 fn of_note(note: &Note) -> Option<Kind> {
