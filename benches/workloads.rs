@@ -28,7 +28,7 @@
 use raft_node::{Config, Membership, Options, Payload};
 use seaworthy::adapter::{AnyProcess, NodeConfig, ProcessConfig, Request, ServiceOptions, node_id};
 use seaworthy::linear::Operation;
-use seaworthy::oracles::{Judge, SendLimits};
+use seaworthy::oracles::{Judge, MessageLimits, SendLimits};
 use seaworthy::record::{Action, Bytes, Call, Hash64, MessageFacts, Note, Outcome, ReadKind, Record, Return};
 use sim_core::{
     Digest, DiskQuality, DiskView, Effects, Encode, Fault, InFlight, Label, Latency, LinkQuality, Observer,
@@ -151,6 +151,11 @@ fn judge(nodes: u16) -> Judge {
         messages: limit(raft.in_flight_messages_max.into()),
         bytes: limit(raft.in_flight_bytes_max),
         overdue: Span::from_nanos(raft.election_timeout_ns.1),
+        message: Some(MessageLimits {
+            entries: raft.entries_per_append_max,
+            bytes: limit(raft.bytes_per_append_max),
+            chunk: raft.snapshot_chunk_bytes,
+        }),
     };
     let mut judge = Judge::new(nodes);
     judge.check_flow_control((0..nodes).map(|_| limits()).collect());

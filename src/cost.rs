@@ -6,6 +6,10 @@
 use crate::adapter::program::has_run_away;
 use crate::execute::{Outcome, build};
 use crate::scenario::Scenario;
+use crate::violation::Violation;
+
+/// The cost of a run besides its events: building and checking the scenario and the cluster takes as long as this many events.
+pub(crate) const SET_UP: u64 = 300;
 
 /// The cost of an event of a program. With these weights, the budget of a shrink lasts about a minute.
 const PROGRAM_EVENT: u64 = 4;
@@ -51,13 +55,18 @@ impl Meter {
         match self {
             Self::InProcess => outcome.stats.events,
             Self::Program { nodes } => {
-                let hangs = outcome.violations.iter().filter(|found| has_run_away(found)).count() as u64;
+                let hangs = breaches(outcome).filter(|found| has_run_away(found)).count() as u64;
                 outcome.stats.events * PROGRAM_EVENT + *nodes * PROGRAM_START + hangs * PROGRAM_HANG
             }
             #[cfg(feature = "cli")]
             Self::Child(child) => child.cost(outcome),
         }
     }
+}
+
+/// Returns the violations of a run, those of waived properties too: a hang takes as long if it fails nothing.
+fn breaches(outcome: &Outcome) -> impl Iterator<Item = &Violation> {
+    outcome.violations.iter().chain(&outcome.tolerated)
 }
 
 #[cfg(feature = "cli")]
@@ -94,7 +103,7 @@ mod child {
         }
 
         pub(super) fn cost(&mut self, outcome: &Outcome) -> u64 {
-            let losses = outcome.violations.iter().filter_map(Loss::of);
+            let losses = super::breaches(outcome).filter_map(Loss::of);
             let losses: u64 = losses.map(|loss| if loss == Loss::Hang { HANG } else { RESTART }).sum();
             self.add(outcome.stats.events * EVENT + losses, self.began.elapsed())
         }

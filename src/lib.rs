@@ -43,6 +43,8 @@ mod cost;
 pub mod debug;
 #[doc(hidden)]
 pub mod fingerprint;
+#[doc(hidden)]
+pub mod harm;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod parallel;
@@ -84,4 +86,4 @@ pub use compat::*;
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and digests of other versions
 /// are recognized.
-pub const SIM_VERSION: u32 = 17;
+pub const SIM_VERSION: u32 = 18;

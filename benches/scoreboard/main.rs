@@ -9,7 +9,7 @@
 //! | `--runs N` | Runs of a campaign, at most (default 100,000) |
 //! | `--strategy S` | How scenarios are drawn (default: the portfolio) |
 //! | `--nodes N` | Only clusters of this size |
-//! | `--bugs B` | `known` (default), `fresh` or `held_out` |
+//! | `--bugs B` | `known` (default), `fresh`, `held_out`, `second_fresh` or `second_held_out` |
 //! | `--mutation M` | Only this bug |
 //! | `--guided` | Splice half of the runs from earlier ones that reached new protocol states |
 //! | `--shrink N` | Shrink what the first N campaigns find (default 3) |
@@ -70,6 +70,8 @@ mod scoreboard {
         text.parse().map_err(|_| format!("{option}: invalid value `{text}`"))
     }
 
+    const SETS: &str = "known, fresh, held_out, second_fresh or second_held_out";
+
     fn settings() -> Result<Settings, String> {
         let mut settings = Settings {
             campaigns: 30,
@@ -95,7 +97,9 @@ mod scoreboard {
                         Some("known") => Mutation::ALL.to_vec(),
                         Some("fresh") => Mutation::FRESH.to_vec(),
                         Some("held_out") => Mutation::HELD_OUT.to_vec(),
-                        _ => return Err("--bugs: expected known, fresh or held_out".to_string()),
+                        Some("second_fresh") => Mutation::SECOND_FRESH.to_vec(),
+                        Some("second_held_out") => Mutation::SECOND_HELD_OUT.to_vec(),
+                        _ => return Err(format!("--bugs: expected {SETS}")),
                     };
                 }
                 "--print" | "--tell" => settings.prints = true,
@@ -182,7 +186,10 @@ mod scoreboard {
     fn example(mutation: Mutation) -> Reproduction {
         let path =
             |folder| Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("{folder}/{}.json", mutation.name()));
-        let paths = ["scenarios/mutations", "tests/bugs/fresh", "tests/bugs/held_out"].map(path);
+        let sets =
+            ["fresh", "held_out", "second_fresh", "second_held_out"].map(|set| format!("tests/bugs/{set}"));
+        let paths: Vec<_> =
+            sets.iter().map(String::as_str).chain(["scenarios/mutations"]).map(path).collect();
         let scenario =
             paths.iter().find_map(|path| Scenario::read(path).ok()).expect("every bug has an example");
         Reproduction::of(&scenario).expect("the example fails")

@@ -57,6 +57,9 @@ const (
 	ClockGoesBack Feature = "clock_goes_back" // The node ends its lease when its clock goes back.
 	FlowControl   Feature = "flow_control"    // The node asks for the checks of service in every run.
 	Drills        Feature = "drills"          // The node asks for drills in `fuzz`.
+	HandsOver     Feature = "hand_over"       // [HandOver]
+	Refills       Feature = "refill"          // The leader sends its log again to a follower that has lost its data.
+	Operations    Feature = "operations"      // The node asks for sizes and operations in `fuzz`.
 )
 
 // A Difference is a legal way to differ from the built-in node. The checks accept only the declared ones.

@@ -46,6 +46,9 @@ type Read struct {
 // Transfer asks the leader to hand over. The node may answer with [Host.Refuse].
 type Transfer struct{ To ID }
 
+// HandOver asks the leader to choose a successor before it is shut down. The node may answer with [Host.Refuse].
+type HandOver struct{ Among []ID }
+
 // Change asks for a new configuration. The node answers with [Host.Accept] or [Host.Refuse].
 type Change struct {
 	// Changes is empty in a request to leave the joint configuration.
@@ -109,6 +112,7 @@ func (Campaign) isEvent()      {}
 func (Applied) isEvent()       {}
 func (Read) isEvent()          {}
 func (Transfer) isEvent()      {}
+func (HandOver) isEvent()      {}
 func (Change) isEvent()        {}
 func (SnapshotTaken) isEvent() {}
 func (Compact) isEvent()       {}
@@ -121,6 +125,7 @@ func (Reconnected) isEvent()   {}
 type eventFields struct {
 	Event   string `json:"event"`
 	Slot    int    `json:"slot"`
+	Among   []ID   `json:"among"`
 	Now     uint64 `json:"now"`
 	From    ID     `json:"from"`
 	Message struct {
@@ -162,6 +167,8 @@ func (e *eventFields) event() Event {
 		return Read{e.Read, e.Lease}
 	case "transfer":
 		return Transfer{e.To}
+	case "hand_over":
+		return HandOver{e.Among}
 	case "change":
 		return Change{e.Changes, e.Transition}
 	case "snapshot_taken":

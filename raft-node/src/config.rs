@@ -82,6 +82,9 @@ pub struct Options {
     /// [`crate::Input::Applied`]. Limit the messages in flight too, or the leader keeps sending entries that
     /// the follower drops.
     pub unapplied_entries_max: u64,
+    /// Whether the host reports [`crate::Input::Applied`] even if no limit needs it. Only a node that gets
+    /// these reports notices that its state machine is stuck.
+    pub reports_applied: bool,
     /// The injected bug, if any. Always none without the feature `mutations`.
     pub mutation: Option<Mutation>,
 }
@@ -114,6 +117,7 @@ impl Default for Options {
             priority: 0,
             apply_window: 0,
             unapplied_entries_max: 0,
+            reports_applied: false,
             mutation: None,
         }
     }
@@ -137,9 +141,17 @@ impl Options {
             in_flight_bytes_max: 8 << 20,
             uncommitted_bytes_max: 64 << 20,
             unapplied_entries_max: 10_000,
+            reports_applied: true,
             clock_drift_max_ppm: 10_000,
             ..Self::default()
         }
+    }
+
+    /// Returns whether the host must report [`crate::Input::Applied`].
+    #[inline]
+    #[must_use]
+    pub const fn needs_applied(&self) -> bool {
+        self.reports_applied || self.apply_window > 0 || self.unapplied_entries_max > 0
     }
 
     /// # Panics

@@ -100,6 +100,12 @@ impl Durability {
         self.is_durable(self.hard_state_write)
     }
 
+    /// Returns the last durable write, if a later one is in progress.
+    #[inline]
+    pub(crate) fn waits_after(&self) -> Option<PersistId> {
+        (self.requested > self.durable).then_some(self.durable)
+    }
+
     /// Returns the message that began to wait last.
     pub(crate) fn last_waiting(&self) -> Option<&Message> {
         self.waiting.back().map(|waiting| &waiting.message)

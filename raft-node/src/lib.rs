@@ -139,7 +139,9 @@ pub use entry::{Entries, Entry, EntryKind};
 pub use membership::{
     BadChange, BadConfiguration, Change, ChangeRequest, Configuration, MEMBERS_MAX, Transition,
 };
-pub use message::{AppendResult, Conflict, Message, MessageKind, NO_ROUND, WITHOUT_QUORUM};
+pub use message::{
+    AppendResult, Conflict, Message, MessageKind, NO_ROUND, STUCK, SUCCESSION, WITHOUT_QUORUM,
+};
 pub use mutations::{Mutation, UnknownMutation};
 pub use node::{NodeView, PeerProgress, RaftNode};
 pub use payload::Payload;

@@ -26,7 +26,7 @@ pub(crate) struct Progress {
     /// snapshot is sent, it is the entry after the snapshot, and `matched` may be higher.
     pub(crate) next: LogIndex,
     /// The last index up to which the member's durable log matches the leader's. Never decreases while the
-    /// member stays one.
+    /// member stays one and keeps its data.
     pub(crate) matched: LogIndex,
     pub(crate) state: ProgressState,
     /// The number of entries from `next` on that the unanswered probe carries.
@@ -45,6 +45,8 @@ pub(crate) struct Progress {
     pub(crate) lease_round: u64,
     /// When the leader last heard from the member, or added it.
     pub(crate) heard_at: LocalTime,
+    /// Whether the member said in `round` that it is stuck.
+    pub(crate) is_stuck: bool,
     /// Unanswered messages, if the options limit them.
     in_flight: Option<Box<InFlight>>,
     /// The snapshot that is being sent, in that state.
@@ -102,6 +104,7 @@ impl Progress {
             round: 0,
             lease_round: 0,
             heard_at: now,
+            is_stuck: false,
             in_flight: None,
             snapshot: None,
         }
@@ -151,6 +154,11 @@ impl Progress {
             }
             ProgressState::Snapshot => false,
         }
+    }
+
+    /// Returns whether the member has answered within `patience_ns`, and did not say that it is stuck.
+    pub(crate) fn can_serve(&self, now: LocalTime, patience_ns: u64) -> bool {
+        now.since(self.heard_at) <= patience_ns && !self.is_stuck
     }
 
     /// Goes back to probing, at `hint` if possible. The rejection at `prev` was expected.
@@ -237,6 +245,22 @@ impl Progress {
         let in_flight = self.in_flight.get_or_insert_default();
         in_flight.messages.push_back((last, bytes));
         in_flight.bytes += bytes;
+    }
+}
+
+/// Only for injected bugs.
+#[cfg(feature = "mutations")]
+impl Progress {
+    pub(crate) fn forget_oldest_message(&mut self) {
+        if let Some(in_flight) = &mut self.in_flight
+            && let Some((last, _)) = in_flight.messages.front().copied()
+        {
+            in_flight.arrived(last);
+        }
+    }
+
+    pub(crate) fn bytes_in_flight(&mut self) -> Option<&mut u64> {
+        self.in_flight.as_mut().map(|in_flight| &mut in_flight.bytes)
     }
 }
 

@@ -55,6 +55,9 @@ pub(crate) struct Leader {
     /// Reads that wait for their round to be confirmed, oldest first.
     pub(crate) reads: VecDeque<WaitingRead>,
     pub(crate) transfer: Option<Transfer>,
+    pub(crate) search: Option<Box<Search>>,
+    /// At most one for each member.
+    pub(crate) doubts: Vec<Doubt>,
     pub(crate) lease_use: LeaseUse,
     /// Whether no quorum had answered for an election timeout at the last heartbeat.
     pub(crate) lacks_quorum: bool,
@@ -95,6 +98,25 @@ pub(crate) struct WaitingRead {
 pub(crate) struct Transfer {
     pub(crate) to: NodeId,
     /// When the leader gives up the transfer and continues to lead.
+    pub(crate) deadline: LocalTime,
+}
+
+/// Follows a rejection that is either late, or shows that a member has lost data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Doubt {
+    pub(crate) member: NodeId,
+    /// A round that began after the member had acknowledged that index.
+    pub(crate) since: u64,
+    pub(crate) acknowledged: LogIndex,
+}
+
+/// The search for a successor.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Search {
+    pub(crate) among: Vec<NodeId>,
+    /// The entry that a successor must store and apply.
+    pub(crate) index: LogIndex,
+    pub(crate) has_asked: bool,
     pub(crate) deadline: LocalTime,
 }
 
@@ -156,6 +178,8 @@ impl Leader {
             lease_start: None,
             reads: VecDeque::new(),
             transfer: None,
+            search: None,
+            doubts: Vec::new(),
             lease_use: LeaseUse::Allowed,
             lacks_quorum: false,
             defers_compaction: false,

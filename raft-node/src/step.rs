@@ -34,12 +34,19 @@ pub enum Input {
     /// Starts an election now, as if the election timer had expired. Ignored by a leader, by a node without a
     /// vote, and by a node that supports a lease.
     Campaign,
-    /// Transfers leadership to another voter (thesis §3.10). Refused by a node that does not lead, or if `to`
-    /// is not another voter. Otherwise the leader tries for the longest election timeout, and refuses
-    /// proposals meanwhile.
+    /// Transfers leadership to another voter (thesis §3.10). Refused by a node that does not lead, and if `to`
+    /// is not another voter, has not answered for the longest election timeout, or is stuck. Otherwise the
+    /// leader tries for the longest election timeout, and refuses proposals meanwhile.
     Transfer {
         /// The new leader.
         to: NodeId,
+    },
+    /// Transfers leadership to the first of these voters that shows that it can serve: it stores and applies
+    /// a new empty entry. The leader takes proposals until then, and waits for the longest election timeout.
+    /// Refused if it would refuse a transfer to each of them.
+    HandOver {
+        /// The nodes that may become the leader.
+        among: Vec<NodeId>,
     },
     /// Forgets the leader, so that this node may vote for another. Does not affect timers. Ignored by
     /// leaders, candidates, and nodes with leases (etcd-io/raft `ForgetLeader`).
@@ -63,8 +70,8 @@ pub enum Input {
         /// The state machine, in the host's own encoding.
         data: Arc<[u8]>,
     },
-    /// The state machine has applied everything up to this index. Needed only with
-    /// [`crate::Options::apply_window`] or [`crate::Options::unapplied_entries_max`].
+    /// The state machine has applied everything up to this index. Needed only if
+    /// [`crate::Options::needs_applied`].
     Applied(LogIndex),
     /// The host could not reach a node. A leader goes back to probing it.
     Unreachable(NodeId),
@@ -199,6 +206,8 @@ pub enum Refusal {
     TooMuchUnapplied,
     /// The node cannot take the request now, for a reason that has no name here. The built-in node never says this.
     Busy,
+    /// No node that may become the leader answers and makes progress.
+    NoSuccessor,
 }
 
 /// Why a read will not be served.
@@ -210,6 +219,8 @@ pub enum ReadRefusal {
     LeaderLost,
     /// Too many reads are waiting.
     TooMany,
+    /// The follower is receiving a snapshot, or its state machine is stuck.
+    Behind,
 }
 
 /// A change of a node's state in memory, in the order in which it happened.

@@ -118,6 +118,17 @@ impl<P: Process> Effects<'_, P> {
         &self.world.disks[self.process.index()].files()[file.index()]
     }
 
+    /// Counts a read from the device. A process calls it before it reads, so that
+    /// [`Fault::FailRead`](crate::Fault::FailRead) can affect it.
+    ///
+    /// # Errors
+    ///
+    /// If this read fails.
+    pub fn begin_read(&mut self) -> Result<(), DiskError> {
+        let left = &mut self.world.disks[self.process.index()].faults.fail_read_in;
+        if core::mem::replace(left, left.saturating_sub(1)) == 1 { Err(DiskError::Device) } else { Ok(()) }
+    }
+
     /// Appends `bytes` to a file. They can be read at once, and are durable once a later [`Self::sync`] completes.
     ///
     /// # Errors

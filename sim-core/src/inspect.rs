@@ -182,6 +182,16 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.disks[process.index()].quality
     }
 
+    /// Returns whether a [`Fault::FailRead`](crate::Fault::FailRead) has yet to take effect.
+    pub fn read_will_fail(&self, process: ProcessId) -> bool {
+        self.world.disks[process.index()].faults.fail_read_in > 0
+    }
+
+    /// Returns how long the syncs in progress still take, unless the disk is stalled.
+    pub fn disk_busy_for(&self, process: ProcessId) -> crate::Span {
+        self.world.disks[process.index()].last_due.max(self.world.now).since(self.world.now)
+    }
+
     /// Makes a link `fifo` and free of duplicates for the rest of the run, whatever its quality is set to. It is not recorded.
     pub fn keep_order(&mut self, from: ProcessId, to: ProcessId) {
         self.world.network.link_mut(from, to).keep_order();

@@ -1,6 +1,6 @@
 //! Distributions of latencies, and the properties of a link.
 
-use crate::{Digest, Encode, Ratio, Span};
+use crate::{Bandwidth, Digest, Encode, Ratio, Span};
 use core::fmt;
 
 /// A distribution of latencies. Sampling uses only integers, so it gives the same result on every platform.
@@ -228,6 +228,10 @@ pub struct LinkQuality {
     /// [`Fault::SetQuality`](crate::Fault::SetQuality) and [`Fault::Heal`](crate::Fault::Heal) start a new stream,
     /// which does not wait for the messages of the old one.
     pub fifo: bool,
+    /// How fast messages enter the link, one after the other. Their latency starts then. A new stream starts
+    /// with an empty queue.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "Bandwidth::is_unlimited"))]
+    pub bandwidth: Bandwidth,
 }
 
 impl Default for LinkQuality {
@@ -241,6 +245,7 @@ impl Default for LinkQuality {
             reorder: Ratio::ZERO,
             reorder_by: Span::from_millis(20),
             fifo: false,
+            bandwidth: Bandwidth::UNLIMITED,
         }
     }
 }
@@ -251,6 +256,9 @@ impl Encode for LinkQuality {
         digest.pair(u64::from(self.loss.ppm()), u64::from(self.duplicate.ppm()));
         digest.pair(u64::from(self.reorder.ppm()), self.reorder_by.nanos());
         digest.pair(u64::from(self.fifo), u64::from(self.corrupt.ppm()));
+        if !self.bandwidth.is_unlimited() {
+            digest.word(self.bandwidth.bytes());
+        }
     }
 }
 

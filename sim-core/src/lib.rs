@@ -16,6 +16,7 @@
 //! remove a fault or a message from a run, all other messages keep their latency and loss. This makes it possible to
 //! shrink a failing run step by step.
 
+mod bandwidth;
 mod chance;
 pub mod clock;
 mod compat;
@@ -55,6 +56,7 @@ pub mod trace;
 mod transmit;
 mod world;
 
+pub use bandwidth::Bandwidth;
 pub use digest::{Digest, Encode};
 #[doc(inline)]
 pub use disk::{DiskQuality, DiskView};

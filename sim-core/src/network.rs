@@ -20,6 +20,8 @@ pub(crate) struct Link {
     pub(crate) held: bool,
     /// Messages sent before this time start at this time.
     pub(crate) clogged_until: VirtualTime,
+    /// When the last message has entered it, if its bandwidth is limited.
+    pub(crate) busy_until: VirtualTime,
     /// The arrival time of the last message. A `fifo` link delivers no later message before it.
     pub(crate) last_due: VirtualTime,
     /// The number of records when the current stream began. A `fifo` link does not wait for messages of earlier
@@ -43,7 +45,7 @@ impl Link {
     /// Starts a new stream, given the current number of records.
     pub(crate) fn begin_stream(&mut self, records: u64) {
         self.stream = records;
-        self.last_due = VirtualTime::ZERO;
+        (self.last_due, self.busy_until) = (VirtualTime::ZERO, VirtualTime::ZERO);
     }
 }
 
@@ -94,6 +96,8 @@ pub struct MessagePin {
     pub epoch: Option<u64>,
     /// The number of the message ([`MessageId::ordinal`]), or `None` for all.
     pub ordinal: Option<u32>,
+    /// Whether it is only for messages that [carry data](crate::Process::carries_data).
+    pub only_data: bool,
     /// What happens to the messages.
     pub fate: Fate,
 }
@@ -141,6 +145,8 @@ pub(crate) struct Network {
     /// The processes under a [`Fault::DropAfter`](crate::Fault::DropAfter), with the number of messages that they can
     /// still send.
     send_limits: Vec<(ProcessId, u32)>,
+    /// The links under a [`Fault::Redirect`](crate::Fault::Redirect), with its kinds and its receiver.
+    pub(crate) redirects: BTreeMap<(ProcessId, ProcessId), (u64, ProcessId)>,
     /// The links that keep their order and have lost something, until their sender learns of it.
     pub(crate) broken: Vec<(ProcessId, ProcessId)>,
     /// The highest [`MessageId::copy`] used so far, for messages that were copied by a fault.
@@ -158,6 +164,7 @@ impl Network {
             open: true,
             held: false,
             clogged_until: VirtualTime::ZERO,
+            busy_until: VirtualTime::ZERO,
             last_due: VirtualTime::ZERO,
             stream: 0,
             first_ordinal: UNUSED,
@@ -174,6 +181,7 @@ impl Network {
             bystanders,
             pins: Vec::new(),
             send_limits: Vec::new(),
+            redirects: BTreeMap::new(),
             broken: Vec::new(),
             copies: BTreeMap::new(),
         };
@@ -233,12 +241,24 @@ impl Network {
     }
 
     /// Returns the fate of a message if it is pinned. The newest matching pin applies.
-    #[inline]
-    pub(crate) fn pinned(&self, id: &MessageId) -> Option<Fate> {
+    #[inline(always)]
+    pub(crate) fn pinned(&self, id: &MessageId, carries_data: impl Fn() -> bool) -> Option<Fate> {
         if self.pins.is_empty() {
             return None;
         }
-        self.pins.iter().rev().find(|pin| pin.matches(id)).map(|pin| pin.fate)
+        self.pins
+            .iter()
+            .rev()
+            .find(|pin| pin.matches(id) && (!pin.only_data || carries_data()))
+            .map(|pin| pin.fate)
+    }
+
+    /// Returns the process that a message of this kind reaches if it is sent to `to`.
+    #[cold]
+    pub(crate) fn receiver(&self, from: ProcessId, to: ProcessId, kind: u8) -> ProcessId {
+        let applies =
+            |(kinds, _): &&(u64, ProcessId)| kinds.checked_shr(kind.into()).is_some_and(|bit| bit & 1 == 1);
+        self.redirects.get(&(from, to)).filter(applies).map_or(to, |(_, receiver)| *receiver)
     }
 
     /// Returns whether a process can send another message, and counts it.
@@ -318,9 +338,10 @@ impl Network {
         self.refresh();
     }
 
-    /// Undoes all cuts, clogs and limits, given the current number of records. Held messages stay held.
+    /// Undoes all cuts, clogs, redirects and limits, given the current number of records. Held messages stay held.
     pub(crate) fn heal(&mut self, records: u64) {
         self.send_limits.clear();
+        self.redirects.clear();
         self.isolated.fill(false);
         self.clear_groups();
         for link in &mut self.links {
@@ -439,13 +460,21 @@ mod tests {
     fn the_newest_matching_pin_applies() {
         let mut network = network();
         let id = MessageId { from: P(0), to: P(1), kind: 0, copy: 0, ordinal: 3, epoch: 2 };
-        let pin = MessagePin { from: P(0), to: P(1), kind: 0, epoch: None, ordinal: None, fate: Fate::Drop };
-        assert_eq!(network.pinned(&id), None);
+        let pin = MessagePin {
+            from: P(0),
+            to: P(1),
+            kind: 0,
+            epoch: None,
+            ordinal: None,
+            fate: Fate::Drop,
+            only_data: false,
+        };
+        assert_eq!(network.pinned(&id, || true), None);
         network.pins.push(pin);
-        assert_eq!(network.pinned(&id), Some(Fate::Drop));
+        assert_eq!(network.pinned(&id, || true), Some(Fate::Drop));
         network.pins.push(MessagePin { ordinal: Some(3), fate: Fate::Latency(Span::ZERO), ..pin });
-        assert_eq!(network.pinned(&id), Some(Fate::Latency(Span::ZERO)));
-        assert_eq!(network.pinned(&MessageId { ordinal: 4, ..id }), Some(Fate::Drop));
-        assert_eq!(network.pinned(&MessageId { to: P(2), ..id }), None);
+        assert_eq!(network.pinned(&id, || true), Some(Fate::Latency(Span::ZERO)));
+        assert_eq!(network.pinned(&MessageId { ordinal: 4, ..id }, || true), Some(Fate::Drop));
+        assert_eq!(network.pinned(&MessageId { to: P(2), ..id }, || true), None);
     }
 }

@@ -12,7 +12,7 @@ impl Notebook {
     const ONE_TYPE: &str = "a run has one type of notebook";
 
     pub(crate) fn get<T: Any>(&self) -> Option<&T> {
-        Some(self.0.as_ref()?.downcast_ref().expect(Self::ONE_TYPE))
+        self.0.as_ref()?.downcast_ref()
     }
 
     pub(crate) fn get_mut<T: Any + Clone + Default + Send + Sync>(&mut self) -> &mut T {

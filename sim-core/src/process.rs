@@ -57,6 +57,13 @@ pub trait Process: Clone + Debug + Sized {
         0
     }
 
+    /// Returns whether a message carries data, unlike a heartbeat of the same kind. A [pin](crate::MessagePin) can be limited to
+    /// such messages. By default, all do.
+    fn carries_data(message: &Self::Message) -> bool {
+        let _ = message;
+        true
+    }
+
     /// Starts the process from the files on its disk. `life` counts its starts, from 1.
     fn boot(
         id: ProcessId,

@@ -7,12 +7,17 @@ use crate::{MessageId, Observer, Process, Span, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
-    /// Gives all messages in flight a new latency, unless they are pinned or share a `fifo` link with one that is.
+    /// Gives all messages in flight a new latency, unless they may be pinned, share a `fifo` link with one that is, or are
+    /// on a link with a limited bandwidth.
     pub(crate) fn reschedule_messages(&mut self) {
         let (network, arrivals) = (&self.world.network, self.world.fifo_arrivals());
-        let pinned = arrivals.keys().filter(|id| network.pinned(id).is_some());
+        let pinned = arrivals.keys().filter(|id| network.pinned(id, || true).is_some());
         let fixed: BTreeSet<_> = pinned.map(|id| (id.from, id.to)).collect();
-        let is_free = |id: &MessageId| network.pinned(id).is_none() && !fixed.contains(&(id.from, id.to));
+        let is_free = |id: &MessageId| {
+            network.pinned(id, || true).is_none()
+                && !fixed.contains(&(id.from, id.to))
+                && network.link(id.from, id.to).quality.bandwidth.is_unlimited()
+        };
         let free = self.find_messages(&[Stage::InFlight], is_free);
         let mut in_flight = self.take_in_flight(free);
         // Age does not give the order on a `fifo` link: a duplicate is as old as its original, and arrives first.

@@ -63,15 +63,24 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         Self { world, processes: configs.iter().map(|_| None).collect(), configs, observer }
     }
 
-    /// Sets the durable contents that a file has when its process boots for the first time. This is not recorded and
-    /// does not count as a storage operation.
+    /// Sets the durable contents that a file has when its process next boots. This is not recorded and does not count
+    /// as a storage operation.
     ///
     /// # Panics
     ///
-    /// If there is no such process or file, or if the process has already booted.
+    /// If there is no such process or file, or if the process is up.
     pub fn put_file(&mut self, process: ProcessId, file: FileId, bytes: impl Into<Vec<u8>>) {
-        assert!(self.world.status[process.index()].life == 0, "process {process} has already booted");
+        assert!(!self.is_up(process), "process {process} is up");
         self.world.disks[process.index()].set_initial(file, bytes.into());
+    }
+
+    /// Sets the configuration with which a process boots from now on. This is not recorded.
+    ///
+    /// # Panics
+    ///
+    /// If there is no such process.
+    pub fn set_config(&mut self, process: ProcessId, config: P::Config) {
+        self.configs[process.index()] = config;
     }
 
     /// Starts every process that is down, in order of their IDs.
@@ -179,16 +188,17 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Returns the notebook of the run, if it has one: a value that all processes share, and that outlasts their crashes. It is
     /// for code that watches or disturbs a protocol from inside its processes. A protocol itself must not use it.
-    ///
-    /// # Panics
-    ///
-    /// If the notebook has another type.
+    /// Returns `None` if the run has none of this type.
     #[must_use]
     pub fn notebook<T: 'static>(&self) -> Option<&T> {
         self.world.notebook.get()
     }
 
     /// Returns the [notebook](Self::notebook) to change it. The first call creates it.
+    ///
+    /// # Panics
+    ///
+    /// If the notebook has another type.
     pub fn notebook_mut<T: Clone + Default + Send + Sync + 'static>(&mut self) -> &mut T {
         self.world.notebook.get_mut()
     }

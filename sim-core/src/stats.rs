@@ -17,6 +17,8 @@ pub struct Stats {
     pub writes: u64,
     /// Storage operations that a crash undid, in whole or in part, before they were durable.
     pub unsynced_lost: u64,
+    /// How many of those the crash at a crash point undid; `None` if no process has reached one since the latest was set.
+    pub lost_at_crash_point: Option<u32>,
     kinds: usize,
     by_sender: Vec<Traffic>,
 }
@@ -40,6 +42,7 @@ impl Stats {
             duplicated: 0,
             writes: 0,
             unsynced_lost: 0,
+            lost_at_crash_point: None,
             kinds,
             by_sender,
         }

@@ -61,6 +61,7 @@ impl<P: Process> World<P> {
         }
         let disk = &mut self.disks[process.index()];
         disk.operations += 1;
+        disk.new_bytes = disk.new_bytes.wrapping_add(bytes.len() as u64);
         if disk.has_faults {
             let write = Modification { file, bytes: bytes.len() as u64, can_stray: kind == Kind::Append };
             return self.modify_slow(observer, process, write, |disk, stray| match kind {
@@ -95,6 +96,7 @@ impl<P: Process> World<P> {
         }
         let disk = &mut self.disks[process.index()];
         disk.operations += 1;
+        disk.new_bytes += change.bytes().len() as u64;
         let tree = disk.tree.as_ref().expect(MOUNTED);
         let offset = if let Change::Write { offset, .. } = change { Some(offset) } else { None };
         let write =
@@ -205,6 +207,10 @@ impl<P: Process> World<P> {
         if disk.last_due > VirtualTime::ZERO {
             due = due.max(disk.last_due.after(Span::from_nanos(1)));
         }
+        let bytes = core::mem::take(&mut disk.new_bytes);
+        if !disk.quality.bandwidth.is_unlimited() {
+            due = due.after(disk.quality.bandwidth.time_for(bytes));
+        }
         disk.last_due = due;
         let key = Key::new(due, self.chance.tie(process, WRITE, due), WRITE | u32::from(process.0));
         disk.syncs.push_back(Sync { id, key, number, outcome, notice });
@@ -221,14 +227,26 @@ impl<P: Process> World<P> {
     pub(crate) fn crash_disk(&mut self, process: ProcessId, halt: Option<Halt>) -> Losses {
         let torn = halt.filter(|halt| halt.is_torn).and_then(|halt| halt.operation);
         let life = self.status[process.index()].life;
-        let losses = self.disks[process.index()].crash(&Crash { chance: &self.chance, process, life, torn });
+        let disk = &mut self.disks[process.index()];
+        let is_at_point = halt.is_some_and(|halt| halt.operation.is_some());
+        let kept = disk.faults.kept.filter(|_| is_at_point);
+        let losses = disk.crash(&Crash { chance: &self.chance, process, life, torn, kept });
+        if is_at_point {
+            self.stats.lost_at_crash_point = Some(losses.unsynced);
+        }
         self.stats.unsynced_lost += u64::from(losses.unsynced);
         losses
     }
 
     /// Returns the files as they would be after a crash that keeps only durable data.
     pub(crate) fn durable_files(&self, process: ProcessId) -> Vec<Vec<u8>> {
-        self.disks[process.index()].durable(&Crash { chance: &self.chance, process, life: 0, torn: None })
+        self.disks[process.index()].durable(&Crash {
+            chance: &self.chance,
+            process,
+            life: 0,
+            torn: None,
+            kept: None,
+        })
     }
 
     /// Completes the syncs in the range from `first` to `last` now, in order. Their old keys in the queue become

@@ -10,6 +10,8 @@ use serde::de::{Error, Visitor};
 pub const DURATION: &str = "^[0-9]+(\\.[0-9]+)?(d|h|min|s|ms|us|ns)$";
 /// The pattern of a [`Ratio`](crate::Ratio).
 pub const PERCENTAGE: &str = "^[0-9]{1,3}(\\.[0-9]+)?%$";
+/// The pattern of a [`Bandwidth`](crate::Bandwidth).
+pub const BANDWIDTH: &str = "^(unlimited|0*[1-9][0-9]*([kMG]?B|[KMG]iB|[kMG]bit)/s)$";
 
 /// Deserializes a text with [`FromStr`]. Errors name what was found and what was `expected`.
 ///
@@ -67,3 +69,5 @@ macro_rules! text_schema {
 text_schema!(Span, DURATION);
 #[cfg(feature = "schema")]
 text_schema!(Ratio, PERCENTAGE);
+#[cfg(feature = "schema")]
+text_schema!(Bandwidth, BANDWIDTH);

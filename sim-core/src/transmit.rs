@@ -37,6 +37,8 @@ impl<P: Process> World<P> {
         }
         let label = P::label(&message);
         assert!(usize::from(label.kind) < P::KINDS.len(), "message kind {} has no name", label.kind);
+        let to =
+            if self.network.redirects.is_empty() { to } else { self.network.receiver(from, to, label.kind) };
         let ordinal = self.network.ordinal(from, to, label.kind, label.epoch);
         let id = MessageId { from, to, kind: label.kind, copy: 0, ordinal, epoch: label.epoch };
         // Drawn first, so that the processor computes it while it hashes the record.
@@ -84,11 +86,13 @@ impl<P: Process> World<P> {
             let slot = self.hold_slot(observer, id);
             return Some(Route { slot, stage: Stage::Held, condition: Condition::Undecided });
         }
-        let fate = self.network.pinned(&id);
-        let LinkQuality { fifo, corrupt, duplicate, reorder, .. } = link.quality;
+        let fate = self.network.pinned(&id, || P::carries_data(message));
+        let LinkQuality { fifo, corrupt, duplicate, reorder, bandwidth, .. } = link.quality;
         let (drawn, lost) = (link.quality.latency.sample(block.0), link.quality.loss.happens(upper(block.1)));
         let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);
-        if (duplicate.ppm() | reorder.ppm() | corrupt.ppm()) != 0 && fate.is_none() {
+        if (u64::from(duplicate.ppm() | reorder.ppm() | corrupt.ppm()) | bandwidth.bytes()) != 0
+            && fate.is_none()
+        {
             (extra, condition) = self.apply_rare_faults(observer, id, message);
         }
         let latency = match fate {
@@ -104,8 +108,8 @@ impl<P: Process> World<P> {
         Some(Route { slot, stage: Stage::InFlight, condition })
     }
 
-    /// Applies the properties that few links have: duplication, reordering and corruption. Returns the additional
-    /// latency.
+    /// Applies the properties that few links have: a bandwidth, duplication, reordering and corruption. Returns the
+    /// additional latency.
     #[inline(never)]
     fn apply_rare_faults(
         &mut self,
@@ -115,6 +119,12 @@ impl<P: Process> World<P> {
     ) -> (Span, Condition) {
         let quality = self.network.link(id.from, id.to).quality;
         let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);
+        if !quality.bandwidth.is_unlimited() {
+            let link = self.network.link_mut(id.from, id.to);
+            let (start, bytes) = (self.now.max(link.clogged_until), P::label(message).bytes.into());
+            link.busy_until = link.busy_until.max(start).after(quality.bandwidth.time_for(bytes));
+            extra = link.busy_until.since(start);
+        }
         if quality.duplicate.ppm() | quality.reorder.ppm() != 0 {
             let Block(coins, delay) = self.chance.message(Domain::MessageFault, &id);
             if id.copy == 0 && quality.duplicate.happens(upper(coins)) {
@@ -124,7 +134,7 @@ impl<P: Process> World<P> {
                 self.transmit(observer, copy, message.clone());
             }
             if quality.reorder.happens(lower(coins)) {
-                extra = between(Span::ZERO, quality.reorder_by, delay);
+                extra = extra.plus(between(Span::ZERO, quality.reorder_by, delay));
             }
         }
         if quality.corrupt.ppm() != 0 {

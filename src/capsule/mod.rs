@@ -30,7 +30,7 @@ use crate::execute::build::is_program;
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::fingerprint::Fingerprint;
 use crate::scenario::{Scenario, Seed};
-use crate::shrink::{Progress, Shrunk, Size, shrink_with_progress, stalling_functions};
+use crate::shrink::{EVENTS_MAX, Progress, Shrunk, Size, shrink_within, stalling_functions};
 use crate::violation::{Signature, Violation};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -179,7 +179,16 @@ impl Capsule {
         &mut self,
         observer: impl FnMut(Progress) + 'static,
     ) -> Result<bool, Unavailable> {
-        let shrunk = shrink_with_progress(&self.scenario, self.seed.0, self.limits(), observer)?;
+        self.shrink_within(EVENTS_MAX, observer)
+    }
+
+    /// Shrinks as [`Capsule::shrink_with_progress`] does, with a budget of at most `events`.
+    pub(crate) fn shrink_within(
+        &mut self,
+        events: u64,
+        observer: impl FnMut(Progress) + 'static,
+    ) -> Result<bool, Unavailable> {
+        let shrunk = shrink_within(events, &self.scenario, self.seed.0, self.limits(), observer)?;
         let reproduction = shrunk.and_then(MinimalReproduction::of);
         // This build may have a different failure.
         let found = reproduction.filter(|found| self.is_same_failure(&found.violation));

@@ -284,6 +284,9 @@ pub(crate) struct Shrink {
     /// Like --output, but the scenario expects the violation, so that `run` passes
     #[arg(long, value_name = "FILE", hide = true, conflicts_with = "output")]
     pub(crate) save: Option<PathBuf>,
+    /// For a capsule: do not search for the harm of its broken rule, such as a lost write
+    #[arg(long)]
+    pub(crate) no_harm: bool,
     #[command(flatten)]
     pub(crate) run: SubjectArgs,
 }

@@ -21,7 +21,7 @@ use crate::record::Recognition;
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Scenario, Seed};
 use crate::text::escaped;
-use kind::{print_saved, replay, save};
+use kind::{find_harm, print_harm_and_entry, print_saved, replay, save};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -176,6 +176,10 @@ pub(crate) fn print_report(
         one.saved = save(args, &one, output)?;
         if args.format == Format::Text {
             print_saved(&one, output)?;
+        }
+        one.harm = find_harm(args, &one, output)?;
+        if args.format == Format::Text {
+            print_harm_and_entry(&one, output)?;
         }
         failures.push(one);
     }

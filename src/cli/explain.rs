@@ -6,7 +6,7 @@ use crate::cli::capsules::is_reproduced;
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::play::{print_result, record};
 use crate::cli::subject::{Subject, no_violation, seed_in};
-use crate::cli::{Exit, Failure, files, shrink};
+use crate::cli::{Exit, Failure, files, harm, shrink};
 use crate::execute::{Outcome, Unavailable};
 use crate::fuzz::some_names;
 use crate::point_of_no_return::{
@@ -78,6 +78,11 @@ pub(crate) fn explain(args: &Explain, output: &mut Output) -> Result<Exit, Failu
     let step = subject.replay.scenario.as_ref().filter(|_| !is_minimal);
     if let Some(location) = step.and_then(|file| files::location(file, &scenario, violation)) {
         output.line(&format!("The step is at {location}."))?;
+    }
+    let before = harm::broken_rule(&scenario, &outcome);
+    let after = subject.capsule.as_ref().and_then(|capsule| harm::saved(path, capsule));
+    for line in before.into_iter().chain(after) {
+        output.line(&line)?;
     }
     let is_own_seed = subject.replay.scenario.is_some() && subject.seed == subject.scenario.seed.0;
     let command = |verb| subject.replay.command(verb, (!is_own_seed).then_some(subject.seed));

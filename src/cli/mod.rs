@@ -17,6 +17,7 @@ mod file_kind;
 mod files;
 mod fuzz;
 mod go;
+mod harm;
 mod help;
 mod import;
 mod init;

@@ -1,25 +1,23 @@
 //! Chooses the Raft implementation that a command runs.
 
-use crate::cli::output::{Output, counted, shown};
+mod connection;
+
+pub(super) use connection::{Started, muted, start};
+pub(crate) use connection::{connection, disconnect, print_json, run_in_order, warning};
+
+use crate::cli::output::{Output, shown};
 use crate::cli::project::{Accepted, NamedNode, Project, Source};
 use crate::cli::{Exit, Failure, go};
 use crate::execute::{adapt_written, build, skip_reason};
 use crate::node::{BUILTIN, Declaration, Implementation};
-use crate::parallel::{Flow, in_order};
 use crate::report::{argument, quoted};
 use crate::scenario::{Expect, Scenario};
 use crate::text::diagnostics::did_you_mean;
 use crate::text::escaped;
 use clap::{Args, ValueEnum};
-use seaworthy_process::{Pipeline, Program};
-use serde_json::{Value, json};
+use connection::{connect, connect_previous, connected, launch};
 use sim_core::Span;
-use std::collections::BTreeMap;
-use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
-use std::time::Duration;
 
 /// The options that choose a node.
 #[derive(Args, Debug)]
@@ -37,6 +35,9 @@ pub(crate) struct NodeArgs {
     #[arg(long, value_name = "PART", help_heading = "Raft implementation", conflicts_with_all = ["node", "node_command"])]
     #[arg(value_enum, ignore_case = true)]
     lab: Option<go::Lab>,
+    /// Previous version of the node, for rolling upgrades: a command, a directory or a name, like the node itself
+    #[arg(long, value_name = "NODE", help_heading = "Raft implementation", value_parser = command)]
+    pub(crate) previous: Option<String>,
     /// Time limit for each answer of a node's command [default: 1s]
     #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
     #[arg(value_parser = timeout)]
@@ -64,8 +65,6 @@ impl NodeArgs {
 pub(super) const PROJECT: &str =
     "Project file with names for --node and accepted failures [default: the nearest seaworthy.toml]";
 
-const TIMEOUT_DEFAULT: Span = Span::from_secs(1);
-
 pub(super) fn command(text: &str) -> Result<String, &'static str> {
     if text.trim().is_empty() {
         Err("expected a command, such as \"python3 raft.py\"")
@@ -77,50 +76,6 @@ pub(super) fn command(text: &str) -> Result<String, &'static str> {
 pub(super) fn timeout(text: &str) -> Result<Span, String> {
     let span = text.parse::<Span>().map_err(|error| error.to_string())?;
     if span < Span::from_millis(1) { Err("expected at least 1ms".into()) } else { Ok(span) }
-}
-
-/// A node that this program has only because the command line asks for it.
-pub(super) struct Started {
-    pub(super) node: Implementation,
-    /// The program of its command; none for a Go package.
-    pub(super) program: Option<Arc<Program>>,
-}
-
-/// The node that was started, and the arguments that start it again. Like the registry, it outlives every [`Nodes`].
-static CONNECTED: OnceLock<(Started, Vec<String>)> = OnceLock::new();
-
-/// Returns the program of the node's command.
-fn connected() -> Option<&'static Arc<Program>> {
-    CONNECTED.get()?.0.program.as_ref()
-}
-
-/// Whether the standard error of nodes is dropped.
-static IS_MUTED: AtomicBool = AtomicBool::new(false);
-
-fn print_errors(text: &str) {
-    if !IS_MUTED.load(Ordering::Relaxed) {
-        let _ = writeln!(std::io::stderr().lock(), "{text}");
-    }
-}
-
-/// Drops the standard error of nodes during experiments that the user has not asked for.
-pub(super) fn muted<T>(experiments: impl FnOnce() -> T) -> T {
-    IS_MUTED.store(true, Ordering::Relaxed);
-    let result = experiments();
-    IS_MUTED.store(false, Ordering::Relaxed);
-    result
-}
-
-fn launch(directory: Option<&Path>, command: &str, timeout: Option<Span>) -> Result<Started, String> {
-    let limit = Duration::from_nanos(timeout.unwrap_or(TIMEOUT_DEFAULT).nanos());
-    let program = Program::connect_in(directory, command, limit, print_errors)?;
-    Ok(Started { node: program.implementation(), program: Some(program) })
-}
-
-/// Starts the program of `--node-command`.
-pub(super) fn start(command: &str, timeout: Option<Span>) -> Result<Started, Failure> {
-    launch(None, command, timeout)
-        .map_err(|why| Failure::new(Exit::BadInput, format!("--node-command {}: {why}", quoted(command))))
 }
 
 /// Builds the package of `--go`.
@@ -194,68 +149,6 @@ fn advice(project: &Project, label: &str) -> String {
     )
 }
 
-/// Registers a node. `arguments` start it again.
-fn connect(started: Started, mut arguments: Vec<String>, timeout: Option<Span>) -> Implementation {
-    arguments.extend(timeout.iter().flat_map(|timeout| ["--node-timeout".to_string(), timeout.to_string()]));
-    let node = &CONNECTED.get_or_init(|| (started, arguments)).0.node;
-    crate::node::register(node.clone());
-    node.clone()
-}
-
-/// Returns the arguments that connect to the node, for replay lines.
-pub(crate) fn connection() -> &'static [String] {
-    CONNECTED.get().map_or(&[], |(_, arguments)| arguments)
-}
-
-/// Returns how many processes of `--node-command` were lost so far, by cause.
-fn lost_processes() -> BTreeMap<String, u64> {
-    connected().map(|program| program.lost_processes()).unwrap_or_default()
-}
-
-/// Returns a warning if a process of `--node-command` was lost so far.
-pub(crate) fn warning() -> Option<String> {
-    let lost = lost_processes();
-    let causes: Vec<&str> = lost.keys().map(String::as_str).collect();
-    let times = counted(lost.values().sum::<u64>(), "time");
-    (!lost.is_empty())
-        .then(|| escaped(&format!("warning: the node's process was lost {times}: {}", causes.join("; "))))
-}
-
-/// Prints a JSON document, with the processes of `--node-command` that were lost so far.
-pub(crate) fn print_json(mut document: Value, output: &mut Output) -> std::io::Result<()> {
-    if connected().is_some() {
-        document["lost_processes"] = json!(lost_processes());
-    }
-    output.json(&document)
-}
-
-/// Makes `count` independent runs, and passes their results to `take` as [`in_order`] does. A program that declares `pipelining`
-/// serves several at once. If it fails there, the remaining ones are made one by one.
-pub(crate) fn run_in_order<R: Send>(
-    count: u64,
-    run: impl Fn(u64) -> Option<R> + Sync,
-    mut take: impl FnMut(R) -> Flow,
-) {
-    let (mut taken, mut flow) = (0, Flow::Continue);
-    if let Some(pipeline) = connected().and_then(|program| program.pipeline()) {
-        let shared = |index| pipeline.run(|| run(index)).flatten();
-        in_order(count, Pipeline::RUNS, shared, |_, result| {
-            (taken, flow) = (taken + 1, take(result));
-            flow
-        });
-    }
-    if flow == Flow::Continue {
-        in_order(count - taken, 1, |index| run(taken + index), |_, result| take(result));
-    }
-}
-
-/// Ends the processes of `--node-command`.
-pub(crate) fn disconnect() {
-    if let Some(program) = connected() {
-        program.close();
-    }
-}
-
 /// The choice of a node for one command.
 pub(crate) struct Nodes {
     /// The node that the command line names.
@@ -315,12 +208,41 @@ impl Nodes {
         if let Some(label) = &args.node {
             nodes.choose(label, timeout, output)?;
         }
+        if let Some(previous) = &args.previous {
+            nodes.add_previous(args, previous, output)?;
+        }
         if timeout.is_some() && connected().is_none() {
             let message =
                 "--node-timeout needs --node-command, or a --node that has a command in the project file";
             return Err(Failure::new(Exit::Usage, message));
         }
         Ok(nodes)
+    }
+
+    /// Starts the node of `--previous` in the same way as the node itself.
+    fn add_previous(&mut self, args: &NodeArgs, value: &str, output: &mut Output) -> Result<(), Failure> {
+        let what = format!("--previous {}", quoted(value));
+        let refuse = |exit, why: &str| Failure::new(exit, format!("{what}: {why}"));
+        let node = self.chosen.clone().unwrap_or_else(|| self.usual.clone());
+        if node.declaration().name() == BUILTIN {
+            return Err(refuse(
+                Exit::Usage,
+                "the built-in node has one version: add --node, --node-command or --go",
+            ));
+        }
+        let previous = if args.node_command.is_some() {
+            launch(None, value, args.node_timeout).map_err(|why| refuse(Exit::BadInput, &why))?
+        } else if self.go_name.is_some() {
+            Started { node: go::load(&what, Path::new(value), args.lab, output)?, program: None }
+        } else if let Some(started) = start_named(&self.project, value, args.node_timeout, output)? {
+            started
+        } else {
+            Started { node: named(&self.project, value, output)?, program: None }
+        };
+        self.chosen = Some(
+            connect_previous(node, previous, value.to_string()).map_err(|why| refuse(Exit::Usage, &why))?,
+        );
+        Ok(())
     }
 
     /// Chooses the node of `--node`. Nothing else starts a node of the project file.
@@ -446,18 +368,18 @@ impl Nodes {
     /// Returns the arguments that make `replay` run an implementation; `None` is the built-in one.
     pub(crate) fn arguments(&self, implementation: Option<&str>) -> Vec<String> {
         if self.short_name.is_some() {
-            return connection().to_vec();
+            return connection();
         }
         if let Some(own) = &self.go_name {
             let other = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
-            let node = if name(&other[1]) == own { connection() } else { &other[..] };
-            return [node, &self.project_arguments].concat();
+            let node = if name(&other[1]) == own { connection() } else { other.to_vec() };
+            return [node, self.project_arguments.clone()].concat();
         }
         let is_plain = self.chosen.is_none() && self.usual.declaration().name() == BUILTIN;
         if implementation.is_none() && is_plain {
             return self.project_arguments.clone();
         }
         let named = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
-        [&named[..], connection(), &self.project_arguments].concat()
+        [&named[..], &connection(), &self.project_arguments].concat()
     }
 }

@@ -7,7 +7,7 @@ use crate::cli::nodes::connection;
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::run::program;
 use crate::cli::subject::{Subject, no_violation};
-use crate::cli::{Exit, Failure};
+use crate::cli::{Exit, Failure, harm};
 use crate::execute::{self, Unavailable};
 use crate::report::Replay;
 use crate::scenario::{Expect, Scenario};
@@ -46,6 +46,10 @@ pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure
             write_page(path, &capsule, output);
         }
         print_reproduction(&capsule, Expect::Pass, args, output)?;
+        if path.is_file() && written.is_ok() && !args.no_harm {
+            let found = harm::search(path, &capsule, output).map_err(|error| Failure::file(path, error))?;
+            found.iter().flat_map(harm::Report::lines).for_each(|line| output.info(&line));
+        }
         return written.map(|()| Exit::Clean);
     }
     let unknown = |error: Unavailable| Failure::file(path, error);
@@ -115,7 +119,7 @@ fn print_reproduction(
         return Err(failure);
     }
     output.info(&format!("minimal reproduction written to {}", shown(path)));
-    let node = connection().to_vec();
+    let node = connection();
     let saved = Replay { program: program(), scenario: Some(path.clone()), node, ..Replay::default() };
     output.info(&format!("next: {}", saved.command("explain", None)));
     Ok(())

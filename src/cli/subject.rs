@@ -71,7 +71,7 @@ pub(crate) fn replay_of(capsule: &Path) -> Replay {
     Replay {
         program: program(),
         capsule: Some(capsule.to_path_buf()),
-        node: connection().to_vec(),
+        node: connection(),
         ..Replay::default()
     }
 }

@@ -114,6 +114,7 @@ impl Recording {
             term: Some(message.epoch),
             nth: Some(message.ordinal),
             fate,
+            with_entries: false,
         }));
         self.branch(scenario)
     }

@@ -1,6 +1,6 @@
 //! The budget of a shrink. It counts runs and events, not time, so that every machine gives the same result.
 
-use crate::cost::Meter;
+use crate::cost::{Meter, SET_UP};
 use crate::execute::Outcome;
 use crate::scenario::Scenario;
 
@@ -12,9 +12,6 @@ pub const EVENTS_MAX: u64 = 8_000_000;
 
 /// The events for work that may bring no result: a random search, or shrinking one more run.
 pub(super) const SHARE: u64 = EVENTS_MAX / 20;
-
-/// The cost of a run besides its events: building and checking the scenario and the cluster takes as long as this many events.
-const SET_UP: u64 = 300;
 
 /// What a shrink has spent, and what its current pass may still spend.
 pub(super) struct Budget {
@@ -30,6 +27,11 @@ impl Budget {
     /// Returns a full budget for the nodes of a scenario.
     pub(super) fn of(scenario: &Scenario) -> Self {
         Self { runs: 0, events: 0, until: EVENTS_MAX, meter: Meter::of(scenario) }
+    }
+
+    /// Gives up all of the budget except this many events.
+    pub(super) fn keep(&mut self, events: u64) {
+        self.events = self.events.max(EVENTS_MAX.saturating_sub(events));
     }
 
     /// Allows this many events from now on, or as many as remain.

@@ -78,7 +78,7 @@ const fn on_disk(node: &NodeState) -> Held<'_> {
     (node.durable.term, node.durable.vote, &node.durable.log)
 }
 
-/// Returns the scenario without steps, faults and clients.
+/// Returns the scenario without its past, steps, faults and clients.
 fn without_events(scenario: &Scenario) -> Scenario {
     Scenario {
         steps: Vec::new(),
@@ -86,6 +86,7 @@ fn without_events(scenario: &Scenario) -> Scenario {
         down: Vec::new(),
         clocks: BTreeMap::new(),
         workload: None,
+        past: None,
         ..scenario.clone()
     }
 }

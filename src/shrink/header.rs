@@ -11,10 +11,11 @@ use sim_core::{Latency, RandomStream, Span};
 /// Simplifies a scenario. It may already be that simple.
 type Simplify = fn(&mut Scenario);
 
-const COARSE: [Simplify; 8] = [
+const COARSE: [Simplify; 9] = [
     |file| file.workload = None,
     |file| file.members = None,
     |file| file.initial.clear(),
+    |file| file.past = None,
     |file| file.clocks.clear(),
     |file| file.node_options.clear(),
     |file| file.network = NetworkOptions::default(),
@@ -25,10 +26,19 @@ const COARSE: [Simplify; 8] = [
     },
 ];
 
-const FINE: [Simplify; 11] = [
+const FINE: [Simplify; 18] = [
     |file| file.down.clear(),
     |file| file.pins.clear(),
     |file| file.network.links.clear(),
+    |file| (file.network.bandwidth, file.storage.bandwidth) = Default::default(),
+    |file| change_past(file, |past| past.behind.clear()),
+    |file| change_past(file, |past| past.bytes = 0),
+    |file| change_past(file, |past| past.sessions = 0),
+    |file| change_past(file, |past| (past.entries, past.behind) = Default::default()),
+    |file| change_past(file, |past| past.term = 1),
+    |file| {
+        change_past(file, |past| past.index = (past.commands() + u64::from(past.entries) + 1).min(past.index))
+    },
     |file| file.storage.write = Latency::Constant(Span::from_millis(1)),
     |file| change_work(file, |work| work.clients = 1),
     |file| change_work(file, |work| work.clients = work.clients.max(2) - 1),
@@ -42,6 +52,12 @@ const FINE: [Simplify; 11] = [
         }
     },
 ];
+
+fn change_past(file: &mut Scenario, change: impl FnOnce(&mut crate::scenario::Past)) {
+    if let Some(past) = &mut file.past {
+        change(past);
+    }
+}
 
 fn change_work(file: &mut Scenario, change: impl FnOnce(&mut crate::kv::Workload)) {
     if let Some(work) = &mut file.workload {

@@ -8,8 +8,8 @@
 //!
 //! A whole program takes another way, which `programs` describes.
 //!
-//! Owns the definition of "the same failure": the same signature, and for a failed step the same `cause`. `passes` has the order
-//! of the work, and `budget` its limits. Must not know its callers, or capsules.
+//! Owns the definition of "the same failure": the same signature, for a failed step the same `cause`, and with `check_only` the
+//! same `lead_up`. `passes` has the order of the work, and `budget` its limits. Must not know its callers, or capsules.
 
 mod budget;
 mod cause;
@@ -17,6 +17,7 @@ mod clients;
 mod disks;
 mod groups;
 mod header;
+mod lead_up;
 mod members;
 mod network;
 mod nodes;
@@ -32,8 +33,11 @@ mod times;
 mod values;
 
 pub use budget::{EVENTS_MAX, REPLAYS_MAX};
+pub(crate) use lead_up::LeadUp;
 pub use recorded::Size;
-pub(crate) use recorded::{ByHand, as_it_ran, by_hand, is_set_up, run_reproduction, stalling_functions};
+pub(crate) use recorded::{
+    ByHand, as_it_ran, by_hand, is_set_up, run_reproduction, stalling_functions, up_to,
+};
 
 use crate::execute::{Limits, Outcome, Run, Unavailable};
 use crate::scenario::{End, Expect, Scenario, Seed};
@@ -106,6 +110,17 @@ pub fn shrink_with_progress(
     limits: Limits,
     observer: impl FnMut(Progress) + 'static,
 ) -> Result<Option<Shrunk>, Unavailable> {
+    shrink_within(EVENTS_MAX, scenario, seed, limits, observer)
+}
+
+/// Shrinks as [`shrink_with_progress`] does, with a budget of at most `events`.
+pub(crate) fn shrink_within(
+    events: u64,
+    scenario: &Scenario,
+    seed: u64,
+    limits: Limits,
+    observer: impl FnMut(Progress) + 'static,
+) -> Result<Option<Shrunk>, Unavailable> {
     let mut scenario = Scenario { seed: Seed(seed), expect: Expect::Pass, ..scenario.clone() };
     let run = Recorded::run(&scenario, seed, limits)?;
     let Some(violation) = run.outcome.violation() else { return Ok(None) };
@@ -118,6 +133,8 @@ pub fn shrink_with_progress(
     }
     let mut reducer = Reducer::new(&scenario, violation, limits);
     reducer.observer = Box::new(observer);
+    reducer.budget.keep(events);
+    reducer.lead_up = (!scenario.check_only.is_empty()).then(|| LeadUp::of(&run.outcome, violation));
     let is_it = |outcome: &Outcome| reducer.found(outcome).is_some();
     reducer.needs_bug =
         scenario.mutation.is_some() && reducer::fails_without_bug(&scenario, limits, is_it) == Some(false);
@@ -182,7 +199,10 @@ impl Original {
             if self.is_limit_exceeded(reducer, &plan)? {
                 let mut scenario = reducer.reproduction(&plan);
                 if let Some(violation) = outcome.violation() {
-                    scenario.shows = violation.first_line().trim().chars().take(SHOWS_MAX).collect();
+                    // The text of a history begins with one of its calls.
+                    let is_history = violation.property == Property::Linearizability;
+                    let shows = if is_history { violation.headline() } else { violation.first_line() };
+                    scenario.shows = shows.trim().chars().take(SHOWS_MAX).collect();
                 }
                 return Ok(Some(Shrunk {
                     scenario,

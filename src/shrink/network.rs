@@ -64,7 +64,10 @@ pub(super) fn with_pins(reducer: &mut Reducer, plan: &Plan) -> Option<Plan> {
             _ => Fate::Drop,
         };
         let DeliverOne { from, to, kind, term, nth, .. } = delivery_of(&clients, &id);
-        Some(Event { at: Span::ZERO, step: pinned(MessagePin { from, to, kind: kind?, term, nth, fate }) })
+        Some(Event {
+            at: Span::ZERO,
+            step: pinned(MessagePin { from, to, kind: kind?, term, nth, fate, with_entries: false }),
+        })
     });
     let mut candidate = Plan { events: pins.chain(plan.events.iter().cloned()).collect(), ..plan.clone() };
     candidate.header.network = network;

@@ -95,6 +95,7 @@ fn header_without(header: &Scenario, gone: u16) -> Scenario {
         state.vote = state.vote.and_then(|vote| moved(vote, gone));
     }
     move_keys(&mut header.node_options, gone);
+    header.past.iter_mut().for_each(|past| move_keys(&mut past.behind, gone));
     move_keys(&mut header.clocks, gone);
     move_keys(&mut header.storage.nodes, gone);
     header.network.links.retain_mut(|rule| {

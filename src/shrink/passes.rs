@@ -95,9 +95,10 @@ fn start_from_final_disks(search: &mut Search<'_>) {
 
 /// Looks for shorter runs with other seeds, fewer nodes and fewer steps, unless a few entries on the disks cause the failure.
 fn find_other_runs(search: &mut Search<'_>) {
-    // An expectation of the file, or a livelock, depends on the whole run.
-    let needs_whole_run =
-        search.reducer.property == Property::Expectation || search.scenario.events_max.is_some();
+    // An expectation of the file, a livelock, or the harm of a broken rule depends on the whole run.
+    let needs_whole_run = search.reducer.property == Property::Expectation
+        || search.scenario.events_max.is_some()
+        || search.reducer.lead_up.is_some();
     if !needs_whole_run && !search.has_at_most(8) {
         let limits = search.no_longer();
         let others = resample::runs(search.reducer, &search.scenario, limits, search.run.size());

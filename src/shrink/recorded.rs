@@ -145,6 +145,17 @@ pub(crate) fn as_it_ran(scenario: &Scenario, limits: Limits) -> Result<Option<Sc
     Ok(run.outcome.violation().map(|violation| plan::timed(scenario, &run.failed_run(violation)).scenario()))
 }
 
+/// Runs a scenario as closely as possible. Returns a scenario with the steps that really ran up to a violation of that run, which
+/// may be a tolerated one, and the outcome.
+pub(crate) fn up_to(
+    violation: &Violation,
+    scenario: &Scenario,
+    limits: Limits,
+) -> Result<(Scenario, Outcome), Unavailable> {
+    let run = Recorded::run_in(Manner::AsNear(Nearest::Oldest), scenario, scenario.seed.0, limits)?;
+    Ok((plan::timed(scenario, &run.failed_run(violation)).scenario(), run.outcome))
+}
+
 /// Runs a minimal reproduction. Returns its outcome and size.
 pub(crate) fn run_reproduction(scenario: &Scenario, limits: Limits) -> Result<(Outcome, Size), Unavailable> {
     let run = Recorded::run(scenario, scenario.seed.0, limits)?;

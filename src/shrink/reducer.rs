@@ -2,6 +2,7 @@
 
 use super::budget::Budget;
 use super::cause::Cause;
+use super::lead_up::LeadUp;
 use super::plan::{Form, Plan, since_begin};
 use super::programs::Floor;
 use super::{Progress, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
@@ -52,6 +53,8 @@ pub(super) struct Reducer {
     pub(super) signature: Signature,
     /// For a failed step: why it fails.
     pub(super) cause: Option<Cause>,
+    /// With `check_only`: what came before the violation.
+    pub(super) lead_up: Option<LeadUp>,
     /// For a livelock: whether its steps never end.
     pub(super) is_endless: Option<bool>,
     /// Whether the run passes without its injected bug. The reproduction must then pass too.
@@ -88,6 +91,7 @@ impl Reducer {
             property: violation.property,
             signature: violation.signature(),
             cause: None,
+            lead_up: None,
             is_endless: None,
             needs_bug: false,
             patience: None,
@@ -261,7 +265,8 @@ impl Reducer {
     /// during the steps or during the liveness check.
     pub(super) fn found<'a>(&self, outcome: &'a Outcome) -> Option<&'a Violation> {
         let is_there = self.is_endless.is_none_or(|endless| endless == outcome.ending.is_none());
-        outcome.violation().filter(|violation| is_there && violation.signature() == self.signature)
+        let found = outcome.violation().filter(|found| is_there && found.signature() == self.signature);
+        found.filter(|found| self.lead_up.as_ref().is_none_or(|own| *own == LeadUp::of(outcome, found)))
     }
 
     /// Returns whether the failure is a cluster that finishes its steps but makes no progress afterwards.

@@ -60,6 +60,7 @@ fn drawn(plan: &Plan, draws: &mut RandomStream) -> Plan {
         // A snapshot covers committed entries, so most nodes must have it.
         let has_snapshots = draws.below(3) == 0;
         let held = |node| (NodeKey(node), beginning(has_snapshots, draws));
+        plan.header.past = None;
         plan.header.initial = (0..plan.header.nodes).map(held).collect();
         plan.header.initial.retain(|_, state| *state != InitialState::default());
     }

@@ -103,6 +103,8 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     );
     std::fs::remove_file(&saved).expect("the file exists");
     let suite = as_text(path.parent().expect("the file has a parent"));
+    // Whether the search has found harm depends on the run.
+    let _ = std::fs::remove_dir_all(path.with_file_name("harm"));
     expect(&["regress", suite], 0, "1 capsule passed");
     let document: Value =
         serde_json::from_str(&expect(&["regress", suite, "--format", "json"], 0, "reproduced"))
@@ -276,7 +278,7 @@ fn capsules_with_the_wrong_property_are_not_reproduced() {
 #[test]
 fn capsules_with_edited_fields_are_not_reproduced() {
     type Edit = (&'static str, fn(&mut Value));
-    let (path, _) = find_capsule("touched", "vote_not_persisted", &[]);
+    let (path, _) = find_capsule("touched", "vote_not_persisted", &["--no-harm"]);
     let whole = std::fs::read_to_string(&path).expect("the file exists");
     let edits: [Edit; 5] = [
         ("violation", |capsule| capsule["violation"]["record"] = 7.into()),
@@ -319,7 +321,7 @@ fn capsules_with_edited_fields_are_not_reproduced() {
     let existing = path.with_extension("json.tmp");
     std::fs::write(&path, &whole).expect("the file can be written");
     std::fs::write(&existing, "another file").expect("the file can be written");
-    expect(&["shrink", as_text(&path)], 0, ", shrunk from a run of ");
+    expect(&["shrink", as_text(&path), "--no-harm"], 0, ", shrunk from a run of ");
     assert_eq!(std::fs::read_to_string(&existing).expect("the file exists"), "another file");
     let files = std::fs::read_dir(path.parent().expect("the file has a parent")).expect("it can be read");
     assert_eq!(files.count(), 3, "no temporary file is left");
@@ -485,7 +487,17 @@ fn capsules_with_deeply_nested_steps_can_be_read() {
     std::fs::write(&file, text).expect("the file can be written");
     let capsules = directory.join("found");
     expect(
-        &["fuzz", as_text(&file), "--runs", "3", "--seed", "1", "--capsules", as_text(&capsules)],
+        &[
+            "fuzz",
+            as_text(&file),
+            "--runs",
+            "3",
+            "--seed",
+            "1",
+            "--no-harm",
+            "--capsules",
+            as_text(&capsules),
+        ],
         1,
         "capsule: ",
     );

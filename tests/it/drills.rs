@@ -12,7 +12,7 @@ fn drill(name: &str, options: &str, fields: &str) -> String {
 
 #[test]
 fn all_drills_pass_check_every_property_and_run_the_same_twice() {
-    let fields = drill("all", r#""unapplied_entries": 5,"#, "");
+    let fields = drill("all", r#""unapplied_entries": 5, "uncommitted_bytes": 1000,"#, "");
     let outcome = passes(&fields);
     assert_eq!(outcome.skipped_drills, [""; 0]);
     for (property, count) in Property::SERVICE.into_iter().zip(outcome.service_checks) {
@@ -25,10 +25,12 @@ fn all_drills_pass_check_every_property_and_run_the_same_twice() {
 fn the_slowest_cluster_that_drills_accept_passes_them() {
     let options = r#""heartbeat": "75ms", "batch_delay": "37ms", "apply_delay": { "constant": "20ms" }, "apply_window": 1,
         "unapplied_entries": 1, "entries_per_append": 1, "in_flight_messages": 1, "snapshot_after": 1, "snapshot_keep": 0,
-        "snapshot_chunk": 1, "lease_reads": true, "noop_on_election": false,"#;
+        "snapshot_chunk": 1, "uncommitted_bytes": 1, "lease_reads": true, "noop_on_election": false,"#;
     let world = r#""network": { "latency": { "constant": "5ms" } },
         "storage": { "write": { "constant": "1ms" }, "notice": { "constant": "1ms" } },"#;
-    assert_eq!(passes(&drill("all", options, world)).skipped_drills, [""; 0]);
+    let skipped = passes(&drill("all", options, world)).skipped_drills;
+    // That drill has a limit of its own: here every follower looks stuck.
+    assert!(matches!(&skipped[..], [only] if only.contains("`stuck_follower`")), "{skipped:?}");
 }
 
 #[test]

@@ -5,6 +5,9 @@ use seaworthy::adapter::Mutation;
 use seaworthy::execute::{Limits, Outcome, Verdict, run};
 use seaworthy::scenario::{Expect, Scenario};
 
+/// The bugs whose harm shows only after a fault that waives properties. Their witnesses fail by an expectation.
+const NEED_A_WAIVER: [&str; 1] = ["idle_leader_never_refills"];
+
 fn outcome(scenario: &Scenario, seed: u64) -> Outcome {
     run(scenario, seed, Limits::default(), ()).expect("the build has the bug").0
 }
@@ -25,15 +28,19 @@ fn check_witness(directory: &str, bug: Mutation) {
         let passed = outcome(&correct, seed);
         assert_eq!(passed.verdict, Verdict::Passed, "without {name}, seed {seed}: {:?}", passed.violations);
         assert_eq!(passed.excused, None, "{name} skips the liveness check");
-        assert!(passed.voided.is_empty(), "{name} leaves the fault model");
+        let may_waive = NEED_A_WAIVER.contains(&name) && bug.breaks() == "expectation";
+        assert!(may_waive || passed.voided.is_empty(), "{name} leaves the fault model");
     }
 }
 
 #[test]
 fn every_witness_fails_with_its_bug_and_passes_without_it() {
-    for (directory, bugs) in
-        [("fresh", Mutation::FRESH.as_slice()), ("held_out", Mutation::HELD_OUT.as_slice())]
-    {
+    for (directory, bugs) in [
+        ("fresh", Mutation::FRESH.as_slice()),
+        ("held_out", Mutation::HELD_OUT.as_slice()),
+        ("second_fresh", Mutation::SECOND_FRESH.as_slice()),
+        ("second_held_out", Mutation::SECOND_HELD_OUT.as_slice()),
+    ] {
         for bug in bugs {
             check_witness(directory, *bug);
         }
@@ -43,7 +50,13 @@ fn every_witness_fails_with_its_bug_and_passes_without_it() {
 #[test]
 fn fresh_bugs_parse_from_their_names_but_are_not_listed() {
     assert_eq!((Mutation::FRESH.len(), Mutation::HELD_OUT.len()), (40, 20));
-    for bug in Mutation::FRESH.into_iter().chain(Mutation::HELD_OUT) {
+    assert_eq!((Mutation::SECOND_FRESH.len(), Mutation::SECOND_HELD_OUT.len()), (15, 15));
+    for bug in Mutation::FRESH
+        .into_iter()
+        .chain(Mutation::HELD_OUT)
+        .chain(Mutation::SECOND_FRESH)
+        .chain(Mutation::SECOND_HELD_OUT)
+    {
         assert_eq!(bug.name().parse(), Ok(bug));
         assert!(Mutation::every().all(|listed| listed != bug), "{bug:?}");
     }

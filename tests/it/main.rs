@@ -21,6 +21,8 @@ mod fresh_bugs;
 mod fuzzing;
 mod golden;
 mod guide;
+#[cfg(feature = "mutations")]
+mod harm;
 mod hostile_text;
 mod html_reports;
 mod imported;

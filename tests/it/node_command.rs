@@ -440,3 +440,17 @@ fn regress_replays_each_capsule_on_its_own_node() {
     );
     assert!(alone("regress kept", 3).0.contains("1 of 2 capsules failed\n  1 could not be read or run"));
 }
+
+#[test]
+fn a_node_restarts_in_the_process_of_its_previous_version() {
+    let steps = r#"{ "restart_with": { "nodes": 1, "version": "previous" } }, { "sleep": "10ms" }, { "campaign": 1 },
+        { "assert": "single_leader" }"#;
+    let mock = Mock::new("previous", "echo new >>campaigns", steps);
+    fs::write(mock.0.join("old.sh"), mock.read("node.sh").replace("echo new", "echo old")).unwrap();
+    let output = mock.command("run scenario.json", "sh node.sh").args(["--previous", "sh old.sh"]).output();
+    let (printed, _) = streams(output, 1);
+    assert!(printed.contains("--node-command 'sh node.sh' --previous 'sh old.sh'"), "{printed}");
+    assert!(mock.read("campaigns").starts_with("old") && !mock.read("campaigns").contains("new"));
+    mock.assert_no_process_is_left();
+    assert!(mock.run("run scenario.json", 4).0.contains("mock has no previous version"));
+}

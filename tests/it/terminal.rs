@@ -6,7 +6,7 @@ use seaworthy::view::{Keeper, Mark, Standing, style_of};
 use std::process::Stdio;
 
 const FIRST: &str = "scenarios/leader_disconnect_reconnect_5.json";
-const CAPSULE: &str = "tests/capsules/durable_vote-b1156f7b6574b008.json";
+const CAPSULE: &str = "tests/capsules/durable_vote-70ef8f8db88b6b62.json";
 const FILES: &str = "tests/released/files";
 
 /// Returns exit code, standard output and standard error of a command line.

@@ -90,9 +90,10 @@ impl<'a> Program<'a> {
         Ok(second)
     }
 
-    /// Returns the argument for the only capsule in a temporary directory.
+    /// Returns the argument for the only capsule in a temporary directory, besides that of its harm.
     pub(crate) fn capsule_in(&self, directory: &str) -> Result<String> {
-        let found = files(self.job.temporary(directory), ".json")?;
+        let mut found = files(self.job.temporary(directory), ".json")?;
+        found.retain(|file| !file.parent().is_some_and(|folder| folder.ends_with("harm")));
         ensure!(found.len() == 1, "expected one capsule, found {found:?}");
         Ok(format!("$TMP/{directory}/{}", found[0].file_name().unwrap_or_default().display()))
     }

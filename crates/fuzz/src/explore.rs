@@ -1,11 +1,14 @@
 //! A short exhaustive search from a dangerous moment of a drawn run.
 
-use crate::{LIMITS, Strategy, reactive};
+use crate::{LIMITS, Strategy, crashes, reactive, stream_for};
 use seaworthy_runner::explore::probe;
 use seaworthy_scenario::Scenario;
 
 /// The states of a search in the portfolio, and with `--strategy explore`. Seven cost about as much as a run.
 const STATES: [u32; 2] = [25, 400];
+
+/// In the portfolio, one in this many runs of `crashes` tries every crash point. That costs as much as 30 runs.
+const SWEEP_RARITY: u64 = 20;
 
 /// Draws a short run with few messages in flight, so that a small budget covers several events.
 pub(super) fn draw(seed: u64) -> Scenario {
@@ -14,15 +17,20 @@ pub(super) fn draw(seed: u64) -> Scenario {
     scenario
 }
 
-/// Finishes a drawn scenario that has its node and its injected bug. If the seed belongs to [`Strategy::Explore`], searches
-/// around its run, and returns the scenario of a failing branch if there is one.
+/// Finishes a drawn scenario that has its node and its injected bug. If the seed belongs to [`Strategy::Explore`] or
+/// [`Strategy::Crashes`], searches around its run, and returns the scenario of a failing branch if there is one.
 ///
 /// The portfolio does not search around other nodes: most of them must be rebuilt for every event.
 #[must_use]
 pub fn explored(strategy: Strategy, seed: u64, scenario: Scenario) -> Scenario {
-    let is_asked = strategy == Strategy::Explore;
-    if !is_asked && (scenario.implementation.is_some() || strategy.of(seed) != Strategy::Explore) {
-        return scenario;
+    let is_asked = strategy != Strategy::Portfolio;
+    match strategy.of(seed) {
+        _ if !is_asked && scenario.implementation.is_some() => return scenario,
+        Strategy::Crashes if is_asked || stream_for(seed, "sweep").below(SWEEP_RARITY) == 0 => {
+            return crashes::sweep(&scenario, seed).unwrap_or(scenario);
+        }
+        Strategy::Explore => {}
+        _ => return scenario,
     }
     // The run itself reports a node that is not available.
     probe(&scenario, seed, LIMITS, STATES[usize::from(is_asked)]).ok().flatten().unwrap_or(scenario)

@@ -22,13 +22,17 @@
 mod aimed;
 mod canary;
 mod coverage;
+mod crashes;
 mod explore;
+mod insert;
+mod operations;
 mod plan;
 mod portfolio;
 mod priority;
 mod programs;
 mod race;
 mod reactive;
+mod sizes;
 mod splice;
 mod swarm;
 mod tally;
@@ -66,6 +70,10 @@ fn stream_for(seed: u64, name: &str) -> RandomStream {
     digest.text(name);
     // The name is in the stream's number, because only the first bytes of a stream's purpose count.
     RandomStream::new(seed, "room", digest.value())
+}
+
+fn one(node: u16) -> seaworthy_scenario::Nodes {
+    seaworthy_scenario::Nodes { nodes: seaworthy_scenario::Target::node(node) }
 }
 
 fn random_node(stream: &mut RandomStream, nodes: u16) -> u16 {

@@ -58,6 +58,7 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
             reorder_by: Some(quality.reorder_by),
             corrupt: Some(quality.corrupt),
             fifo: Some(quality.fifo),
+            bandwidth: Some(quality.bandwidth).filter(|it| !it.is_unlimited()),
             ..LinkRule::new(node(from), node(to))
         }),
         Fault::Crash { process } => Step::Crash(Crash::of(node(process))),
@@ -68,6 +69,7 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
             nodes: node(process),
             write: Some(together(quality.write, quality.sync)),
             notice: Some(quality.notice),
+            bandwidth: Some(quality.bandwidth).filter(|it| !it.is_unlimited()),
         }),
         Fault::StallDisk { process } => Step::HoldWrites(nodes(process)),
         Fault::UnstallDisk { process } => Step::ReleaseWrites(nodes(process)),
@@ -76,11 +78,13 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
             node: node(process),
             operation: OperationRef::Coming(*coming),
             when: crash_point(*when),
+            keep: None,
         }),
         Fault::CrashAt { process, operation, when } => Step::CrashAt(CrashAt {
             node: node(process),
             operation: OperationRef::Number(*operation),
             when: crash_point(*when),
+            keep: None,
         }),
         Fault::DisarmCrash { process } => Step::Disarm(nodes(process)),
         Fault::SetCrashMode { process, mode } => Step::SetCrashMode(SetCrashMode {
@@ -113,6 +117,10 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
         | Fault::FlipBits { .. }
         | Fault::Misdirect { .. }
         | Fault::SetHonesty { .. }
+        | Fault::Redirect { .. }
+        | Fault::KeepAtCrash { .. }
+        | Fault::FailRead { .. }
+        | Fault::LoseFile { .. }
         | Fault::HealDisk { .. } => return None,
     })
 }

@@ -2,10 +2,12 @@
 //!
 //! Owns their names and shares. No strategy knows about injected bugs.
 
-use crate::{aimed, explore, priority, programs, race, reactive, splice, stream_for, swarm};
+use crate::{
+    aimed, crashes, explore, operations, priority, programs, race, reactive, sizes, splice, stream_for, swarm,
+};
 use core::fmt;
 use core::str::FromStr;
-use seaworthy_node::Declaration;
+use seaworthy_node::{Declaration, Feature};
 use seaworthy_scenario::Scenario;
 
 /// How scenarios are drawn.
@@ -28,11 +30,17 @@ pub enum Strategy {
     Reactive,
     /// Every order of the next few events at a dangerous moment. [`explored`](crate::explored) does that search.
     Explore,
+    /// Old clusters, large commands and snapshots, and limited bandwidths.
+    Sizes,
+    /// What operators do: other options, replaced nodes, backups and more.
+    Operations,
+    /// A crash within an operation with several writes. [`explored`](crate::explored) tries every point and outcome.
+    Crashes,
 }
 
 impl Strategy {
     /// Every strategy, the portfolio first.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 11] = [
         Self::Portfolio,
         Self::Swarm,
         Self::Priority,
@@ -41,18 +49,24 @@ impl Strategy {
         Self::Splice,
         Self::Reactive,
         Self::Explore,
+        Self::Sizes,
+        Self::Operations,
+        Self::Crashes,
     ];
 
     /// The shares of the strategies in the portfolio, in percent. `reactive` finds the bugs that need several steps in order.
     /// Only `swarm` has all faults of disks, and each of the others is the fastest for some bugs.
-    pub const SHARES: [(Self, u32); 7] = [
-        (Self::Swarm, 28),
-        (Self::Priority, 4),
-        (Self::Race, 10),
-        (Self::Aimed, 9),
-        (Self::Splice, 4),
+    pub const SHARES: [(Self, u32); 10] = [
+        (Self::Swarm, 20),
+        (Self::Priority, 3),
+        (Self::Race, 7),
+        (Self::Aimed, 6),
+        (Self::Splice, 3),
         (Self::Reactive, 44),
         (Self::Explore, 1),
+        (Self::Sizes, 6),
+        (Self::Operations, 7),
+        (Self::Crashes, 3),
     ];
 
     /// Returns the name on the command line.
@@ -67,6 +81,9 @@ impl Strategy {
             Self::Splice => "splice",
             Self::Reactive => "reactive",
             Self::Explore => "explore",
+            Self::Sizes => "sizes",
+            Self::Operations => "operations",
+            Self::Crashes => "crashes",
         }
     }
 
@@ -120,19 +137,28 @@ pub fn draw_by(strategy: Strategy, seed: u64) -> Scenario {
         Strategy::Splice => splice::draw(seed),
         Strategy::Reactive => reactive::draw(seed),
         Strategy::Explore => explore::draw(seed),
+        Strategy::Sizes => sizes::draw(seed),
+        Strategy::Operations => operations::draw(seed),
+        Strategy::Crashes => crashes::draw(seed),
     };
     scenario.name = format!("fuzz_{strategy}");
     scenario
 }
 
 /// Draws the scenario of a seed for a node, without what that node cannot do. For a whole program, the portfolio has scenarios of
-/// its own.
+/// its own. For a node with a previous version, three of four scenarios have a rolling upgrade or downgrade.
 #[must_use]
 pub fn draw_for(strategy: Strategy, seed: u64, node: &Declaration) -> Scenario {
+    let is_unwanted =
+        matches!(strategy.of(seed), Strategy::Sizes | Strategy::Operations) && !node.has(Feature::Operations);
     let mut scenario = match node.program() {
         Some(program) if strategy == Strategy::Portfolio => programs::draw(seed, node, program),
+        None if strategy == Strategy::Portfolio && is_unwanted => draw_by(Strategy::Swarm, seed),
         _ => draw_by(strategy, seed),
     };
+    if node.previous().is_some() && stream_for(seed, "versions").below(4) > 0 {
+        operations::add_upgrade(seed, &mut scenario);
+    }
     seaworthy_runner::adapt(&mut scenario, node);
     scenario
 }
@@ -196,5 +222,18 @@ mod tests {
                 assert_eq!(Run::new(&scenario).seed(seed).limits(LIMITS).run().unwrap(), one);
             }
         }
+    }
+
+    #[test]
+    fn every_operation_and_both_bandwidths_are_drawn() {
+        let texts = |strategy| (0..400).map(|seed| draw_by(strategy, seed).to_text()).collect::<String>();
+        let operations = texts(Strategy::Operations);
+        let words = "restart_with hand_over replace force_new_cluster redirect fail_read lose_file backup restore with_entries";
+        for word in words.split(' ') {
+            assert!(operations.contains(&format!("\"{word}\":")), "{word}");
+        }
+        let sizes = || (0..400).map(|seed| draw_by(Strategy::Sizes, seed));
+        assert!(sizes().any(|it| !it.network.bandwidth.is_unlimited()));
+        assert!(sizes().any(|it| !it.storage.bandwidth.is_unlimited()));
     }
 }

@@ -10,7 +10,14 @@ use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-const EXCUSE: &str = "after a fault that Raft need not survive";
+/// Says why a run went on after a violation.
+fn excuse(causes: impl Iterator<Item = Cause> + Clone) -> &'static str {
+    if causes.clone().any(|cause| cause == Cause::CheckOnly) && !causes.into_iter().any(Cause::is_fault) {
+        "in a run with `check_only`"
+    } else {
+        "after a fault that Raft need not survive"
+    }
+}
 
 /// The most properties that a sentence names.
 const NAMED_MAX: usize = 3;
@@ -92,14 +99,19 @@ impl Warnings {
     #[must_use]
     pub fn of_run(outcome: &Outcome) -> Vec<String> {
         let mut lines = Vec::new();
+        let excuse = excuse(outcome.causes.iter().map(|(cause, _)| *cause));
         if let Some(lost) = outcome.lost_entry {
             lines.push(format!(
-                "warning: {}, {EXCUSE} (entries from index {} on are gone)",
+                "warning: {}, {excuse} (entries from index {} on are gone)",
                 loss(lost.was_acknowledged),
                 lost.index
             ));
-        } else if let Some(first) = outcome.tolerated.first() {
-            lines.push(format!("warning: {} was broken, {EXCUSE}: {}", first.property, first.headline()));
+        }
+        // With `check_only`, the first broken rule is the cause of the loss.
+        let names_rule = outcome.lost_entry.is_none()
+            || outcome.causes.iter().any(|(cause, _)| *cause == Cause::CheckOnly);
+        if let Some(first) = outcome.tolerated.first().filter(|_| names_rule) {
+            lines.push(format!("warning: {} was broken, {excuse}: {}", first.property, first.headline()));
         }
         for (_, because) in &outcome.causes {
             // A property can be violated before it is waived.
@@ -110,7 +122,7 @@ impl Warnings {
             let names = some_names(waived.map(|(property, _)| *property));
             lines.extend((!names.is_empty()).then(|| format!("waived, because {because}: {names}")));
         }
-        if outcome.tolerated.len() > usize::from(outcome.lost_entry.is_none()) {
+        if outcome.tolerated.len() > usize::from(names_rule) {
             lines.push(format!(
                 "broken after that: {}",
                 some_names(outcome.tolerated.iter().map(|found| found.property))
@@ -228,7 +240,8 @@ impl Warnings {
             let entries = self.lost_entry.filter(|all| all.runs > runs);
             let rest =
                 entries.map(|all| format!("; {} lost a committed entry", all.runs)).unwrap_or_default();
-            lines.push(format!("warning: {what}, {EXCUSE} ({}, such as seed {seed}{rest})", in_runs(runs)));
+            let excuse = excuse(self.causes.keys().copied());
+            lines.push(format!("warning: {what}, {excuse} ({}, such as seed {seed}{rest})", in_runs(runs)));
         }
         if let Some(Runs { runs, .. }) = self.with_waiver {
             let causes: Vec<&str> = self.causes.keys().map(|cause| cause.phrase()).collect();

@@ -42,6 +42,9 @@ mod command;
 mod draws;
 mod effect;
 mod machine;
+mod model;
+#[cfg(feature = "mutations")]
+mod mutations;
 mod response;
 mod script;
 mod session;
@@ -58,6 +61,10 @@ pub use command::{Command, Key, Operation, SessionId};
 pub use draws::{Decision, Draws, Purpose};
 pub use effect::{Applied, Effect};
 pub use machine::{Config, ConfigError, Machine, SESSIONS_MAX_DEFAULT, SESSIONS_MAX_LIMIT};
+#[doc(hidden)]
+pub use model::{Mismatch, Model};
+#[cfg(feature = "mutations")]
+pub use mutations::MachineBug;
 pub use response::Response;
 pub use script::{Finished, Outcome, Script, ScriptOptions};
 pub use snapshot::RestoreError;

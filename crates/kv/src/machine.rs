@@ -81,6 +81,9 @@ pub struct Machine {
     /// Whether it has the injected bug of [`Self::executing_stale`].
     #[cfg(feature = "mutations")]
     pub(crate) executes_stale: bool,
+    /// The injected bug of [`Self::with_bug`].
+    #[cfg(feature = "mutations")]
+    pub(crate) bug: Option<crate::MachineBug>,
 }
 
 /// Injected bugs.
@@ -182,6 +185,11 @@ impl Machine {
                 if closes {
                     return Applied { effect, response };
                 }
+                #[cfg(feature = "mutations")]
+                if self.forgets(&response) {
+                    self.sessions.put(id, session);
+                    return Applied { effect, response };
+                }
                 session.last = Some((number, response.clone()));
                 Applied { effect, response }
             }
@@ -203,6 +211,10 @@ impl Machine {
 
     fn open(&mut self, session: SessionId) -> Applied {
         let most = usize::try_from(self.config.sessions_max).unwrap_or(usize::MAX);
+        #[cfg(feature = "mutations")]
+        if let Some(applied) = self.open_wrongly(session, most) {
+            return applied;
+        }
         let expired = self.sessions.expire_oldest(most);
         self.sessions.put(session, Session::new(session.0));
         Applied { effect: Effect::Opened { session, expired }, response: Response::Opened { session } }
@@ -219,6 +231,8 @@ impl Machine {
             }
             Operation::Cas { key, expected, value } => {
                 let current = self.store.get(key);
+                #[cfg(feature = "mutations")]
+                let expected = self.expected_wrongly(current, expected);
                 if current != expected.as_ref() {
                     return Response::Unswapped(current.cloned());
                 }

@@ -120,6 +120,14 @@ table! {
         FlowControl "flow_control" "checked flow control";
         /// Passes the drills that check service, so `fuzz` may draw them. Drills in a scenario file run on every node.
         Drills "drills" "drills in random scenarios";
+        /// Handles [`Event::HandOver`], and refuses a transfer to a node that is silent or stuck. Without it, the host chooses
+        /// the successor by the acknowledgements that the node has received.
+        HandOver "hand_over" "choosing its own successor";
+        /// Sends the log again to a follower that comes back with a wiped or an older disk.
+        Refill "refill" "refilling a follower that has lost its data";
+        /// Survives old clusters, large commands and the operations of the manual, so `fuzz` may draw them. Such
+        /// steps in a scenario file run on every node.
+        Operations "operations" "sizes and operations in random scenarios";
         /// Implements [`Node::set_term`](crate::Node::set_term).
         SetTerm "set_term" "a way to change the term in a message";
     }
@@ -196,6 +204,7 @@ pub struct Declaration {
     conventions: Vec<Convention>,
     differences: Vec<Difference>,
     program: Option<Program>,
+    previous: Option<String>,
 }
 
 impl Declaration {
@@ -232,6 +241,7 @@ impl Declaration {
             conventions,
             differences,
             program: None,
+            previous: None,
         })
     }
 
@@ -267,6 +277,18 @@ impl Declaration {
     #[must_use]
     pub const fn program(&self) -> Option<&Program> {
         self.program.as_ref()
+    }
+
+    /// Adds the previous version, and leaves only the features that both have.
+    pub(crate) fn with_previous(mut self, previous: &Self) -> Self {
+        self.features.retain(|feature| previous.has(*feature));
+        Self { previous: Some(previous.label()), ..self }
+    }
+
+    /// Returns the label of the [previous version](crate::Implementation::with_previous), if there is one.
+    #[must_use]
+    pub fn previous(&self) -> Option<&str> {
+        self.previous.as_deref()
     }
 
     /// Returns the name, which `--node` takes.

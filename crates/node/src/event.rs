@@ -104,6 +104,12 @@ pub enum Event<M> {
         /// The new leader.
         to: NodeId,
     },
+    /// The leader is about to be shut down, and should choose a successor ([`Feature::HandOver`]). Answer only to
+    /// [refuse](Host::refuse).
+    HandOver {
+        /// The nodes that may become the leader.
+        among: Vec<NodeId>,
+    },
     /// An operator changes the configuration ([`Feature::ConfigurationChanges`]). Answer with [`Host::accept`] or
     /// [`Host::refuse`]. [`Configuration::changed`] computes the result.
     Change(ChangeRequest),
@@ -149,6 +155,7 @@ impl<M> Event<M> {
             Self::Applied(index) => Event::Applied(index),
             Self::Read { id, mode } => Event::Read { id, mode },
             Self::Transfer { to } => Event::Transfer { to },
+            Self::HandOver { among } => Event::HandOver { among },
             Self::Change(request) => Event::Change(request),
             Self::SnapshotTaken { index, data } => Event::SnapshotTaken { index, data },
             Self::Compact { keep } => Event::Compact { keep },

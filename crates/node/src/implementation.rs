@@ -1,7 +1,7 @@
 //! Hides the types of a node and its messages, so that the simulator is compiled once for all implementations.
 
 use crate::actions::Converting;
-use crate::{Actions, Declaration, Event, MessageFacts, Node, NodeId, Start, Term};
+use crate::{Actions, Convention, Declaration, Event, MessageFacts, Node, NodeId, Start, Term};
 use core::any::{Any, TypeId};
 use core::fmt;
 use std::sync::{Arc, OnceLock};
@@ -17,6 +17,7 @@ pub struct Implementation {
     outage: Option<Arc<OnceLock<String>>>,
     /// For a whole program: what the runner starts in place of a [`Node`].
     program: Option<Arc<dyn Any + Send + Sync>>,
+    previous: Option<Arc<Self>>,
 }
 
 type StartFn = dyn Fn(&Start, &mut Actions<Envelope>) -> Box<dyn AnyNode> + Send + Sync;
@@ -35,6 +36,7 @@ impl Implementation {
             message_type: TypeId::of::<N::Message>(),
             outage: None,
             program: None,
+            previous: None,
         }
     }
 
@@ -49,6 +51,7 @@ impl Implementation {
             message_type: TypeId::of::<P>(),
             outage: None,
             program: Some(Arc::new(program)),
+            previous: None,
         }
     }
 
@@ -78,13 +81,38 @@ impl Implementation {
     #[doc(hidden)]
     #[must_use]
     pub fn outage(&self) -> Option<&String> {
-        self.outage.as_ref()?.get()
+        self.outage.as_ref().and_then(|outage| outage.get()).or_else(|| self.previous()?.outage())
     }
 
     /// Returns the declaration.
     #[must_use]
     pub fn declaration(&self) -> &Declaration {
         &self.declaration
+    }
+
+    /// Adds the version that this one replaces. Scenarios can then restart a node with either, on the disk that the other has
+    /// written, and `fuzz` draws rolling upgrades and downgrades. They use only the features that both versions have.
+    ///
+    /// # Errors
+    ///
+    /// If the two have different types of message or different conventions.
+    pub fn with_previous(self, previous: Self) -> Result<Self, String> {
+        let (new, old) = (self.declaration(), previous.declaration());
+        let refuse = |why: String| Err(format!("{} cannot run with {}: {why}", old.label(), new.label()));
+        if !self.can_talk_to(&previous) {
+            return refuse("their types of message differ".into());
+        }
+        if let Some(convention) = Convention::ALL.iter().find(|it| new.follows(**it) != old.follows(**it)) {
+            return refuse(format!("only one of them has {convention}"));
+        }
+        let declaration = Arc::new(new.clone().with_previous(old));
+        Ok(Self { declaration, previous: Some(Arc::new(previous)), ..self })
+    }
+
+    /// Returns the version that this one replaces, if it has one.
+    #[must_use]
+    pub fn previous(&self) -> Option<&Self> {
+        self.previous.as_deref()
     }
 
     /// Replaces the declaration, to try the same nodes with other conventions.

@@ -85,12 +85,20 @@ impl Runner<'_> {
         }
     }
 
+    /// Notes that a disk was put back to a backup, in which these files are damaged.
+    pub(super) fn note_restore(&mut self, node: ProcessId, damaged: &[FileId]) {
+        self.follow_disks();
+        self.damages.of(node).into_iter().for_each(|file| self.note_repair((node, file)));
+        damaged.iter().for_each(|file| self.note_damage(node, *file));
+        self.note_loss(node, Cause::OldBackup);
+    }
+
     /// Tells the oracles what a node is about to find, if its disk may be back at a state that they have forgotten.
     pub(super) fn declare_contents(&mut self, node: ProcessId) {
-        let (kind, has_lied) =
-            (&self.kinds[node], self.damages.losses.get(&node) == Some(&Cause::LyingFsync));
+        let kind = &self.kinds[node];
+        let is_older = matches!(self.damages.losses.get(&node), Some(Cause::LyingFsync | Cause::OldBackup));
         let damaged = self.damages.of(node);
-        if (has_lied || (!damaged.is_empty() && kind.may_overlook(&damaged)))
+        if (is_older || (!damaged.is_empty() && kind.may_overlook(&damaged)))
             && let Some(disk) = kind.contents(&|file| self.sim.file(node, file))
         {
             self.direct(Directive::Contents { node, disk });

@@ -7,7 +7,7 @@ use crate::{Halt, Runner};
 use seaworthy_checker::record::{Cause, Directive, MessageFacts};
 use seaworthy_checker::violation::Property;
 use seaworthy_node::{Difference, Feature};
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{RaftOptions, Scenario};
 use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 
 /// The properties that depend on disks that keep durable data (Raft §5: "persistent state"). A node that loses such data
@@ -63,8 +63,8 @@ const NEEDS_DISKS: [Property; 24] = [
 pub(super) const NEEDS_LEASES: [Property; 2] = [Property::ReadSafety, Property::Linearizability];
 
 /// Whether a clock change exceeds the drift that the leases of the scenario allow.
-fn breaks_leases(scenario: &Scenario, clock: ClockChange) -> bool {
-    let all = ProcessId::all(scenario.nodes).map(|node| scenario.options_of(node.0));
+fn breaks_leases(run: &Runner<'_>, clock: ClockChange) -> bool {
+    let all = all_nodes(&run.sim).map(|node| run.options_of(node.0));
     let bounds = all.filter(|raft| raft.lease_reads).map(|raft| raft.clock_drift_max.ppm());
     let Some(bound) = bounds.min() else { return false };
     match clock {
@@ -101,9 +101,20 @@ impl Runner<'_> {
         self.waivable(&[&NEEDS_DISKS[..], may_panic.then_some(Property::NoPanic).as_slice()].concat())
     }
 
-    fn waive(&mut self, properties: Vec<Property>, cause: Cause, because: String) {
+    pub(super) fn waive(&mut self, properties: Vec<Property>, cause: Cause, because: String) {
         self.direct(Directive::Waiver { properties, cause, because: because.clone() });
         self.annotate(format_args!("outside the fault model: {because}"));
+    }
+
+    /// Waives the properties that `check_only` leaves out.
+    pub(super) fn waive_unlisted(&mut self) {
+        let listed = &self.scenario.check_only;
+        if !listed.is_empty() {
+            let mut properties = self.waivable(Property::ALL);
+            properties.retain(|property| *property != Property::Expectation && !listed.contains(property));
+            let because = "the scenario has `check_only`".to_string();
+            self.direct(Directive::Waiver { properties, cause: Cause::CheckOnly, because });
+        }
     }
 
     fn waive_for_leases(&mut self, because: String) {
@@ -133,6 +144,7 @@ impl Runner<'_> {
         }
         let because = match cause {
             Cause::WipedDisk => format!("the disk of node {node} was wiped"),
+            Cause::OldBackup => format!("node {node} restarted from a backup"),
             _ => format!("the disk of node {node} lost writes that it had reported as durable"),
         };
         self.waive(self.needs_disks(), cause, because);
@@ -155,7 +167,7 @@ impl Runner<'_> {
     }
 
     /// Whether a vote or an acknowledgement of a node, or a vote for it, may still arrive.
-    fn has_promises_in_flight(&self, node: ProcessId) -> bool {
+    pub(super) fn has_promises_in_flight(&self, node: ProcessId) -> bool {
         self.sim.pending_events().iter().any(|event| {
             let EventKind::Message { id, facts } = &event.what else { return false };
             match facts {
@@ -173,7 +185,7 @@ impl Runner<'_> {
 
     /// Waives what depends on leases before a clock changes by more than they allow.
     pub(super) fn waive_for_clock(&mut self, node: ProcessId, clock: ClockChange) {
-        if !breaks_leases(self.scenario, clock) {
+        if !breaks_leases(self, clock) {
             return;
         }
         if let ClockChange::Back { by } = clock
@@ -208,6 +220,25 @@ impl Runner<'_> {
         self.waive_for_leases(format!(
             "the lease of node {longer} outlasts the election timeout of node {shorter}"
         ));
+    }
+
+    /// Waives what depends on leases before a node changes an option that they rest on. It forgets what it has promised.
+    pub(super) fn waive_for_options(&mut self, node: ProcessId, new: &RaftOptions) {
+        let basis =
+            |raft: &RaftOptions| raft.lease_reads.then_some((raft.election_timeout.0, raft.clock_drift_max));
+        if basis(&self.options_of(node.0)) != basis(new) {
+            self.waive_for_leases(format!("node {node} restarted with other options for leases"));
+        }
+    }
+
+    /// Waives what depends on leases if the leader may ask a node to campaign that, unlike the one it means, does not wait for
+    /// the end of its lease.
+    pub(super) fn waive_for_redirect(&mut self, meant: ProcessId, receiver: ProcessId) {
+        if self.options_of(meant.0).lease_reads && !self.options_of(receiver.0).lease_reads {
+            self.waive_for_leases(format!(
+                "node {receiver} has no leases, and gets the requests for node {meant}"
+            ));
+        }
     }
 
     /// Waives what depends on leases if a clock exceeds their bound from the beginning.

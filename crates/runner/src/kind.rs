@@ -4,7 +4,7 @@
 //! [`RunningNode`] what records do not show, and act through a [`Request`](crate::adapter::Request). They know neither our server
 //! nor our log format, which a whole program does not use.
 
-use crate::adapter::{Durable, NodeConfig, ProcessConfig};
+use crate::adapter::{Durable, Heard, NodeConfig, ProcessConfig};
 use crate::{Cluster, Unavailable};
 use core::ops::Index;
 use seaworthy_checker::cluster_state::NodeState;
@@ -12,7 +12,7 @@ use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Declaration, Difference, Feature};
-use seaworthy_scenario::File;
+use seaworthy_scenario::{File, Scenario};
 use sim_core::{FileId, ProcessId};
 use std::sync::Arc;
 
@@ -53,6 +53,22 @@ pub(crate) trait NodeKind: Send + Sync {
     fn contents(&self, _: Files<'_>) -> Option<InitialDisk> {
         None
     }
+
+    /// Returns the kind that runs the previous version of the implementation.
+    fn previous(&self, _: &Scenario) -> Result<Arc<dyn NodeKind>, Unavailable> {
+        Err(no_previous(self.declaration()))
+    }
+
+    /// Returns the state with which a node founds a new cluster alone: a snapshot of all that is in these files. `None` if they
+    /// cannot be read. `empty` is the state machine before the first entry.
+    fn founding_state(&self, _: Files<'_>, _node: ProcessId, _empty: Machine) -> Option<Durable> {
+        None
+    }
+}
+
+/// Returns the error for a node that has only one version.
+pub(crate) fn no_previous(node: &Declaration) -> Unavailable {
+    Unavailable { name: node.label(), message: format!("{} has no previous version", node.name()) }
 }
 
 /// What a node would start with.
@@ -87,11 +103,31 @@ pub(crate) trait RunningNode {
     /// Returns the number of reads that it has neither served nor refused.
     fn waiting_reads(&self) -> usize;
 
+    /// Returns the number of requests of clients that wait for their command, if that is known.
+    fn waiting_writes(&self) -> usize {
+        0
+    }
+
     /// Returns whether it uses a joint configuration that a leader leaves by itself.
     fn will_leave_joint(&self) -> bool;
 
     /// Returns the configuration in the entry at an index of its log, if that holds one.
     fn configuration_at(&self, index: u64) -> Option<Members>;
+
+    /// Returns what it has heard from other nodes.
+    fn heard(&self) -> Option<&Heard> {
+        None
+    }
+
+    /// Returns the size of the entry at an index of its log in bytes, or 0 if that is not known.
+    fn entry_bytes(&self, _index: u64) -> u64 {
+        0
+    }
+
+    /// Returns about how many bytes it keeps in memory besides its log, its snapshot and its state machine, if that is known.
+    fn footprint(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// Returns a node unless it is down, or has refused to start.

@@ -47,6 +47,7 @@ mod inspector;
 mod kind;
 mod liveness;
 mod observers;
+mod operated;
 mod outcome;
 mod predicates;
 mod programs;

@@ -6,6 +6,7 @@ use crate::build::clients::Clients;
 use crate::damage::Damages;
 use crate::explore::Begun;
 use crate::kind::Kinds;
+use crate::operated::Operated;
 use crate::predicates::Memo;
 use crate::run_stats::LinkTraffic;
 use crate::schedule::Log;
@@ -108,6 +109,7 @@ pub(crate) struct Runner<'s> {
     /// Until when every node must notice that its clock was set back.
     pub(crate) jumps_show_until: Option<VirtualTime>,
     pub(crate) damages: Damages,
+    pub(crate) operated: Operated,
     /// The round of the innermost `repeat`, from 1; 0 outside.
     pub(crate) round: u32,
     /// How often each step has drawn, by the hash of its text.
@@ -159,6 +161,7 @@ impl<'s> Runner<'s> {
             open_calls: OpenCalls::default(),
             jumps_show_until: None,
             damages: Damages::default(),
+            operated: Operated::default(),
             round: 0,
             drawn: BTreeMap::new(),
             path: StepPath::default(),
@@ -194,6 +197,7 @@ impl Runner<'_> {
 
     /// Starts the processes.
     pub(crate) fn boot(&mut self) -> Result<(), Halt> {
+        self.waive_unlisted();
         let down = &self.scenario.down;
         let begins = |process: &ProcessId| !down.contains(&process.0);
         if down.is_empty() {

@@ -188,5 +188,5 @@ impl Runner<'_> {
 
 /// Whether a step waits, checks, remembers or chooses. The steps that it leads to are logged instead.
 fn is_flow(step: &Step) -> bool {
-    step.family() == Family::Flow || matches!(step, Step::AwaitClients(_) | Step::Elect(_))
+    step.family() == Family::Flow || matches!(step, Step::AwaitClients(_) | Step::Elect(_) | Step::Replace(_))
 }

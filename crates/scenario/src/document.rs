@@ -6,6 +6,7 @@ use crate::initial::{InitialMembers, InitialState};
 use crate::name::Name;
 use crate::network::NetworkOptions;
 use crate::node_key::NodeKey;
+use crate::past::Past;
 use crate::program::ProgramOptions;
 use crate::raft::{RaftChange, RaftOptions};
 use crate::round::InRounds;
@@ -49,6 +50,10 @@ pub struct Scenario {
     /// The initial content of disks, by node number: `{"2": {"log": [1, 1, 2]}}`. Default: empty.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub initial: BTreeMap<NodeKey, InitialState>,
+    /// The past of an old cluster, in place of `initial`. Absent: the cluster is new.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [{"term": 65_535, "index": 4_294_967_290_u64, "entries": 300, "behind": {"2": 500}}]))]
+    pub past: Option<Past>,
     /// The options of all Raft nodes.
     #[serde(default)]
     pub raft: RaftOptions,
@@ -88,6 +93,11 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["linearizability"]]))]
     pub check_anyway: Vec<Property>,
+    /// The only properties that fail the run, besides `expectation` and those of `check_anyway`. The others are waived from the
+    /// start, so the run goes on after a broken rule and shows its harm. Default: all properties.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["linearizability"]]))]
+    pub check_only: Vec<Property>,
     /// Whether another Raft must keep every rule, as the built-in node must. Default: a breach that is harmless is only a note.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     #[schemars(extend("examples" = [true]))]
@@ -134,6 +144,7 @@ impl Scenario {
             members: None,
             down: Vec::new(),
             initial: BTreeMap::new(),
+            past: None,
             seed: Seed::default(),
             raft: RaftOptions::default(),
             node_options: BTreeMap::new(),
@@ -147,6 +158,7 @@ impl Scenario {
             end: End::default(),
             expect: Expect::default(),
             check_anyway: Vec::new(),
+            check_only: Vec::new(),
             strict: false,
             events_max: None,
             mutation: None,

@@ -39,6 +39,7 @@ mod message_kind;
 mod name;
 mod network;
 mod node_key;
+mod past;
 mod path;
 mod predicate;
 mod preset;
@@ -71,6 +72,7 @@ pub use message_kind::MessageKind;
 pub use name::{Name, RESERVED};
 pub use network::{LinkRule, NetworkOptions};
 pub use node_key::NodeKey;
+pub use past::Past;
 pub use predicate::{
     Among, Amount, BuiltinOnly, Calls, ClientsDone, Committed, CommittedAt, CountOf, DiskBytes, Elapsed,
     Entries, InConfig, Index, IndexIs, LastEntry, LeadersElected, MembersAre, Membership, MessageBytes,

@@ -3,7 +3,7 @@
 use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::{Latency, LinkQuality, Ratio, Span};
+use sim_core::{Bandwidth, Latency, LinkQuality, Ratio, Span};
 
 /// How links treat messages when the scenario begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -24,6 +24,9 @@ pub struct NetworkOptions {
     pub corrupt: Ratio,
     /// Whether messages on a link arrive in the order of sending, as on a stream. Default false.
     pub fifo: bool,
+    /// How fast messages enter each link, one after the other, such as `"10MB/s"`. Their latency starts then. Default unlimited.
+    #[serde(skip_serializing_if = "Bandwidth::is_unlimited")]
+    pub bandwidth: Bandwidth,
     /// Links that differ. Later rules override earlier ones.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub links: Vec<LinkRule>,
@@ -40,8 +43,8 @@ impl Default for NetworkOptions {
             latency: Latency::Uniform(Span::from_millis(1), Span::from_millis(5)),
             ..LinkQuality::default()
         };
-        let LinkQuality { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo } = quality;
-        Self { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo, links: Vec::new() }
+        let LinkQuality { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo, bandwidth } = quality;
+        Self { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo, bandwidth, links: Vec::new() }
     }
 }
 
@@ -49,8 +52,8 @@ impl NetworkOptions {
     /// Returns the quality of links without a rule.
     #[must_use]
     pub const fn quality(&self) -> LinkQuality {
-        let Self { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo, .. } = *self;
-        LinkQuality { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo }
+        let Self { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo, bandwidth, .. } = *self;
+        LinkQuality { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo, bandwidth }
     }
 }
 
@@ -83,6 +86,9 @@ pub struct LinkRule {
     /// Whether messages arrive in the order of sending.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fifo: Option<bool>,
+    /// How fast messages enter the link, such as `"10MB/s"` or `"unlimited"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bandwidth: Option<Bandwidth>,
 }
 
 impl LinkRule {
@@ -99,6 +105,7 @@ impl LinkRule {
             reorder_by: None,
             corrupt: None,
             fifo: None,
+            bandwidth: None,
         }
     }
 
@@ -113,6 +120,7 @@ impl LinkRule {
             reorder_by: self.reorder_by.unwrap_or(quality.reorder_by),
             corrupt: self.corrupt.unwrap_or(quality.corrupt),
             fifo: self.fifo.unwrap_or(quality.fifo),
+            bandwidth: self.bandwidth.unwrap_or(quality.bandwidth),
         }
     }
 

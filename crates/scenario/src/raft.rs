@@ -87,7 +87,7 @@ pub struct RaftOptions {
     #[schemars(range(min = 1, max = 1_000_000_000))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unapplied_entries: Option<u64>,
-    /// Whether a leader hands over to another voter before a `shutdown`. Default false.
+    /// Whether a leader hands over before a `shutdown`, to a voter that it chooses as for `hand_over`. Default false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub transfer_on_shutdown: bool,
 }

@@ -3,7 +3,7 @@
 use crate::node_key::NodeKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::{Latency, Span};
+use sim_core::{Bandwidth, Latency, Span};
 use std::collections::BTreeMap;
 
 /// Which writes that are not durable survive a crash. Durable writes always do.
@@ -36,6 +36,10 @@ pub struct StorageOptions {
     #[schemars(range(min = 1))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capacity: Option<u64>,
+    /// How fast a disk writes. A write takes the time for its bytes in addition. Default unlimited.
+    #[serde(skip_serializing_if = "Bandwidth::is_unlimited")]
+    #[schemars(extend("examples" = ["100MB/s"]))]
+    pub bandwidth: Bandwidth,
     /// Disks that differ, by node number: `{"3": {"write": {"constant": "20ms"}}}`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub nodes: BTreeMap<NodeKey, DiskOptions>,
@@ -49,6 +53,7 @@ impl Default for StorageOptions {
             crash: Keep::Lose,
             torn: false,
             capacity: None,
+            bandwidth: Bandwidth::UNLIMITED,
             nodes: BTreeMap::new(),
         }
     }
@@ -66,6 +71,7 @@ impl StorageOptions {
             crash: own.crash.or(Some(self.crash)),
             torn: own.torn.or(Some(self.torn)),
             capacity: own.capacity.or(self.capacity),
+            bandwidth: own.bandwidth.or(Some(self.bandwidth)),
         }
     }
 }
@@ -90,6 +96,9 @@ pub struct DiskOptions {
     #[schemars(range(min = 1))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capacity: Option<u64>,
+    /// How fast it writes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bandwidth: Option<Bandwidth>,
 }
 
 impl DiskOptions {

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 25] = [
+pub(super) const ORDER: [&str; 27] = [
     "name",
     "shows",
     "nodes",
@@ -17,11 +17,13 @@ pub(super) const ORDER: [&str; 25] = [
     "needs",
     "builtin_only",
     "check_anyway",
+    "check_only",
     "strict",
     "mutation",
     "members",
     "down",
     "initial",
+    "past",
     "raft",
     "node_options",
     "program",

@@ -98,6 +98,21 @@ impl Words {
             Fault::CrashAtComing { process, coming, when } => {
                 format!("{verb} {} {} its storage operation {coming} from now", name(process), point(*when))
             }
+            Fault::Redirect { from, to, receiver, .. } => {
+                format!("{verb} the requests {} to {}", link(from, to), name(receiver))
+            }
+            Fault::KeepAtCrash { process, kept } => {
+                let kept: Vec<String> = (0..u64::BITS)
+                    .filter(|bit| kept >> bit & 1 == 1)
+                    .map(|bit| (bit + 1).to_string())
+                    .collect();
+                let kept = if kept.is_empty() { "none".to_string() } else { kept.join(", ") };
+                format!("{verb} {}, keeping these of its unsynced operations: {kept}", name(process))
+            }
+            Fault::FailRead { process, nth } => format!("{verb} on {}, read {nth} from now", name(process)),
+            Fault::LoseFile { process, file } => {
+                format!("{verb} on {}: {}", name(process), file_name(Some(*file)))
+            }
             Fault::SetClock { process, clock } => {
                 format!("{verb} on {}: {}", name(process), course(*clock, self.ascii))
             }
@@ -141,7 +156,10 @@ pub(super) const fn verb(fault: &Fault) -> &'static str {
         Fault::SetHonesty { .. } => "lie about fsync",
         Fault::WipeDisk { .. } => "wipe the disk",
         Fault::SetCrashMode { .. } => "set crash mode",
-        Fault::CrashAt { .. } | Fault::CrashAtComing { .. } => "crash",
+        Fault::CrashAt { .. } | Fault::CrashAtComing { .. } | Fault::KeepAtCrash { .. } => "crash",
+        Fault::Redirect { .. } => "redirect",
+        Fault::FailRead { .. } => "fail read",
+        Fault::LoseFile { .. } => "lose file",
         Fault::DisarmCrash { .. } => "disarm crash",
         Fault::HealDisk { .. } => "heal the disk",
         Fault::SetClock { .. } => "set clock",

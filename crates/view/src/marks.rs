@@ -23,6 +23,11 @@ pub(crate) fn is_waiver(text: &str) -> bool {
     text.starts_with("outside the fault model: ") || text.starts_with("waived: ")
 }
 
+/// Returns whether a step restarts nodes with other options or another version, which only its caption shows.
+pub(crate) fn is_restart_with(step: &str) -> bool {
+    step.starts_with("restart ") && step.contains(" with ")
+}
+
 /// Returns whether the effects of a step already describe it, or whether it only holds messages or timers.
 pub fn needs_no_caption(step: &str) -> bool {
     let starts = ["deliver ", "tick ", "hold timers ", "hold the link", "hold pending "];

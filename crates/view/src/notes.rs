@@ -93,6 +93,9 @@ impl Words {
             }
             Note::ReadReady { read, index } => format!("serves read {read} at index {index}"),
             Note::ReadRefused { read } => format!("refuses read {read}"),
+            Note::DiffersFromModel { how, .. } => {
+                format!("differs from the model: {}", inert(how, self.ascii))
+            }
             Note::StorageFailed { what } | Note::InvalidSnapshot { what } => match note.invalid_snapshot() {
                 Some(what) => format!("stops: it received an invalid snapshot: {}", inert(what, self.ascii)),
                 None => format!("stops on a disk error: {}", inert(what, self.ascii)),
@@ -182,6 +185,7 @@ fn describe(directive: &Directive) -> String {
         }
         Directive::DataLoss { node, .. } => format!("the disk of node {node} has lost durable data"),
         Directive::Contents { node, .. } => format!("the checks read the disk of node {node}"),
+        Directive::NewCluster { node, .. } => format!("a new cluster begins with node {node}"),
         Directive::Replaced { node } => {
             format!("node {node} has left the cluster, and restarts as a new node")
         }

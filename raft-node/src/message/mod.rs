@@ -26,6 +26,14 @@ pub const NO_ROUND: u64 = 0;
 /// campaign as if a leader that sets the bit were silent, because it never steps down by itself.
 pub const WITHOUT_QUORUM: u64 = 1 << 63;
 
+/// The bit that a leader sets in the round of a heartbeat while it looks for a successor. A follower sets it
+/// in a further response once it has stored and applied everything that the leader had committed.
+pub const SUCCESSION: u64 = 1 << 62;
+
+/// The bit that a follower sets in the round of its response to a heartbeat while its disk or its state
+/// machine is stuck. It is the lowest of the bits that are no part of the number.
+pub const STUCK: u64 = 1 << 61;
+
 /// A message from one node to another. An invalid message never makes a node panic.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {

@@ -1,13 +1,13 @@
 //! The list of injected bugs: what each one does wrong, which property it breaks, and where it was reported.
 //!
 //! A row has the consequence as a doc comment, then the variant, its name, a property that it breaks, what is
-//! wrong, and its source.
+//! wrong, and its source. Later sets are in files of their own.
 
 #[cfg(not(feature = "mutations"))]
-catalogue! { ALL {} FRESH {} HELD_OUT {} }
+catalogue! { ALL {} FRESH {} HELD_OUT {} SECOND_FRESH {} SECOND_HELD_OUT {} }
 
 #[cfg(feature = "mutations")]
-catalogue! {
+with_second_fresh! {
     ALL {
         /// The term is persisted and the vote is not, so the node votes again in the same term after a restart.
         VoteNotPersisted "vote_not_persisted" breaks "durable_vote":

@@ -1,7 +1,9 @@
 //! Wrong handling of the inputs and messages that are outside the hot path.
 
 use super::Mutation;
+use super::flow_control::admit_without_limit;
 use super::helpers::values;
+use super::operations::{count_stranger, hand_over_by_next_index};
 use crate::message::Message;
 use crate::node::RaftNode;
 use crate::quorum::majority;
@@ -46,6 +48,16 @@ impl Mutation {
             (Self::CampaignEndsLeasePromise, Input::Campaign) => {
                 node.leader_heard_at = None;
                 None
+            }
+            (Self::HandOverByNextIndex, Input::HandOver { among }) => {
+                hand_over_by_next_index(node, among, out)
+            }
+            (Self::ApplyWindowNotRefilled, Input::Applied(index)) => {
+                // With this commit index, no entry waits.
+                let commit_index = core::mem::replace(&mut node.commit_index, node.applied_index);
+                node.on_applied(*index, out);
+                node.commit_index = commit_index;
+                Some(())
             }
             _ => None,
         }
@@ -143,6 +155,14 @@ impl Mutation {
                 let Role::Leader(leader) = &node.role else { return None };
                 let transfer = leader.progress[node.members.position(from)?].snapshot.as_ref()?;
                 (term == current && received < transfer.offset).then_some(())
+            }
+            (Self::StrangerVoteCounted, &Message::RequestVoteResponse { term, granted: true })
+                if term == current && node.members.position(from).is_none() =>
+            {
+                count_stranger(node, out)
+            }
+            (Self::ForwardedCommandsNotLimited, Message::Forward { term, payload }) => {
+                (*term == current).then(|| admit_without_limit(node, payload, out))
             }
             _ => None,
         }

@@ -31,7 +31,8 @@ macro_rules! catalogue {
                 /// A set of injected bugs, in the order of their numbers.
                 ///
                 /// `ALL` has those that a search must find. `FRESH` and `HELD_OUT` have others, which measure a
-                /// search; `HELD_OUT` must not be used to tune it.
+                /// search; `HELD_OUT` must not be used to tune it. `SECOND_FRESH` adds bugs of storage, snapshots,
+                /// flow control and operations. So does `SECOND_HELD_OUT`, which must not be used for tuning either.
                 pub const $set: [Self; <[&str]>::len(&[$($name),*])] = [$(Self::$bug),*];
             )*
 
@@ -62,15 +63,26 @@ macro_rules! catalogue {
     };
 }
 
+#[cfg(feature = "mutations")]
+#[macro_use]
+mod second_fresh;
+#[cfg(feature = "mutations")]
+#[macro_use]
+mod second_held_out;
+
 mod catalogue;
 #[cfg(feature = "mutations")]
 mod configuration;
 #[cfg(feature = "mutations")]
 mod elections;
 #[cfg(feature = "mutations")]
+mod flow_control;
+#[cfg(feature = "mutations")]
 mod helpers;
 #[cfg(feature = "mutations")]
 mod inputs;
+#[cfg(feature = "mutations")]
+mod operations;
 #[cfg(feature = "mutations")]
 mod persistence;
 #[cfg(feature = "mutations")]
@@ -139,6 +151,8 @@ impl FromStr for Mutation {
             .into_iter()
             .chain(Self::FRESH)
             .chain(Self::HELD_OUT)
+            .chain(Self::SECOND_FRESH)
+            .chain(Self::SECOND_HELD_OUT)
             .find(|mutation| mutation.name() == name);
         named.ok_or_else(|| UnknownMutation(name.to_owned()))
     }

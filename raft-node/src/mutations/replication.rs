@@ -188,6 +188,9 @@ impl Mutation {
     pub(crate) fn on_rejected(self, node: &mut RaftNode, position: usize, conflict: Conflict) -> Option<()> {
         match (self, &mut node.role) {
             (Self::RejectionsIgnored, _) => Some(()),
+            (Self::IdleLeaderNeverRefills, Role::Leader(leader)) => {
+                (leader.progress[position].matched == node.log.last_index()).then_some(())
+            }
             (Self::RejectionSetsMatch, Role::Leader(leader)) if conflict.term.is_none() => {
                 let progress = &mut leader.progress[position];
                 progress.matched = progress.matched.max(conflict.index.min(progress.next).prev());

@@ -4,7 +4,7 @@ use super::Mutation;
 use super::helpers::values;
 use crate::node::RaftNode;
 use crate::node::replicate::{Content, Sender};
-use crate::progress::{InFlightMax, ProgressState};
+use crate::progress::{InFlightMax, Progress, ProgressState};
 use crate::quorum::majority;
 use crate::role::Role;
 use crate::step::Outputs;
@@ -22,8 +22,16 @@ impl Mutation {
     }
 
     #[cold]
-    pub(crate) fn entries_for_followers(self, _: &RaftNode) -> Option<u64> {
-        (self == Self::CompactsDuringSnapshot).then_some(0)
+    pub(crate) fn entries_for_followers(self, node: &RaftNode) -> Option<u64> {
+        match self {
+            Self::CompactsDuringSnapshot => Some(0),
+            Self::DeadFollowerBlocksCompaction => {
+                let slowest =
+                    values(node, |id| id != node.id, |progress| progress.matched).into_iter().min()?;
+                Some(node.snapshot.as_ref()?.index.0.saturating_sub(slowest.0))
+            }
+            _ => None,
+        }
     }
 
     #[cold]
@@ -47,6 +55,26 @@ impl Mutation {
                 node.broadcast(out, |progress| {
                     (progress.state == ProgressState::Probe).then_some(Content::Entries)
                 });
+                None
+            }
+            (Self::HeartbeatFreesWindow, Role::Leader(leader)) => {
+                let max = InFlightMax {
+                    messages: node.options.in_flight_messages_max,
+                    bytes: node.options.in_flight_bytes_max,
+                };
+                let last = node.log.last_index();
+                let lacks =
+                    |progress: &Progress| progress.state == ProgressState::Replicate && progress.next <= last;
+                let full =
+                    leader.progress.iter_mut().filter(|progress| lacks(progress) && !progress.has_room(max));
+                let mut has_freed = false;
+                for progress in full {
+                    progress.forget_oldest_message();
+                    has_freed = true;
+                }
+                if has_freed {
+                    node.broadcast(out, |progress| lacks(progress).then_some(Content::Entries));
+                }
                 None
             }
             (Self::TransferDeadlineRenewed, Role::Leader(leader)) => {

@@ -5,6 +5,7 @@ use crate::membership::Configuration;
 use crate::node::RaftNode;
 use crate::node::replicate::Sender;
 use crate::node::snapshot::Chunk;
+use crate::progress::Progress;
 use crate::step::Outputs;
 use crate::storage::SnapshotMeta;
 use crate::types::NodeId;
@@ -24,6 +25,25 @@ impl Mutation {
     #[cold]
     pub(crate) fn send_chunk(self, _: &Sender<'_>) -> Option<()> {
         (self == Self::SnapshotNotSent).then_some(())
+    }
+
+    /// Keeps the leader's wrong belief about a follower, which it would otherwise correct as if that had lost its disk.
+    #[cold]
+    pub(crate) fn refill(self, _: &RaftNode) -> Option<()> {
+        matches!(
+            self,
+            Self::SnapshotAckMeansLatest | Self::MatchIndexesNotMoved | Self::SnapshotDropsMatchingTail
+        )
+        .then_some(())
+    }
+
+    #[cold]
+    pub(crate) fn repeat_chunk(self, _: &Sender<'_>, progress: &mut Progress) -> Option<()> {
+        let transfer = progress.snapshot.as_mut()?;
+        if self == Self::SnapshotRestartsOnTimeout && transfer.is_overdue {
+            transfer.offset = 0;
+        }
+        None
     }
 
     #[cold]
@@ -54,6 +74,15 @@ impl Mutation {
         chunk: &Chunk,
         out: &mut Outputs,
     ) -> Option<(u64, bool)> {
+        if self == Self::SnapshotRestartsOnTimeout && chunk.offset == 0 {
+            node.incoming_snapshot = None;
+        }
+        if self == Self::ChunksOfTwoSnapshotsMixed
+            && let Some(incoming) = &mut node.incoming_snapshot
+            && incoming.bytes.len() as u64 <= chunk.total
+        {
+            (incoming.meta, incoming.total) = (Arc::clone(&chunk.meta), chunk.total);
+        }
         let incoming = node.incoming_snapshot.as_ref();
         let same = incoming.filter(|incoming| incoming.continues_with(from, node.hard_state.term, chunk));
         let offset = same.map_or(0, |incoming| incoming.bytes.len() as u64);

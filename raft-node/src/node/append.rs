@@ -2,7 +2,7 @@
 
 use super::RaftNode;
 use crate::entry::Entries;
-use crate::message::{AppendResult, Conflict, Message, NO_ROUND, WITHOUT_QUORUM};
+use crate::message::{AppendResult, Conflict, Message, NO_ROUND, SUCCESSION, WITHOUT_QUORUM};
 use crate::role::Role;
 use crate::step::{Output, Outputs, make_room};
 use crate::types::{LogIndex, NodeId, Term};
@@ -25,11 +25,18 @@ impl RaftNode {
         if term < self.hard_state.term {
             self.reject_earlier_term(request.from, request.prev.0, NO_ROUND, out);
         } else if self.follow(request.from, &mut request.round, out) {
+            if request.round >= SUCCESSION {
+                self.note_search(request);
+            }
+            if request.entries.is_empty() {
+                self.watch_health(&mut request.round);
+            }
             if self.is_backlogged() {
                 self.stall(request.from, request.round, out);
             } else {
                 self.append_if_consistent(request, out);
             }
+            self.offer_if_ready(out);
         }
     }
 

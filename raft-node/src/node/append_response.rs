@@ -3,8 +3,9 @@
 use super::RaftNode;
 use super::replicate::Content;
 use crate::log::Log;
-use crate::message::{AppendResult, Conflict, NO_ROUND};
-use crate::role::{Leader, Role};
+use crate::message::{AppendResult, Conflict, NO_ROUND, STUCK};
+use crate::progress::Progress;
+use crate::role::{Doubt, Leader, Role};
 use crate::step::Outputs;
 use crate::types::{LogIndex, NodeId, Term};
 
@@ -18,7 +19,25 @@ impl RaftNode {
         result: AppendResult,
         out: &mut Outputs,
     ) {
-        let Some(position) = self.note_response(from, term, round) else { return };
+        let Some(position) = self.note_response(from, term, round) else {
+            // A mark makes the round look later than any.
+            if round >= STUCK {
+                self.on_marked_response((from, term), (round, holds), result, out);
+            }
+            return;
+        };
+        self.count_response((from, position), (round, holds), result, out);
+    }
+
+    /// Acts on a response that [`Self::note_response`] has accepted.
+    #[inline(always)]
+    pub(super) fn count_response(
+        &mut self,
+        (from, position): (NodeId, usize),
+        (round, holds): (u64, bool),
+        result: AppendResult,
+        out: &mut Outputs,
+    ) {
         if holds && let Some((_, followers)) = self.replication() {
             let follower = &mut followers[position];
             follower.lease_round = follower.lease_round.max(round);
@@ -48,7 +67,9 @@ impl RaftNode {
             return None;
         }
         progress.heard_at = self.now;
-        progress.round = progress.round.max(round);
+        if round > progress.round {
+            (progress.round, progress.is_stuck) = (round, false);
+        }
         Some(position)
     }
 
@@ -90,6 +111,10 @@ impl RaftNode {
         out: &mut Outputs,
     ) {
         bug_hook!(self.on_rejected(position, conflict));
+        let missing = if conflict.term.is_none() { conflict.index.min(prev) } else { prev };
+        if self.has_lost(position, missing, round) {
+            return self.refill(position, missing, out);
+        }
         let Some((sender, followers)) = self.replication() else { return };
         let progress = &mut followers[position];
         if round < progress.retry_round {
@@ -105,10 +130,45 @@ impl RaftNode {
         // If our log has the follower's term, the logs may agree up to the end of that term here. If not,
         // they disagree on all of that term (Raft §5.3, end).
         let after_term = conflict.term.and_then(|term| last_index_of(sender.log, term)).map(LogIndex::next);
+        #[cfg(feature = "mutations")]
+        let bytes = progress.bytes_in_flight().copied();
         progress.rejected(prev, after_term.unwrap_or(conflict.index));
+        bug_hook!(self.after_rejection(position, bytes));
         let round = self.begin_round();
         let Some((sender, followers)) = self.replication() else { return };
         followers[position].retry_round = round;
+        sender.send(position, &mut followers[position], Content::Entries, out);
+    }
+
+    /// Returns whether a rejection in `round` proves that a member has lost entries that it acknowledged.
+    /// `missing` is an index that it lacked then.
+    fn has_lost(&mut self, position: usize, missing: LogIndex, round: u64) -> bool {
+        let Role::Leader(leader) = &mut self.role else { return false };
+        let (id, progress) = (self.members.ids()[position], &leader.progress[position]);
+        let doubt =
+            leader.doubts.iter().position(|doubt| doubt.member == id).map(|at| leader.doubts.swap_remove(at));
+        // A doubt from before the member was added or refilled no longer counts.
+        let doubt = match doubt.filter(|doubt| doubt.since > progress.first_round) {
+            Some(doubt) if round < doubt.since => Some(doubt),
+            Some(doubt) if missing <= doubt.acknowledged => return true,
+            _ => (missing <= progress.matched).then(|| Doubt {
+                member: id,
+                since: leader.round + 1,
+                acknowledged: progress.matched,
+            }),
+        };
+        leader.doubts.extend(doubt);
+        false
+    }
+
+    /// Starts over with a member that came back with a wiped or an older disk, and lacks the entry at `missing`.
+    /// Raft need not survive that, but until the member is refilled, the cluster tolerates one failure less.
+    #[cold]
+    fn refill(&mut self, position: usize, missing: LogIndex, out: &mut Outputs) {
+        bug_hook!(self.refill());
+        let (round, now) = (self.begin_round(), self.now);
+        let Some((sender, followers)) = self.replication() else { return };
+        followers[position] = Progress::new(missing.prev().min(sender.log.last_index()), round, now);
         sender.send(position, &mut followers[position], Content::Entries, out);
     }
 
@@ -133,6 +193,7 @@ impl RaftNode {
             self.commit_to(index, out);
             self.release_reads(out);
             self.finish_configuration_change(out);
+            self.continue_search(false, out);
         }
     }
 

@@ -25,6 +25,7 @@ impl RaftNode {
         }
         let snapshot = Arc::new(Snapshot { index, term, membership, data });
         self.snapshot = Some(Arc::clone(&snapshot));
+        self.incoming_snapshot.take_if(|incoming| incoming.index() <= index);
         self.durability.snapshot_taken(snapshot);
         out.push(Output::Event(Event::SnapshotTaken { index, term }));
         let needed = self.entries_for_followers();

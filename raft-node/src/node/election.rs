@@ -5,13 +5,13 @@ use super::RaftNode;
 use crate::message::Message;
 use crate::quorum::VoteOutcome;
 use crate::role::{Candidate, Poll, Role};
-use crate::step::Outputs;
+use crate::step::{Outputs, ReadRefusal};
 use crate::types::{LocalTime, LogIndex, NodeId, Term};
 
 impl RaftNode {
     pub(super) fn on_election_timeout(&mut self, out: &mut Outputs) {
         // The leader is silent, and with pre-votes its term may never end here.
-        self.refuse_forwarded_reads(out);
+        self.refuse_forwarded_reads(ReadRefusal::LeaderLost, out);
         // A new leader may still support the lease of its predecessor, but it has no election timer to rearm.
         if !matches!(self.role, Role::Leader(_)) && self.supports_lease() {
             self.timers.rearm_election = true;
@@ -64,6 +64,8 @@ impl RaftNode {
     /// Starts an election in the next term. `forced` if the leader asked for it.
     pub(crate) fn become_candidate(&mut self, forced: bool, out: &mut Outputs) {
         bug_hook!(self.become_candidate(forced, out));
+        // A leader that chooses its successor does not know the priorities.
+        let priority = if forced && self.health.offer.is_some() { i64::MAX } else { self.options.priority };
         let term = self.hard_state.term.next();
         self.enter_term(term, out);
         self.vote_for(self.id, out);
@@ -75,7 +77,7 @@ impl RaftNode {
             last_log_index: self.log.last_index(),
             last_log_term: self.log.last_term(),
             forced,
-            priority: self.options.priority,
+            priority,
         };
         for voter in self.members.other_voters(self.id) {
             self.durability.send_when_durable(voter, request.clone(), out);
@@ -195,6 +197,9 @@ impl RaftNode {
             }
             if let Some(transfer) = &mut leader.transfer {
                 transfer.deadline = transfer.deadline.min(now.after(longest));
+            }
+            if let Some(search) = &mut leader.search {
+                search.deadline = search.deadline.min(now.after(longest));
             }
         }
     }

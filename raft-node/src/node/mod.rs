@@ -7,6 +7,7 @@ pub(crate) mod append;
 mod append_response;
 mod compaction;
 mod election;
+mod health;
 mod membership;
 mod pre_vote;
 mod propose;
@@ -15,10 +16,12 @@ pub(crate) mod replicate;
 mod rounds;
 pub(crate) mod snapshot;
 mod start;
+mod succession;
 mod transfer;
 mod view;
 
 use append::AppendRequest;
+use health::Health;
 pub use view::{NodeView, PeerProgress};
 
 use std::collections::VecDeque;
@@ -31,7 +34,7 @@ use crate::log::Log;
 use crate::membership::{ConfigurationHistory, MemberIndex};
 use crate::message::Message;
 use crate::role::{Follower, Role};
-use crate::step::{Event, Input, Output, Outputs, TimeoutRange, Timer, make_room};
+use crate::step::{Event, Input, Output, Outputs, ReadRefusal, TimeoutRange, Timer, make_room};
 use crate::storage::{HardState, Snapshot};
 use crate::types::{LocalTime, LogIndex, NodeId, PersistId, ReadId, RoleKind, Term};
 use snapshot::{Chunk, IncomingSnapshot};
@@ -52,7 +55,7 @@ pub struct RaftNode {
     pub(crate) commit_index: LogIndex,
     /// The last index that was handed to the state machine.
     pub(crate) applied_index: LogIndex,
-    /// The last index that the host reported as applied; used only if the options limit what is unapplied.
+    /// The last index that the host reported as applied; used only if the options need these reports.
     host_applied_index: LogIndex,
     pub(crate) snapshot: Option<Arc<Snapshot>>,
     /// Compactions that wait for a write, oldest first: the write, and the new base of the log.
@@ -60,6 +63,7 @@ pub struct RaftNode {
     pub(crate) incoming_snapshot: Option<IncomingSnapshot>,
     pub(crate) durability: Durability,
     timers: TimerChanges,
+    health: Health,
     /// The time at which the current step began.
     pub(crate) now: LocalTime,
     /// When the node last heard from a leader, of any term. With leases also the time of the start, because
@@ -134,6 +138,7 @@ impl RaftNode {
             Input::Change(request) => self.on_change(&request, out),
             Input::Campaign => self.campaign(out),
             Input::Transfer { to } => self.on_transfer(to, out),
+            Input::HandOver { among } => self.on_hand_over(among, out),
             Input::ForgetLeader => self.on_forget_leader(),
             Input::Read { id, mode } => self.on_read(id, mode, out),
             Input::Snapshot { index, data } => self.on_snapshot(index, data, out),
@@ -216,7 +221,7 @@ impl RaftNode {
             return;
         }
         match &self.role {
-            Role::Follower(_) | Role::PreCandidate(_) => {}
+            Role::Follower(_) | Role::PreCandidate(_) => self.offer_if_ready(out),
             Role::Candidate(_) => self.count_own_vote(out),
             Role::Leader(_) => self.count_own_log(self.durability.durable_index(), out),
         }
@@ -284,8 +289,9 @@ impl RaftNode {
     pub(crate) fn enter_term(&mut self, term: Term, out: &mut Outputs) {
         self.hard_state = HardState { term, vote: None };
         self.timers.term_changed = true;
+        (self.incoming_snapshot, self.health.offer) = (None, None);
         out.push(Output::Event(Event::Term(term)));
-        self.refuse_forwarded_reads(out);
+        self.refuse_forwarded_reads(ReadRefusal::LeaderLost, out);
     }
 
     /// The only place where a vote is given (Raft §5.2).
@@ -382,9 +388,10 @@ impl RaftNode {
         }
     }
 
-    fn on_applied(&mut self, index: LogIndex, out: &mut Outputs) {
+    pub(crate) fn on_applied(&mut self, index: LogIndex, out: &mut Outputs) {
         self.host_applied_index = self.host_applied_index.max(index.min(self.applied_index));
         self.apply_committed(out);
+        self.offer_if_ready(out);
     }
 
     /// Sends a message when everything that it rests on is durable.

@@ -30,7 +30,7 @@ impl RaftNode {
 
     /// Appends a command that a follower forwarded. Drops it if that is impossible, because the proposer does
     /// not wait for a result.
-    pub(super) fn on_forward(&mut self, term: Term, payload: Payload, out: &mut Outputs) {
+    pub(crate) fn on_forward(&mut self, term: Term, payload: Payload, out: &mut Outputs) {
         if term == self.hard_state.term && self.admit(payload.len()).is_ok() {
             self.append(Entries::One(Entry::command(term, payload)), out);
             self.replicate_or_batch(out);
@@ -116,6 +116,7 @@ impl RaftNode {
         if self.options.uncommitted_bytes_max == 0 {
             return;
         }
+        bug_hook!(self.update_uncommitted_bytes(index));
         let left = self.log.rest(index.next()).iter().map(|entry| entry.payload().len() as u64).sum();
         if let Role::Leader(leader) = &mut self.role {
             leader.uncommitted_bytes = left;

@@ -30,6 +30,9 @@ impl RaftNode {
                     out.push(Output::ReadRefused { id, reason: ReadRefusal::TooMany });
                 }
             }
+            Role::Follower(_) if self.is_behind() => {
+                out.push(Output::ReadRefused { id, reason: ReadRefusal::Behind });
+            }
             Role::Follower(Follower { leader: Some(leader) }) => self.forward_read(*leader, id, out),
             Role::Follower(Follower { leader: None }) | Role::PreCandidate(_) | Role::Candidate(_) => {
                 out.push(Output::ReadRefused { id, reason: ReadRefusal::NoLeader });
@@ -170,10 +173,8 @@ impl RaftNode {
         }
     }
 
-    /// Refuses the reads that were forwarded to a leader that is gone.
-    pub(super) fn refuse_forwarded_reads(&mut self, out: &mut Outputs) {
-        for (id, _) in self.forwarded_reads.drain(..) {
-            out.push(Output::ReadRefused { id, reason: ReadRefusal::LeaderLost });
-        }
+    /// Refuses the reads that were forwarded to the leader.
+    pub(super) fn refuse_forwarded_reads(&mut self, reason: ReadRefusal, out: &mut Outputs) {
+        out.extend(self.forwarded_reads.drain(..).map(|(id, _)| Output::ReadRefused { id, reason }));
     }
 }

@@ -45,6 +45,7 @@ impl RaftNode {
             ProgressState::Probe | ProgressState::Replicate => Some(Content::Nothing),
             ProgressState::Snapshot => Some(Content::SnapshotChunk),
         });
+        self.continue_search(true, out);
         self.on_round_progress(out);
     }
 
@@ -111,8 +112,8 @@ pub(crate) struct Sender<'a> {
     members: &'a MemberIndex,
     term: Term,
     commit_index: LogIndex,
-    round: u64,
-    round_mark: u64,
+    pub(super) round: u64,
+    pub(super) round_mark: u64,
     pub(super) log: &'a Log,
     snapshot: Option<&'a Arc<Snapshot>>,
     options: &'a Options,
@@ -163,6 +164,7 @@ impl Sender<'_> {
             progress.caught_up();
         }
         while progress.state == ProgressState::Replicate && progress.next <= self.log.last_index() {
+            bug_hook!(self.catch_up(self.log.get(progress.next), self.options.bytes_per_append_max));
             self.send(position, progress, Content::Entries, out);
             if !max.is_limited() || !progress.has_room(max) {
                 return;
@@ -186,12 +188,15 @@ impl Sender<'_> {
     }
 
     /// Returns the entries from `first` on that fit into one message.
-    #[inline]
+    #[inline(always)]
     pub(super) fn entries_from(&self, first: LogIndex) -> Entries {
         let max = usize::try_from(self.options.entries_per_append_max).unwrap_or(usize::MAX);
         match self.options.bytes_per_append_max {
             0 => self.log.run(first, max),
-            bytes => self.log.run_of_bytes(first, max, bytes),
+            bytes => {
+                bug_hook!(self.entries_from(self.log.get(first), bytes));
+                self.log.run_of_bytes(first, max, bytes)
+            }
         }
     }
 
@@ -236,6 +241,7 @@ impl Sender<'_> {
     /// snapshot, as after a long outage of the follower.
     #[cold]
     fn repeat_chunk(&self, position: usize, progress: &mut Progress, out: &mut Outputs) {
+        bug_hook!(self.repeat_chunk(progress));
         let Some(transfer) = progress.snapshot.as_ref().filter(|transfer| transfer.is_overdue) else {
             return;
         };

@@ -6,7 +6,7 @@ use super::RaftNode;
 use crate::membership::{Configuration, ConfigurationHistory};
 use crate::message::{Message, NO_ROUND};
 use crate::payload::Payload;
-use crate::step::{Event, Output, Outputs, Refusal};
+use crate::step::{Event, Output, Outputs, ReadRefusal, Refusal};
 use crate::storage::{Snapshot, SnapshotMeta};
 use crate::types::{LogIndex, NodeId, Term};
 
@@ -26,12 +26,16 @@ pub(crate) struct Chunk {
 pub(crate) struct IncomingSnapshot {
     from: NodeId,
     term: Term,
-    meta: Arc<SnapshotMeta>,
-    total: u64,
+    pub(crate) meta: Arc<SnapshotMeta>,
+    pub(crate) total: u64,
     pub(crate) bytes: Vec<u8>,
 }
 
 impl IncomingSnapshot {
+    pub(super) fn index(&self) -> LogIndex {
+        self.meta.index
+    }
+
     pub(crate) fn continues_with(&self, from: NodeId, term: Term, chunk: &Chunk) -> bool {
         (self.from, self.term, &self.meta, self.total) == (from, term, &chunk.meta, chunk.total)
     }
@@ -112,6 +116,7 @@ impl RaftNode {
         let received = incoming.bytes.len() as u64;
         if received < chunk.total {
             self.incoming_snapshot = Some(incoming);
+            self.refuse_forwarded_reads(ReadRefusal::Behind, out);
             return (received, false);
         }
         self.install(&incoming.meta, incoming.bytes, out);

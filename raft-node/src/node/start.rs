@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::{RaftNode, TimerChanges};
+use super::{Health, RaftNode, TimerChanges};
 use crate::config::Config;
 use crate::durability::Durability;
 use crate::entry::EntryKind;
@@ -82,6 +82,7 @@ impl RaftNode {
             pending_compactions: VecDeque::new(),
             incoming_snapshot: None,
             timers: TimerChanges { role_changed: true, ..TimerChanges::default() },
+            health: Health::default(),
             now,
             forwarded_reads: Vec::new(),
         };

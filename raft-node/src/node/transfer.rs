@@ -5,26 +5,21 @@ use super::replicate::Content;
 use crate::message::Message;
 use crate::progress::ProgressState;
 use crate::role::{Follower, LeaseUse, Role, Transfer};
-use crate::step::{Output, Outputs, Refusal};
+use crate::step::{Output, Outputs};
 use crate::types::{NodeId, Term};
 
 impl RaftNode {
     pub(super) fn on_transfer(&mut self, to: NodeId, out: &mut Outputs) {
         let deadline = self.now.after(self.options.election_timeout_ns.1);
-        let successor = self.members.position(to).filter(|to| self.members.is_voter(*to));
-        let leader = match self.leading() {
-            Ok(leader) => leader,
-            Err(reason) => return out.push(Output::Refused { reason }),
-        };
-        let (Some(position), true) = (successor, to != self.id) else {
-            return out.push(Output::Refused { reason: Refusal::NotAVoter(to) });
-        };
-        if leader.transfer.is_some_and(|transfer| transfer.to == to) {
+        if self.leading().is_ok_and(|leader| leader.transfer.is_some_and(|transfer| transfer.to == to)) {
             return;
         }
-        if let Role::Leader(leader) = &mut self.role {
-            leader.transfer = Some(Transfer { to, deadline });
-        }
+        let position = match self.successor_position(to) {
+            Ok(position) => position,
+            Err(reason) => return out.push(Output::Refused { reason }),
+        };
+        let Role::Leader(leader) = &mut self.role else { return };
+        (leader.transfer, leader.search) = (Some(Transfer { to, deadline }), None);
         let Some((sender, followers)) = self.replication() else { return };
         let progress = &mut followers[position];
         match progress.state {
@@ -37,7 +32,7 @@ impl RaftNode {
 
     /// Tells the successor to campaign, if `from` is the successor and has the whole log.
     #[inline]
-    pub(super) fn hand_over_if_caught_up(&mut self, from: NodeId, out: &mut Outputs) {
+    pub(crate) fn hand_over_if_caught_up(&mut self, from: NodeId, out: &mut Outputs) {
         let Role::Leader(leader) = &self.role else { return };
         if leader.transfer.is_none_or(|transfer| transfer.to != from) || self.is_leaving() {
             return;
@@ -84,16 +79,19 @@ impl RaftNode {
         !self.is_voter() && self.options.step_down_on_removal && !self.is_change_pending()
     }
 
-    /// Hands over to the voter with the longest log as soon as everything is committed, and takes no commands
-    /// until then. A removed follower would never learn whether its last entries were committed.
+    /// Hands over to the voter with the longest log among those that can serve, as soon as everything is
+    /// committed, and takes no commands until then. A removed follower would never learn whether its last
+    /// entries were committed.
     pub(super) fn leave(&mut self, out: &mut Outputs) {
         bug_hook!(self.leave(out));
         let Role::Leader(leader) = &mut self.role else { return };
         let asked = leader.transfer.map(|transfer| transfer.to);
         let members = self.members.ids().iter().zip(&leader.progress).enumerate();
         let voters = members.filter(|(position, _)| self.members.is_voter(*position)).map(|(_, voter)| voter);
-        let successor =
-            voters.max_by_key(|(id, progress)| (progress.matched, Some(**id) == asked, progress.heard_at));
+        let successor = voters.max_by_key(|(id, progress)| {
+            let can_serve = progress.can_serve(self.now, self.options.election_timeout_ns.1);
+            (can_serve, progress.matched, Some(**id) == asked, progress.heard_at)
+        });
         match successor.map(|(id, _)| *id) {
             Some(to) if self.commit_index < self.log.last_index() => {
                 let deadline = self.now.after(self.options.election_timeout_ns.1);
@@ -112,14 +110,19 @@ impl RaftNode {
         self.become_follower(None, out);
     }
 
-    /// Campaigns because the leader of this term asked for it.
+    /// Campaigns because the leader of this term asked for it, unless this node could not serve.
     pub(super) fn on_timeout_now(&mut self, from: NodeId, term: Term, out: &mut Outputs) {
         let follows = match &self.role {
             Role::Follower(Follower { leader }) => leader.is_none_or(|leader| leader == from),
             Role::PreCandidate(_) => true,
             Role::Candidate(_) | Role::Leader(_) => false,
         };
-        if term == self.hard_state.term && follows && self.is_voter() && term.next() != term {
+        if term == self.hard_state.term
+            && follows
+            && self.is_voter()
+            && term.next() != term
+            && !self.is_stuck()
+        {
             self.become_candidate(true, out);
             if self.options.lease_reads {
                 self.wait_for_predecessor(from);

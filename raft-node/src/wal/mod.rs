@@ -41,6 +41,8 @@
 
 mod bytes;
 mod frame;
+#[cfg(feature = "mutations")]
+mod mutations;
 mod recover;
 mod snapshot;
 #[cfg(test)]
@@ -157,6 +159,9 @@ pub struct Wal {
     scratch: Vec<u8>,
     /// See [`Wal::set_metadata`].
     metadata: Vec<u8>,
+    /// The injected bug.
+    #[cfg(feature = "mutations")]
+    mutation: Option<crate::Mutation>,
 }
 
 /// What a sync makes durable.
@@ -332,6 +337,8 @@ impl Wal {
     }
 
     fn replace_snapshot(&mut self, snapshot: &Snapshot) -> SnapshotRef {
+        #[cfg(feature = "mutations")]
+        let snapshot = &*self.as_stored(snapshot);
         let (bytes, reference) = snapshot::encode(snapshot, self.hard);
         self.snapshot = Some(reference);
         self.waiting.push_back(Step::Snapshot(bytes));
@@ -385,8 +392,7 @@ impl Wal {
         self.note_durable(frame.durable);
         // If most of the tail is not durable yet, the tail grows beyond its limit. Replacing it would free
         // little, and would block all other writes meanwhile.
-        let replaces =
-            self.tail_is_stale || (self.tail.len() > TAIL_MAX && 2 * self.tail_obsolete.1 >= self.tail.len());
+        let replaces = self.tail_is_stale || (self.tail.len() > TAIL_MAX && self.is_tail_mostly_obsolete());
         if replaces {
             self.drop_obsolete();
             sink.replace(File::Tail, &[&frame::header(File::Tail, self.salt)[..], &self.tail].concat());
@@ -406,6 +412,14 @@ impl Wal {
             *frames += 1;
             *bytes += len;
         }
+    }
+
+    fn is_tail_mostly_obsolete(&self) -> bool {
+        #[cfg(feature = "mutations")]
+        if self.mutation == Some(crate::Mutation::TailNeverTrimmed) {
+            return false;
+        }
+        2 * self.tail_obsolete.1 >= self.tail.len()
     }
 
     fn drop_obsolete(&mut self) {

@@ -285,6 +285,8 @@ impl Wal {
             tail_is_stale: true,
             scratch: Vec::new(),
             metadata: Vec::new(),
+            #[cfg(feature = "mutations")]
+            mutation: None,
         }
     }
 }

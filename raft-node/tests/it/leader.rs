@@ -133,15 +133,14 @@ fn stale_rejections_are_ignored() {
     assert_eq!(host.peer(1), (5, 3));
     assert_eq!(host.receive(1, rejected(2, 5, None, 5)), [], "duplicated");
     assert_eq!(
-        host.receive(1, in_round(2, rejected(2, 3, None, 1))),
-        [],
-        "the logs are known to match there"
-    );
-    assert_eq!(
         sends(&host.receive(1, in_round(2, rejected(2, 4, Some(1), 1)))),
         ["1: AppendEntries t2 prev 3/2 +2 commit 3"]
     );
-    assert_eq!(host.peer(1), (4, 3), "never below the match index");
+    assert_eq!(host.peer(1), (4, 3), "not below the match index");
+    assert_eq!(host.receive(1, in_round(3, rejected(2, 3, None, 1))), [], "it may be late");
+    host.heartbeat();
+    host.receive(1, in_round(4, rejected(2, 3, None, 1)));
+    assert_eq!(host.peer(1), (1, 0), "it has lost what it had acknowledged before this round began");
 }
 
 /// etcd `TestLeaderAppResp`, the acceptances.

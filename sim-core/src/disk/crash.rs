@@ -28,6 +28,8 @@ pub(crate) struct Crash<'a> {
     pub(crate) life: u32,
     /// The operation that the crash interrupts, for a crash in the middle of one.
     pub(crate) torn: Option<u64>,
+    /// Which operations survive, if that is not drawn: the oldest in the lowest bit.
+    pub(crate) kept: Option<u64>,
 }
 
 /// How much of an operation survives.
@@ -56,6 +58,12 @@ impl Crash<'_> {
             })
             .collect();
         let stakes: Vec<usize> = (0..operations.len()).filter(|k| at_stake(&operations[*k])).collect();
+        if let Some(kept) = self.kept {
+            for (k, _) in stakes.iter().zip(0..u64::BITS).filter(|(_, bit)| kept >> bit & 1 == 1) {
+                survivors[*k] = Survives::All;
+            }
+            return survivors;
+        }
         if let Some(torn) = stakes.iter().rposition(|k| Some(operations[*k].number) == self.torn) {
             for k in &stakes[..torn] {
                 survivors[*k] = Survives::All;
@@ -121,7 +129,8 @@ impl Disk {
         self.syncs.clear();
         self.released = 0;
         self.last_due = VirtualTime::ZERO;
-        self.set_faults(|faults| faults.crash = None);
+        self.new_bytes = 0;
+        self.set_faults(|faults| (faults.crash, faults.kept) = (None, None));
         let losses = if self.volatile.is_empty() { Losses::default() } else { self.undo_and_redo(crash) };
         let more = self.tree.as_mut().map(|tree| tree.crash(crash, self.mode)).unwrap_or_default();
         self.apply_damage();

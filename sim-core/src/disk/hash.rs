@@ -10,6 +10,7 @@ impl Disk {
         let Self {
             quality: _,
             last_due: _,
+            new_bytes: _,
             ordinals: _,
             spare: _,
             mode,

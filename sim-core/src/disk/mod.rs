@@ -117,6 +117,10 @@ enum DamageKind {
 pub(crate) struct DiskFaults {
     /// The operation at which the process crashes.
     pub(crate) crash: Option<(u64, CrashPoint)>,
+    /// Which operations that are not durable survive that crash, the oldest in the lowest bit.
+    pub(crate) kept: Option<u64>,
+    /// The number of reads until one fails, or 0 if none will.
+    pub(crate) fail_read_in: u32,
     /// The number of appends and replacements until one fails, or 0 if none will.
     pub(crate) fail_in: u32,
     /// The number of syncs until one fails, and what happens to its data.
@@ -129,7 +133,8 @@ pub(crate) struct DiskFaults {
 
 impl DiskFaults {
     fn is_empty(&self) -> bool {
-        let Self { crash, fail_in, fail_sync, capacity, misdirect } = self;
+        // Writes need not look at the fields that are left out.
+        let Self { crash, kept: _, fail_read_in: _, fail_in, fail_sync, capacity, misdirect } = self;
         crash.is_none() && *fail_in == 0 && fail_sync.is_none() && capacity.is_none() && misdirect.is_empty()
     }
 }
@@ -153,6 +158,8 @@ pub(crate) struct Disk {
     pub(crate) faults: DiskFaults,
     pub(crate) syncs: VecDeque<Sync>,
     pub(crate) last_due: VirtualTime,
+    /// The bytes that were written since the last sync began.
+    pub(crate) new_bytes: u64,
     pub(crate) ordinals: Ordinals,
     last_id: u64,
     files: Vec<Vec<u8>>,
@@ -184,6 +191,7 @@ impl Disk {
             faults: DiskFaults::default(),
             syncs: VecDeque::new(),
             last_due: VirtualTime::ZERO,
+            new_bytes: 0,
             ordinals: Ordinals::default(),
             last_id: 0,
             files: vec![Vec::new(); files],
@@ -226,7 +234,7 @@ impl Disk {
         self.generations[file.index()]
     }
 
-    /// Sets the initial, durable contents of a file.
+    /// Sets the durable contents of a file while its process is down.
     pub(crate) fn set_initial(&mut self, file: FileId, bytes: Vec<u8>) {
         self.files[file.index()] = bytes;
     }

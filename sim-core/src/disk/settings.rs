@@ -1,6 +1,6 @@
 //! Settings of a disk, and the ways in which it can fail.
 
-use crate::{Digest, Encode, Latency, Span};
+use crate::{Bandwidth, Digest, Encode, Latency, Span};
 use core::fmt;
 
 /// The latencies of a disk.
@@ -18,6 +18,9 @@ pub struct DiskQuality {
     /// The delay between the completion of a sync and the notification of the process. Syncs complete in the order in
     /// which they were issued. If this delay varies, the notifications can arrive in another order.
     pub notice: Latency,
+    /// How fast it writes. A sync also takes the time for the bytes since the sync before it.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "Bandwidth::is_unlimited"))]
+    pub bandwidth: Bandwidth,
 }
 
 impl Default for DiskQuality {
@@ -25,7 +28,7 @@ impl Default for DiskQuality {
     fn default() -> Self {
         let none = Latency::Constant(Span::ZERO);
         let write = Latency::Uniform(Span::from_micros(100), Span::from_millis(1));
-        Self { write, sync: none, notice: none }
+        Self { write, sync: none, notice: none, bandwidth: Bandwidth::UNLIMITED }
     }
 }
 
@@ -34,6 +37,9 @@ impl Encode for DiskQuality {
         self.write.encode(digest);
         self.sync.encode(digest);
         self.notice.encode(digest);
+        if !self.bandwidth.is_unlimited() {
+            digest.word(self.bandwidth.bytes());
+        }
     }
 }
 

@@ -253,7 +253,7 @@ fn the_disk_agrees_with_a_simple_model() {
                     let kept = *stream.pick(&[CrashKeeps::Nothing, CrashKeeps::Prefix, CrashKeeps::Any]);
                     disk.mode = CrashMode { kept, torn: stream.coin() };
                     let torn = (stream.below(4) == 0).then_some(disk.operations);
-                    let crash = Crash { chance: &chance, process: P, life, torn };
+                    let crash = Crash { chance: &chance, process: P, life, torn, kept: None };
                     let mode = disk.mode;
                     let losses = disk.crash(&crash);
                     assert_eq!(losses.writes as usize, model.syncs.len());
@@ -263,7 +263,7 @@ fn the_disk_agrees_with_a_simple_model() {
                     synced += losses.synced;
                 }
                 5 if trouble => {
-                    let crash = Crash { chance: &chance, process: P, life, torn: None };
+                    let crash = Crash { chance: &chance, process: P, life, torn: None, kept: None };
                     let durable = disk.durable(&crash);
                     if !durable[file].is_empty() {
                         let offset = stream.index(durable[file].len());
@@ -277,7 +277,7 @@ fn the_disk_agrees_with_a_simple_model() {
                 _ => {}
             }
             assert_eq!(disk.files(), model.read(), "seed {seed} step {step}");
-            let crash = Crash { chance: &chance, process: P, life, torn: None };
+            let crash = Crash { chance: &chance, process: P, life, torn: None, kept: None };
             let durable = model.image(&model.kept(&crash, CrashMode::default())).0;
             assert_eq!(disk.durable(&crash), durable, "seed {seed} step {step}");
         }

@@ -143,6 +143,9 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 Ok(())
             }
             Fault::Heal => Ok(()),
+            Fault::Redirect { from, to, receiver, .. } => {
+                link(*from, *to).and_then(|()| link(*from, *receiver))
+            }
             Fault::Isolate { process, .. }
             | Fault::Reconnect { process }
             | Fault::DropAfter { process, .. }
@@ -160,6 +163,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             | Fault::SetHonesty { process, .. }
             | Fault::SetCrashMode { process, .. }
             | Fault::DisarmCrash { process }
+            | Fault::KeepAtCrash { process, .. }
+            | Fault::FailRead { process, .. }
             | Fault::HealDisk { process } => known(*process),
             Fault::CompleteSync { process } => {
                 known(*process)?;
@@ -185,7 +190,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 known(*process)?;
                 filed(*file)
             }
-            Fault::WipeDisk { process } => {
+            Fault::LoseFile { file, .. } if filed(*file).is_err() => filed(*file),
+            Fault::WipeDisk { process } | Fault::LoseFile { process, .. } => {
                 known(*process)?;
                 if self.is_up(*process) { Err(FaultError::StillUp(*process)) } else { Ok(()) }
             }

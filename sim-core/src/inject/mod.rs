@@ -114,6 +114,16 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 self.unstall(*process);
             }
             Fault::SetClock { process, clock } => self.set_clock(*process, *clock),
+            Fault::Redirect { from, to, kinds, receiver } => {
+                self.world.network.redirects.insert((*from, *to), (*kinds, *receiver));
+            }
+            Fault::KeepAtCrash { process, kept } => {
+                self.disk(*process).set_faults(|faults| faults.kept = Some(*kept))
+            }
+            Fault::FailRead { process, nth } => {
+                self.disk(*process).set_faults(|faults| faults.fail_read_in = *nth)
+            }
+            Fault::LoseFile { process, file } => self.disk(*process).set_initial(*file, Vec::new()),
         }
     }
 

@@ -141,7 +141,10 @@ pub(crate) fn writers(count: usize, seed: u64) -> Sim {
 /// Creates the same processes without starting them.
 pub(crate) fn unbooted(count: usize, seed: u64) -> Sim {
     let [write, sync, notice] = [3, 1, 0].map(Span::from_millis).map(Latency::Constant);
-    let settings = Settings { disk: DiskQuality { write, sync, notice }, ..Settings::default() };
+    let settings = Settings {
+        disk: DiskQuality { write, sync, notice, bandwidth: sim_core::Bandwidth::UNLIMITED },
+        ..Settings::default()
+    };
     Sim::new(&settings, vec![Stubborn(count == 1); count], seed, Vec::new())
 }
 

@@ -14,7 +14,7 @@ const MS: fn(u64) -> Span = Span::from_millis;
 
 fn constant(write: u64, sync: u64, notice: u64) -> Box<DiskQuality> {
     let [write, sync, notice] = [write, sync, notice].map(MS).map(Latency::Constant);
-    Box::new(DiskQuality { write, sync, notice })
+    Box::new(DiskQuality { write, sync, notice, bandwidth: sim_core::Bandwidth::UNLIMITED })
 }
 
 #[test]
@@ -297,10 +297,9 @@ fn a_process_can_boot_from_prepared_files() {
 }
 
 #[test]
-#[should_panic(expected = "process 0 has already booted")]
-fn files_cannot_be_prepared_after_the_first_boot() {
+#[should_panic(expected = "process 0 is up")]
+fn the_files_of_a_running_process_cannot_be_set() {
     let mut sim = writer();
-    inject(&mut sim, Fault::Crash { process: P0 });
     sim.put_file(P0, LOG, "too late");
 }
 

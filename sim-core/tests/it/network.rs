@@ -255,8 +255,15 @@ fn reordered_messages_are_overtaken() {
 #[test]
 fn pins_override_randomness() {
     let mut sim = broadcaster(&steady(5), 1, 1);
-    let pin =
-        |ordinal, fate| MessagePin { from: P(0), to: P(1), kind: BEAT_KIND, epoch: Some(0), ordinal, fate };
+    let pin = |ordinal, fate| MessagePin {
+        from: P(0),
+        to: P(1),
+        kind: BEAT_KIND,
+        epoch: Some(0),
+        ordinal,
+        fate,
+        only_data: false,
+    };
     sim.pin_message(pin(Some(0), Fate::Latency(ms(17))));
     sim.pin_message(pin(Some(1), Fate::Drop));
     sim.run_until(at(36));
@@ -356,7 +363,7 @@ fn a_fifo_link_does_not_wait_for_removed_messages() {
     let (from, to) = (P(0), P(1));
     let slow = |ordinal, millis| {
         let (kind, epoch, fate) = (BEAT_KIND, Some(0), Fate::Latency(ms(millis)));
-        MessagePin { from, to, kind, epoch, ordinal: Some(ordinal), fate }
+        MessagePin { from, to, kind, epoch, ordinal: Some(ordinal), fate, only_data: false }
     };
     let ways: [&[Fault]; 3] = [
         &[Fault::DropPending { from: Some(from), to: None, kind: None }],

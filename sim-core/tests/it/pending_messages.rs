@@ -160,7 +160,15 @@ fn the_pins_of_one_process_can_be_removed() {
     let mut sim = broadcaster(&steady(2), 1, 1);
     let pin = |from: u16, to: u16| {
         let (kind, fate) = (BEAT_KIND, sim_core::Fate::Drop);
-        sim_core::MessagePin { from: P(from), to: P(to), kind, epoch: None, ordinal: None, fate }
+        sim_core::MessagePin {
+            from: P(from),
+            to: P(to),
+            kind,
+            epoch: None,
+            ordinal: None,
+            fate,
+            only_data: false,
+        }
     };
     sim.pin_message(pin(0, 1));
     sim.unpin(P(1));
@@ -187,6 +195,7 @@ fn shuffled_messages_in_flight_exchange_their_times_of_arrival() {
                 epoch: None,
                 ordinal: Some(ordinal),
                 fate,
+                only_data: false,
             });
         }
         for time in shuffles {

@@ -79,7 +79,8 @@ fn a_fifo_link_keeps_its_order_after_a_reseed() {
 #[test]
 fn pinned_messages_and_duplicates_keep_their_places_on_a_fifo_link() {
     let (kind, fate) = (crate::common::BEAT_KIND, Fate::Latency(ms(70)));
-    let pin = MessagePin { from: P(0), to: P(1), kind, epoch: None, ordinal: Some(4), fate };
+    let pin =
+        MessagePin { from: P(0), to: P(1), kind, epoch: None, ordinal: Some(4), fate, only_data: false };
     for (pin, percent) in [(Some(pin), 0), (None, 100)] {
         let (latency, duplicate) = (Latency::Uniform(ms(60), ms(90)), Ratio::from_percent(percent));
         let link = LinkQuality { latency, duplicate, fifo: true, ..LinkQuality::default() };
@@ -227,6 +228,7 @@ fn a_pinned_latency_survives_a_reseed() {
         epoch: None,
         ordinal: None,
         fate: Fate::Latency(ms(33)),
+        only_data: false,
     };
     for next in 0..9 {
         let mut sim = broadcaster(&uneven(), 1, 3);

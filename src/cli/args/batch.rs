@@ -105,9 +105,12 @@ pub(crate) struct ReportOptions {
     /// Write no capsules
     #[arg(long, conflicts_with = "capsules")]
     pub(crate) no_capsule: bool,
-    /// Do not shrink failures
+    /// Do not shrink failures, or search for their harm
     #[arg(long)]
     pub(crate) no_shrink: bool,
+    /// Do not search for the harm of a broken rule, such as a lost write
+    #[arg(long)]
+    pub(crate) no_harm: bool,
     /// Write a JUnit report
     #[arg(long, value_name = "FILE")]
     pub(crate) junit: Option<PathBuf>,

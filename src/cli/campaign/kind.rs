@@ -9,7 +9,7 @@ use crate::cli::output::{Output, shown};
 use crate::cli::play::verdict;
 use crate::cli::project::Accepted;
 use crate::cli::subject::replay_of;
-use crate::cli::{Exit, Failure, interrupt};
+use crate::cli::{Exit, Failure, harm, interrupt};
 use crate::execute::{self, Limits, Outcome};
 use crate::fingerprint::Fingerprint;
 use crate::report::{self, Replay};
@@ -29,6 +29,8 @@ pub(crate) struct Kind<'a> {
     /// The command that replays it.
     pub(crate) line: String,
     pub(crate) saved: Option<Saved>,
+    /// The result of the search for its harm, if there was one.
+    pub(super) harm: Option<harm::Report>,
 }
 
 struct Replayed {
@@ -63,7 +65,7 @@ impl<'a> Kind<'a> {
     /// Returns a kind of failure as the results describe it, without a replay.
     pub(super) fn recorded(group: &'a Group<'a>, replay: &Replay, accepted: &'a Accepted) -> Self {
         let line = replay.line(group.shortest.seed.0, &group.shortest.digest);
-        Self { group, accepted, replayed: None, replay: replay.clone(), line, saved: None }
+        Self { group, accepted, replayed: None, replay: replay.clone(), line, saved: None, harm: None }
     }
 
     /// Returns the violations of the run that are not accepted, if it was replayed.
@@ -169,6 +171,7 @@ impl<'a> Kind<'a> {
         let saved = self.saved.as_ref();
         let capsule = saved.map(|Saved { capsule, path, .. }| capsules::about(path.as_deref(), capsule));
         run["capsule"] = capsule.unwrap_or_default();
+        run["harm"] = self.harm.as_ref().map(harm::Report::json).unwrap_or_default();
         run
     }
 }
@@ -209,7 +212,7 @@ pub(super) fn replay<'a>(
         replay.mutation = None;
     }
     let line = replay.line(found.seed.0, &Fingerprint::of(&run.outcome));
-    Ok(Kind { group, accepted: context.accepted, replayed: Some(run), replay, line, saved: None })
+    Ok(Kind { group, accepted: context.accepted, replayed: Some(run), replay, line, saved: None, harm: None })
 }
 
 /// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that can take minutes.
@@ -219,9 +222,26 @@ pub(super) fn save(
     output: &mut Output,
 ) -> Result<Option<Saved>, Failure> {
     let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(None) };
+    Ok(capsules::save(&args.capsules, &run.scenario, &run.outcome, run.limits, shrinks(args, one), output)?)
+}
+
+fn shrinks(args: &ReportOptions, one: &Kind<'_>) -> bool {
     // Shrinking keeps only the first violation.
-    let shrinks = !args.no_shrink && !interrupt::is_requested() && !one.begins_accepted();
-    Ok(capsules::save(&args.capsules, &run.scenario, &run.outcome, run.limits, shrinks, output)?)
+    !args.no_shrink && !interrupt::is_requested() && !one.begins_accepted()
+}
+
+/// Searches for the harm of a failure that was shrunk and saved, unless `--no-harm` is set.
+pub(super) fn find_harm(
+    args: &ReportOptions,
+    one: &Kind<'_>,
+    output: &mut Output,
+) -> Result<Option<harm::Report>, Failure> {
+    match &one.saved {
+        Some(Saved { capsule, path: Some(path), .. }) if !args.no_harm && shrinks(args, one) => {
+            Ok(interrupt::unless_abandoned(harm::search(path, capsule, output))?.flatten())
+        }
+        _ => Ok(None),
+    }
 }
 
 /// Prints the stalls that a minimal reproduction needs.
@@ -235,7 +255,7 @@ fn print_stalls(scenario: &Scenario, limits: Limits, output: &mut Output) -> Res
     Ok(())
 }
 
-/// Prints the other seeds of a kind of failure, its files, and the entry that would accept it.
+/// Prints the other seeds of a kind of failure, and its files.
 pub(super) fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
     let all = &one.group.all;
     if all.len() > 1 {
@@ -259,6 +279,14 @@ pub(super) fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Fai
                 output.raw(reproduction.scenario.to_text().as_bytes())?;
             }
         }
+    }
+    Ok(())
+}
+
+/// Prints the harm of a kind of failure, and the entry that would accept the failure.
+pub(super) fn print_harm_and_entry(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
+    for line in one.harm.iter().flat_map(harm::Report::lines) {
+        output.line(&line)?;
     }
     if let Some(entry) = one.accepted.entry_for(one.group.shortest).filter(|_| !output.quiet) {
         output.line(&format!(

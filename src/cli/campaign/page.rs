@@ -79,15 +79,20 @@ fn failure(kind: &Kind<'_>, page: &Path) -> Vec<Content> {
     let first = kind.group.all.iter().map(|found| found.run).min().unwrap_or_default() + 1;
     let what = kind.what();
     let report = kind.saved.as_ref().and_then(|saved| saved.page.as_deref());
-    let link = |report: &Path| match route(page, report) {
-        Some(route) => Content::Link("Open the report".to_string(), route),
+    let link = |text: &str, report: &Path| match route(page, report) {
+        Some(route) => Content::Link(text.to_string(), route),
         None => Content::Text(format!("Report: {}", shown(report))),
     };
     let parts = [
         headline.map(Content::Strong),
         Some(if what.contains('\n') { Content::Code(what) } else { Content::Text(what) }),
         Some(Content::Text(format!("{}, first in run {first}.", counted(kind.group.all.len(), "run")))),
-        report.map(link),
+        report.map(|report| link("Open the report", report)),
+        kind.harm.as_ref().map(|harm| Content::Text(format!("Harm: {}.", harm.summary()))),
+        kind.harm
+            .as_ref()
+            .and_then(|harm| harm.page())
+            .map(|report| link("Open the report of the harm", report)),
         Some(Content::Code(kind.line.clone())),
     ];
     parts.into_iter().flatten().collect()

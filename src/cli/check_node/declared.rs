@@ -83,6 +83,8 @@ pub(super) const STEPS: &[Step] = &[
         .run(r#"{ "hold_timers": [1, 2] }, { "always": { "that": { "no_leader": { "among": 0 } }, "during": "2s" } }"#),
     feature(Feature::Transfer, "the leader hands over to a follower")
         .run(r#"LEADER, COMMIT_X, { "transfer": "f" }, { "until": { "that": { "leader_is": "f" }, "within": "1s" } }"#),
+    feature(Feature::HandOver, "the leader chooses a successor")
+        .run(r#"LEADER, COMMIT_X, { "hand_over": "f" }, { "until": { "that": { "leader_is": "f" }, "within": "1s" } }"#),
     feature(Feature::ForgetLeader, "a follower forgets its leader")
         .run(r#"LEADER, { "isolate": "f" }, { "forget_leader": "f" }, { "sleep": "10ms" }"#)
         .inspect(inspections::leader_is_forgotten),
@@ -196,4 +198,10 @@ pub(super) const STEPS: &[Step] = &[
     feature(Feature::Drills, "a healthy cluster serves requests in time, and keeps little when it is idle")
         .with(r#""end": { "live": { "drills": ["requests", "slow_disks", "idle"] } },"#)
         .run("LEADER"),
+    feature(Feature::Refill, "a follower that has lost its disk gets the log again")
+        .with(r#""end": { "live": { "drills": ["refill"] } },"#)
+        .run("LEADER"),
+    feature(Feature::Operations, "a node restarts with other options, and after a read has failed")
+        .run(r#"LEADER, COMMIT_X, { "fail_read": "f" }, { "reboot": "f" },
+        { "restart_with": { "nodes": "f", "raft": {} } }, SYNCED"#),
 ];

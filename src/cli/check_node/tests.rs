@@ -84,8 +84,9 @@ fn a_node_fails_the_steps_of_the_features_that_it_ignores() {
     };
     let features = steps::all().filter(|step| matches!(step.subject, Subject::Feature(_)));
     let passed: Vec<&str> = features.filter(passes).map(|step| step.name).collect();
-    // A hint may be ignored, a node without a lease cannot misuse it, and flow control needs no option.
-    assert_eq!(passed, ["report_unreachable", "clock_goes_back", "flow_control"]);
+    // A hint may be ignored, a node without a lease cannot misuse it, flow control needs no option, and the server around a
+    // node does the operations.
+    assert_eq!(passed, ["report_unreachable", "clock_goes_back", "flow_control", "operations"]);
 }
 
 #[test]

@@ -14,6 +14,7 @@ mod raft;
 mod search;
 mod service;
 mod slow_start;
+mod upgrades;
 
 use seaworthy::Scenario;
 use seaworthy::node::{Builtin, BuiltinSettings, Declaration, Feature, Implementation, find, register};

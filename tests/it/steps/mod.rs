@@ -7,6 +7,7 @@ mod configuration;
 mod disks;
 mod links;
 mod messages;
+mod operations;
 mod predicates;
 mod processes;
 mod reads;
@@ -19,7 +20,7 @@ use seaworthy::scenario::Step;
 /// The verb of a step, and the fields of a scenario that fails without it.
 type Example = (&'static str, &'static str);
 
-const EXAMPLES: [&[Example]; 8] = [
+const EXAMPLES: [&[Example]; 9] = [
     links::EXAMPLES,
     messages::EXAMPLES,
     processes::EXAMPLES,
@@ -28,6 +29,7 @@ const EXAMPLES: [&[Example]; 8] = [
     snapshots::EXAMPLES,
     reads::EXAMPLES,
     clients::EXAMPLES,
+    operations::EXAMPLES,
 ];
 
 /// Removes all steps with this verb, also from nested steps.

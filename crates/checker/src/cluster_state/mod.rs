@@ -23,7 +23,7 @@ pub use node::NodeState;
 #[doc(hidden)]
 pub use crate::compat::cluster_state::*;
 
-use crate::record::{Members, Note, Record, Role};
+use crate::record::{Directive, Members, Note, Record, Role};
 use core::hash::{Hash, Hasher};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeMap;
@@ -58,6 +58,7 @@ impl ClusterState {
         RecordKind::WriteDurable,
         RecordKind::WriteFailed,
         RecordKind::Noted,
+        RecordKind::Declared,
     ]);
 
     /// The number of terms whose leader is remembered.
@@ -81,6 +82,17 @@ impl ClusterState {
     /// If the node does not exist.
     pub fn begin_with(&mut self, node: ProcessId, disk: DiskState) {
         self.nodes[node.index()].durable = disk;
+    }
+
+    /// Forgets all disks and terms, because a new cluster begins with one voter. All nodes are down.
+    pub(crate) fn begin_anew(&mut self, voter: ProcessId) {
+        let members = Arc::new(Members { voters: vec![voter], ..Members::default() });
+        for node in &mut self.nodes {
+            let before = core::mem::replace(node, NodeState::new(Arc::clone(&members)));
+            (node.life, node.differences) = (before.life, before.differences);
+        }
+        self.winners.clear();
+        self.version += 1;
     }
 
     /// Returns the node with this id, or `None` if the process is no node.
@@ -148,6 +160,14 @@ impl ClusterState {
                 node.paused = false;
                 true
             }),
+            Record::Declared { note: Note::Directive(directive) } => match &**directive {
+                Directive::NewCluster { node, disk, .. } if self.node(*node).is_some() => {
+                    self.begin_anew(*node);
+                    self.begin_with(*node, disk.into());
+                    true
+                }
+                _ => false,
+            },
             Record::Sent { .. }
             | Record::Delivered { .. }
             | Record::Dropped { .. }

@@ -212,6 +212,7 @@ impl NodeState {
             | Note::ReadRefused { .. }
             | Note::StorageFailed { .. }
             | Note::InvalidSnapshot { .. }
+            | Note::DiffersFromModel { .. }
             | Note::Directive(_)
             | Note::StorageCorrupt { .. }
             | Note::AwaitsSession { .. }

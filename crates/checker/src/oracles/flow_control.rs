@@ -4,6 +4,7 @@
 //!   answered a chunk, the host has asked for it, or nothing was sent for the longest election timeout. Three repeats per term
 //!   need no reason.
 //! - A leader sends no entries while as many messages or bytes are unacknowledged as its options allow.
+//! - No message is larger than they allow.
 //!
 //! Source: `Progress` and `Inflights` in etcd-io/raft.
 //!
@@ -34,6 +35,47 @@ pub struct SendLimits {
     pub bytes: u64,
     /// After how long it may repeat data without another reason.
     pub overdue: Span,
+    /// The limits of one message, if they are checked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<MessageLimits>,
+}
+
+/// The most that one message may carry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+pub struct MessageLimits {
+    /// Entries.
+    pub entries: u32,
+    /// Bytes of commands, unless there is only one.
+    #[serde(with = "limit")]
+    pub bytes: u64,
+    /// Bytes of a snapshot.
+    pub chunk: u32,
+}
+
+impl MessageLimits {
+    /// Returns the limit that a message of `size` bytes exceeds, and its value.
+    #[inline]
+    fn excess(self, facts: &MessageFacts, size: u32) -> Option<(Limit, u64)> {
+        match *facts {
+            MessageFacts::AppendEntries { entries, .. } if entries > self.entries => {
+                Some((Limit::EntriesPerAppend, self.entries.into()))
+            }
+            MessageFacts::AppendEntries { entries: entries @ 2.., .. }
+                if command_bytes(size, entries) > self.bytes =>
+            {
+                Some((Limit::BytesPerAppend, self.bytes))
+            }
+            MessageFacts::InstallSnapshot { bytes, .. } if bytes > self.chunk => {
+                Some((Limit::SnapshotChunk, self.chunk.into()))
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Returns how many bytes of a message are commands, at least.
+fn command_bytes(size: u32, entries: u32) -> u64 {
+    u64::from(size).saturating_sub(FRAMING.0 + FRAMING.1 * u64::from(entries))
 }
 
 /// Writes `u64::MAX`, which means no limit, as `null`: many JSON readers round large numbers.
@@ -78,11 +120,13 @@ struct Stream {
 }
 
 impl FlowControl {
-    pub(super) fn new(mut limits: Vec<Option<SendLimits>>) -> Self {
+    /// Sets the limits of each node. What was sent and answered before still counts.
+    pub(super) fn set_limits(&mut self, mut limits: Vec<Option<SendLimits>>) {
         if limits.iter().all(Option::is_none) {
             limits.clear();
         }
-        Self { streams: vec![Stream::default(); limits.len()], limits }
+        self.streams.resize(limits.len(), Stream::default());
+        self.limits = limits;
     }
 
     pub(super) fn allow_repeat(&mut self, follower: ProcessId) {
@@ -154,6 +198,13 @@ impl FlowControl {
         else {
             return;
         };
+        if let Some((limit, max)) = limits.message.and_then(|most| most.excess(facts, size)) {
+            violations.add(Property::InFlightLimit, stamp, from, || Facts::MessageTooLarge {
+                to,
+                limit,
+                max,
+            });
+        }
         let Some(stream) = self.stream(to, facts.term()) else { return };
         if stream.configuration != leader.members_index {
             (stream.configuration, stream.entries_end, stream.chunk_end) = (leader.members_index, 0, (0, 0));
@@ -168,7 +219,7 @@ impl FlowControl {
                 let excess = |(limit, max)| Err(Facts::TooMuchInFlight { to, limit, max }.into());
                 let check = stream.excess(limits).map_or(Ok(()), excess);
                 violations.record_check(Property::InFlightLimit, stamp, from, check);
-                let bytes = u64::from(size).saturating_sub(FRAMING.0 + FRAMING.1 * u64::from(entries));
+                let bytes = command_bytes(size, entries);
                 stream.entries_end = prev_index.saturating_add(entries.into());
                 stream.in_flight.push_back((stream.entries_end, bytes));
                 stream.bytes += bytes;
@@ -227,11 +278,16 @@ impl Stream {
 
 #[cfg(test)]
 mod tests {
-    use super::{ClusterState, FlowControl, MessageFacts, Property, SendLimits, Violations};
+    use super::{ClusterState, FlowControl, MessageFacts, MessageLimits, Property, SendLimits, Violations};
     use crate::oracles::testing::{accepted, heartbeat};
     use sim_core::{MessageId, ProcessId, Span, Stamp, VirtualTime};
 
-    const LIMITS: SendLimits = SendLimits { messages: 3, bytes: 10_000, overdue: Span::from_millis(300) };
+    const LIMITS: SendLimits = SendLimits {
+        messages: 3,
+        bytes: 10_000,
+        overdue: Span::from_millis(300),
+        message: Some(MessageLimits { entries: 4, bytes: 100, chunk: 10 }),
+    };
     const REJECTED: MessageFacts =
         MessageFacts::AppendEntriesRefused { term: 1, prev_index: 1, conflict_index: 1, conflict_term: None };
 
@@ -245,8 +301,10 @@ mod tests {
 
     /// Returns what these messages between leader 0 and follower 1 break, if each has `size` bytes and they are `gap` ms apart.
     fn broken(messages: &[MessageFacts], size: u32, gap: u64) -> Vec<Property> {
-        let (mut oracle, mut violations) = (FlowControl::new(vec![Some(LIMITS); 2]), Violations::default());
+        let (mut oracle, mut violations) = (FlowControl::default(), Violations::default());
         for (number, facts) in (0..).zip(messages) {
+            // As when another node restarts with other options.
+            oracle.set_limits(vec![Some(LIMITS); 2]);
             let from = u16::from(facts.kind() % 2 == 1 || matches!(facts, MessageFacts::Other { .. }));
             let id = MessageId {
                 from: ProcessId(from),
@@ -304,5 +362,27 @@ mod tests {
         assert_eq!(broken(&[entry(1)], 1 << 20, 1), []);
         assert_eq!(broken(&[entry(1), entry(2)], 10_095, 1), []);
         assert_eq!(broken(&[entry(1), entry(2)], 10_096, 1), [Property::InFlightLimit]);
+    }
+
+    #[test]
+    fn a_message_may_reach_its_limits_and_only_a_single_command_may_exceed_them() {
+        let append = |entries| MessageFacts::AppendEntries {
+            term: 1,
+            prev_index: 0,
+            prev_term: 0,
+            entries,
+            commit: 0,
+        };
+        let large_chunk =
+            MessageFacts::InstallSnapshot { term: 1, index: 9, offset: 0, bytes: 11, done: false };
+        for (fits, exceeds) in [
+            ((append(4), 0), (append(5), 0)),
+            ((append(2), 228), (append(2), 229)),
+            ((chunk(0), 0), (large_chunk, 0)),
+        ] {
+            assert_eq!(broken(&[fits.0], fits.1, 1), []);
+            assert_eq!(broken(&[exceeds.0], exceeds.1, 1), [Property::InFlightLimit]);
+        }
+        assert_eq!(broken(&[append(1)], 5_000, 1), []);
     }
 }

@@ -241,6 +241,9 @@ impl Judge {
                     self.invalid_snapshot.get_or_insert((stamp, process));
                 }
             }
+            Note::DiffersFromModel { index, is_of_sessions, how } => {
+                self.differs_from_model(stamp, process, *index, *is_of_sessions, how);
+            }
             Note::Proposed { .. } | Note::Accepted { .. } | Note::Refused { .. } | Note::Forwarded { .. } => {
             }
             Note::Append { .. } | Note::Apply { .. } | Note::Persist { .. } | Note::Commit { .. } => {
@@ -311,12 +314,31 @@ impl Judge {
             return;
         }
         self.cluster.noted(process, note);
-        if self.losses.has_left_the_model {
+        if self.losses.compares_commits {
             self.look_for_replaced_entries(stamp, process);
         }
         if let Some(node) = self.cluster.node(process) {
             self.committed.extend(node);
         }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn differs_from_model(
+        &mut self,
+        stamp: Stamp,
+        node: ProcessId,
+        index: u64,
+        is_of_sessions: bool,
+        how: &str,
+    ) {
+        let how = how.to_string();
+        let facts = if is_of_sessions {
+            Facts::SessionsDifferFromModel { index, how }
+        } else {
+            Facts::KeysDifferFromModel { index, how }
+        };
+        self.violations.add(facts.rule_id().property(), stamp, node, || facts);
     }
 }
 

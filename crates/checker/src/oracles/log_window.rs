@@ -46,7 +46,7 @@ impl<T> LogWindow<T> {
         if index <= self.base {
             return None;
         }
-        let offset = usize::try_from(index - self.begin).ok()?;
+        let offset = usize::try_from(index - self.begin).unwrap_or(usize::MAX);
         match self.items.get(offset) {
             None if !self.after_gap.is_empty() => self.after_gap.get(&index),
             item => item,

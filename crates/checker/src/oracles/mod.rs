@@ -66,7 +66,7 @@ pub mod testing;
 mod violations;
 
 pub use committed_log::{Applied, Committed, CommittedLog};
-pub use flow_control::SendLimits;
+pub use flow_control::{MessageLimits, SendLimits};
 pub use judge::{Judge, LostEntry};
 pub use linearizability::Linearizability;
 pub use needs::{Lack, Needs, Reports};

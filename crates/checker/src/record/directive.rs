@@ -13,7 +13,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Directive {
-    /// The rules for each node, in order. This is the first record of a run.
+    /// The rules for each node, in order. This is the first record of a run, and comes again if they change.
     Rules(Vec<NodeRules>),
     /// The disk of a node is not empty when the run begins.
     InitialDisk {
@@ -57,6 +57,15 @@ pub enum Directive {
         /// The node.
         node: ProcessId,
     },
+    /// All nodes are down, and a new cluster begins with one of them. The disks of the others are empty.
+    NewCluster {
+        /// The only member.
+        node: ProcessId,
+        /// The contents of its disk.
+        disk: InitialDisk,
+        /// The first committed index that the new cluster lacks, if it lacks any.
+        lost: Option<u64>,
+    },
     /// The runner has found a violation of a waived property.
     Tolerated(Violation),
     /// The runner has found a breach of a rule that is harmless, and that the rules for the node allow.
@@ -91,6 +100,12 @@ pub enum Cause {
     MissingReports,
     /// A whole program restarted from files that were damaged.
     DamagedFiles,
+    /// A node restarted from a backup.
+    OldBackup,
+    /// A new cluster was forced from a node that lacked committed entries.
+    ForcedCluster,
+    /// The scenario names the only properties that fail the run.
+    CheckOnly,
 }
 
 impl Cause {
@@ -102,9 +117,18 @@ impl Cause {
             Self::LyingFsync => "an fsync that lied",
             Self::DoubleDamage => "damage to both copies of a write",
             Self::DamagedFiles => "damage to the files of a program",
+            Self::OldBackup => "a restored backup",
+            Self::ForcedCluster => "a forced new cluster",
             Self::Leases => "clocks that break leases",
             Self::MissingReports => "reports that a node lacks",
+            Self::CheckOnly => "`check_only`",
         }
+    }
+
+    /// Returns whether the cause is a fault that Raft need not survive.
+    #[must_use]
+    pub const fn is_fault(self) -> bool {
+        !matches!(self, Self::MissingReports | Self::CheckOnly)
     }
 }
 
@@ -190,9 +214,15 @@ impl Encode for Directive {
                 digest.pair(0, nodes.len() as u64);
                 nodes.iter().for_each(|rules| rules.encode(digest));
             }
-            Self::InitialDisk { node, disk } | Self::Contents { node, disk } => {
+            Self::InitialDisk { node, disk }
+            | Self::Contents { node, disk }
+            | Self::NewCluster { node, disk, .. } => {
                 let InitialDisk { term, vote, snapshot, log } = disk;
-                let tag = if matches!(self, Self::Contents { .. }) { 11 } else { 1 };
+                let tag = match self {
+                    Self::Contents { .. } => 11,
+                    Self::NewCluster { .. } => 13,
+                    _ => 1,
+                };
                 digest.pair(tag | u64::from(node.0) << 8 | some(*vote) << 24, *term);
                 digest.pair(u64::from(snapshot.is_some()), log.len() as u64);
                 snapshot.iter().for_each(|facts| facts.encode(digest));
@@ -236,9 +266,12 @@ impl Encode for NodeRules {
         let flags = [configuration_on_apply, late_sends, inherited_commit_index, self.send_limits.is_some()];
         let unreported = self.unreported.iter().fold(0, |bits, kind| bits | 1 << *kind as u32);
         digest.pair(flags.into_iter().fold(0, |bits, flag| bits << 1 | u64::from(flag)), unreported);
-        if let Some(SendLimits { messages, bytes, overdue }) = self.send_limits {
+        if let Some(SendLimits { messages, bytes, overdue, message }) = self.send_limits {
             digest.pair(messages, bytes);
             digest.word(overdue.nanos());
+            if let Some(most) = message {
+                digest.pair(u64::from(most.entries) << 32 | u64::from(most.chunk), most.bytes);
+            }
         }
         let unchecked = self.program.iter().flat_map(|program| &program.unchecked);
         unchecked.flat_map(|(properties, _)| properties).for_each(|property| digest.word(*property as u64));

@@ -204,6 +204,15 @@ pub enum Note {
         /// The last index that was dropped from the log. Never 0.
         base: u64,
     },
+    /// The state machine of the node differs from an independent model.
+    DiffersFromModel {
+        /// The last index that it has applied.
+        index: u64,
+        /// Whether the difference is in the sessions, not in the keys.
+        is_of_sessions: bool,
+        /// The difference, in a clause.
+        how: Box<str>,
+    },
     /// The node has stopped, because it received a snapshot that no state machine wrote.
     InvalidSnapshot {
         /// What is wrong with the snapshot, in a sentence.
@@ -335,6 +344,7 @@ impl Encode for Note {
             | Self::Mending { .. }
             | Self::RecoveredBase { .. }
             | Self::InvalidSnapshot { .. }
+            | Self::DiffersFromModel { .. }
             | Self::Directive(_)
             | Self::Program(_)
             | Self::Return(_) => self.encode_rare(digest),
@@ -422,6 +432,9 @@ impl Note {
             Self::AwaitsSession { waits } => digest.pair(28, u64::from(*waits)),
             Self::RecoveredBase { base } => digest.pair(29, *base),
             Self::InvalidSnapshot { what: _ } => digest.word(30),
+            Self::DiffersFromModel { index, is_of_sessions, how: _ } => {
+                digest.pair(40 | u64::from(*is_of_sessions) << 8, *index)
+            }
             Self::Directive(directive) => {
                 digest.word(31);
                 directive.encode(digest);

@@ -121,6 +121,8 @@ rules! {
         LeaderLacksEntry "leader_lacks_entry" Safety { term: u64, index: u64, committed_in: u64 }
     }
     StateMachineSafety {
+        /// After `index`, the keys of the node differ from those of an independent model. `how` says in what.
+        KeysDifferFromModel "keys_differ_from_model" Safety { index: u64, how: String }
         /// The node applied `index` in place of `next`.
         AppliedOutOfOrder "applied_out_of_order" Safety { index: u64, next: u64 }
         /// The node applied `index`, above its `commit` index.
@@ -227,6 +229,8 @@ rules! {
         ExecutedTwice "executed_twice" Safety { command: Hash64, index: u64, first: u64 }
         /// `command` at `index` had this `effect` on the node, and another one when it was `first` applied.
         EffectsDiffer "effects_differ" Safety { command: Hash64, index: u64, effect: Effect, first: Effect }
+        /// After `index`, the sessions of the node differ from those of an independent model. `how` says in what.
+        SessionsDifferFromModel "sessions_differ_from_model" Safety { index: u64, how: String }
     }
     ReadSafety {
         /// The node serves a `read` from `index`, but more was `committed` when it was requested.
@@ -300,6 +304,8 @@ rules! {
         ReadNotServed "read_not_served" Requested { kind: ReadKind, within: Span }
         /// The node did not serve a write `within` this time.
         WriteNotServed "write_not_served" Requested { within: Span }
+        /// The node accepted only `bytes` of commands while nothing else was uncommitted, but `before` at an earlier time.
+        AcceptsLess "accepts_less" Requested { bytes: u64, before: u64 }
     }
     LeaderStability {
         /// The node lost the leadership of `term`, although a quorum could reach it.
@@ -310,12 +316,20 @@ rules! {
         LagsUnderLoad "lags_under_load" Requested { within: Span, pace: Span }
         /// The node did not store and apply the leader's log `within` this time.
         LagsWithoutLoad "lags_without_load" Requested { within: Span }
+        /// The leader sent a snapshot `to` a follower whose log ends at `index`, although it has the entries after that.
+        NeedlessSnapshot "needless_snapshot" Requested { to: ProcessId, index: u64 }
     }
     PlannedChange {
         /// No node took over from the node `within` the shortest election timeout.
         NoSuccessor "no_successor" Requested { within: Span }
+        /// The `operation` that the node was asked for was not done `within` its time limit.
+        OperationNotDone "operation_not_done" Requested { operation: String, within: Span }
+        /// The node has founded a new cluster, which also has these `members`.
+        OldMembersKept "old_members_kept" Requested { members: Vec<ProcessId> }
     }
     BoundedState {
+        /// The node accepted `bytes` of commands that it could not commit, but the option `uncommitted_bytes` is `max`.
+        TooMuchUncommitted "too_much_uncommitted" Requested { bytes: u64, max: u64 }
         /// The node holds `count` entries that are not applied, but the option `unapplied_entries` is `max`.
         TooManyUnapplied "too_many_unapplied" Requested { count: u64, max: u64 }
         /// The node is idle and has `count` of what is `kept`, more than `max`.
@@ -328,6 +342,8 @@ rules! {
     InFlightLimit {
         /// The node sent more entries although a `limit` of `max` was reached.
         TooMuchInFlight "too_much_in_flight" Requested { to: ProcessId, limit: Limit, max: u64 }
+        /// The leader sent a message `to` a follower that exceeds the `limit` of `max`.
+        MessageTooLarge "message_too_large" Requested { to: ProcessId, limit: Limit, max: u64 }
     }
 }
 

@@ -106,6 +106,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         CompactedBeyondLog | DiskCompactedBeyondSnapshot => COMPACTED,
 
         ExecutedTwice => ("executed a command twice", ""),
+        KeysDifferFromModel | SessionsDifferFromModel => ("has a state machine that differs from its model",
+            "A second, independent version of the key-value store applies the same commands."),
         EffectsDiffer => ("treated a command differently than when it was first applied", ""),
 
         StaleRead => ("served a stale read", ""),
@@ -140,12 +142,16 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
 
         ReadNotServed => ("did not serve a read in time", ""),
         WriteNotServed => ("did not serve a write in time", ""),
+        AcceptsLess => ("refused commands for which it has room", ""),
         LeaderDeposed => ("lost its leadership without a reason", ""),
         LagsUnderLoad | LagsWithoutLoad => ("did not catch up with the leader", ""),
+        NeedlessSnapshot => ("sent a snapshot where entries would do", ""),
+        OldMembersKept => ("kept members of the old cluster in a new one", ""),
         NoSuccessor => ("did not hand its leadership over in time", ""),
-        TooManyUnapplied | KeepsTooMuch => ("keeps more state than its options allow", ""),
+        OperationNotDone => ("did not carry out a planned operation", ""),
+        TooManyUnapplied | TooMuchUncommitted | KeepsTooMuch => ("keeps more state than its options allow", ""),
         ResentWithoutReason => ("sent the same data again without a reason", ""),
-        TooMuchInFlight => ("sent more than its flow control allows", ""),
+        TooMuchInFlight | MessageTooLarge => ("sent more than its flow control allows", ""),
     }
 }
 

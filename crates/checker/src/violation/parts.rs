@@ -145,6 +145,20 @@ stored! {
         Reads,
         /// Client sessions.
         Sessions,
+        /// Bytes in memory besides the log, the snapshot and the state machine.
+        BytesInMemory,
+        /// Bytes in the log file.
+        BytesInLog,
+        /// Bytes in the second copy of the newest writes.
+        BytesInTail,
+        /// Bytes in the snapshot file.
+        BytesInSnapshot,
+        /// Applied entries that no snapshot covers.
+        EntriesSinceSnapshot,
+        /// Requests of clients that wait for their command.
+        Requests,
+        /// Committed entries that wait for the state machine.
+        EntriesToApply,
     }
 
     /// What a leader sends to a follower.
@@ -161,6 +175,12 @@ stored! {
         Messages,
         /// The option `in_flight_bytes`.
         Bytes,
+        /// The option `entries_per_append`.
+        EntriesPerAppend,
+        /// The option `bytes_per_append`.
+        BytesPerAppend,
+        /// The option `snapshot_chunk`.
+        SnapshotChunk,
     }
 
     /// How a node responded to the request of a step.

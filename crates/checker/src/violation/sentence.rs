@@ -186,6 +186,8 @@ impl Facts {
 
             ExecutedTwice { command: _, index, first } =>
                 format!("{node} executed the command at index {index}, which had already taken effect at index {first}"),
+            KeysDifferFromModel { index, how } | SessionsDifferFromModel { index, how } =>
+                format!("after index {index}, the state machine of {node} differs from the model: {how}"),
             EffectsDiffer { command: _, index, effect, first } => format!(
                 "{node} treated the command at index {index} as {}, but it was {} when it was first applied",
                 treated(*effect), treated(*first)),
@@ -262,32 +264,48 @@ impl Facts {
                 let kind = if *kind == ReadKind::ReadIndex { "ReadIndex" } else { kind.name() };
                 format!("{node} did not serve a {kind} read within {}", duration(*within))
             }
+            AcceptsLess { bytes, before } =>
+                format!("{node} accepted only {bytes} bytes of commands after all were committed, but {before} bytes before"),
             WriteNotServed { within } => format!("{node} did not serve a write within {}", duration(*within)),
             LeaderDeposed { term } => format!("{node} lost the leadership of term {term}, although a quorum could reach it"),
             LagsUnderLoad { within, pace } =>
                 format!("{node} did not catch up within {}, at one write every {}", duration(*within), duration(*pace)),
             LagsWithoutLoad { within } => format!("{node} did not store and apply the leader's log within {}", duration(*within)),
+            NeedlessSnapshot { to, index } =>
+                format!("{node} sent a snapshot to node {to}, which needs only its entries after index {index}"),
+            OldMembersKept { members } => format!("{node} founded a new cluster that still has {}", node_list(members)),
             NoSuccessor { within } =>
                 format!("no node took over from {node} within {}, the shortest election timeout", duration(*within)),
+            OperationNotDone { operation, within } => format!("{node} did not {operation} within {}", duration(*within)),
+            TooMuchUncommitted { bytes, max } =>
+                format!("{node} accepted {bytes} bytes that it could not commit, but `uncommitted_bytes` allows at most {max}"),
             TooManyUnapplied { count, max } =>
                 format!("{node} holds {count} entries that are not applied, but `unapplied_entries` allows at most {max}"),
             KeepsTooMuch { kept, count, max } => {
+                let idle = if matches!(kept, Kept::EntriesToApply) { "" } else { " is idle and" };
                 let kept = match kept {
                     Kept::EntriesInMemory => "entries in memory after a snapshot",
                     Kept::EntriesOnDisk => "entries on disk after a snapshot",
                     Kept::Reads => "reads without an answer",
                     Kept::Sessions => "sessions",
+                    Kept::BytesInMemory => "bytes in memory besides its log and its state machine",
+                    Kept::BytesInLog => "bytes in its log file after a compaction",
+                    Kept::BytesInTail => "bytes in its tail file",
+                    Kept::BytesInSnapshot => "bytes in its snapshot file",
+                    Kept::EntriesSinceSnapshot => "applied entries without taking a snapshot",
+                    Kept::Requests => "requests of clients",
+                    Kept::EntriesToApply => "entries in the queue of its state machine",
                 };
-                format!("{node} is idle and keeps {count} {kept}, expected at most {max}")
+                format!("{node}{idle} keeps {count} {kept}, expected at most {max}")
             }
             ResentWithoutReason { to, data, count } => {
                 let data = match data { Data::Entries => "entries", Data::Chunk => "a snapshot chunk" };
                 format!("{node} sent {data} to node {to} again, {count} times without a rejection or a timeout")
             }
-            TooMuchInFlight { to, limit, max } => {
-                let option = match limit { Limit::Messages => "in_flight_messages", Limit::Bytes => "in_flight_bytes" };
-                format!("{node} sent more entries to node {to}, although `{option}` allows at most {max}")
-            }
+            TooMuchInFlight { to, limit, max } =>
+                format!("{node} sent more entries to node {to}, although `{}` allows at most {max}", option(limit)),
+            MessageTooLarge { to, limit, max } =>
+                format!("{node} sent a larger message to node {to}, although `{}` allows at most {max}", option(limit)),
         }
     }
 
@@ -394,5 +412,15 @@ impl Violation {
         let first = text.split([' ', ',']).next();
         let starts_with_node = self.node.is_some_and(|node| first == Some(&node.to_string()));
         if starts_with_node { format!("node {text}") } else { text.to_string() }
+    }
+}
+
+const fn option(limit: &Limit) -> &'static str {
+    match limit {
+        Limit::Messages => "in_flight_messages",
+        Limit::Bytes => "in_flight_bytes",
+        Limit::EntriesPerAppend => "entries_per_append",
+        Limit::BytesPerAppend => "bytes_per_append",
+        Limit::SnapshotChunk => "snapshot_chunk",
     }
 }

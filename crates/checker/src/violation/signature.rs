@@ -164,7 +164,7 @@ fn words(facts: &Facts) -> Vec<String> {
         Facts::ReadNotServed { kind, .. } => vec![word(kind)],
         Facts::KeepsTooMuch { kept, .. } => vec![word(kept)],
         Facts::ResentWithoutReason { data, .. } => vec![word(data)],
-        Facts::TooMuchInFlight { limit, .. } => vec![word(limit)],
+        Facts::TooMuchInFlight { limit, .. } | Facts::MessageTooLarge { limit, .. } => vec![word(limit)],
         _ => Vec::new(),
     }
 }

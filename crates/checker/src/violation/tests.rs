@@ -152,8 +152,10 @@ fn an_old_text_may_name_its_nodes() {
 fn bare_numbers(sentence: &str) -> Vec<String> {
     const BEFORE: [&str; 10] =
         ["node", "nodes", "term", "index", "read", "client", "command", "hash", "process", "most"];
-    const AFTER: [&str; 9] =
-        ["voter", "voters", "entries", "reads", "sessions", "times", "events", "steps", "later"];
+    const AFTER: [&str; 11] = [
+        "bytes", "requests", "voter", "voters", "entries", "reads", "sessions", "times", "events", "steps",
+        "later",
+    ];
     let words: Vec<&str> =
         sentence.split([' ', ',', ':', ';', '(', ')', '\n']).filter(|word| !word.is_empty()).collect();
     let is_number = |word: &str| word.trim_end_matches("'s").bytes().all(|byte| byte.is_ascii_digit());

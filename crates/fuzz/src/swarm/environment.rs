@@ -51,6 +51,7 @@ pub(crate) fn uneven(stream: &mut RandomStream, features: Features, scenario: &m
             crash: Some(*stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any])),
             torn: stream.coin().then(|| stream.coin()),
             capacity: (stream.below(4) == 0).then(|| stream.between(1_000, 20_000)),
+            bandwidth: None,
         };
         scenario.storage.nodes.insert(NodeKey(random_node(stream, nodes)), disk);
     }
@@ -87,7 +88,7 @@ fn network(stream: &mut RandomStream) -> NetworkOptions {
         reorder_by: MS(stream.between(5, 200)),
         corrupt: if stream.below(4) == 0 { rate(stream, 10) } else { Ratio::ZERO },
         fifo: stream.below(5) == 0,
-        links: Vec::new(),
+        ..NetworkOptions::default()
     }
 }
 

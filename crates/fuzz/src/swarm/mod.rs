@@ -13,8 +13,8 @@ pub(crate) mod faults;
 pub(crate) mod interventions;
 pub(crate) mod leads_again;
 pub(crate) mod members;
-mod options;
-mod service;
+pub(crate) mod options;
+pub(crate) mod service;
 pub(crate) mod work;
 
 use crate::stream_for;

@@ -69,7 +69,7 @@ fn bounds(stream: &mut RandomStream, raft: &mut RaftOptions) {
 
 /// Draws different options for one node, as during a rolling upgrade. With leases, the shortest election timeout and
 /// `check_quorum` stay the same, because they must agree on all nodes.
-fn change(stream: &mut RandomStream, base: &RaftOptions) -> RaftChange {
+pub(crate) fn change(stream: &mut RandomStream, base: &RaftOptions) -> RaftChange {
     let mut change = RaftChange::default();
     let mut some = || stream.below(3) == 0;
     let (noop, pre_vote, check_quorum, forwards) = (some(), some(), some(), some());

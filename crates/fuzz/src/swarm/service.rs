@@ -6,6 +6,20 @@ use sim_core::RandomStream;
 /// One in this many runs that heal all nodes has a drill. With one in every run, fewer runs would search for safety bugs.
 const DRILL_RARITY: u64 = 8;
 
+/// The drills that few nodes have the features for. The strategy `operations` draws them.
+pub(crate) const RARE_DRILLS: [Drill; 10] = [
+    Drill::SteadyLoad,
+    Drill::Growth,
+    Drill::Outage,
+    Drill::Restarts,
+    Drill::Overload,
+    Drill::Refill,
+    Drill::ChangeMembers,
+    Drill::ReplaceNode,
+    Drill::RollingUpgrade,
+    Drill::StuckFollower,
+];
+
 pub(super) fn draw(stream: &mut RandomStream, scenario: &mut Scenario) {
     let Scenario { raft, end, .. } = scenario;
     let mut drill = None;
@@ -13,7 +27,9 @@ pub(super) fn draw(stream: &mut RandomStream, scenario: &mut Scenario) {
         && live.core == Core::All
         && stream.below(DRILL_RARITY) == 0
     {
-        drill = Some(*stream.pick(Drill::EACH));
+        let usual: Vec<Drill> =
+            Drill::EACH.iter().copied().filter(|drill| !RARE_DRILLS.contains(drill)).collect();
+        drill = Some(*stream.pick(&usual));
         live.drills.extend(drill);
     }
     raft.transfer_on_shutdown = stream.below(8) == 0 || drill == Some(Drill::RollingRestart);

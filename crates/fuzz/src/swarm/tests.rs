@@ -25,9 +25,23 @@ fn each_step(steps: &[Step], see: &mut impl FnMut(&Step)) {
 }
 
 /// Verbs that are never drawn, and why.
-const NOT_DRAWN: [(&str, &[&str]); 9] = [
+const NOT_DRAWN: [(&str, &[&str]); 10] = [
     ("needs a whole program", &["stall", "stall_randomly"]),
     ("belongs to the strategy `reactive`", &["provoke", "hold_pending"]),
+    (
+        "belongs to the strategy `operations`",
+        &[
+            "restart_with",
+            "hand_over",
+            "replace",
+            "force_new_cluster",
+            "redirect",
+            "fail_read",
+            "lose_file",
+            "backup",
+            "restore",
+        ],
+    ),
     ("checks or waits for something, which may not happen", &["until", "assert", "always", "await_clients"]),
     ("only names or describes something", &["pick", "mark", "note"]),
     ("only selects other steps, or ends the run", &["repeat", "choose", "stop"]),
@@ -60,8 +74,8 @@ fn varied<T: Serialize + JsonSchema>(drawn: &[T], usual: &T) -> (BTreeSet<String
     let value = |one: &T| serde_json::to_value(one).expect("options can be written");
     let usual = value(usual);
     let drawn: Vec<_> = drawn.iter().map(value).collect();
-    // A preset only stands for other options.
-    let fields: BTreeSet<String> = fields.filter(|field| field != "preset").collect();
+    // A preset only stands for other options, and bandwidths belong to the strategy `sizes`.
+    let fields: BTreeSet<String> = fields.filter(|field| field != "preset" && field != "bandwidth").collect();
     let differs = |field: &&String| drawn.iter().any(|one| one[*field] != usual[*field]);
     (fields.iter().filter(differs).cloned().collect(), fields.clone())
 }

@@ -1,7 +1,7 @@
 //! Tests of clients and the state machine together, over an unreliable network.
 
 use super::channel::{Channel, Conditions, HistoryEvent, RELIABLE, SCRIPTED, UNRELIABLE};
-use super::model::Model;
+use crate::Model;
 use crate::{Asked, Effect, Key, Mix, Operation, ReadMix, Response, Returned, SessionId, Value, Workload};
 use sim_core::Span;
 use std::collections::{BTreeMap, BTreeSet};
@@ -126,7 +126,7 @@ fn assert_well_formed(run: &Channel) {
 
 /// Checks every response and every value read against the model, which applies the same log.
 fn assert_matches_model(run: &Channel, conditions: &Conditions) {
-    let mut model = Model::new(conditions.sessions_max);
+    let mut model = Model::like(&crate::Machine::new(crate::Config::new(conditions.sessions_max).unwrap()));
     let mut reads: BTreeMap<u64, Vec<Option<Value>>> = BTreeMap::new();
     let keys = |model: &Model| (0..3).map(|key| model.read(Key(key))).collect::<Vec<_>>();
     reads.insert(0, keys(&model));
@@ -135,12 +135,17 @@ fn assert_matches_model(run: &Channel, conditions: &Conditions) {
         reads.insert(index, keys(&model));
     }
     assert_eq!(run.machine.hash(), run.machine.hash_from_scratch());
-    let executed: BTreeMap<(SessionId, u64), Response> = model
-        .executed
-        .iter()
-        .map(|(session, number, response)| ((*session, *number), response.clone()))
-        .collect();
-    assert_eq!(executed.len(), model.executed.len(), "no command took effect twice");
+    assert_eq!(model.compare(&run.machine), Ok(()));
+    let mut executed: BTreeMap<(SessionId, u64), Response> = BTreeMap::new();
+    for applied in &run.applied {
+        if let Effect::Executed { session, number } = applied.effect {
+            assert_eq!(
+                executed.insert((session, number), applied.response.clone()),
+                None,
+                "it took effect twice"
+            );
+        }
+    }
     let mut called = BTreeMap::new();
     for event in &run.history {
         match event {

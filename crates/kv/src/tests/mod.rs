@@ -3,7 +3,6 @@
 mod channel;
 mod client;
 mod exactly_once;
-mod model;
 mod scripted;
 mod session;
 mod snapshot;

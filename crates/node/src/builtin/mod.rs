@@ -171,6 +171,7 @@ impl Node for Builtin {
             Event::Applied(index) => Input::Applied(index),
             Event::Read { id, mode } => Input::Read { id, mode },
             Event::Transfer { to } => Input::Transfer { to },
+            Event::HandOver { among } => Input::HandOver { among },
             Event::Change(request) => Input::Change(request),
             Event::SnapshotTaken { index, data } => Input::Snapshot { index, data },
             Event::Compact { keep } => Input::Compact { keep },

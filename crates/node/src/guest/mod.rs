@@ -135,6 +135,7 @@ impl Guest {
                 self.has(Feature::Reads) && (self.inference.leads() || self.has(Feature::FollowerReads))
             }
             Event::Transfer { .. } => self.has(Feature::Transfer),
+            Event::HandOver { .. } => self.has(Feature::HandOver),
             Event::Change(ChangeRequest { changes, transition }) => {
                 let adds_learner = changes.iter().any(|change| matches!(change, Change::AddLearner(_)));
                 let node = self.settings.implementation.declaration();
@@ -156,7 +157,11 @@ fn decline(event: &Event<Envelope>, is_running: bool, host: &mut impl Host<Envel
         Event::Transfer { to } | Event::SendSnapshot { to } if is_running => {
             host.refuse(Refusal::NotAMember(*to))
         }
-        Event::Propose(_) | Event::Change(_) | Event::Transfer { .. } | Event::SendSnapshot { .. } => {
+        Event::Propose(_)
+        | Event::Change(_)
+        | Event::Transfer { .. }
+        | Event::HandOver { .. }
+        | Event::SendSnapshot { .. } => {
             host.refuse(Refusal::NotLeader { leader: None });
         }
         _ => {}

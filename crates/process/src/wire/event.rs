@@ -61,6 +61,9 @@ enum Fields<'a> {
     Transfer {
         to: u16,
     },
+    HandOver {
+        among: Vec<u16>,
+    },
     Change {
         changes: Vec<Value>,
         transition: &'static str,
@@ -123,6 +126,7 @@ pub(crate) fn event(now: LocalTime, event: &Event<Message>) -> String {
         Event::Applied(index) => Fields::Applied { index: index.0 },
         Event::Read { id, mode } => Fields::Read { read: id.0, lease: *mode == ReadMode::Lease },
         Event::Transfer { to } => Fields::Transfer { to: to.0 },
+        Event::HandOver { among } => Fields::HandOver { among: among.iter().map(|node| node.0).collect() },
         Event::Change(request) => Fields::Change {
             changes: request.changes.iter().map(change).collect(),
             transition: match request.transition {
@@ -158,8 +162,8 @@ fn options(start: &Start) -> Value {
     let Ticks { tick_ns, heartbeat, election, .. } = start.ticks();
     macro_rules! object {
         ($($name:ident)+) => {{
-            // A new option does not compile until it is listed.
-            let Options { $($name,)+ mutation: _ } = &start.options;
+            // A new option does not compile until it is listed. These nodes always learn what is applied.
+            let Options { $($name,)+ mutation: _, reports_applied: _ } = &start.options;
             json!({ $(stringify!($name): $name,)+ "tick_ns": tick_ns, "heartbeat_ticks": heartbeat, "election_ticks": election })
         }};
     }

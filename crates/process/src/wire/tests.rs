@@ -115,6 +115,7 @@ fn every_event_is_written() {
         (Event::Applied(index), r#""applied","index":3"#),
         (Event::Read { id: ReadId(7), mode: ReadMode::Lease }, r#""read","read":7,"lease":true"#),
         (Event::Transfer { to: node }, r#""transfer","to":1"#),
+        (Event::HandOver { among: vec![node] }, r#""hand_over","among":[1]"#),
         (Event::Change(change), r#""change","changes":[{"node":1,"type":"add_learner"}],"transition":"explicit""#),
         (Event::SnapshotTaken { index, data: Arc::new(*b"x") }, r#""snapshot_taken","index":3,"data":"eA==""#),
         (Event::Compact { keep: 2 }, r#""compact","keep":2"#),

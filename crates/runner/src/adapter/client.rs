@@ -167,6 +167,7 @@ impl ClientProcess {
             | Request::Campaign
             | Request::Change(_)
             | Request::Transfer { .. }
+            | Request::HandOver { .. }
             | Request::ForgetLeader
             | Request::Read(_)
             | Request::Snapshot

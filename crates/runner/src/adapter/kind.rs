@@ -2,19 +2,22 @@
 
 use super::recovered::{contents, recover_configurations, recover_state};
 use super::{
-    Configuration, Durable, Entry, EntryKind, LOG, LogIndex, NodeConfig, NodeProcess, ProcessConfig,
-    SNAPSHOT, TAIL,
+    Configuration, Durable, Entry, EntryKind, HardState, Heard, LOG, LogIndex, NodeConfig, NodeProcess,
+    ProcessConfig, SNAPSHOT, Snapshot, TAIL, node_id, service,
 };
-use crate::kind::{Files, NodeKind, Recovered, RunningNode};
+use crate::Unavailable;
+use crate::build::alone;
+use crate::kind::{Files, NodeKind, Recovered, RunningNode, no_previous};
+use core::hash::{Hash, Hasher};
 use raft_node::wal::Wal;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Builtin, Declaration, Difference, Guest, GuestSettings};
-use seaworthy_scenario::File;
-use sim_core::FileId;
-use std::sync::LazyLock;
+use seaworthy_scenario::{File, Scenario};
+use sim_core::{FileId, ProcessId};
+use std::sync::{Arc, LazyLock};
 
 /// A Raft state machine inside our server.
 pub(crate) enum InServer {
@@ -97,6 +100,23 @@ impl NodeKind for InServer {
     fn contents(&self, files: Files<'_>) -> Option<InitialDisk> {
         contents(&Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0).ok()?.durable)
     }
+
+    fn previous(&self, _: &Scenario) -> Result<Arc<dyn NodeKind>, Unavailable> {
+        let Self::Guest(guest) = self else { return Err(no_previous(self.declaration())) };
+        let implementation =
+            guest.implementation.previous().ok_or_else(|| no_previous(self.declaration()))?.clone();
+        Ok(Arc::new(Self::Guest(GuestSettings { implementation, ..guest.clone() })))
+    }
+
+    /// Does what `RecoverCluster` of hashicorp/raft does.
+    fn founding_state(&self, files: Files<'_>, node: ProcessId, empty: Machine) -> Option<Durable> {
+        let old = Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0).ok()?.durable;
+        let (index, term) = (old.last_index(), old.log.last().map_or(old.base.1, |entry| entry.term));
+        let (membership, data) = (Arc::new(alone(node_id(node))), service::replayed(&old, empty)?);
+        let snapshot = (index > LogIndex::ZERO).then(|| Arc::new(Snapshot { index, term, membership, data }));
+        let hard = HardState { term: old.hard.term.max(term), vote: None };
+        Some(Durable { hard, snapshot, base: (index, term), log: Vec::new() })
+    }
 }
 
 /// A node whose state can be read.
@@ -106,12 +126,42 @@ trait Inspected {
     fn blocks(&self) -> bool {
         false
     }
+
+    /// Returns its size besides its log and its snapshot.
+    fn size(&self) -> Option<u64> {
+        None
+    }
+}
+
+/// Returns the number of bytes that a value hashes. A derived hash covers every field, so no queue can be left out.
+fn size_of(value: &(impl Hash + ?Sized)) -> u64 {
+    struct Counter(u64);
+    impl Hasher for Counter {
+        fn write(&mut self, bytes: &[u8]) {
+            self.0 += bytes.len() as u64;
+        }
+
+        fn finish(&self) -> u64 {
+            self.0
+        }
+    }
+    let mut counter = Counter(0);
+    value.hash(&mut counter);
+    counter.finish()
 }
 
 impl Inspected for Builtin {
     fn entry_at(&self, index: u64) -> Option<&Entry> {
         let view = self.raft().view();
         view.log.get(usize::try_from(index.checked_sub(view.base.0.0 + 1)?).ok()?)
+    }
+
+    fn size(&self) -> Option<u64> {
+        let view = self.raft().view();
+        // It keeps a snapshot for each member that has yet to receive one, however long that is away.
+        let is_sending = view.peers().any(|peer| peer.gets_snapshot);
+        (!is_sending)
+            .then(|| size_of(self.raft()).saturating_sub(size_of(view.log) + size_of(&view.snapshot)))
     }
 }
 
@@ -143,7 +193,23 @@ impl<N: Inspected> RunningNode for NodeProcess<N> {
     }
 
     fn waiting_reads(&self) -> usize {
-        self.server.reads.len()
+        self.server.reads.len() + self.server.service.ready_reads()
+    }
+
+    fn waiting_writes(&self) -> usize {
+        self.server.service.waiting_writes()
+    }
+
+    fn heard(&self) -> Option<&Heard> {
+        Some(&self.server.heard)
+    }
+
+    fn entry_bytes(&self, index: u64) -> u64 {
+        self.node.entry_at(index).map_or(0, |entry| entry.bytes().into())
+    }
+
+    fn footprint(&self) -> Option<u64> {
+        Some(self.node.size()? + size_of(&(&self.server.reads, self.server.service.queues())))
     }
 
     fn will_leave_joint(&self) -> bool {

@@ -7,7 +7,11 @@
 
 mod client;
 mod facts;
+#[cfg(feature = "mutations")]
+mod founding;
+mod heard;
 mod kind;
+mod model;
 #[cfg(feature = "mutations")]
 mod mutations;
 mod node;
@@ -22,7 +26,11 @@ mod store;
 
 pub(crate) use client::scripted_call;
 pub use client::{ClientConfig, ClientProcess};
+#[cfg(feature = "mutations")]
+pub(crate) use founding::with_founding_bug;
+pub(crate) use heard::Heard;
 pub(crate) use kind::InServer;
+pub(crate) use model::SharedModel;
 pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
 pub(crate) use recovered::contents;
@@ -113,7 +121,7 @@ pub enum ProcessConfig {
 pub enum AnyProcess {
     /// A node.
     Node(RaftProcess),
-    /// A node that refused to start because its disk is corrupt. It does nothing.
+    /// A node that refused to start because its disk is corrupt or has failed. It does nothing.
     Refused,
     /// A client.
     Client(Box<ClientProcess>),
@@ -180,6 +188,10 @@ impl Process for AnyProcess {
         if let Message::Guest(envelope) = message { envelope.position } else { 0 }
     }
 
+    fn carries_data(message: &Message) -> bool {
+        matches!(facts::facts(message), MessageFacts::AppendEntries { entries: 1.., .. })
+    }
+
     fn boot(
         _: ProcessId,
         life: u32,
@@ -225,6 +237,7 @@ impl Process for AnyProcess {
             Message::Raft(_) => {}
             Message::Guest(message) => {
                 if let Self::Guest(node) = self {
+                    node.server.heard.note(from, message.facts);
                     node.reconnect(fx);
                     node.on_message(from, message, fx);
                 }

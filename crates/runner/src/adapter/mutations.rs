@@ -111,6 +111,54 @@ catalogue! {
             "the state machine opens a session for a command whose session has expired",
             "Ongaro's thesis, 6.3";
     }
+    SECOND_FRESH {
+        /// A node that restarts often never takes a snapshot, and its log grows without a bound.
+        SnapshotCountResetAtRestart "snapshot_count_reset_at_restart" breaks "expectation":
+            "a server counts the entries for its next snapshot from the end of the log that it started with",
+            "openbao #3342";
+        /// The table grows with every request, and a repeated command is answered once for each of its requests.
+        AnsweredRequestsKept "answered_requests_kept" breaks "expectation":
+            "a server never removes a request from its table of waiting clients",
+            "hortonworks/ratis #7";
+        /// A late copy can succeed after the client was told that the command failed.
+        FailedCasNotRemembered "failed_cas_not_remembered" breaks "exactly_once":
+            "a session does not remember a compare-and-set that changed nothing",
+            "compare apache/ratis #915";
+        /// A node that was restored from a snapshot expires other sessions than its peers.
+        SessionOrderLostBySnapshot "session_order_lost_by_snapshot" breaks "exactly_once":
+            "restoring a snapshot resets the last use of each session to its opening",
+            "compare apache/iggy #3753";
+        /// They get the data of the new cluster without being added to it.
+        ForcedClusterKeepsLearners "forced_cluster_keeps_learners" breaks "planned_change":
+            "a forced new cluster keeps the learners that the node's snapshot names",
+            "etcd #20893";
+        /// One transient error costs the node its vote and its log.
+        FailedReadStartsEmpty "failed_read_starts_empty" breaks "durability":
+            "a server that cannot read its files starts with an empty state",
+            "compare ROCm/spur #414";
+    }
+    SECOND_HELD_OUT {
+        /// The node acknowledges entries that are not on its disk.
+        FailedAppendIgnored "failed_append_ignored" breaks "durability":
+            "a server ignores the error of an append to a file",
+            "JDRaftKeeper/RaftKeeper #287, #321";
+        /// Keys that were deleted meanwhile stay on that node.
+        InstallMergesKeys "install_merges_keys" breaks "state_machine_safety":
+            "installing a snapshot adds its keys to the state machine instead of replacing them",
+            "jgroups-raft #301; JDRaftKeeper/RaftKeeper #100";
+        /// From index 2^31 on, clients get sessions that do not exist, and none of their commands takes effect.
+        SessionId31Bits "session_id_31_bits" breaks "state_machine_safety":
+            "the id of a new session passes through a signed 32-bit integer on its way to the client",
+            "compare jgroups-raft #126; redpanda #2310";
+        /// All state machines do so, and stay equal.
+        CasConfusesEmptyAndAbsent "cas_confuses_empty_and_absent" breaks "state_machine_safety":
+            "a compare-and-set takes an absent key and an empty value for the same",
+            "etcd #3921; compare etcd #2880";
+        /// A busy client loses its session while idle ones keep theirs.
+        SessionsExpireByAge "sessions_expire_by_age" breaks "exactly_once":
+            "a full table of sessions expires the one that was opened first, not the one that was used least recently",
+            "compare use-novamira/novamira #76";
+    }
 }
 
 /// Returns the bugs of the node, then those of the server.
@@ -141,6 +189,16 @@ impl Mutation {
     pub const HELD_OUT: [Self; raft_node::Mutation::HELD_OUT.len() + HostMutation::HELD_OUT.len()] =
         joined(&raft_node::Mutation::HELD_OUT, &HostMutation::HELD_OUT);
 
+    /// More bugs like [`Mutation::FRESH`]: of storage, snapshots, client sessions, flow control and operations.
+    pub const SECOND_FRESH: [Self;
+        raft_node::Mutation::SECOND_FRESH.len() + HostMutation::SECOND_FRESH.len()] =
+        joined(&raft_node::Mutation::SECOND_FRESH, &HostMutation::SECOND_FRESH);
+
+    /// Bugs like [`Mutation::SECOND_FRESH`] that must not be used to tune the search.
+    pub const SECOND_HELD_OUT: [Self;
+        raft_node::Mutation::SECOND_HELD_OUT.len() + HostMutation::SECOND_HELD_OUT.len()] =
+        joined(&raft_node::Mutation::SECOND_HELD_OUT, &HostMutation::SECOND_HELD_OUT);
+
     /// Returns [`Mutation::ALL`], then the bugs that tamper with any node.
     pub fn every() -> impl Iterator<Item = Self> + Clone {
         Self::ALL.into_iter().chain(Tampering::ALL.iter().copied().map(Self::Tampering))
@@ -151,12 +209,17 @@ impl Mutation {
     pub const fn needs(self) -> &'static [Feature] {
         match self {
             Self::Tampering(mutation) => mutation.needs(),
-            Self::Host(HostMutation::SessionsNotInSnapshot | HostMutation::ApplyQueueSurvivesInstall) => {
-                &[Feature::Snapshots]
-            }
+            Self::Host(
+                HostMutation::SessionsNotInSnapshot
+                | HostMutation::ApplyQueueSurvivesInstall
+                | HostMutation::SnapshotCountResetAtRestart
+                | HostMutation::SessionOrderLostBySnapshot
+                | HostMutation::InstallMergesKeys,
+            ) => &[Feature::Snapshots],
             Self::Host(HostMutation::ReadBeforeApplied | HostMutation::ReadIdsReusedAfterRestart) => {
                 &[Feature::Reads]
             }
+            Self::Host(HostMutation::ForcedClusterKeepsLearners) => &[Feature::Snapshots, Feature::Learners],
             Self::Host(_) | Self::Node(_) => &[],
         }
     }
@@ -249,8 +312,12 @@ impl FromStr for Mutation {
             "vouches_before_mended" => "acks_before_repair",
             name => name,
         };
-        let named =
-            Self::every().chain(Self::FRESH).chain(Self::HELD_OUT).find(|mutation| mutation.name() == name);
+        let named = Self::every()
+            .chain(Self::FRESH)
+            .chain(Self::HELD_OUT)
+            .chain(Self::SECOND_FRESH)
+            .chain(Self::SECOND_HELD_OUT)
+            .find(|mutation| mutation.name() == name);
         named.ok_or_else(|| NoSuchMutation(name.to_owned()))
     }
 }

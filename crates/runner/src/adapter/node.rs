@@ -3,7 +3,7 @@
 use super::notes::{self, node_id};
 use super::server::{Server, ServerHost, refused};
 use super::service::{Reader, ServiceOptions, answer_to};
-use super::{APPLY, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Reading, Request};
+use super::{APPLY, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Reading, Request, model};
 use core::fmt::Write;
 use core::hash::{Hash, Hasher};
 use raft_node::{Config, RaftNode};
@@ -14,6 +14,7 @@ use seaworthy_node::{
     Builtin, Event, LogIndex, Node, Payload, PersistId, ReadId, ReadMode, Refusal, Start, Timer,
 };
 use sim_core::{DiskView, Effects, ProcessId, TimerId, WriteId};
+use std::sync::Arc;
 
 /// The purpose of the draw of [`Start::seed`].
 const SEED: u32 = 18;
@@ -110,7 +111,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         disk: &DiskView<'_>,
         fx: &mut Effects<'_, AnyProcess>,
     ) -> Option<Self> {
-        let (mut server, durable) = Server::boot(life, *service, disk, fx)?;
+        let (mut server, durable) = Server::boot(life, *service, raft.options.mutation, disk, fx)?;
         server.is_guest = is_guest;
         let repairs = server.store.is_repairing();
         #[cfg(feature = "mutations")]
@@ -119,9 +120,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         start.durable = durable;
         start.metadata = server.store.metadata().to_vec();
         start.seed = fx.draw(SEED, life.into(), u64::MAX);
-        let reported_applied =
-            (is_guest || raft.options.apply_window > 0 || raft.options.unapplied_entries_max > 0)
-                .then(|| server.machine().applied());
+        let reported_applied = (is_guest || raft.options.needs_applied()).then(|| server.machine().applied());
         let node = N::start(&settings(repairs), &start, &mut ServerHost { server: &mut server, fx });
         let mut booted = Self { node, server, reported_applied };
         booted.follow_up(fx);
@@ -157,8 +156,14 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         if let Some((index, data)) =
             self.server.service.snapshot(core::mem::take(&mut self.server.wants_snapshot))
         {
-            self.step_rarely(Event::SnapshotTaken { index, data }, fx);
+            self.pass_on_snapshot(index, data, fx);
         }
+    }
+
+    #[inline(never)]
+    fn pass_on_snapshot(&mut self, index: LogIndex, data: Arc<[u8]>, fx: &mut Effects<'_, AnyProcess>) {
+        model::compare(self.server.machine(), fx);
+        self.step_rarely(Event::SnapshotTaken { index, data }, fx);
     }
 
     #[inline(always)]
@@ -294,11 +299,14 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             Request::Campaign => self.step_rarely(Event::Campaign, fx),
             Request::Change(change) => self.step_rarely(Event::Change(*change), fx),
             Request::Transfer { to } => self.step_rarely(Event::Transfer { to: node_id(to) }, fx),
+            Request::HandOver { among } => {
+                self.step_rarely(Event::HandOver { among: among.into_iter().map(node_id).collect() }, fx);
+            }
             Request::ForgetLeader => self.step_rarely(Event::ForgetLeader, fx),
             Request::Read(Reading { key, kind }) => self.read(Reader { client: None, key }, kind, fx),
             Request::Snapshot => {
                 if let Some((index, data)) = self.server.service.snapshot(true) {
-                    self.step_rarely(Event::SnapshotTaken { index, data }, fx);
+                    self.pass_on_snapshot(index, data, fx);
                 }
             }
             Request::Compact { keep } => self.step_rarely(Event::Compact { keep }, fx),

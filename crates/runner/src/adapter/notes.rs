@@ -106,6 +106,7 @@ pub(super) fn refusal(reason: raft_node::Refusal) -> (Option<ProcessId>, Refusal
         raft_node::Refusal::BadChange(_) => (None, Refusal::BadChange),
         raft_node::Refusal::NotAVoter(_)
         | raft_node::Refusal::NotAMember(_)
+        | raft_node::Refusal::NoSuccessor
         | raft_node::Refusal::NoSnapshot => (None, Refusal::Impossible),
     }
 }

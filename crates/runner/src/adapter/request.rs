@@ -24,6 +24,11 @@ pub enum Request {
         /// To this node.
         to: ProcessId,
     },
+    /// Choose a successor, and transfer the leadership to it.
+    HandOver {
+        /// The nodes that may become the leader.
+        among: Vec<ProcessId>,
+    },
     /// Forget the current leader.
     ForgetLeader,
     /// Read without a log entry.

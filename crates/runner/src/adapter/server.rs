@@ -4,8 +4,8 @@
 use super::HostMutation;
 use super::notes::{self, command_hash, process};
 use super::service::{self, Reader, Service, ServiceOptions, answer_to};
-use super::store::Store;
-use super::{Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message};
+use super::store::{LOG, SNAPSHOT, Store, TAIL};
+use super::{Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Heard, Message};
 use seaworthy_checker::record::{Hash64, Note};
 use seaworthy_kv::{Answer, Machine};
 use seaworthy_node::{
@@ -37,19 +37,41 @@ pub(super) struct Server {
     pub(super) got_entries: bool,
     /// Whether the node has asked for a snapshot.
     pub(super) wants_snapshot: bool,
+    /// What a node of another implementation has received.
+    pub(super) heard: Heard,
     /// Why the node refused the current request.
     pub(super) refusal: Option<Refusal>,
 }
 
 impl Server {
-    /// Starts a server from its disk. Returns `None` if the disk is corrupt; the process has stopped then.
+    /// Starts a server from its disk. Returns `None` if the disk is corrupt or a read fails; the process has stopped then.
+    ///
+    /// `bug` is the injected bug of the node, which may belong to its write-ahead log.
     pub(super) fn boot(
         life: u32,
         options: ServiceOptions,
+        bug: Option<raft_node::Mutation>,
         disk: &DiskView<'_>,
         fx: &mut Effects<'_, AnyProcess>,
     ) -> Option<(Self, Durable)> {
-        let (store, durable) = match Store::recover(disk, fx) {
+        // One read for each file. A file that cannot be read must not be taken for an empty one.
+        let files = (0..3)
+            .try_for_each(|_| fx.begin_read())
+            .map(|()| [LOG, TAIL, SNAPSHOT].map(|file| disk.read(file)));
+        #[cfg(feature = "mutations")]
+        let files = match files {
+            Err(_) if options.mutation == Some(HostMutation::FailedReadStartsEmpty) => Ok([&[][..]; 3]),
+            files => files,
+        };
+        let files = match files {
+            Ok(files) => files,
+            Err(error) => {
+                notes::rare(fx, Note::StorageFailed { what: format!("a read failed: {error}").into() });
+                fx.stop();
+                return None;
+            }
+        };
+        let (store, durable) = match Store::recover(files, bug, fx) {
             Ok(recovered) => recovered,
             Err(what) => return refuse(what, fx),
         };
@@ -61,6 +83,8 @@ impl Server {
             }
             _ => durable,
         };
+        #[cfg(feature = "mutations")]
+        let store = store.ignoring_errors(options.mutation == Some(HostMutation::FailedAppendIgnored));
         let (snapshot, contents) = match durable.snapshot.as_deref().map(service::read).transpose() {
             Ok(snapshot) => snapshot.unzip(),
             Err(what) => return refuse(what, fx),
@@ -89,6 +113,8 @@ impl Server {
             service.install(contents, fx);
         }
         #[cfg(feature = "mutations")]
+        service.note_recovered(durable.last_index());
+        #[cfg(feature = "mutations")]
         let life = if options.mutation == Some(HostMutation::ReadIdsReusedAfterRestart) { 1 } else { life };
         let server = Self {
             store,
@@ -104,6 +130,7 @@ impl Server {
             took_snapshot: false,
             got_entries: false,
             wants_snapshot: false,
+            heard: Heard::default(),
             refusal: None,
         };
         Some((server, durable))

@@ -6,10 +6,12 @@
 #[cfg(feature = "mutations")]
 use super::HostMutation;
 use super::notes::{command_hash, effect, members};
-use super::{APPLY, Answered, AnyProcess, Message};
-use raft_node::{Entry, LogIndex, Snapshot};
+use super::{APPLY, Answered, AnyProcess, Message, model};
+use raft_node::{Durable, Entry, LogIndex, Snapshot};
 use seaworthy_checker::record::{Hash64, Note, SnapshotFacts};
-use seaworthy_kv::{Answer, Key, Machine, RequestId};
+#[cfg(feature = "mutations")]
+use seaworthy_kv::MachineBug;
+use seaworthy_kv::{Answer, Applied, Command, Key, Machine, Mismatch, RequestId};
 use sim_core::{Effects, Latency, ProcessId};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -37,6 +39,15 @@ impl ServiceOptions {
             Some(HostMutation::RetryApplied) => machine.repeating(),
             Some(HostMutation::OlderCommandExecuted) => machine.executing_stale(),
             Some(HostMutation::ExpiredSessionReopened) => machine.reopening(),
+            Some(HostMutation::FailedCasNotRemembered) => {
+                machine.with_bug(MachineBug::FailedCasNotRemembered)
+            }
+            Some(HostMutation::SessionOrderLostBySnapshot) => machine.without_session_order(),
+            Some(HostMutation::SessionId31Bits) => machine.with_bug(MachineBug::SessionId31Bits),
+            Some(HostMutation::CasConfusesEmptyAndAbsent) => {
+                machine.with_bug(MachineBug::CasConfusesEmptyAndAbsent)
+            }
+            Some(HostMutation::SessionsExpireByAge) => machine.with_bug(MachineBug::SessionsExpireByAge),
             _ => machine,
         }
     }
@@ -110,6 +121,21 @@ impl Service {
         self.queue.len()
     }
 
+    /// Returns everything that waits: entries, commands and reads.
+    pub(super) fn queues(&self) -> impl core::hash::Hash {
+        (&self.queue, &self.waiting, &self.ready)
+    }
+
+    /// Returns the number of reads that wait for their index to be applied.
+    pub(super) fn ready_reads(&self) -> usize {
+        self.ready.len()
+    }
+
+    /// Returns the number of requests that wait for their command to be applied.
+    pub(super) fn waiting_writes(&self) -> usize {
+        self.waiting.len()
+    }
+
     pub(super) fn hold(&mut self, held: bool) {
         self.held = held;
     }
@@ -145,11 +171,35 @@ impl Service {
 
     #[inline]
     fn apply(&mut self, index: LogIndex, entry: &Entry, fx: &mut Effects<'_, AnyProcess>) {
+        if Command::may_be(entry.payload()) {
+            return self.apply_command(index, entry, fx);
+        }
+        let applied = self.machine.apply(index.0, entry.payload());
+        self.finish(index, entry, (&applied, None), fx);
+    }
+
+    #[inline(never)]
+    fn apply_command(&mut self, index: LogIndex, entry: &Entry, fx: &mut Effects<'_, AnyProcess>) {
+        let (applied, mismatch) = model::apply(&mut self.machine, index.0, entry.payload(), fx);
+        self.finish(index, entry, (&applied, mismatch), fx);
+    }
+
+    /// Reports an entry as applied, and answers those who wait for it.
+    #[inline(always)]
+    fn finish(
+        &mut self,
+        index: LogIndex,
+        entry: &Entry,
+        (applied, mismatch): (&Applied, Option<Mismatch>),
+        fx: &mut Effects<'_, AnyProcess>,
+    ) {
         let (term, command) = (entry.term.0, command_hash(entry));
         self.log = self.log.then(term, command);
-        let applied = self.machine.apply(index.0, entry.payload());
         let (state, effect) = (Hash64(self.machine.hash()), effect(applied.effect));
         fx.note(Note::Apply { index: index.0, term, command, state, effect });
+        if let Some(mismatch) = mismatch {
+            model::report(mismatch, index.0, fx);
+        }
         if !self.waiting.is_empty() {
             self.waiting.retain(|waiting| {
                 let is_this = waiting.command == command;
@@ -158,6 +208,10 @@ impl Service {
                 if is_this {
                     let answer = Answer::Done(applied.response.clone());
                     answer_to(waiting.client, Answered { id: waiting.id, answer, index: index.0 }, fx);
+                    #[cfg(feature = "mutations")]
+                    if self.options.mutation == Some(HostMutation::AnsweredRequestsKept) {
+                        return true;
+                    }
                 }
                 !is_this
             });
@@ -204,10 +258,22 @@ impl Service {
         }
     }
 
+    /// Counts the entries for the next snapshot from the end of the recovered log, if the injected bug does that.
+    #[cfg(feature = "mutations")]
+    pub(super) fn note_recovered(&mut self, last_index: LogIndex) {
+        if self.options.mutation == Some(HostMutation::SnapshotCountResetAtRestart) {
+            self.snapshot = self.snapshot.max(last_index.0);
+        }
+    }
+
     /// Forgets the earlier requests of a client.
     pub(super) fn forget(&mut self, client: ProcessId) {
-        self.waiting.retain(|waiting| waiting.client != client);
         self.ready.retain(|(_, reader)| reader.client.is_none_or(|(other, _)| other != client));
+        #[cfg(feature = "mutations")]
+        if self.options.mutation == Some(HostMutation::AnsweredRequestsKept) {
+            return;
+        }
+        self.waiting.retain(|waiting| waiting.client != client);
     }
 
     /// Answers a read as soon as everything up to `due` is applied.
@@ -242,9 +308,13 @@ impl Service {
     pub(super) fn install(&mut self, contents: Contents, fx: &mut Effects<'_, AnyProcess>) {
         let Contents { index, log, machine } = contents;
         #[cfg(feature = "mutations")]
-        let machine = self.options.with_bug(machine);
+        let machine = match self.options.mutation {
+            Some(HostMutation::InstallMergesKeys) => machine.with_keys_of(&self.machine),
+            _ => self.options.with_bug(machine),
+        };
         (self.log, self.machine) = (log, machine);
         self.snapshot = index.0;
+        model::compare(&self.machine, fx);
         #[cfg(feature = "mutations")]
         if self.options.mutation == Some(HostMutation::ApplyQueueSurvivesInstall) {
             return self.serve_ready(fx);
@@ -274,6 +344,18 @@ fn arm(delay: Latency, index: LogIndex, fx: &mut Effects<'_, AnyProcess>) {
 #[must_use]
 pub fn bytes(log: Hash64, machine: &Machine) -> Arc<[u8]> {
     [&log.0.to_le_bytes()[..], &machine.snapshot()].concat().into()
+}
+
+/// Returns the bytes of a snapshot of everything on a disk, as if its whole log were committed.
+pub(super) fn replayed(disk: &Durable, empty: Machine) -> Option<Arc<[u8]>> {
+    let contents = disk.snapshot.as_deref().map(read).transpose().ok()?;
+    let (covered, mut log, mut machine) =
+        contents.map_or_else(|| (0, Hash64::default(), empty), |(_, it)| (it.index.0, it.log, it.machine));
+    for (index, entry) in (disk.base.0.0 + 1..).zip(&disk.log).filter(|(index, _)| *index > covered) {
+        log = log.then(entry.term.0, command_hash(entry));
+        machine.apply(index, entry.payload());
+    }
+    Some(bytes(log, &machine))
 }
 
 pub(super) fn answer_to(client: ProcessId, answered: Answered, fx: &mut Effects<'_, AnyProcess>) {

@@ -8,7 +8,7 @@ use super::notes::{self, process};
 use raft_node::wal::{File, Persisted, Recovered, Sink, Wal};
 use raft_node::{Durable, Entry, LogIndex, PersistId, Term, Write};
 use seaworthy_checker::record::Note;
-use sim_core::{DiskError, DiskView, Effects, FileId, WriteId};
+use sim_core::{DiskError, Effects, FileId, WriteId};
 use std::collections::BTreeSet;
 
 /// The file that holds every write since the last compaction.
@@ -35,6 +35,9 @@ pub(super) struct Store {
     /// Whether an operation failed. Nothing is written after that until the node restarts: it would end up in the wrong place,
     /// and the file could not be trusted.
     failed: bool,
+    /// Whether a failed append counts as done. Only for an injected bug.
+    #[cfg(feature = "mutations")]
+    ignores_errors: bool,
 }
 
 /// Gives the write-ahead log access to the disk of the simulator.
@@ -44,6 +47,8 @@ struct Disk<'a, 'w> {
     issued: &'a mut WriteId,
     next: &'a mut Option<WriteId>,
     failed: &'a mut bool,
+    #[cfg(feature = "mutations")]
+    ignores_errors: &'a bool,
 }
 
 impl Disk<'_, '_> {
@@ -69,6 +74,10 @@ impl Sink for Disk<'_, '_> {
     fn append(&mut self, to: File, bytes: &[u8]) {
         if !*self.failed {
             let done = self.fx.append(file(to), bytes);
+            #[cfg(feature = "mutations")]
+            if done.is_err() && *self.ignores_errors {
+                return;
+            }
             self.note(done);
         }
     }
@@ -91,20 +100,24 @@ impl Sink for Disk<'_, '_> {
 }
 
 impl Store {
-    /// Reads the files and repairs what a crash left incomplete.
+    /// Reads the files and repairs what a crash left incomplete. `bug` is the injected bug of the node.
     ///
     /// # Errors
     ///
     /// If durable data is missing or corrupt, with what and where.
     pub(super) fn recover(
-        disk: &DiskView<'_>,
+        [log, tail, snapshot]: [&[u8]; 3],
+        bug: Option<raft_node::Mutation>,
         fx: &mut Effects<'_, AnyProcess>,
     ) -> Result<(Self, Durable), String> {
         let salt = fx.draw(SALT, 0, 1 << 32);
         let salt = u32::try_from(salt).expect("the draw is below 2^32");
-        let Recovered { wal, durable, repair } =
-            Wal::recover(disk.read(LOG), disk.read(TAIL), disk.read(SNAPSHOT), salt)
-                .map_err(|corrupt| corrupt.to_string())?;
+        let recover = || Wal::recover(log, tail, snapshot, salt);
+        #[cfg(feature = "mutations")]
+        let recover = || bug.map_or_else(recover, |bug| bug.recover(log, tail, snapshot, salt));
+        #[cfg(not(feature = "mutations"))]
+        let _ = bug;
+        let Recovered { wal, durable, repair } = recover().map_err(|corrupt| corrupt.to_string())?;
         // At the first start there is nothing that could be lost again.
         let repairs = repair.rewrites && durable != Durable::default();
         let repairing = repairs.then(|| fx.next_sync_id());
@@ -112,10 +125,24 @@ impl Store {
             let (cut_bytes, repaired_frames) = (repair.cut_bytes as u64, repair.repaired_frames as u64);
             notes::rare(fx, Note::Mending { write, cut_bytes, repaired_frames });
         }
-        let mut store =
-            Self { wal, issued: WriteId(0), next: None, early: BTreeSet::new(), repairing, failed: false };
+        let mut store = Self {
+            wal,
+            issued: WriteId(0),
+            next: None,
+            early: BTreeSet::new(),
+            repairing,
+            failed: false,
+            #[cfg(feature = "mutations")]
+            ignores_errors: false,
+        };
         store.with_disk(durable.hard.term.0, fx, |wal, disk| wal.start(disk));
         Ok((store, durable))
+    }
+
+    /// Only for an injected bug.
+    #[cfg(feature = "mutations")]
+    pub(super) fn ignoring_errors(self, ignores_errors: bool) -> Self {
+        Self { ignores_errors, ..self }
     }
 
     pub(super) fn metadata(&self) -> &[u8] {
@@ -145,7 +172,18 @@ impl Store {
         act: impl FnOnce(&mut Wal, &mut Disk<'_, '_>) -> R,
     ) -> R {
         let Self { wal, issued, next, failed, .. } = self;
-        act(wal, &mut Disk { fx, epoch, issued, next, failed })
+        act(
+            wal,
+            &mut Disk {
+                fx,
+                epoch,
+                issued,
+                next,
+                failed,
+                #[cfg(feature = "mutations")]
+                ignores_errors: &self.ignores_errors,
+            },
+        )
     }
 
     /// Issues a write of the node, or queues it until it may be issued. `remaining` is the log after a compaction.

@@ -9,7 +9,7 @@ use crate::kind::NodeKind;
 use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::record::{Directive, Hash64};
 use seaworthy_kv::Machine;
-use seaworthy_scenario::{DiskOptions, InitialEntry, InitialSnapshot, InitialState, Keep, NodeKey, Scenario};
+use seaworthy_scenario::{DiskOptions, InitialEntry, InitialSnapshot, InitialState, Keep, Scenario};
 use sim_core::{CrashKeeps, CrashMode, DiskQuality, Fault, Latency, ProcessId, RandomStream, Span};
 use std::sync::Arc;
 
@@ -20,6 +20,7 @@ pub(super) fn set_up(
     scenario: &Scenario,
     node: ProcessId,
     kind: &dyn NodeKind,
+    initial: Option<&Durable>,
     seed: u64,
 ) {
     let disk = scenario.storage.of(node.0);
@@ -31,23 +32,35 @@ pub(super) fn set_up(
     if let Some(bytes) = disk.capacity {
         inject(sim, &Fault::LimitDisk { process: node, bytes: Some(bytes) });
     }
-    if let Some(initial) = scenario.initial.get(&NodeKey(node.0)) {
-        let disk = durable(scenario, node, initial);
-        sim.declare(Directive::InitialDisk { node, disk: contents(&disk).expect(JUST_WRITTEN) }.into());
-        let salt = RandomStream::new(seed, "salt", u64::from(node.0)).below(1 << 32);
-        let salt = u32::try_from(salt).expect("it is below its bound");
-        for (file, bytes) in kind.files_with(&disk, salt) {
-            sim.put_file(node, file, bytes);
-        }
+    if let Some(disk) = initial {
+        sim.declare(Directive::InitialDisk { node, disk: contents(disk).expect(JUST_WRITTEN) }.into());
+        put(sim, node, kind, disk, seed);
     }
+}
+
+/// Writes a state to the empty disk of a node that is down.
+pub(crate) fn put(sim: &mut Cluster<'_>, node: ProcessId, kind: &dyn NodeKind, disk: &Durable, seed: u64) {
+    let salt = RandomStream::new(seed, "salt", u64::from(node.0)).below(1 << 32);
+    let salt = u32::try_from(salt).expect("it is below its bound");
+    for (file, bytes) in kind.files_with(disk, salt) {
+        sim.put_file(node, file, bytes);
+    }
+}
+
+/// Returns the disks that are not empty at the beginning, by node.
+pub(super) fn initial(scenario: &Scenario) -> Vec<(ProcessId, Durable)> {
+    let listed = scenario
+        .initial
+        .iter()
+        .map(|(key, state)| (ProcessId(key.0), durable(scenario, ProcessId(key.0), state)));
+    scenario.past.as_ref().map_or_else(|| listed.collect(), |past| super::past::disks(scenario, past))
 }
 
 /// Returns the initial contents of the disks that the scenario sets, by node.
 pub fn beginnings(scenario: &Scenario) -> impl Iterator<Item = (ProcessId, DiskState)> {
-    scenario.initial.iter().map(|(key, initial)| {
-        let node = ProcessId(key.0);
-        (node, DiskState::from(&contents(&durable(scenario, node, initial)).expect(JUST_WRITTEN)))
-    })
+    initial(scenario)
+        .into_iter()
+        .map(|(node, disk)| (node, DiskState::from(&contents(&disk).expect(JUST_WRITTEN))))
 }
 
 fn inject(sim: &mut Cluster<'_>, fault: &Fault) {
@@ -58,7 +71,12 @@ fn inject(sim: &mut Cluster<'_>, fault: &Fault) {
 pub fn quality(disk: &DiskOptions) -> DiskQuality {
     let none = Latency::Constant(Span::ZERO);
     let usual = DiskQuality::default();
-    DiskQuality { write: disk.write.unwrap_or(usual.write), sync: none, notice: disk.notice.unwrap_or(none) }
+    DiskQuality {
+        write: disk.write.unwrap_or(usual.write),
+        sync: none,
+        notice: disk.notice.unwrap_or(none),
+        bandwidth: disk.bandwidth.unwrap_or_default(),
+    }
 }
 
 /// Returns what a crash of a node keeps.

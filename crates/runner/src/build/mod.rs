@@ -6,6 +6,7 @@ pub mod disks;
 pub(crate) mod keys;
 mod kinds;
 mod names;
+mod past;
 mod resolved;
 
 #[doc(hidden)]
@@ -16,13 +17,15 @@ pub use names::{
 };
 pub use resolved::resolved;
 
-use crate::adapter::{Config, Configuration, ELECTION, NodeConfig, NodeOptions, ServiceOptions, node_id};
+use crate::adapter::{
+    Config, Configuration, ELECTION, NodeConfig, NodeId, NodeOptions, ServiceOptions, node_id,
+};
 use crate::kind::{Kinds, NodeKind};
 use crate::run_stats::LinkTraffic;
 use crate::{Cluster, DynObserver, Observers, RequestTracker, StatsCollector};
 use clients::Clients;
 use seaworthy_checker::cluster_state::Differences;
-use seaworthy_checker::oracles::{Judge, SendLimits};
+use seaworthy_checker::oracles::{Judge, MessageLimits, SendLimits};
 use seaworthy_checker::record::{Directive, NodeRules};
 use seaworthy_kv as kv;
 use seaworthy_node::{BUILTIN, Convention, Difference, Feature};
@@ -32,10 +35,9 @@ use sim_core::{Fault, ProcessId, Settings, Simulation};
 /// An injected bug, if there is one.
 type OptionalBug = Option<names::Bug>;
 
-/// Returns the initial configuration that a node knows. It is empty if the node is not in it.
-pub(crate) fn membership(scenario: &Scenario, node: ProcessId) -> Configuration {
-    let all = first_membership(scenario);
-    if all.contains(node_id(node)) { all } else { Configuration::default() }
+/// Returns the configuration with one voter.
+pub(crate) fn alone(voter: NodeId) -> Configuration {
+    Configuration::new(&[voter], &[], &[], &[], false).expect("one voter is a configuration")
 }
 
 /// Returns the initial configuration.
@@ -66,6 +68,7 @@ fn node_options(raft: &RaftOptions, mutation: OptionalBug) -> NodeOptions {
         snapshot_keep: raft.snapshot_keep,
         catch_up_keep: raft.catch_up_keep,
         unapplied_entries_max: raft.unapplied_entries.unwrap_or(0),
+        reports_applied: true,
         snapshot_chunk_bytes: raft.snapshot_chunk,
         pre_vote: raft.pre_vote,
         check_quorum: raft.check_quorum,
@@ -94,12 +97,24 @@ fn service_options(raft: &RaftOptions, mutation: OptionalBug) -> ServiceOptions 
     }
 }
 
-fn machine_options(raft: &RaftOptions) -> kv::Config {
+pub(crate) fn machine_options(raft: &RaftOptions) -> kv::Config {
     kv::Config::new(raft.sessions_max).expect("the scenario was checked")
 }
 
+/// Returns what a node starts with, besides its disk.
+pub(crate) fn node_config(
+    node: ProcessId,
+    founders: &Configuration,
+    options: &RaftOptions,
+    bug: OptionalBug,
+) -> NodeConfig {
+    let raft =
+        Config { id: node_id(node), membership: founders.clone(), options: node_options(options, bug) };
+    NodeConfig { raft, service: service_options(options, bug) }
+}
+
 /// Returns how a node is checked.
-fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) -> NodeRules {
+pub(crate) fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) -> NodeRules {
     let node = kind.declaration();
     NodeRules {
         is_lenient: (!is_strict && node.name() != BUILTIN) || node.program().is_some(),
@@ -118,6 +133,14 @@ fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) -> NodeRules 
             },
             bytes: raft.in_flight_bytes.filter(|_| node.has(Feature::InFlightBytes)).unwrap_or(u64::MAX),
             overdue: raft.election_timeout.1,
+            message: node.has(Feature::Operations).then(|| MessageLimits {
+                entries: if node.has(Feature::EntriesPerAppend) { raft.entries_per_append } else { u32::MAX },
+                bytes: raft
+                    .bytes_per_append
+                    .filter(|_| node.has(Feature::BytesPerAppend))
+                    .unwrap_or(u64::MAX),
+                chunk: if node.has(Feature::SnapshotChunks) { raft.snapshot_chunk } else { u32::MAX },
+            }),
         }),
     }
 }
@@ -135,12 +158,7 @@ pub(crate) fn cluster<'w>(
     let (nodes, node_rules): (Vec<_>, Vec<_>) = ProcessId::all(scenario.nodes)
         .map(|node| {
             let (kind, options) = (&kinds[node], scenario.options_of(node.0));
-            let raft = Config {
-                id: node_id(node),
-                membership: founders.clone(),
-                options: node_options(&options, mutation),
-            };
-            let config = NodeConfig { raft, service: service_options(&options, mutation) };
+            let config = node_config(node, &founders, &options, mutation);
             (kind.process(config, may_be_cloned), rules(kind, &options, scenario.strict))
         })
         .unzip();
@@ -160,8 +178,10 @@ pub(crate) fn cluster<'w>(
     let observer = Observers { judge: Judge::new(scenario.nodes), requests, stats, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);
     sim.declare(Directive::Rules(node_rules).into());
+    let initial = disks::initial(scenario);
     for node in ProcessId::all(scenario.nodes) {
-        disks::set_up(&mut sim, scenario, node, &kinds[node], seed);
+        let disk = initial.iter().find(|(owner, _)| *owner == node).map(|(_, disk)| disk);
+        disks::set_up(&mut sim, scenario, node, &kinds[node], disk, seed);
         clocks::set_up(&mut sim, scenario, node);
         if kinds[node].declaration().follows(Convention::OrderedTransport) {
             ProcessId::all(scenario.nodes).for_each(|to| sim.keep_order(node, to));
@@ -227,6 +247,7 @@ pub(crate) fn set_pin(sim: &mut Cluster<'_>, pin: &Pin, links: &[Link]) {
                     kind: pin.kind.index(),
                     epoch: pin.term,
                     ordinal: pin.nth,
+                    only_data: pin.with_entries,
                     fate: match pin.fate {
                         Fate::Latency(latency) => sim_core::Fate::Latency(latency),
                         Fate::Drop => sim_core::Fate::Drop,

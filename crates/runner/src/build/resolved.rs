@@ -2,6 +2,7 @@
 
 use seaworthy_scenario::{ProgramOptions, RaftOptions, Scenario};
 use serde_json::Value;
+use sim_core::Bandwidth;
 
 /// Returns every option of a run after defaults and overrides, one subject per line. Options that are off or absent by default
 /// are listed only if they are set.
@@ -19,6 +20,7 @@ pub fn resolved(scenario: &Scenario) -> Vec<String> {
     for (node, state) in &scenario.initial {
         lines.push(format!("initial   node {node} {}", json(state)));
     }
+    lines.extend(scenario.past.iter().map(|past| format!("past      {}", json(past))));
     if scenario.program != ProgramOptions::default() {
         lines.push(format!("program   {}", json(&scenario.program)));
     }
@@ -33,6 +35,9 @@ pub fn resolved(scenario: &Scenario) -> Vec<String> {
         network.corrupt,
         network.fifo
     ));
+    let limit =
+        |bandwidth: Bandwidth| (!bandwidth.is_unlimited()).then(|| format!("  bandwidth {bandwidth}"));
+    lines.extend(limit(network.bandwidth));
     lines.extend(network.links.iter().map(|rule| format!("  link    {}", json(rule))));
     let storage = &scenario.storage;
     let capacity = storage.capacity.map_or_else(|| "none".to_string(), |bytes| bytes.to_string());
@@ -43,6 +48,7 @@ pub fn resolved(scenario: &Scenario) -> Vec<String> {
         plain(&value(&storage.crash)),
         storage.torn
     ));
+    lines.extend(limit(storage.bandwidth));
     for (node, disk) in &storage.nodes {
         lines.push(format!("  node {node}  {}", json(&disk)));
     }

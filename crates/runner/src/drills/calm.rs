@@ -81,7 +81,7 @@ impl<'r, 's> Calm<'r, 's> {
         let NodeState { members: configuration, term, .. } = state_of(&run.sim, leader);
         require(configuration.is_voter(leader), "a leader that is a voter")?;
         let members: Vec<ProcessId> = running.filter(|node| configuration.contains(*node)).collect();
-        let options: Vec<RaftOptions> = members.iter().map(|node| run.scenario.options_of(node.0)).collect();
+        let options: Vec<RaftOptions> = members.iter().map(|node| run.options_of(node.0)).collect();
         let (times, term) = (Times::of(&options), *term);
         require(
             times.heartbeat <= times.part(2),
@@ -127,7 +127,7 @@ impl<'r, 's> Calm<'r, 's> {
     }
 
     pub(super) fn options(&self, node: ProcessId) -> RaftOptions {
-        self.run.scenario.options_of(node.0)
+        self.run.options_of(node.0)
     }
 
     pub(super) fn all_have(&self, option: impl Fn(&RaftOptions) -> bool) -> bool {
@@ -136,6 +136,14 @@ impl<'r, 's> Calm<'r, 's> {
 
     pub(super) fn has(&self, feature: Feature) -> bool {
         self.run.kinds.all_have(feature)
+    }
+
+    pub(super) fn require_feature(&self, feature: Feature) -> Result<(), Abort> {
+        require(self.has(feature), &feature.to_string())
+    }
+
+    pub(super) fn is_voter(&self, node: ProcessId) -> bool {
+        self.state(self.leader).members.is_voter(node)
     }
 
     pub(super) fn followers(&self) -> Vec<ProcessId> {
@@ -204,12 +212,19 @@ impl<'r, 's> Calm<'r, 's> {
     /// Returns the number of messages that a member may need to catch up, one after the other: an entry or a snapshot chunk each.
     pub(super) fn lag(&self) -> u64 {
         let applied = self.members.iter().map(|node| self.state(*node).applied).min().unwrap_or(0);
-        self.state(self.leader).log.last_index().saturating_sub(applied) + self.run.snapshot_parts()
+        let log = &self.state(self.leader).log;
+        log.last_index().saturating_sub(applied.max(log.base().saturating_sub(1))) + self.run.snapshot_parts()
     }
 
     /// Returns the time in which a member must catch up, even under load.
     pub(super) fn catch_up_time(&self) -> Span {
         self.times.pace().times(self.lag() + 4).plus(self.times.heartbeat.times(4))
+    }
+
+    /// Returns the time in which a member with an empty disk must catch up.
+    pub(super) fn refill_time(&self) -> Span {
+        let log = &self.state(self.leader).log;
+        self.catch_up_time().plus(self.times.pace().times(log.last_index() - log.base()))
     }
 
     /// Waits until all members have stored and applied the leader's log, and the leader knows it.

@@ -2,6 +2,7 @@
 
 use super::calm::SPARE;
 use super::{Abort, Calm, require};
+use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Compact, ReadKind, Step, Target};
@@ -21,12 +22,30 @@ impl Calm<'_, '_> {
     pub(super) fn rejoin(&mut self) -> Result<(), Abort> {
         require(self.all_have(|raft| raft.pre_vote && raft.check_quorum), "`pre_vote` and `check_quorum`")?;
         let process = self.follower(Self::can_spare, SPARE)?;
-        // Nothing is written meanwhile, so its log could win an election.
         self.run.inject(&Fault::Isolate { process, in_flight: InFlight::Drop })?;
         self.pass(self.times.election.1.times(2))?;
         self.on(process, Step::Reconnect)?;
         self.pass(self.times.election.1)?;
         self.write()
+    }
+
+    pub(super) fn refill(&mut self) -> Result<(), Abort> {
+        self.require_feature(Feature::Refill)?;
+        let node = self.follower(Self::can_spare, SPARE)?;
+        require(!self.run.is_program(node), "files that can be copied")?;
+        let is_wiped = self.run.draws(&"drill").coin();
+        if !is_wiped {
+            self.on(node, Step::Backup)?;
+        }
+        self.load(2)?;
+        self.settle()?;
+        self.crash(node)?;
+        self.on(node, if is_wiped { Step::Wipe } else { Step::Restore })?;
+        // A quorum of other nodes has every entry, and the drill fails if there is an election. So no promise of it matters.
+        self.run.declare_contents(node);
+        self.run.damages.losses.remove(&node);
+        self.run.direct(Directive::Replaced { node });
+        self.restart(node)
     }
 
     pub(super) fn catch_up(&mut self) -> Result<(), Abort> {

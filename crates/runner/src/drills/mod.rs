@@ -3,9 +3,11 @@
 //!
 //! `calm.rs` sets the cluster up and derives the time limits; the other files have the drills.
 
+mod absence;
 mod bounds;
 mod calm;
 mod followers;
+mod members;
 mod planned;
 mod requests;
 
@@ -76,6 +78,8 @@ impl Runner<'_> {
 impl Calm<'_, '_> {
     fn drill(&mut self, drill: Drill) -> Result<(), Abort> {
         require(!self.run.is_waived(Property::Convergence), "disks that kept their data")?;
+        // Nothing is written before `rejoin`, so that the log of its follower could win an election.
+        self.traffic(drill != Drill::Rejoin)?;
         match drill {
             Drill::All => unreachable!("`expanded` replaces it"),
             Drill::Requests => self.all_requests(),
@@ -84,11 +88,27 @@ impl Calm<'_, '_> {
             Drill::CatchUp => self.catch_up(),
             Drill::SlowStateMachine => self.slow_state_machine(),
             Drill::Idle => self.idle(),
+            Drill::Growth => self.growth(),
+            Drill::Outage => self.outage(),
+            Drill::Restarts => self.restarts(),
+            Drill::SteadyLoad => self.steady_load(),
+            Drill::Overload => self.overload(),
+            Drill::Refill => self.refill(),
+            Drill::ChangeMembers => self.change_members(),
+            Drill::ReplaceNode => self.replace_node(),
             Drill::Transfer => self.transfer(),
             Drill::FailedTransfer => self.failed_transfer(),
             Drill::RollingRestart => self.rolling_restart(),
+            Drill::RollingUpgrade => self.rolling_upgrade(),
+            Drill::StuckFollower => self.stuck_follower(),
             Drill::RemoveLeader => self.remove_leader(),
-        }?;
-        self.settle()
+        }
+        .or_else(|abort| match abort {
+            // The next drill needs a cluster at rest.
+            Abort::Skip(_) => self.settle().and(Err(abort)),
+            Abort::Halt(_) => Err(abort),
+        })?;
+        self.settle()?;
+        self.await_reads()
     }
 }

@@ -6,7 +6,10 @@ use crate::{Cluster, state_of};
 use seaworthy_checker::record::Members;
 use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
-use seaworthy_scenario::{Answer, Change, MemberChange, MemberChanges, Step, Target, Transfer, Transition};
+use seaworthy_scenario::{
+    Answer, Change, MemberChange, MemberChanges, RaftChange, RestartWith, Step, Target, Transfer, Transition,
+    Version,
+};
 use sim_core::{ProcessId, VirtualTime};
 
 impl Calm<'_, '_> {
@@ -15,7 +18,10 @@ impl Calm<'_, '_> {
         self.require_feature(Feature::Transfer)?;
         let successor = self.follower(Self::is_voter, "a second voter")?;
         self.ask_for_transfer(successor)?;
+        let (old, within) = (self.leader, self.times.election.0);
         self.await_successor(self.run.sim.now())?;
+        let operation = "hand over to the node that it was given".to_string();
+        self.demand(self.leader == successor, old, Facts::OperationNotDone { operation, within })?;
         self.all_requests()
     }
 
@@ -26,26 +32,102 @@ impl Calm<'_, '_> {
         self.crash(successor)?;
         self.ask_for_transfer(successor)?;
         self.pass(self.times.election.1.plus(self.times.heartbeat.times(2)))?;
+        if self.has(Feature::HandOver) {
+            // By now it knows that this cannot succeed.
+            self.ask_for_transfer(successor)?;
+        }
         self.all_requests()?;
         self.restart(successor)
     }
 
     pub(super) fn rolling_restart(&mut self) -> Result<(), Abort> {
-        self.require_equal_priorities()?;
-        require(self.all_have(|raft| raft.transfer_on_shutdown), "`transfer_on_shutdown`")?;
-        require(self.members.iter().all(|node| self.can_spare(*node)), SPARE)?;
-        for node in self.members.clone() {
-            let began = self.run.sim.now();
-            self.on(node, Step::Shutdown)?;
-            self.members.retain(|member| *member != node);
-            if node == self.leader {
-                self.await_successor(began)?;
-            }
-            self.write()?;
-            self.restart(node)?;
-            self.settle()?;
+        self.roll(None, None)
+    }
+
+    pub(super) fn rolling_upgrade(&mut self) -> Result<(), Abort> {
+        self.require_feature(Feature::Operations)?;
+        let has_previous = self.members.iter().any(|node| self.run.runs_previous(*node))
+            || self.run.kinds.declarations().all(|node| node.previous().is_some());
+        // The time limits follow from the options that nodes have now, and a step can only return to the first ones.
+        let may_change = self.run.operated.options.is_empty();
+        require(has_previous || may_change, "a previous version, or nodes with their first options")?;
+        let own = self.options(self.leader);
+        let other = RaftChange {
+            entries_per_append: self
+                .has(Feature::EntriesPerAppend)
+                .then_some(if own.entries_per_append == 1 { 64 } else { 1 }),
+            in_flight_messages: self
+                .has(Feature::InFlightMessages)
+                .then_some(if own.in_flight_messages < 4 { 256 } else { 2 }),
+            snapshot_chunk: self
+                .has(Feature::SnapshotChunks)
+                .then_some((own.snapshot_chunk * 3).min(1 << 20)),
+            ..RaftChange::default()
+        };
+        for (raft, version) in [(other, Version::Previous), (RaftChange::default(), Version::Current)] {
+            self.roll(may_change.then_some(raft), has_previous.then_some(version))?;
         }
         Ok(())
+    }
+
+    /// Shuts down and restarts each member in turn, with these options and this version.
+    fn roll(&mut self, raft: Option<RaftChange>, version: Option<Version>) -> Result<(), Abort> {
+        self.require_hand_over()?;
+        require(self.members.iter().all(|node| self.can_spare(*node)), SPARE)?;
+        for node in self.members.clone() {
+            self.shut_down(node)?;
+            self.write()?;
+            if raft.is_some() || version.is_some() {
+                let (nodes, raft) = (Target::Node(node.0), raft.clone().map(Box::new));
+                self.run.step(&Step::RestartWith(RestartWith { nodes, raft, version }))?;
+            }
+            self.restart(node)?;
+            self.settle()?;
+            self.traffic(true)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn stuck_follower(&mut self) -> Result<(), Abort> {
+        self.require_feature(Feature::HandOver)?;
+        self.require_hand_over()?;
+        // Otherwise every follower looks stuck for as long as the leader can wait.
+        require(
+            self.times.waiting.times(2) <= self.times.election.0,
+            "a state machine that is faster than half an election",
+        )?;
+        let old = self.leader;
+        let voters = self.followers().into_iter().filter(|node| self.is_voter(*node)).count();
+        require(voters > 1 && self.can_spare(old), "three voters")?;
+        // A voter that is about to leave is no successor.
+        require(!self.state(old).members.is_joint(), "a configuration that is not joint")?;
+        let node = self.follower(Self::is_voter, "a second voter")?;
+        self.settle()?;
+        let rest_suffices =
+            self.state(old).members.is_quorum(|it| it != old && it != node && self.members.contains(&it));
+        let holds_disk = rest_suffices && self.run.draws(&"drill").coin();
+        self.on(node, if holds_disk { Step::HoldWrites } else { Step::HoldApplies })?;
+        self.shut_down(old)?;
+        let (operation, within) = ("hand over to a node that can serve".to_string(), self.times.election.0);
+        self.demand(self.leader != node, old, Facts::OperationNotDone { operation, within })?;
+        self.on(node, if holds_disk { Step::ReleaseWrites } else { Step::ReleaseApplies })?;
+        self.restart(old)?;
+        self.settle()?;
+        self.all_requests()
+    }
+
+    fn require_hand_over(&self) -> Result<(), Abort> {
+        self.require_equal_priorities()?;
+        require(self.all_have(|raft| raft.transfer_on_shutdown), "`transfer_on_shutdown`")
+    }
+
+    fn shut_down(&mut self, node: ProcessId) -> Result<(), Abort> {
+        // A leader that chooses its successor first waits for an entry to be applied, and serves meanwhile.
+        let began =
+            self.run.sim.now().after(self.times.waiting.times(2 * u64::from(self.has(Feature::HandOver))));
+        self.on(node, Step::Shutdown)?;
+        self.members.retain(|member| *member != node);
+        if node == self.leader { self.await_successor(began) } else { Ok(()) }
     }
 
     pub(super) fn remove_leader(&mut self) -> Result<(), Abort> {
@@ -77,18 +159,10 @@ impl Calm<'_, '_> {
         self.all_requests()
     }
 
-    fn require_feature(&self, feature: Feature) -> Result<(), Abort> {
-        require(self.has(feature), &feature.to_string())
-    }
-
     /// Voters refuse a successor of lower priority, by design.
     fn require_equal_priorities(&self) -> Result<(), Abort> {
         let priority = self.options(self.leader).priority;
         require(self.all_have(|raft| raft.priority == priority), "equal priorities")
-    }
-
-    fn is_voter(&self, node: ProcessId) -> bool {
-        self.state(self.leader).members.is_voter(node)
     }
 
     fn ask_for_transfer(&mut self, successor: ProcessId) -> Result<(), Abort> {
@@ -109,6 +183,14 @@ impl Calm<'_, '_> {
         if let Some(new) = new {
             (self.leader, self.term) = (new, self.state(new).term);
         }
-        self.demand(new.is_some(), old, Facts::NoSuccessor { within })
+        self.demand(new.is_some(), old, Facts::NoSuccessor { within })?;
+        // With a small `snapshot_keep`, a follower that lacks one entry may need a whole snapshot before it can help to commit.
+        let base = self.state(self.leader).log.base();
+        let can_help =
+            |sim: &Cluster<'_>| followers.iter().all(|node| state_of(sim, *node).log.last_index() >= base);
+        if !can_help(&self.run.sim) {
+            self.wait(self.catch_up_time(), can_help)?;
+        }
+        Ok(())
     }
 }

@@ -1,12 +1,15 @@
 //! **Availability**: writes and reads of every kind are served in time.
 
 use super::{Abort, Calm};
+use crate::adapter::{Reading, Request};
+use crate::kind::running;
 use crate::liveness::Probe;
 use crate::request_tracker::ReadResult;
-use crate::{Cluster, state_of};
-use seaworthy_checker::violation::Facts;
+use crate::{Cluster, all_nodes, state_of};
+use seaworthy_checker::record;
+use seaworthy_checker::violation::{Facts, Kept};
 use seaworthy_node::Feature;
-use seaworthy_scenario::{Propose, Read, ReadAnswer, ReadKind, Step, Target};
+use seaworthy_scenario::{Propose, Read, ReadKind, Step, Target};
 use sim_core::{ProcessId, Span, VirtualTime};
 
 impl Calm<'_, '_> {
@@ -33,33 +36,110 @@ impl Calm<'_, '_> {
         }
     }
 
+    pub(super) fn steady_load(&mut self) -> Result<(), Abort> {
+        self.require_feature(Feature::Operations)?;
+        self.settle()?;
+        let (leader, within) = (self.leader, self.times.request());
+        // Shorter than a batch, unless that would need very many requests.
+        let gap = match self.options(leader).batch_delay.nanos() {
+            0 => within.nanos() / 64,
+            batch => (batch / 2).clamp(within.nanos() / 256, within.nanos() / 64),
+        };
+        let (deadline, first) = (self.run.sim.now().after(within), self.propose()?);
+        let index = first.index(&self.run.sim).unwrap_or(0);
+        self.run.sim.observer_mut().requests.track_reads(true);
+        self.traffic(false)?;
+        self.run.sim.observer_mut().requests.track_reads(false);
+        let waits = |calm: &Self| {
+            calm.run
+                .sim
+                .observer()
+                .requests
+                .tracked_reads()
+                .iter()
+                .find(|read| read.end.is_none())
+                .map(|read| read.node)
+        };
+        while (self.state(leader).applied < index || waits(self).is_some()) && self.run.sim.now() < deadline {
+            self.pass(Span::from_nanos(gap.max(1)))?;
+            self.propose()?;
+            self.traffic(false)?;
+        }
+        self.demand(self.state(leader).applied >= index, leader, Facts::WriteNotServed { within })?;
+        let node = waits(self).unwrap_or(leader);
+        let kind = if node == leader { record::ReadKind::ReadIndex } else { record::ReadKind::Follower };
+        self.demand(waits(self).is_none(), node, Facts::ReadNotServed { kind, within })
+    }
+
     pub(super) fn read(&mut self, node: ProcessId, kind: ReadKind, within: Span) -> Result<(), Abort> {
         if !self.has(Feature::Reads) {
             return Ok(());
         }
-        let (at, expect) = (Target::Node(node.0), ReadAnswer::Any);
-        self.run.step(&Step::Read(Read {
-            at,
-            kind,
-            key: None,
-            expect,
-            at_least_index: None,
-            within,
-            bind: None,
-        }))?;
+        self.run.step(&Step::Read(Read { at: Target::Node(node.0), within, ..Read::at_leader(kind) }))?;
         let reads = self.run.sim.observer().requests.tracked_reads();
         let is_served = reads.iter().any(|read| matches!(read.end, Some(ReadResult::Served(_))));
         let kind = crate::steps::read_kind(kind);
         self.demand(is_served, node, Facts::ReadNotServed { kind, within })
     }
 
+    /// Starts a read at every member, and a write unless writes are slow. They go on during what follows.
+    pub(super) fn traffic(&mut self, writes: bool) -> Result<(), Abort> {
+        if writes && self.times.waiting <= self.times.round_trip.times(2) {
+            self.propose()?;
+        }
+        if self.has(Feature::Reads) {
+            let followers = if self.has(Feature::FollowerReads) { self.followers() } else { Vec::new() };
+            self.run.annotate(if followers.is_empty() {
+                "read at the leader"
+            } else {
+                "read at every member"
+            });
+            let reads = followers.into_iter().map(|node| (node, record::ReadKind::Follower));
+            for (node, kind) in [(self.leader, record::ReadKind::ReadIndex)].into_iter().chain(reads) {
+                self.run.sim.request(node, Request::Read(Reading { key: None, kind }));
+            }
+        }
+        Ok(self.run.check()?)
+    }
+
+    /// Waits until every read is served or refused. Other nodes may drop a read when the leader changes.
+    pub(super) fn await_reads(&mut self) -> Result<(), Abort> {
+        for node in
+            self.members.clone().into_iter().filter(|_| self.has(Feature::Operations)).collect::<Vec<_>>()
+        {
+            let waiting = |sim: &Cluster<'_>| running(sim, node).map_or(0, |it| it.waiting_reads() as u64);
+            let are_answered = self.wait(self.times.election.1.times(2), |sim| waiting(sim) == 0)?;
+            self.demand(
+                are_answered,
+                node,
+                Facts::KeepsTooMuch { kept: Kept::Reads, count: waiting(&self.run.sim), max: 0 },
+            )?;
+            // A client waits for one command at a time.
+            let count = running(&self.run.sim, node).map_or(0, |it| it.waiting_writes() as u64);
+            let max = u64::from(self.run.sim.count()) - all_nodes(&self.run.sim).count() as u64;
+            self.demand(count <= max, node, Facts::KeepsTooMuch { kept: Kept::Requests, count, max })?;
+        }
+        Ok(())
+    }
+
     /// Proposes a command to the leader.
     pub(super) fn propose(&mut self) -> Result<Probe, Abort> {
+        self.propose_padded(None)
+    }
+
+    /// Proposes a command of this size. Its probe finds it only if it is not padded.
+    pub(super) fn propose_padded(&mut self, bytes: Option<u32>) -> Result<Probe, Abort> {
+        self.propose_at(self.leader, bytes)
+    }
+
+    /// Proposes a command to a member, which may forward it.
+    pub(super) fn propose_at(&mut self, node: ProcessId, bytes: Option<u32>) -> Result<Probe, Abort> {
         self.commands += 1;
         let command = format!("seaworthy drill {}", self.commands);
         let probe = Probe::new(&self.run.sim, self.leader, &command);
         self.run.step(&Step::Propose(Propose {
-            to: Target::Node(self.leader.0),
+            to: Target::Node(node.0),
+            bytes,
             ..Propose::to_leader(command)
         }))?;
         Ok(probe)
@@ -83,15 +163,16 @@ impl Calm<'_, '_> {
         self.demand(is_served, leader, Facts::WriteNotServed { within })
     }
 
-    fn time_until(&self, then: VirtualTime) -> Span {
+    pub(super) fn time_until(&self, then: VirtualTime) -> Span {
         let now = self.run.sim.now();
         then.max(now).since(now)
     }
 
-    /// Writes `count` times at a pace that every follower can keep.
+    /// Reads and writes `count` times, at a pace that every follower can keep.
     pub(super) fn load(&mut self, count: u64) -> Result<(), Abort> {
         for _ in 0..count {
             let next = self.run.sim.now().after(self.times.pace());
+            self.traffic(false)?;
             self.write()?;
             self.pass(self.time_until(next))?;
         }

@@ -135,7 +135,7 @@ impl Event {
 
 /// Returns the length of a wait.
 fn wait(runner: &Runner<'_>) -> Span {
-    let timeouts = (0..runner.scenario.nodes).map(|node| runner.scenario.options_of(node).election_timeout.1);
+    let timeouts = (0..runner.scenario.nodes).map(|node| runner.options_of(node).election_timeout.1);
     timeouts.fold(Span::ZERO, Span::max).plus(Span::from_millis(1))
 }
 
@@ -163,7 +163,7 @@ impl Action {
             }
             Self::Read => Step::Read(Read {
                 at: nodes,
-                kind: if runner.scenario.options_of(node.0).lease_reads {
+                kind: if runner.options_of(node.0).lease_reads {
                     ReadKind::Lease
                 } else {
                     ReadKind::ReadIndex

@@ -6,6 +6,7 @@ use crate::adapter::AnyProcess;
 use crate::damage::Damages;
 use crate::fault_model::NEEDS_LEASES;
 use crate::kind::Kinds;
+use crate::operated::Operated;
 use crate::steps::clients::OpenCalls;
 use crate::{
     Cluster, DynObserver, Halt, Limits, Observers, Outcome, RequestTracker, Run, Runner, StatsCollector,
@@ -52,6 +53,7 @@ pub(super) struct Origin {
     observers: (Judge, RequestTracker, StatsCollector),
     damages: Damages,
     held_applies: BTreeSet<ProcessId>,
+    operated: Operated,
     pub(super) kinds: Kinds,
     /// A violation on the way to this state.
     pub(super) violation: Option<Violation>,
@@ -69,9 +71,9 @@ impl Origin {
         let violation = runner.verdict(played, true).err();
         let Observers { judge, requests, stats, .. } = runner.sim.observer();
         let (sim, observers) = (runner.sim.unwatched(), (judge.clone(), requests.clone(), stats.clone()));
-        let Runner { damages, held_applies, kinds, .. } = { runner };
+        let Runner { damages, held_applies, operated, kinds, .. } = { runner };
         scenario.steps.extend(steps);
-        Ok(Self { scenario, sim, observers, damages, held_applies, kinds, violation })
+        Ok(Self { scenario, sim, observers, damages, held_applies, operated, kinds, violation })
     }
 
     pub(super) fn waivers(&self) -> &[(Property, String)] {
@@ -95,6 +97,7 @@ impl Origin {
         let mut runner =
             Runner::new(scenario, scenario.seed.0, Limits::of(scenario), self.kinds.clone(), self.cluster());
         runner.held_applies.clone_from(&self.held_applies);
+        runner.operated.clone_from(&self.operated);
         runner
     }
 
@@ -170,7 +173,12 @@ impl Runner<'_> {
         }
         let at_once = Latency::Constant(Span::ZERO);
         if all_nodes(sim).any(|node| sim.disk_quality(node).notice != at_once) {
-            wanted.push(Step::SlowDisk(SlowDisk { nodes: Target::All, write: None, notice: Some(at_once) }));
+            wanted.push(Step::SlowDisk(SlowDisk {
+                nodes: Target::All,
+                write: None,
+                notice: Some(at_once),
+                bandwidth: None,
+            }));
         }
         if all_nodes(sim).any(|node| sim.is_paused(node)) {
             wanted.push(Step::Resume(all()));
@@ -185,7 +193,7 @@ impl Runner<'_> {
         self.open_calls = OpenCalls::default();
         // The built-in node measures its leases with its clock.
         let may_use_timers = |node: ProcessId| {
-            self.kinds[node].declaration().name() != BUILTIN && self.scenario.options_of(node.0).lease_reads
+            self.kinds[node].declaration().name() != BUILTIN && self.options_of(node.0).lease_reads
         };
         let (waives_leases, now) = (all_nodes(&self.sim).any(may_use_timers), self.now());
         let judge = &mut self.sim.observer_mut().judge;

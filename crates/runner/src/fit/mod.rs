@@ -129,6 +129,7 @@ fn in_words(lack: Lack, node: &Declaration) -> String {
         Lack::Feature(feature) => format!("{name} lacks {feature}"),
         Lack::Threads => format!("{name} is not a whole program, and has no threads to stall"),
         Lack::Program(does) => format!("{name} is a whole program, which {does}"),
+        Lack::Other(does) => format!("{name} {does}"),
     }
 }
 

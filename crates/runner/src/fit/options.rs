@@ -2,7 +2,9 @@
 
 use core::mem::take;
 use seaworthy_node::{Declaration, Difference, Feature};
-use seaworthy_scenario::{InitialEntry, InitialState, NodeKey, RaftChange, RaftOptions, Scenario};
+use seaworthy_scenario::{
+    InitialEntry, InitialState, NodeKey, RaftChange, RaftOptions, RestartWith, Scenario, Step,
+};
 
 /// Makes the built-in node behave like another one.
 type Imitate = fn(&mut Scenario);
@@ -49,6 +51,16 @@ pub(super) const fn is_tuning(feature: Feature) -> bool {
     )
 }
 
+/// Visits the options of every `restart_with`.
+fn for_each_change(steps: &mut [Step], visit: &mut dyn FnMut(&mut RaftChange)) {
+    for step in steps {
+        if let Step::RestartWith(RestartWith { raft: Some(change), .. }) = step {
+            visit(change);
+        }
+        super::steps::for_each_block(step, |steps| for_each_change(steps, visit));
+    }
+}
+
 /// Sets the options of a feature to what a node without it does.
 pub(super) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declaration) {
     let without =
@@ -59,6 +71,9 @@ pub(super) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declarati
             scenario.node_options.retain(|_, own| {
                 let was_set = $(own.$option.take().is_some())|+;
                 !was_set || *own != RaftChange::default()
+            });
+            for_each_change(&mut scenario.steps, &mut |own| {
+                $(own.$option = None;)+
             });
         }};
     }
@@ -84,6 +99,7 @@ pub(super) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declarati
         Feature::Snapshots => {
             reset!(snapshot_after);
             scenario.initial.retain(|_, disk| disk.snapshot.is_none());
+            scenario.past.take_if(|past| past.index > past.entries.into());
         }
         Feature::ConfigurationChanges => {
             let nodes = usize::from(scenario.nodes);

@@ -20,7 +20,13 @@ pub(super) fn against_step(step: &Step, program: &Program) -> Option<&'static st
         Step::Pin(Pin::ElectionTimeout(_)) => Some(TIMERS),
         Step::HoldApplies(_) | Step::CompleteApply(_) | Step::ReleaseApplies(_) => Some(APPLIES),
         Step::Compact(_) => Some("compacts its log by itself"),
-        Step::Rot(_) | Step::MisdirectWrite(_) | Step::LieAboutFsync(_) if !program.has_files => Some(FILES),
+        Step::Backup(_) | Step::Restore(_) | Step::LoseFile(_) | Step::ForceNewCluster(_) => Some(FORMAT),
+        Step::Redirect(_) => Some("takes an answer for that of the node that it has called"),
+        Step::Rot(_) | Step::MisdirectWrite(_) | Step::LieAboutFsync(_) | Step::FailRead(_)
+            if !program.has_files =>
+        {
+            Some(FILES)
+        }
         Step::Rot(Rot { file, .. }) | Step::MisdirectWrite(MisdirectWrite { file, .. }) => {
             (*file != File::Log).then_some("has all its files under the name `log`")
         }
@@ -28,6 +34,7 @@ pub(super) fn against_step(step: &Step, program: &Program) -> Option<&'static st
         Step::Crash(_)
         | Step::CrashAt(_)
         | Step::Reboot(_)
+        | Step::RestartWith(_)
         | Step::Shutdown(_)
         | Step::FailWrite(_)
         | Step::FillDisk(_)
@@ -68,7 +75,11 @@ pub(super) struct Change {
 
 /// Every such change.
 pub(super) const CHANGES: [Change; 6] = [
-    Change { why: FORMAT, is_tuning: false, apply: |scenario, _| scenario.initial.clear() },
+    Change {
+        why: FORMAT,
+        is_tuning: false,
+        apply: |scenario, _| (scenario.initial, scenario.past) = Default::default(),
+    },
     Change { why: FILES, is_tuning: false, apply: remove_capacities },
     Change {
         why: COMMANDS,

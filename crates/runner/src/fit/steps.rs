@@ -1,7 +1,7 @@
 //! What each step needs of a node.
 
 use super::programs;
-use seaworthy_node::{Declaration, Feature, Transition as NodeTransition};
+use seaworthy_node::{Convention, Declaration, Feature, Transition as NodeTransition};
 use seaworthy_scenario::{
     Always, Assert, Call, Change, Fate, If, MemberChange, Pin, Predicate, Read, ReadKind, Scenario, Step,
     Transition, Until,
@@ -15,6 +15,8 @@ pub(crate) enum Lack {
     Threads,
     /// It is a whole program, which does this.
     Program(&'static str),
+    /// It does this.
+    Other(&'static str),
 }
 
 /// Returns why a node cannot do the step itself.
@@ -23,12 +25,23 @@ pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
         Some(program) => programs::against_step(step, program).map(Lack::Program),
         None => matches!(step, Step::Stall(_) | Step::StallRandomly(_)).then_some(Lack::Threads),
     };
-    lacking_feature(step, node).map(Lack::Feature).or(by_kind)
+    let other = match step {
+        Step::RestartWith(restart) if restart.version.is_some() && node.previous().is_none() => {
+            Some(Lack::Other("has no previous version"))
+        }
+        Step::Redirect(_) if node.follows(Convention::OrderedTransport) => {
+            Some(Lack::Other("has an ordered transport"))
+        }
+        _ => None,
+    };
+    lacking_feature(step, node).map(Lack::Feature).or(by_kind).or(other)
 }
 
 fn lacking_feature(step: &Step, node: &Declaration) -> Option<Feature> {
     let needed: &[Feature] = match step {
-        Step::Transfer(_) => &[Feature::Transfer],
+        Step::Transfer(_) | Step::HandOver(_) => &[Feature::Transfer],
+        Step::Replace(_) => &[Feature::ConfigurationChanges],
+        Step::ForceNewCluster(_) => &[Feature::ConfigurationChanges, Feature::Snapshots],
         Step::ForgetLeader(_) => &[Feature::ForgetLeader],
         Step::ReportUnreachable(_) => &[Feature::ReportUnreachable],
         Step::Snapshot(_) | Step::Compact(_) => &[Feature::Snapshots],
@@ -133,7 +146,7 @@ pub(super) fn retain(steps: &mut Vec<Step>, node: &Declaration) {
     if let Some((lack, verb)) = removed.filter(|_| steps.is_empty()) {
         steps.push(Step::Note(match lack {
             Lack::Feature(feature) => format!("left out: {feature}"),
-            Lack::Threads | Lack::Program(_) => format!("left out: `{verb}`"),
+            Lack::Threads | Lack::Program(_) | Lack::Other(_) => format!("left out: `{verb}`"),
         }));
     }
 }

@@ -20,7 +20,7 @@ impl Runner<'_> {
     /// - for clients, the time until they give up, and the timeouts of four more requests.
     pub(super) fn budget(&self) -> Span {
         let longest = |span: fn(&RaftOptions) -> Span| {
-            let spans = all_nodes(&self.sim).map(|node| span(&self.scenario.options_of(node.0)));
+            let spans = all_nodes(&self.sim).map(|node| span(&self.options_of(node.0)));
             spans.max().unwrap_or_default()
         };
         let write = all_nodes(&self.sim).map(|node| {
@@ -37,12 +37,16 @@ impl Runner<'_> {
             .plus(gathered);
         let logs = all_nodes(&self.sim).map(|node| {
             let node = &self.sim.observer().judge.cluster().nodes[node.index()];
-            node.log.last_index().max(node.durable.log.last_index())
+            [&node.log, &node.durable.log]
+                .map(|log| log.last_index() - log.base())
+                .into_iter()
+                .max()
+                .unwrap_or(0)
         });
         let entries = logs.max().unwrap_or_default() + 20;
         let batch =
             |raft: RaftOptions| if raft.bytes_per_append.is_some() { 1 } else { raft.entries_per_append };
-        let batch = all_nodes(&self.sim).map(|node| batch(self.scenario.options_of(node.0))).min();
+        let batch = all_nodes(&self.sim).map(|node| batch(self.options_of(node.0))).min();
         let batches = entries / u64::from(batch.unwrap_or(1).max(1)) + 20;
         let clients = self
             .scenario
@@ -65,7 +69,7 @@ impl Runner<'_> {
         let bytes = 2 * (largest.unwrap_or(0).max(machines.unwrap_or(0)) as u64) + 1_024;
         // A step may have requested a snapshot even if nodes take none by themselves.
         let parts = all_nodes(&self.sim).filter_map(|node| {
-            let raft = self.scenario.options_of(node.0);
+            let raft = self.options_of(node.0);
             let is_possible = raft.snapshot_after.is_some() || largest.is_some_and(|largest| largest > 0);
             is_possible.then(|| bytes / u64::from(raft.snapshot_chunk.max(1)))
         });
@@ -77,21 +81,20 @@ impl Runner<'_> {
         if let End::Live(Live { stable_for: Some(span), .. }) = self.scenario.end {
             return span;
         }
-        let shortest =
-            all_nodes(&self.sim).map(|node| self.scenario.options_of(node.0).election_timeout.0).min();
+        let shortest = all_nodes(&self.sim).map(|node| self.options_of(node.0).election_timeout.0).min();
         shortest.unwrap_or_default().times(10)
     }
 
     /// Returns how long only heartbeats may be sent: four times the longest heartbeat interval.
     pub(super) fn quiet_min(&self) -> Span {
-        let heartbeat = all_nodes(&self.sim).map(|node| self.scenario.options_of(node.0).heartbeat).max();
+        let heartbeat = all_nodes(&self.sim).map(|node| self.options_of(node.0).heartbeat).max();
         heartbeat.unwrap_or_default().times(4)
     }
 
     /// Whether heartbeats arrive before any follower times out. With different options per node this can fail: then no leader
     /// lasts, and the check does not ask for one that does.
     pub(super) fn heartbeats_suffice(&self) -> bool {
-        let options = || all_nodes(&self.sim).map(|node| self.scenario.options_of(node.0));
+        let options = || all_nodes(&self.sim).map(|node| self.options_of(node.0));
         let heartbeat = options().map(|raft| raft.heartbeat).max().unwrap_or_default();
         let shortest = options().map(|raft| raft.election_timeout.0).min().unwrap_or_default();
         heartbeat.plus(self.delay_max()) < shortest

@@ -3,15 +3,17 @@
 use super::core::Core;
 use super::pending::Pending;
 use super::probe::Probe;
-use crate::adapter::Request;
 use crate::adapter::program::Installs;
+use crate::adapter::{Change, Request};
 use crate::kind::{RunningNode, running};
 use crate::programs::snapshot_loop;
 use crate::{Cluster, Halt, Runner, state_of};
-use seaworthy_checker::record::{Directive, Hash64, Role};
+use seaworthy_checker::record::{Directive, Hash64, Members, Role};
 use seaworthy_checker::violation::{Facts, Goal, Property};
+use seaworthy_node::Feature;
 use seaworthy_scenario::{Propose, Step, Target};
 use sim_core::{Fault, ProcessId, Span, VirtualTime};
+use std::collections::BTreeMap;
 
 /// The leadership of a node of the core in one term.
 #[derive(Clone, Copy, Debug)]
@@ -21,6 +23,8 @@ struct Leadership<'a> {
     refused: &'a [ProcessId],
     leader: ProcessId,
     term: u64,
+    /// The changes that were asked to stay joint.
+    explicit: &'a [Vec<Change>],
 }
 
 /// A deadline, and the time limit that it comes from.
@@ -47,11 +51,25 @@ fn needed_again(sim: &Cluster<'_>, core: &Core, stopped: &[ProcessId]) -> Option
         .find(|node| stopped.contains(node) && state_of(sim, leader).members.contains(*node))
 }
 
+/// Returns whether a joint configuration can be the result of these changes. Of several for one node, the last one counts.
+fn could_make(changes: &[Change], joint: &Members) -> bool {
+    let votes = changes.iter().map(|change| match *change {
+        Change::AddVoter(node) => (ProcessId(node.0), true),
+        Change::AddLearner(node) | Change::Remove(node) => (ProcessId(node.0), false),
+    });
+    votes.collect::<BTreeMap<_, _>>().into_iter().all(|(node, votes)| joint.voters.contains(&node) == votes)
+}
+
 impl<'a> Leadership<'a> {
     /// Returns the current leadership if all nodes that must follow do so.
-    fn of(sim: &Cluster<'_>, core: &'a Core, refused: &'a [ProcessId]) -> Result<Self, Pending> {
+    fn of(
+        sim: &Cluster<'_>,
+        core: &'a Core,
+        refused: &'a [ProcessId],
+        explicit: &'a [Vec<Change>],
+    ) -> Result<Self, Pending> {
         let leader = current_leader(sim, core).ok_or(Pending::NoLeader)?;
-        let leadership = Self { core, refused, leader, term: state_of(sim, leader).term };
+        let leadership = Self { core, refused, leader, term: state_of(sim, leader).term, explicit };
         leadership.is_followed(sim).map(|()| leadership)
     }
 
@@ -99,8 +117,10 @@ impl<'a> Leadership<'a> {
             return Err(Pending::Command);
         }
         let last = leader.log.last_index();
-        let is_joint = leader.members.is_joint();
-        if is_joint && running(sim, self.leader).is_some_and(RunningNode::will_leave_joint) {
+        if leader.members.is_joint()
+            && (running(sim, self.leader).is_some_and(RunningNode::will_leave_joint)
+                || !self.explicit.iter().any(|changes| could_make(changes, &leader.members)))
+        {
             return Err(Pending::Joint);
         }
         for node in [self.leader].into_iter().chain(self.followers(sim)) {
@@ -157,6 +177,7 @@ impl Runner<'_> {
         let is_calm = self.heartbeats_suffice();
         let only_elects =
             self.kinds.declarations().any(|it| it.program().is_some_and(|it| it.lacks_commands));
+        let explicit = &self.operated.explicit_changes.clone();
         let mut attempt = 0;
         let mut stopped = Vec::new();
         loop {
@@ -164,14 +185,14 @@ impl Runner<'_> {
             self.run_to(due.at, |sim| {
                 changed(sim, &mut seen)
                     && (needed_again(sim, core, &stopped).is_some()
-                        || Leadership::of(sim, core, refused).is_ok()
+                        || Leadership::of(sim, core, refused, explicit).is_ok()
                         || snapshot_loop(sim).is_some())
             })?;
             if let Some(node) = needed_again(&self.sim, core, &stopped) {
                 self.restart_needed(node, &mut stopped)?;
                 continue;
             }
-            let leadership = match Leadership::of(&self.sim, core, refused) {
+            let leadership = match Leadership::of(&self.sim, core, refused, explicit) {
                 Ok(leadership) => leadership,
                 Err(pending) => {
                     return Err(self.no_progress(Goal::Elect, budget, core, pending));
@@ -196,6 +217,9 @@ impl Runner<'_> {
             if self.lasts_until(&leadership, until)?
                 && (only_elects || self.become_quiet(&leadership, rest, rested)?)
             {
+                if self.should_have_left(leadership.leader) {
+                    return Err(self.no_progress(Goal::Elect, budget, core, Pending::Removed));
+                }
                 self.annotate(format_args!(
                     "live: node {} leads term {}, {all} agree and are quiet",
                     leadership.leader, leadership.term
@@ -207,6 +231,13 @@ impl Runner<'_> {
                 return Err(self.no_progress(Goal::KeepLeader, budget.plus(long), core, pending));
             }
         }
+    }
+
+    /// Returns whether a leader has no vote, although its options say that it steps down then.
+    fn should_have_left(&self, leader: ProcessId) -> bool {
+        !state_of(&self.sim, leader).members.is_voter(leader)
+            && self.options_of(leader.0).step_down_on_removal
+            && self.kinds[leader].declaration().has(Feature::LeadAfterRemoval)
     }
 
     /// Proposes a command, and waits until it is applied, all nodes agree and all clients are answered. Returns false if the
@@ -222,7 +253,7 @@ impl Runner<'_> {
         let is_over = |sim: &Cluster<'_>| {
             !leadership.lasts(sim) || needed_again(sim, leadership.core, stopped).is_some()
         };
-        let patience = self.scenario.options_of(leadership.leader.0).election_timeout.1.times(2);
+        let patience = self.options_of(leadership.leader.0).election_timeout.1.times(2);
         loop {
             let command = self.probe(leadership, attempt);
             if command.index(&self.sim).is_none() {
@@ -303,7 +334,7 @@ impl Runner<'_> {
             return Ok(());
         }
         let members = leader.members.clone();
-        let raft = |node: ProcessId| self.scenario.options_of(node.0);
+        let raft = |node: ProcessId| self.options_of(node.0);
         let undisturbed = core.neighbours(leadership.leader).all(|node| raft(node).check_quorum);
         let disturbs = |node: &ProcessId| {
             let own = state_of(&self.sim, *node);

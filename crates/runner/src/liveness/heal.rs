@@ -6,7 +6,9 @@ use crate::build::disks;
 use crate::kind::{RunningNode, running};
 use crate::{Halt, Runner, all_nodes};
 use seaworthy_scenario::{Nodes, Step, Target};
-use sim_core::{ClockChange, DiskQuality, Fault, InFlight, Latency, LinkQuality, ProcessId, Ratio, Span};
+use sim_core::{
+    Bandwidth, ClockChange, DiskQuality, Fault, InFlight, Latency, LinkQuality, ProcessId, Ratio, Span,
+};
 
 impl Runner<'_> {
     /// Heals the nodes of the core and the clients: links, held messages, crashes, pauses, pins, disks, clocks and held state
@@ -113,7 +115,15 @@ impl Runner<'_> {
         let usual = self.scenario.network.quality();
         let latency = fast_enough(usual.latency, self.delay_max());
         let never = Ratio::ZERO;
-        LinkQuality { latency, loss: never, duplicate: never, reorder: never, corrupt: never, ..usual }
+        LinkQuality {
+            latency,
+            loss: never,
+            duplicate: never,
+            reorder: never,
+            corrupt: never,
+            bandwidth: Bandwidth::UNLIMITED,
+            ..usual
+        }
     }
 
     /// Returns the quality of a healed disk: the usual one, and fast enough for the same reason.
@@ -123,6 +133,7 @@ impl Runner<'_> {
         DiskQuality {
             write: fast_enough(usual.write, delay_max),
             notice: fast_enough(usual.notice, delay_max),
+            bandwidth: Bandwidth::UNLIMITED,
             ..usual
         }
     }
@@ -130,7 +141,7 @@ impl Runner<'_> {
     /// Returns the maximum time for a message or a write after healing: a tenth of the shortest election timeout, and of the
     /// range of timeouts, or most candidates would start at the same time.
     pub(super) fn delay_max(&self) -> Span {
-        let timeouts = || all_nodes(&self.sim).map(|node| self.scenario.options_of(node.0).election_timeout);
+        let timeouts = || all_nodes(&self.sim).map(|node| self.options_of(node.0).election_timeout);
         let shortest = timeouts().map(|(min, _)| min).min().unwrap_or_default().nanos();
         let range = timeouts().map(|(min, max)| max.nanos() - min.nanos()).filter(|range| *range > 0).min();
         Span::from_nanos(shortest.min(range.unwrap_or(shortest)) / 10)
@@ -147,7 +158,7 @@ impl Runner<'_> {
         let link = links.map(|(from, to)| link(from, to)).max().unwrap_or_default();
         let disk = |node| {
             let quality = self.sim.disk_quality(node);
-            quality.write.longest().plus(quality.notice.longest())
+            quality.write.longest().max(self.sim.disk_busy_for(node)).plus(quality.notice.longest())
         };
         link.plus(all_nodes(&self.sim).map(disk).max().unwrap_or_default())
     }

@@ -15,7 +15,6 @@ pub(crate) use heal::fast_enough;
 pub(crate) use probe::Probe;
 
 use crate::adapter;
-use crate::build::membership;
 use crate::kind::{Recovered, RunningNode, running};
 use crate::step_path::StepPath;
 use crate::{Halt, Runner, all_nodes};
@@ -180,11 +179,12 @@ impl Runner<'_> {
     }
 
     fn first_members(&self, node: ProcessId) -> Members {
-        adapter::members(&membership(self.scenario, node))
+        let founders = adapter::members(&self.founders());
+        if founders.contains(node) { founders } else { Members::default() }
     }
 
     fn node_facts(&self, node: ProcessId) -> NodeFacts {
-        let raft = self.scenario.options_of(node.0);
+        let raft = self.options_of(node.0);
         let mut facts = NodeFacts {
             members: Arc::default(),
             members_index: 0,

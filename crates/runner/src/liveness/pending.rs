@@ -17,6 +17,7 @@ pub(super) enum Pending {
     Refused,
     Command,
     Joint,
+    Removed,
     Log(ProcessId),
     Commit(ProcessId, u64),
     Applied(ProcessId, u64),
@@ -75,6 +76,7 @@ impl Runner<'_> {
                 "{name} has not applied a new command: its log ends at index {last}, and it has committed up to index {}",
                 state.commit
             ),
+            Pending::Removed => format!("{name} has lost its vote, but does not step down"),
             Pending::Joint => format!("{name} has not left the joint configuration"),
             Pending::Log(node) => {
                 format!(

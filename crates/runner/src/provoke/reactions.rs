@@ -40,7 +40,7 @@ impl Chain<'_, '_> {
                 let operation = OperationRef::Coming(self.draws.between(1, 6));
                 let when = *self.draws.pick(&[CrashPoint::Before, CrashPoint::Torn, CrashPoint::After]);
                 self.fault(
-                    &Step::CrashAt(CrashAt { node: target(&[node]), operation, when }),
+                    &Step::CrashAt(CrashAt { node: target(&[node]), operation, when, keep: None }),
                     Step::Disarm(alone()),
                 )
             }
@@ -143,7 +143,7 @@ impl Chain<'_, '_> {
             return self.step(&set(target(&[node]), None, Some(Jump::back(JUMP))));
         }
         let allowed =
-            all_nodes(&self.run.sim).map(|node| scenario.options_of(node.0).clock_drift_max.ppm()).min();
+            all_nodes(&self.run.sim).map(|node| self.run.options_of(node.0).clock_drift_max.ppm()).min();
         let ppm = allowed.and_then(|ppm| i32::try_from(ppm).ok()).unwrap_or_default();
         self.fault(&set(Target::All, Some(ppm), None), set(Target::All, Some(0), None))?;
         self.step(&set(target(&[node]), Some(-ppm), None))

@@ -204,7 +204,11 @@ impl Disks {
             | Fault::Misdirect { .. }
             | Fault::CompleteSync { .. }
             | Fault::DisarmCrash { .. }
+            | Fault::KeepAtCrash { .. }
+            | Fault::FailRead { .. }
+            | Fault::LoseFile { .. }
             // These are not disk faults.
+            | Fault::Redirect { .. }
             | Fault::Cut { .. }
             | Fault::Restore { .. }
             | Fault::Isolate { .. }

@@ -201,6 +201,7 @@ impl StatsCollector {
             | Note::ReadRefused { .. }
             | Note::StorageFailed { .. }
             | Note::InvalidSnapshot { .. }
+            | Note::DiffersFromModel { .. }
             | Note::Directive(_)
             | Note::Program(_)
             | Note::StorageCorrupt { .. }

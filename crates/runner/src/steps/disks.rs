@@ -2,8 +2,8 @@
 
 use crate::{Halt, Runner};
 use seaworthy_scenario::{
-    DiskOperation, FailWrite, File, FilePlace, FillDisk, LieAboutFsync, MisdirectWrite, Nodes, Rot, SlowDisk,
-    Step,
+    DiskOperation, FailWrite, File, FilePlace, FillDisk, LieAboutFsync, LoseFile, MisdirectWrite, Nodes, Rot,
+    SlowDisk, Step,
 };
 use sim_core::{DiskQuality, Fault, FileId, FsyncMode, ProcessId, Unsynced};
 
@@ -54,12 +54,36 @@ impl Runner<'_> {
         self.each(step, &lie.nodes, rest, |process| Fault::SetHonesty { process, honesty })
     }
 
+    /// Fails unless a node is down, so that its disk can be `changed`.
+    pub(super) fn require_down(&self, node: ProcessId, changed: &str) -> Result<(), Halt> {
+        if self.sim.is_up(node) {
+            let what = format!("the disk of node {node} cannot be {changed} while the node is up");
+            return Err(self.impossible(format!("{what}: `crash` it first")));
+        }
+        Ok(())
+    }
+
+    pub(super) fn lose_file(&mut self, step: &Step, lose: &LoseFile) -> Result<(), Halt> {
+        for process in self.annotate_step(step, &lose.nodes, "")? {
+            self.require_down(process, "changed")?;
+            let file = self.file_of(process, lose.file)?;
+            if self.sim.file(process, file).is_empty() {
+                continue;
+            }
+            self.inject(&Fault::LoseFile { process, file })?;
+            // No node can tell that it has lost its only file.
+            if self.sim.disk_bytes(process) == 0 {
+                self.note_wipe(process);
+            } else {
+                self.note_damage(process, file);
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn wipe(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         for process in self.annotate_step(step, &nodes.nodes, "")? {
-            if self.sim.is_up(process) {
-                let what = format!("the disk of node {process} cannot be wiped while the node is up");
-                return Err(self.impossible(format!("{what}: `crash` it first")));
-            }
+            self.require_down(process, "wiped")?;
             self.inject(&Fault::WipeDisk { process })?;
             self.note_wipe(process);
         }
@@ -95,6 +119,7 @@ impl Runner<'_> {
             let quality = DiskQuality {
                 write: slow.write.unwrap_or(usual.write),
                 notice: slow.notice.unwrap_or(usual.notice),
+                bandwidth: slow.bandwidth.unwrap_or(usual.bandwidth),
                 ..usual
             };
             self.inject(&Fault::SetDisk { process, quality: Box::new(quality) })?;

@@ -64,7 +64,7 @@ impl Runner<'_> {
     /// Makes one attempt to elect a program. A jump of the clocks would fire the timers of all nodes. So if followers stick to
     /// their leader, that leader hands over.
     fn elect_program(&mut self, node: ProcessId, is_again: bool) -> Result<(), Halt> {
-        let longest = self.scenario.options_of(node.0).election_timeout.1;
+        let longest = self.options_of(node.0).election_timeout.1;
         let leader = |sim: &Cluster<'_>| reached(sim, node).find(|other| is_elected(sim, *other));
         let hands_over = self.has_leases() && self.kinds[node].declaration().has(Feature::Transfer);
         if hands_over && is_again {
@@ -83,7 +83,7 @@ impl Runner<'_> {
 
     /// Whether nodes are known to refuse votes for a while after a message from a leader.
     fn has_leases(&self) -> bool {
-        let checks_quorum = |node: ProcessId| self.scenario.options_of(node.0).check_quorum;
+        let checks_quorum = |node: ProcessId| self.options_of(node.0).check_quorum;
         self.sim.observer().stats.elections() > 0
             && (self.kinds.any_differs(Difference::StickyLeader) || all_nodes(&self.sim).any(checks_quorum))
     }
@@ -101,7 +101,7 @@ impl Runner<'_> {
         let nodes: Vec<ProcessId> = reached(&self.sim, node)
             .filter(|other| of_leaders || !state_of(&self.sim, *other).leads())
             .collect();
-        let timeouts = nodes.iter().map(|other| self.scenario.options_of(other.0).election_timeout.1);
+        let timeouts = nodes.iter().map(|other| self.options_of(other.0).election_timeout.1);
         let Some(longest) = timeouts.max() else { return Ok(()) };
         let nodes = Target::List(nodes.iter().map(|other| Target::Node(other.0)).collect());
         self.step(&Step::SetClock(SetClock {
@@ -114,7 +114,7 @@ impl Runner<'_> {
 
     /// Waits until a candidate has won, or no vote is on its way any more.
     fn await_votes(&mut self, node: ProcessId) -> Result<(), Halt> {
-        let options = self.scenario.options_of(node.0);
+        let options = self.options_of(node.0);
         let deadline = self.sim.now().after(options.election_timeout.0);
         // A node that batches its messages can look quiet for a moment.
         let earliest = self.sim.now().after(options.heartbeat).min(deadline);

@@ -97,10 +97,18 @@ impl Runner<'_> {
             Step::Stall(stall) => self.stall(step, stall),
             Step::StallRandomly(stall) => self.stall_randomly(step, stall),
 
+            // operations.rs, replace.rs
+            Step::RestartWith(restart) => self.restart_with(step, restart),
+            Step::Redirect(redirect) => self.redirect(step, redirect),
+            Step::Backup(nodes) => self.for_each_node(step, nodes, Self::back_up),
+            Step::Restore(nodes) => self.restore(step, nodes),
+            Step::ForceNewCluster(nodes) => self.force_new_cluster(step, nodes),
+            Step::Replace(replace) => self.replace(step, replace),
             // elect.rs, members.rs
             Step::Elect(target) => self.elect(step, target),
             Step::Campaign(target) => self.request_each(step, target, "", |_| Request::Campaign),
             Step::Transfer(transfer) => self.transfer(step, transfer),
+            Step::HandOver(hand_over) => self.hand_over(step, hand_over),
             Step::ForgetLeader(nodes) => self.request_each(step, &nodes.nodes, "", |_| Request::ForgetLeader),
             Step::ReportUnreachable(report) => self.report(step, report),
             Step::Change(change) => self.change(step, change),
@@ -127,6 +135,11 @@ impl Runner<'_> {
                 self.each(step, &nodes.nodes, "", |process| Fault::UnstallDisk { process })
             }
             Step::FailWrite(fail) => self.fail_write(step, fail),
+            Step::FailRead(fail) => {
+                let nth = u32::try_from(fail.after.saturating_add(1)).unwrap_or(u32::MAX);
+                self.each(step, &fail.nodes, "", |process| Fault::FailRead { process, nth })
+            }
+            Step::LoseFile(lose) => self.lose_file(step, lose),
             Step::FillDisk(fill) => self.fill_disk(step, fill),
             Step::FreeDisk(nodes) => self.free_disk(step, nodes),
             Step::SlowDisk(slow) => self.slow_disk(step, slow),

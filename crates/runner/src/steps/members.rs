@@ -1,12 +1,16 @@
 //! Steps about the configuration and leadership.
 
 use crate::adapter::{self, ChangeRequest, Request, node_id};
+use crate::kind::running;
 use crate::request_tracker::NodeReply;
 use crate::steps::Response;
-use crate::{Halt, Runner};
+use crate::{Halt, Runner, state_of};
+use seaworthy_checker::record::Refusal;
+use seaworthy_node::Feature;
 use seaworthy_scenario::{
-    Answer, Change, MemberChange, ReportUnreachable, Step, Target, Transfer, Transition,
+    Answer, Change, HandOver, MemberChange, ReportUnreachable, Step, Target, Transfer, Transition,
 };
+use sim_core::ProcessId;
 
 impl Runner<'_> {
     pub(super) fn change(&mut self, step: &Step, change: &Change) -> Result<(), Halt> {
@@ -30,6 +34,9 @@ impl Runner<'_> {
             Transition::Implicit => adapter::Transition::Implicit,
             Transition::Explicit => adapter::Transition::Explicit,
         };
+        if transition == adapter::Transition::Explicit && !self.operated.explicit_changes.contains(&changes) {
+            self.operated.explicit_changes.push(changes.clone());
+        }
         self.ask_for_change(step, &change.to, &ChangeRequest { changes, transition }, change.expect)
     }
 
@@ -62,14 +69,42 @@ impl Runner<'_> {
         let nodes = self.annotate_step(step, &transfer.from, &format!(" to node {to}"))?;
         self.require_node(&transfer.from, &nodes, transfer.expect)?;
         for node in nodes {
-            self.await_unblocked(node, transfer.expect)?;
-            let response = match self.ask(node, Request::Transfer { to }) {
-                Response::Silent => Response::Replied(NodeReply::Accepted),
-                response => response,
-            };
-            self.expect(node, "the transfer", response, transfer.expect)?;
+            self.ask_for_transfer(node, Request::Transfer { to }, transfer.expect)?;
         }
         Ok(())
+    }
+
+    /// Lets the leader choose its successor. For a node that cannot, chooses by what that node has received.
+    pub(super) fn hand_over(&mut self, step: &Step, hand_over: &HandOver) -> Result<(), Halt> {
+        let candidates = self.nodes(step, &hand_over.among)?;
+        let nodes = self.annotate_step(step, &hand_over.from, "")?;
+        self.require_node(&hand_over.from, &nodes, hand_over.expect)?;
+        for node in nodes {
+            let mut among = candidates.clone();
+            let request = if self.kinds[node].declaration().has(Feature::HandOver) {
+                Request::HandOver { among }
+            } else {
+                among.retain(|other| *other != node && state_of(&self.sim, node).members.is_voter(*other));
+                let best = running(&self.sim, node).and_then(|it| it.heard()?.best(&among));
+                let Some(to) = best.or_else(|| among.first().copied()) else {
+                    let refused = Response::Replied(NodeReply::Refused(Refusal::Impossible));
+                    self.expect(node, "the transfer", refused, hand_over.expect)?;
+                    continue;
+                };
+                Request::Transfer { to }
+            };
+            self.ask_for_transfer(node, request, hand_over.expect)?;
+        }
+        Ok(())
+    }
+
+    fn ask_for_transfer(&mut self, node: ProcessId, request: Request, expected: Answer) -> Result<(), Halt> {
+        self.await_unblocked(node, expected)?;
+        let response = match self.ask(node, request) {
+            Response::Silent => Response::Replied(NodeReply::Accepted),
+            response => response,
+        };
+        self.expect(node, "the transfer", response, expected)
     }
 
     pub(super) fn report(&mut self, step: &Step, report: &ReportUnreachable) -> Result<(), Halt> {

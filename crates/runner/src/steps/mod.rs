@@ -11,9 +11,11 @@ mod flow;
 mod links;
 mod members;
 mod messages;
+mod operations;
 mod predicate_words;
 mod processes;
 mod reads;
+pub(super) mod replace;
 mod snapshots;
 mod stalls;
 
@@ -139,7 +141,7 @@ impl Runner<'_> {
                 && response == Response::Replied(NodeReply::Refused(Refusal::NotLeader))
                 && self.kinds[node].declaration().differs(Difference::SlowStart)
                 && self.evaluator().node(node).leads()
-                && self.sim.now() < began.after(self.scenario.options_of(node.0).election_timeout.1);
+                && self.sim.now() < began.after(self.options_of(node.0).election_timeout.1);
             if !retries {
                 return Ok(response);
             }
@@ -168,7 +170,7 @@ impl Runner<'_> {
     /// Waits until `is_done`, at most for the shortest election timeout of `node`.
     fn await_node(&mut self, node: ProcessId, is_done: impl Fn(&Cluster<'_>) -> bool) -> Result<(), Halt> {
         if !is_done(&self.sim) {
-            let deadline = self.sim.now().after(self.scenario.options_of(node.0).election_timeout.0);
+            let deadline = self.sim.now().after(self.options_of(node.0).election_timeout.0);
             self.run_to(deadline, is_done)?;
         }
         Ok(())
@@ -248,7 +250,7 @@ const fn reason(why: Refusal) -> &'static str {
         Refusal::ChangePending => "another change is in progress",
         Refusal::NoCommitInTerm => "it has not committed an entry in its term",
         Refusal::BadChange => "the change is not possible",
-        Refusal::Impossible => "the node or the snapshot that it needs does not exist",
+        Refusal::Impossible => "the node or the snapshot that it needs is not available",
     }
 }
 
@@ -266,6 +268,7 @@ fn before_nodes(step: &Step) -> String {
         | Step::Crash(_)
         | Step::Restart(_)
         | Step::Reboot(_)
+        | Step::Replace(_)
         | Step::Pause(_)
         | Step::Resume(_)
         | Step::Disarm(_)
@@ -274,6 +277,11 @@ fn before_nodes(step: &Step) -> String {
         Step::Shutdown(_) => "shut down".to_string(),
         Step::Campaign(_) => "start an election on".to_string(),
         Step::Transfer(_) => "transfer the leadership from".to_string(),
+        Step::HandOver(_) => "hand the leadership over from".to_string(),
+        Step::RestartWith(_) => "restart".to_string(),
+        Step::Backup(_) => "back up the disk of".to_string(),
+        Step::Restore(_) => "restore the backup of".to_string(),
+        Step::ForceNewCluster(_) => "force a new cluster with".to_string(),
         Step::Change(_) => "change the configuration on".to_string(),
         Step::LeaveJoint(_) => "leave the joint configuration on".to_string(),
         Step::Snapshot(_) => "take a snapshot on".to_string(),

@@ -2,10 +2,11 @@
 
 use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::build::{clocks, disks};
+use crate::request_tracker::NodeReply;
 use crate::{Halt, Runner, state_of};
 use seaworthy_scenario::{
-    Answer, Crash, CrashAt, CrashPoint, Keep, Nodes, OperationRef, SetClock, SetCrashMode, Step, Target,
-    Tick, TimerKind, Transfer,
+    Answer, Crash, CrashAt, CrashPoint, HandOver, Keep, Nodes, OperationRef, SetClock, SetCrashMode, Step,
+    Target, Tick, TimerKind,
 };
 use sim_core::{ClockChange, CrashMode, Fault, ProcessId, Span, TimerId, Unsynced};
 
@@ -61,29 +62,35 @@ impl Runner<'_> {
         match crash.operation {
             OperationRef::Number(operation) => {
                 self.annotate(format_args!("crash node {process} at its storage operation {operation}"));
-                self.inject(&Fault::CrashAt { process, operation, when })
+                self.inject(&Fault::CrashAt { process, operation, when })?;
             }
             OperationRef::Coming(coming) => {
                 self.annotate(format_args!(
                     "crash node {process} at its storage operation {coming} from now"
                 ));
-                self.inject(&Fault::CrashAtComing { process, coming, when })
+                self.inject(&Fault::CrashAtComing { process, coming, when })?;
             }
         }
+        let kept =
+            crash.keep.as_ref().map(|keep| keep.iter().fold(0, |bits, position| bits | 1 << (position - 1)));
+        kept.map_or(Ok(()), |kept| self.inject(&Fault::KeepAtCrash { process, kept }))
     }
 
-    /// Cancels crash points and write failures that have not happened yet.
+    /// Cancels crash points and failures of the disk that have not happened yet.
     pub(super) fn disarm(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         for process in self.annotate_step(step, &nodes.nodes, "")? {
             self.inject(&Fault::DisarmCrash { process })?;
             self.inject(&Fault::FailOperation { process, nth: 0 })?;
             self.inject(&Fault::FailSync { process, nth: 0, unsynced: Unsynced::Gone })?;
+            if self.sim.read_will_fail(process) {
+                self.inject(&Fault::FailRead { process, nth: 0 })?;
+            }
         }
         Ok(())
     }
 
     /// Restarts a node. A held state machine stays held.
-    fn restart(&mut self, process: ProcessId) -> Result<(), Halt> {
+    pub(super) fn restart(&mut self, process: ProcessId) -> Result<(), Halt> {
         let was_down = !self.sim.is_up(process);
         self.inject(&Fault::Restart { process })?;
         if was_down && self.held_applies.contains(&process) {
@@ -95,13 +102,14 @@ impl Runner<'_> {
     /// Pauses nodes, waits until their disks are done, and stops them.
     pub(super) fn shutdown(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
-        nodes.iter().try_for_each(|node| self.hand_over(*node, &nodes))?;
+        nodes.iter().try_for_each(|node| self.leave_successor(*node, &nodes))?;
         for process in &nodes {
             // The log has a shutdown in parts, with what happens between them.
             self.log_action(Step::Pause(Nodes { nodes: Target::Node(process.0) }));
             self.inject(&Fault::Pause { process: *process })?;
         }
-        let deadline = self.sim.now().after(SHUTDOWN_MAX);
+        let busy = nodes.iter().map(|node| self.sim.disk_busy_for(*node)).max().unwrap_or_default();
+        let deadline = self.sim.now().after(busy.plus(SHUTDOWN_MAX));
         let writes = |sim: &crate::Cluster<'_>| {
             nodes.iter().copied().find(|node| sim.is_up(*node) && sim.syncs_under_way(*node) > 0)
         };
@@ -115,30 +123,26 @@ impl Runner<'_> {
         nodes.into_iter().try_for_each(|process| self.inject(&Fault::Crash { process }))
     }
 
-    /// Transfers the leadership of a node with `transfer_on_shutdown` to the reachable voter with the highest priority and
-    /// the longest log. Waits until that one leads and the node has answered its clients, at most for an election timeout.
-    fn hand_over(&mut self, node: ProcessId, stopping: &[ProcessId]) -> Result<(), Halt> {
-        let (options, state) = (self.scenario.options_of(node.0), state_of(&self.sim, node));
-        let runs = |node: ProcessId| self.sim.is_up(node) && !self.sim.is_paused(node);
-        if !options.transfer_on_shutdown || !runs(node) || !state.leads() {
+    /// Asks a leader with `transfer_on_shutdown` to hand over to a node that is not stopping. Waits until another node leads and
+    /// this one has answered its clients, at most for an election timeout.
+    fn leave_successor(&mut self, node: ProcessId, stopping: &[ProcessId]) -> Result<(), Halt> {
+        let (options, state) = (self.options_of(node.0), state_of(&self.sim, node));
+        let staying: Vec<ProcessId> =
+            state.members.voters.iter().copied().filter(|it| !stopping.contains(it)).collect();
+        if !options.transfer_on_shutdown || !state.leads() || self.sim.is_paused(node) || staying.is_empty() {
             return Ok(());
         }
-        let voters =
-            state.members.voters.iter().copied().filter(|voter| runs(*voter) && !stopping.contains(voter));
-        let voters = voters.filter(|voter| self.sim.is_open(node, *voter) && self.sim.is_open(*voter, node));
-        let successor = voters.max_by_key(|voter| {
-            let log = &state_of(&self.sim, *voter).durable.log;
-            (self.scenario.options_of(voter.0).priority, log.last_term(), log.last_index())
-        });
-        let (Some(to), last) = (successor, state.log.last_index()) else { return Ok(()) };
-        self.step(&Step::Transfer(Transfer {
-            from: Target::Node(node.0),
-            to: Target::Node(to.0),
-            expect: Answer::Any,
-        }))?;
-        let deadline = self.sim.now().after(options.election_timeout.1);
-        self.run_to(deadline, |sim| state_of(sim, to).leads() && state_of(sim, node).applied >= last)
-            .map(drop)
+        let (term, last, among) =
+            (state.term, state.log.last_index(), Target::nodes(staying.iter().map(|it| it.0)));
+        self.step(&Step::HandOver(HandOver { from: Target::Node(node.0), among, expect: Answer::Any }))?;
+        if let Some(NodeReply::Refused(_)) = self.sim.observer().requests.reply(node) {
+            return Ok(());
+        }
+        self.run_to(self.sim.now().after(options.election_timeout.1), |sim| {
+            let succeeds = |other: &ProcessId| state_of(sim, *other).leader_of > Some(term);
+            staying.iter().any(succeeds) && state_of(sim, node).applied >= last
+        })
+        .map(drop)
     }
 
     pub(super) fn set_clock(&mut self, step: &Step, set: &SetClock) -> Result<(), Halt> {

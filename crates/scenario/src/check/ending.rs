@@ -1,6 +1,7 @@
 //! Checks of the end of a scenario and its expected result.
 
 use super::Checker;
+use crate::Step;
 use crate::document::{Expect, Scenario};
 use crate::end::End;
 use seaworthy_checker::violation::Property;
@@ -31,10 +32,17 @@ impl Checker {
             });
             if let Expect::Violation(property) = scenario.expect {
                 let has_drills = matches!(&scenario.end, End::Live(live) if !live.drills.is_empty());
-                c.wrong_if(property.needs_live_end() && property != Property::Convergence && !has_drills, || {
+                let is_forced = property == Property::PlannedChange && forces_a_cluster(&scenario.steps);
+                c.wrong_if(property.needs_live_end() && property != Property::Convergence && !has_drills && !is_forced, || {
                     format!("only drills check `{property}`: expected `\"end\": {{\"live\": {{\"drills\": [\"all\"]}}}}`")
                 });
             }
         });
     }
+}
+
+fn forces_a_cluster(steps: &[Step]) -> bool {
+    steps.iter().any(|step| {
+        matches!(step, Step::ForceNewCluster(_)) || step.blocks().into_iter().any(forces_a_cluster)
+    })
 }

@@ -1,6 +1,7 @@
 //! Checks of nested steps: which names are bound after them, and the total number of steps.
 
 use super::{Checker, Known};
+use crate::Target;
 use crate::name::Name;
 use crate::predicate::Predicate;
 use crate::round::InRounds;
@@ -34,8 +35,19 @@ impl Checker {
         });
     }
 
+    /// Checks that a target does not list several nodes.
+    pub(crate) fn only_one(&mut self, target: &Target) {
+        let is_many = target.literal().is_some_and(|nodes| nodes.len() > 1);
+        self.wrong_if(is_many, || "several nodes: expected one".to_owned());
+    }
+
     fn steps(&mut self, steps: &[Step]) {
-        self.each(steps, |c, step| step.check(c));
+        self.each(steps, |c, step| {
+            step.check(c);
+            if let Step::ForceNewCluster(founder) = step {
+                c.under("force_new_cluster", |c| c.only_one(&founder.nodes));
+            }
+        });
     }
 
     pub(crate) fn repeat(&mut self, repeat: &Repeat) {

@@ -44,6 +44,9 @@ impl Checker {
                 c.who_can_win_holds_what_is_covered(scenario);
             }
         });
+        if let Some(past) = &scenario.past {
+            self.under("past", |c| past.check(c, scenario));
+        }
         self.under("clocks", |c| {
             for (key, clock) in &scenario.clocks {
                 c.under(&key.to_string(), |c| {

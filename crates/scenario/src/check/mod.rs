@@ -15,6 +15,7 @@ pub use flow::STEPS_MAX;
 use crate::document::{EVENTS_MAX, NODES_MAX, Scenario, nodes_message};
 use crate::name::Name;
 use crate::path::{Path, Segment};
+use crate::raft::RaftOptions;
 use crate::round::InRounds;
 use core::fmt;
 use seaworthy_text::diagnostics::nearest;
@@ -81,6 +82,8 @@ pub(crate) struct Checker {
     clients: u16,
     /// Whether there is a workload.
     has_workload: bool,
+    /// The options of each node at the beginning, if they are valid.
+    pub(crate) options: Vec<RaftOptions>,
     /// The clients that make calls.
     callers: BTreeSet<Name>,
     path: Path,

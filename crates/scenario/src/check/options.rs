@@ -25,6 +25,9 @@ impl Checker {
                 });
             }
         });
+        if self.findings.len() == found {
+            self.options = (0..scenario.nodes).map(|node| scenario.options_of(node)).collect();
+        }
         self.under("program", |c| {
             c.under("call_timeout", |c| c.some_time(scenario.program.call_timeout));
             c.under("settings", |c| {
@@ -55,7 +58,7 @@ impl Checker {
                 c.under(&key.to_string(), |c| {
                     c.node_key(*key);
                     c.wrong_if(disk.is_empty(), || {
-                        "this disk has no options: expected `write`, `notice`, `crash`, `torn` or `capacity`"
+                        "this disk has no options: expected `write`, `notice`, `crash`, `torn`, `capacity` or `bandwidth`"
                             .to_owned()
                     });
                     c.some_latency("write", disk.write.as_ref());
@@ -144,8 +147,8 @@ impl Checker {
 
     pub(crate) fn link_rule(&mut self, rule: &LinkRule) {
         self.wrong_if(rule.is_empty(), || {
-            "this changes nothing: expected `latency`, `loss`, `duplicate`, `reorder`, `reorder_by`, `corrupt` or \
-             `fifo`"
+            "this changes nothing: expected `latency`, `loss`, `duplicate`, `reorder`, `reorder_by`, `corrupt`, \
+             `fifo` or `bandwidth`"
                 .to_owned()
         });
         self.two_ends(&rule.from, "from", &rule.to, "to");
@@ -168,6 +171,11 @@ impl Checker {
             }),
             Pin::Message(pin) => self.under("message", |c| {
                 c.two_ends(&pin.from, "from", &pin.to, "to");
+                c.under("with_entries", |c| {
+                    c.wrong_if(pin.with_entries && pin.kind.name() != "AppendEntries", || {
+                        format!("{} has no entries: expected the kind `AppendEntries`", pin.kind.name())
+                    });
+                });
                 if let Fate::Latency(span) = pin.fate {
                     c.under("latency", |c| c.longest(span));
                 }

@@ -109,6 +109,7 @@ const FIELDS: &[&str] = &[
     "crash",
     "torn",
     "capacity",
+    "bandwidth",
     // Clients.
     "clients",
     "operations",

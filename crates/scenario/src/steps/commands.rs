@@ -27,9 +27,9 @@ pub struct Propose {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000))]
     pub count: Option<u32>,
-    /// Pads each command to this many bytes, at most 1048576.
+    /// Pads each command to this many bytes, at most 1048576. With 0, the command must be `""`, and is empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 1_048_576))]
+    #[schemars(range(max = 1_048_576))]
     pub bytes: Option<u32>,
     /// The answer that each node must give: `accepted`, `refused`, the reason of a refusal, or `any` (default).
     #[serde(default, skip_serializing_if = "Answer::is_any")]
@@ -73,7 +73,9 @@ fn command_text(schema: &mut schemars::Schema) {
 impl StepValue for Propose {
     fn check(&self, c: &mut Checker) {
         c.target_at("to", &self.to);
-        c.under("command", |c| c.command(&self.command));
+        if self.bytes != Some(0) {
+            c.under("command", |c| c.command(&self.command));
+        }
         if let Some(count) = self.count {
             c.under("count", |c| c.between(u64::from(count), 1, 10_000));
         }
@@ -85,11 +87,12 @@ impl StepValue for Propose {
         });
         if let Some(bytes) = self.bytes {
             c.under("bytes", |c| {
-                c.between(u64::from(bytes), 1, 1 << 20);
+                c.between(u64::from(bytes), 0, 1 << 20);
                 let digits = self.count.map_or(0, |count| count.to_string().len());
                 let length = self.command.len() + digits;
                 c.wrong_if(u64::from(bytes) < length as u64, || {
-                    format!("the command has {length} bytes already: expected at least {length}")
+                    let number = if digits > 0 { ", with its number" } else { "" };
+                    format!("the command has {length} bytes already{number}: expected at least {length}")
                 });
             });
         }

@@ -9,7 +9,7 @@ use crate::target::Target;
 use schemars::JsonSchema;
 use serde::de::{Error, Unexpected};
 use serde::{Deserialize, Serialize, Serializer};
-use sim_core::Latency;
+use sim_core::{Bandwidth, Latency};
 
 /// A file of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
@@ -47,6 +47,38 @@ pub struct FailWrite {
     pub after: u64,
 }
 
+/// Makes one future read of a disk fail. Our server reads its three files when it starts, and stops if one read fails. A whole
+/// program gets the error when it reads a file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "FailRead", transform = or_target)]
+pub struct FailRead {
+    /// The nodes.
+    pub nodes: Target,
+    /// How many reads succeed first, at most 1000000. Default 0: the next one fails.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 1_000_000))]
+    pub after: u64,
+}
+
+shorthand!(
+    FailRead,
+    "a target, or an object with `nodes` and `after`",
+    Target,
+    |nodes| FailRead { nodes, after: 0 },
+    |full| (full.after == 0).then_some(&full.nodes)
+);
+
+/// Deletes one file of crashed nodes. A node must go on with another copy of the data, or refuse to start.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LoseFile {
+    /// The nodes.
+    pub nodes: Target,
+    /// The file: `log`, `tail` or `snapshot`.
+    pub file: File,
+}
+
 const fn is_zero(number: &u64) -> bool {
     *number == 0
 }
@@ -71,7 +103,7 @@ shorthand!(
     |full| (full.free == 0).then_some(&full.nodes)
 );
 
-/// Changes how long writes take from now on. At least one of the two fields is required.
+/// Changes how long writes take from now on. It needs `write`, `notice` or `bandwidth`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SlowDisk {
@@ -83,6 +115,9 @@ pub struct SlowDisk {
     /// How much later the node learns about it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub notice: Option<Latency>,
+    /// How fast the disk writes, such as `"1MB/s"` or `"unlimited"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bandwidth: Option<Bandwidth>,
 }
 
 /// A place in a file: an offset in bytes, or `"random"`.
@@ -183,8 +218,8 @@ shorthand!(
 on_nodes!(FailWrite, nodes, |fail, c| c.under("after", |c| c.between(fail.after, 0, 1_000_000)));
 on_nodes!(FillDisk, nodes);
 on_nodes!(SlowDisk, nodes, |slow, c| {
-    c.wrong_if(slow.write.is_none() && slow.notice.is_none(), || {
-        "this changes nothing: expected `write` or `notice`".to_owned()
+    c.wrong_if(slow.write.is_none() && slow.notice.is_none() && slow.bandwidth.is_none(), || {
+        "this changes nothing: expected `write`, `notice` or `bandwidth`".to_owned()
     });
     c.some_latency("write", slow.write.as_ref());
     c.some_latency("notice", slow.notice.as_ref());
@@ -192,3 +227,5 @@ on_nodes!(SlowDisk, nodes, |slow, c| {
 on_nodes!(Rot, nodes, |rot, c| c.under("bits", |c| c.between(u64::from(rot.bits), 1, 8)));
 on_nodes!(MisdirectWrite, nodes);
 on_nodes!(LieAboutFsync, nodes);
+on_nodes!(FailRead, nodes, |fail, c| c.under("after", |c| c.between(fail.after, 0, 1_000_000)));
+on_nodes!(LoseFile, nodes);

@@ -10,6 +10,7 @@ mod flow;
 mod links;
 mod members;
 mod messages;
+mod operations;
 mod pins;
 mod processes;
 mod provoke;
@@ -25,6 +26,7 @@ pub use flow::*;
 pub use links::*;
 pub use members::*;
 pub use messages::*;
+pub use operations::*;
 pub use pins::*;
 pub use processes::*;
 pub use provoke::*;
@@ -205,12 +207,14 @@ steps! {
         "join" Join(Links);
         /// Partitions the cluster: messages pass only within a group. Replaces an earlier partition.
         "partition" Partition(Partition);
-        /// Undoes every cut, isolation, partition, hold, clog and `drop_after`. Crashes, pauses and stalls stay as they are.
+        /// Undoes every cut, isolation, partition, hold, clog, redirect and `drop_after`. Crashes, pauses and stalls stay.
         "heal" Heal;
         /// Stalls links for a time: messages sent meanwhile leave at its end.
         "clog" Clog(Clog);
         /// Changes how links treat messages sent from now on.
         "set_link" SetLink(LinkRule);
+        /// Lets the requests for one node reach another.
+        "redirect" Redirect(Redirect);
     }
     Messages "Messages in flight" {
         /// Holds messages sent over links from now on until they are released.
@@ -249,13 +253,15 @@ steps! {
         "shutdown" Shutdown(Nodes);
         /// Crashes nodes and restarts them at once. Nodes that are down only start.
         "reboot" Reboot(Nodes);
+        /// Restarts nodes with other options or another version.
+        "restart_with" RestartWith(RestartWith);
         /// Pauses nodes: messages to them wait, and their timers fire late.
         "pause" Pause(Nodes);
         /// Resumes paused nodes.
         "resume" Resume(Nodes);
         /// Crashes a node at one of its file operations.
         "crash_at" CrashAt(CrashAt);
-        /// Cancels every pending `crash_at` and `fail_write` of the nodes.
+        /// Cancels every pending `crash_at`, `fail_write` and `fail_read` of the nodes.
         "disarm" Disarm(Nodes);
         /// Changes which writes that are not durable survive a crash.
         "set_crash_mode" SetCrashMode(SetCrashMode);
@@ -286,6 +292,8 @@ steps! {
         "campaign" Campaign(Target);
         /// Requests a leadership transfer.
         "transfer" Transfer(Transfer);
+        /// Asks the leader to choose a successor.
+        "hand_over" HandOver(HandOver);
         /// Makes followers forget their leader, so that they may vote for others.
         "forget_leader" ForgetLeader(Nodes);
         /// Reports to nodes that others are unreachable.
@@ -296,6 +304,11 @@ steps! {
         "change" Change(Change);
         /// Requests to leave a joint configuration.
         "leave_joint" LeaveJoint(LeaveJoint);
+        /// Replaces a member by a node with an empty disk.
+        "replace" Replace(Replace);
+        /// Stops all nodes, and starts one as the only member of a new cluster, with its whole log counted as committed. The
+        /// disks of the others are wiped, and they stay down. After `restart` they wait to be added.
+        "force_new_cluster" ForceNewCluster(Nodes);
     }
     Snapshots "Snapshots and state machines" {
         /// Makes nodes take a snapshot now.
@@ -320,6 +333,8 @@ steps! {
         "release_writes" ReleaseWrites(Nodes);
         /// Makes one future operation of a disk fail.
         "fail_write" FailWrite(FailWrite);
+        /// Makes one future read of a disk fail.
+        "fail_read" FailRead(FailRead);
         /// Fills disks: writes that do not fit fail.
         "fill_disk" FillDisk(FillDisk);
         /// Undoes `fill_disk`: disks have the capacity of `storage` again.
@@ -334,6 +349,12 @@ steps! {
         "lie_about_fsync" LieAboutFsync(LieAboutFsync);
         /// Wipes the disks of crashed nodes.
         "wipe" Wipe(Nodes);
+        /// Deletes one file of crashed nodes.
+        "lose_file" LoseFile(LoseFile);
+        /// Copies what is durable on the disks of nodes. Replaces their earlier backups.
+        "backup" Backup(Nodes);
+        /// Puts the disks of crashed nodes back to their `backup`.
+        "restore" Restore(Nodes);
     }
     Flow "Loops, branches and an early end" {
         /// Repeats steps.

@@ -44,6 +44,8 @@ pub struct MessagePin {
     pub term: Option<u64>,
     /// Only the n-th message, counted from 0 for each (from, to, kind, term).
     pub nth: Option<u32>,
+    /// Only messages with entries, no heartbeats.
+    pub with_entries: bool,
     /// What happens to the messages.
     pub fate: Fate,
 }
@@ -74,6 +76,10 @@ struct MessagePinFields {
     /// Only the n-th message, counted from 0 for each (from, to, kind, term). Absent: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     nth: Option<u32>,
+    /// Only AppendEntries with entries, so that heartbeats still arrive. Default false.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    #[schemars(extend("examples" = [true]))]
+    with_entries: bool,
     /// It arrives after this long.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     latency: Option<Span>,
@@ -91,7 +97,7 @@ impl TryFrom<MessagePinFields> for MessagePin {
     type Error = &'static str;
 
     fn try_from(fields: MessagePinFields) -> Result<Self, &'static str> {
-        let MessagePinFields { from, to, kind, term, nth, latency, drop } = fields;
+        let MessagePinFields { from, to, kind, term, nth, with_entries, latency, drop } = fields;
         let fate = match (latency, drop) {
             (Some(latency), false) => Fate::Latency(latency),
             (None, true) => Fate::Drop,
@@ -100,18 +106,18 @@ impl TryFrom<MessagePinFields> for MessagePin {
             }
             (None, false) => return Err("a pin that fixes nothing: expected `latency` or `\"drop\": true`"),
         };
-        Ok(Self { from, to, kind, term, nth, fate })
+        Ok(Self { from, to, kind, term, nth, with_entries, fate })
     }
 }
 
 impl From<MessagePin> for MessagePinFields {
     fn from(pin: MessagePin) -> Self {
-        let MessagePin { from, to, kind, term, nth, fate } = pin;
+        let MessagePin { from, to, kind, term, nth, with_entries, fate } = pin;
         let (latency, drop) = match fate {
             Fate::Latency(latency) => (Some(latency), false),
             Fate::Drop => (None, true),
         };
-        Self { from, to, kind, term, nth, latency, drop }
+        Self { from, to, kind, term, nth, with_entries, latency, drop }
     }
 }
 

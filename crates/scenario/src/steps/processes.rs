@@ -116,6 +116,11 @@ pub struct CrashAt {
     /// When: `before`, `torn` or `after` the operation (default).
     #[serde(default, skip_serializing_if = "CrashPoint::is_after")]
     pub when: CrashPoint,
+    /// Exactly which appends and replacements survive although they are not durable, counted from 1, the oldest first: `[1, 3]`.
+    /// Not with `torn`. Absent: as in `storage` or the last `set_crash_mode`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(inner(range(min = 1, max = 64)), extend("examples" = [[1, 3]]))]
+    pub keep: Option<Vec<u8>>,
 }
 
 /// Changes which writes that are not durable survive crashes from now on. At least one of the two fields is required.
@@ -144,4 +149,12 @@ on_nodes!(CrashAt, node, |crash, c| {
     });
     let (OperationRef::Number(number) | OperationRef::Coming(number)) = crash.operation;
     c.under("operation", |c| c.between(number, 1, 1 << 53));
+    c.under("keep", |c| {
+        let Some(keep) = &crash.keep else { return };
+        c.each(keep, |c, position| c.between((*position).into(), 1, 64));
+        c.wrong_if(crash.when == CrashPoint::Torn, || {
+            "a torn operation decides itself what survives: expected `before` or `after` with `keep`"
+                .to_owned()
+        });
+    });
 });

@@ -2,6 +2,7 @@
 
 use super::sentences::{Cause, Sentence, Shape, add, describe};
 use crate::describe::Words;
+use crate::marks::is_restart_with;
 use crate::notes::configuration;
 use crate::phrase::Phrase;
 use seaworthy_checker::record::wording::{Fields, joined};
@@ -140,7 +141,10 @@ impl Brief {
                 if matches!(record, Record::Booted { .. }) {
                     self.writes.retain(|(writer, _), _| writer != process);
                 }
-                let is_plain = |step: &Sentence| PLAIN_STEPS.iter().any(|start| step.head.starts_with(start));
+                let is_plain = |step: &Sentence| {
+                    PLAIN_STEPS.iter().any(|start| step.head.starts_with(start))
+                        && !is_restart_with(&step.head)
+                };
                 if let Some(step) = sentences.pop_if(|step| is_bare_step(step) && is_plain(step)) {
                     (new.number, new.cause) = (step.number, Cause::Step);
                 }

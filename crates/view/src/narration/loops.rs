@@ -66,9 +66,12 @@ fn last_step(sentences: &[Sentence], end: VirtualTime) -> Option<usize> {
         .rev()
         .filter(|at| sentences[*at].cause == Cause::Step && sentences[*at].at < end);
     let letters = |at: usize| step_without_numbers(&sentences[at]);
-    let last = steps.clone().next()?;
-    let alike = steps.clone().take_while(|at| letters(*at).eq(letters(last))).count();
-    steps.nth(if alike >= ROUND_MAX { alike } else { 0 })
+    // A drill alternates between a read and a write.
+    let last: Vec<usize> = steps.clone().take(2).collect();
+    let alike = steps.clone().take_while(|at| last.iter().any(|last| letters(*at).eq(letters(*last))));
+    let repeats = alike.clone().filter(|at| letters(*at).eq(letters(last[0]))).count();
+    let skipped = if repeats >= ROUND_MAX { alike.count() } else { 0 };
+    steps.nth(skipped)
 }
 
 /// Returns a number for each sentence, the same for those that are alike.

@@ -5,7 +5,7 @@ use super::row::{CRASHES, RESTARTS, Rank, Row, What, few};
 use crate::cluster::{Cluster, Standing};
 use crate::describe::Words;
 use crate::faults::verb;
-use crate::marks::{END, LIVE, is_check, is_waiver, needs_no_caption};
+use crate::marks::{END, LIVE, is_check, is_restart_with, is_waiver, needs_no_caption};
 use crate::notes::configuration;
 use crate::program::stalls;
 use crate::records::Records;
@@ -194,7 +194,9 @@ impl Reader<'_> {
             Record::Injected { fault } => Some(fault),
             _ => None,
         });
-        let is_caption_of = |fault: &Fault| text.starts_with(verb(fault)) || text.starts_with("reboot ");
+        let is_caption_of = |fault: &Fault| {
+            (text.starts_with(verb(fault)) && !is_restart_with(text)) || text.starts_with("reboot ")
+        };
         let (rank, text) = if let Some(rest) = text.strip_prefix(END) {
             (Rank::Major, format!("liveness check: {}", rest.trim_end_matches(", then check liveness")))
         } else if let Some(rest) = text.strip_prefix(LIVE) {

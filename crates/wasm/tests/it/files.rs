@@ -110,20 +110,45 @@ fn hashicorp_raft_runs_on_its_file_snapshot_store_and_a_log_in_a_file() {
     go(STORES, &format!("run crashes.json --seeds 0..{}", bulk(5, 500))).ends(0, &["PASS"]);
 }
 
-#[test]
-fn a_store_that_loses_what_it_has_promised_is_named() {
+/// Copies the example with the stores, with one text replaced.
+fn stores_with(old: &str, new: &str) -> Package {
     let package = Package::new(&[]);
     for name in ["go.mod", "go.sum", "filestore/seaworthy.go", "filestore/store.go", "filestore/crashes.json"]
     {
-        let text = std::fs::read_to_string(root().join("examples/hashicorp").join(name)).unwrap();
-        package.write(
-            name,
-            &text.replace(
-                "s.err == nil {\n\t\ts.err = s.file.Sync",
-                "s.err == nil && one.Key != nil {\ns.err = s.file.Sync",
-            ),
-        );
+        let text = std::fs::read_to_string(root().join("examples/hashicorp").join(name)).expect("it exists");
+        package.write(name, &text.replace(old, new));
     }
+    package
+}
+
+#[test]
+fn an_upgrade_finds_a_store_that_cannot_read_its_old_files() {
+    let older = stores_with("", "");
+    let mut get = std::process::Command::new("go");
+    get.args(["get", "github.com/hashicorp/raft@v1.7.2"]).current_dir(older.path());
+    // Another version must be compiled too.
+    let previous = if bulk(false, true) {
+        Ran::of(&mut get).ends(0, &[]);
+        older.path().join("filestore")
+    } else {
+        root().join(STORES)
+    };
+    let upgrade = |directory, command| Ran::of(program(directory, command).arg("--previous").arg(&previous));
+    let search = "fuzz --seed 1 --runs 4 --no-harm";
+    upgrade(root().join(STORES), "fuzz --seed 1 --runs 4 --no-capsule").ends(0, &[]);
+    let renamed = stores_with("Key, Value  []byte ", "Key []byte `json:\"Name,omitempty\"`\nValue []byte ");
+    let directory = renamed.path().join("filestore");
+    go(&directory, search).ends(0, &[]);
+    upgrade(directory.clone(), search).ends(1, &["the stable store has 0 as"]);
+    upgrade(directory, "explain").ends(0, &["with the previous version"]);
+}
+
+#[test]
+fn a_store_that_loses_what_it_has_promised_is_named() {
+    let package = stores_with(
+        "s.err == nil {\n\t\ts.err = s.file.Sync",
+        "s.err == nil && one.Key != nil {\ns.err = s.file.Sync",
+    );
     let texts =
         ["the log store has lost the entry at index", "/changes at offset", "sent messages without a sync"];
     go(package.path().join("filestore"), "run crashes.json").ends(1, &texts);

@@ -58,7 +58,7 @@ impl Change {
         }
     }
 
-    fn bytes(&self) -> &[u8] {
+    pub(crate) fn bytes(&self) -> &[u8] {
         if let Self::Write { bytes, .. } = self { bytes } else { &[] }
     }
 }

@@ -67,7 +67,8 @@ impl Desk {
 
     fn crashed(&self, seed: u64, mode: CrashMode) -> Self {
         let (mut copy, chance) = (self.clone(), Chance::new(seed));
-        copy.0.crash(&Crash { chance: &chance, process: ProcessId(0), life: 1, torn: None }, mode);
+        copy.0
+            .crash(&Crash { chance: &chance, process: ProcessId(0), life: 1, torn: None, kept: None }, mode);
         copy.0.reload();
         copy
     }

@@ -1,8 +1,9 @@
 //! Follows disks that are damaged or have lost durable data, and notices when a committed entry is lost because of them.
 
-use super::Judge;
+use super::{CommittedLog, Judge, Oracles};
 use crate::cluster_state::{Finding, LogState};
-use crate::record::{Cause, Hash64};
+use crate::oracles::flow_control::FlowControl;
+use crate::record::{Cause, Hash64, InitialDisk};
 use crate::violation::{Facts, Property, Quorum};
 use sim_core::{ProcessId, Stamp};
 use std::collections::BTreeMap;
@@ -32,6 +33,8 @@ pub struct LostEntry {
 pub(super) struct Losses {
     /// Whether a node has restarted without durable data that the cluster relied on.
     pub(super) has_left_the_model: bool,
+    /// Whether the run goes on after a committed entry is replaced, so that each commit must be compared with the earlier ones.
+    pub(super) compares_commits: bool,
     /// The nodes whose disks have lost data since they last ran, and whether they have lost everything.
     pub(super) lost_disks: BTreeMap<ProcessId, bool>,
     /// The logs on the disks of nodes that are about to start, where those may have lost data.
@@ -100,8 +103,8 @@ impl Judge {
         !self.losses.unreported.is_empty()
     }
 
-    /// Returns the first committed entry that was lost after a fault outside the model. One that no node has any more shows only
-    /// at the end of the run.
+    /// Returns the first committed entry that was lost after a fault outside the model, or with [`Cause::CheckOnly`]. One that
+    /// no node has any more shows only at the end of the run.
     #[must_use]
     pub const fn lost_entry(&self) -> Option<LostEntry> {
         self.losses.lost_entry
@@ -197,6 +200,26 @@ impl Judge {
         let disks = Quorum::of(self.committed.committed_under(), |_| false);
         self.violations
             .add(Property::Durability, stamp, None, || Facts::CommittedNotOnQuorum { index, disks });
+    }
+
+    /// Forgets the old cluster, because a new one begins with this disk. What clients saw stays, with all findings and waivers.
+    pub(super) fn begin_anew(
+        &mut self,
+        stamp: Stamp,
+        node: ProcessId,
+        disk: &InitialDisk,
+        lost: Option<u64>,
+    ) {
+        if let Some(index) = lost.filter(|_| self.losses.lost_entry.is_none()) {
+            self.note_lost(stamp, index);
+        }
+        let nodes = u16::try_from(self.cluster.nodes.len()).expect("a judge is created with such a number");
+        self.cluster.begin_anew(node);
+        let Losses { has_left_the_model, compares_commits, lost_entry, .. } = self.losses;
+        self.losses = Losses { has_left_the_model, compares_commits, lost_entry, ..Losses::default() };
+        self.flow_control = FlowControl::default();
+        (self.committed, self.oracles) = (CommittedLog::new(nodes), Oracles::new(nodes));
+        self.begin_with(node, disk.into());
     }
 
     fn note_lost(&mut self, stamp: Stamp, index: u64) {

@@ -1,6 +1,6 @@
 //! Follows the directives of a run, and gives its verdict.
 
-use super::{FlowControl, Judge};
+use super::Judge;
 use crate::cluster_state::DiskState;
 use crate::external::EventKind;
 use crate::oracles::Reports;
@@ -35,7 +35,11 @@ impl Judge {
                 drop(self.losses.contents.insert(*node, DiskState::from(disk).log))
             }
             Directive::Replaced { node } if exists(node) => self.oracles.durable_vote.forget(*node),
+            Directive::NewCluster { node, disk, lost } if exists(node) => {
+                self.begin_anew(stamp, *node, disk, *lost)
+            }
             Directive::InitialDisk { .. }
+            | Directive::NewCluster { .. }
             | Directive::Damage { .. }
             | Directive::DataLoss { .. }
             | Directive::Replaced { .. } => {}
@@ -57,7 +61,7 @@ impl Judge {
     }
 
     fn set_rules(&mut self, nodes: &[NodeRules]) {
-        self.flow_control = FlowControl::new(nodes.iter().map(|rules| rules.send_limits).collect());
+        self.flow_control.set_limits(nodes.iter().map(|rules| rules.send_limits).collect());
         let lenient = (0..=u16::MAX).zip(nodes).filter(|(_, rules)| rules.is_lenient);
         self.violations.set_lenient(lenient.map(|(node, _)| ProcessId(node)).collect());
         for (node, rules) in self.cluster.nodes.iter_mut().zip(nodes) {
@@ -89,8 +93,15 @@ impl Judge {
     }
 
     pub(super) fn waive(&mut self, properties: &[Property], cause: Cause, because: &str) {
-        self.losses.has_left_the_model |=
-            matches!(cause, Cause::WipedDisk | Cause::LyingFsync | Cause::DoubleDamage | Cause::DamagedFiles);
+        self.losses.has_left_the_model |= matches!(
+            cause,
+            Cause::WipedDisk
+                | Cause::LyingFsync
+                | Cause::DoubleDamage
+                | Cause::DamagedFiles
+                | Cause::OldBackup
+        );
+        self.losses.compares_commits |= self.losses.has_left_the_model || cause == Cause::CheckOnly;
         let before = self.findings.waivers.len();
         for property in properties {
             if !self.is_waived(*property) {

@@ -1,14 +1,14 @@
 //! The part of the judge that concerns [`Property::SERVICE`].
 
 use super::Judge;
-use crate::oracles::flow_control::{FlowControl, SendLimits};
+use crate::oracles::flow_control::SendLimits;
 use crate::violation::Property;
 use sim_core::ProcessId;
 
 impl Judge {
     /// Checks [`Property::ResendLimit`] and [`Property::InFlightLimit`] too, with the limits of each node in order.
     pub fn check_flow_control(&mut self, limits: Vec<SendLimits>) {
-        self.flow_control = FlowControl::new(limits.into_iter().map(Some).collect());
+        self.flow_control.set_limits(limits.into_iter().map(Some).collect());
     }
 
     /// Allows the leader to repeat data to a follower once more, because its host asks for that.

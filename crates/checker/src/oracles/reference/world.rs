@@ -226,6 +226,7 @@ impl Node {
             | Note::ReadRefused { .. }
             | Note::StorageFailed { .. }
             | Note::InvalidSnapshot { .. }
+            | Note::DiffersFromModel { .. }
             | Note::Directive(_)
             | Note::Program(_)
             | Note::StorageCorrupt { .. }

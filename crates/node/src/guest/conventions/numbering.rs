@@ -74,6 +74,7 @@ impl Numbering {
             | Event::SendSnapshot { to: node }
             | Event::Unreachable(node)
             | Event::Reconnected(node) => *node = shift.id(*node),
+            Event::HandOver { among } => among.iter_mut().for_each(|node| *node = shift.id(*node)),
             Event::Applied(index) | Event::SnapshotTaken { index, .. } => *index = shift.index(*index),
             Event::Change(request) => {
                 for Change::AddVoter(node) | Change::AddLearner(node) | Change::Remove(node) in

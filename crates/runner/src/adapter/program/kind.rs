@@ -6,7 +6,9 @@ use super::frames::ToProgram;
 use super::journal::Pairs;
 use super::value::Value;
 use crate::Unavailable;
+use crate::adapter::Heard;
 use crate::adapter::{self, Durable, LOG, NodeConfig, ProcessConfig};
+use crate::kind::no_previous;
 use crate::kind::{Files, NodeKind, Recovered, RunningNode};
 use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
@@ -46,8 +48,10 @@ impl ProgramKind {
         let Some((program, declared)) = implementation.program().zip(node.program()) else { return Ok(None) };
         let refuse =
             |why: String| Unavailable { name: node.label(), message: format!("{} {why}", node.name()) };
-        if !scenario.initial.is_empty() {
-            return Err(refuse("has its own format on disk, so a scenario cannot set `initial`".into()));
+        if !scenario.initial.is_empty() || scenario.past.is_some() {
+            return Err(refuse(
+                "has its own format on disk, so a scenario cannot set `initial` or `past`".into(),
+            ));
         }
         let chosen = &scenario.program.settings;
         for (name, value) in chosen {
@@ -141,6 +145,12 @@ impl NodeKind for ProgramKind {
         ProcessConfig::Program(Arc::new(ProgramConfig { kind: self.clone(), node }))
     }
 
+    fn previous(&self, scenario: &Scenario) -> Result<Arc<dyn NodeKind>, Unavailable> {
+        let previous =
+            self.implementation.previous().map(|previous| Self::of(previous, scenario)).transpose()?;
+        Ok(Arc::new(previous.flatten().ok_or_else(|| no_previous(self.declaration()))?))
+    }
+
     fn outage(&self) -> Option<&str> {
         None
     }
@@ -191,6 +201,10 @@ impl RunningNode for ProgramProcess {
 
     fn waiting_reads(&self) -> usize {
         self.asked.reads()
+    }
+
+    fn heard(&self) -> Option<&Heard> {
+        Some(&self.heard)
     }
 
     fn will_leave_joint(&self) -> bool {

@@ -9,6 +9,7 @@ use super::requests::Asked;
 use super::value::Value;
 use super::witness::Hearing;
 use super::{Notebook, ProgramConfig};
+use crate::adapter::Heard;
 use crate::adapter::{AnyProcess, LOG, Message};
 use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
@@ -52,6 +53,7 @@ pub struct ProgramProcess {
     /// The frames for its next step.
     pub(super) frames: Vec<u8>,
     calls: Calls,
+    pub(super) heard: Heard,
     journal: Journal,
     pub(super) files: Files,
     pub(super) machine: StateMachine,
@@ -142,6 +144,7 @@ impl ProgramProcess {
             is_to_campaign: false,
             frames: Vec::new(),
             calls: Calls::default(),
+            heard: Heard::default(),
             journal,
             files,
             machine: StateMachine::new(config.node.service.machine),
@@ -386,6 +389,7 @@ impl ProgramProcess {
     }
 
     pub(in crate::adapter) fn on_packet(&mut self, from: ProcessId, packet: &Arc<Packet>, fx: Fx<'_, '_>) {
+        self.heard.note(from, packet.facts());
         match packet.kind {
             PacketKind::Request { after, .. } => {
                 let Some(number) = self.calls.arrive(from, packet, after) else { return };

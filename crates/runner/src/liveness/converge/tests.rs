@@ -46,7 +46,7 @@ fn nodes_agree_if_term_log_state_and_disk_are_those_of_the_leader() {
     let scenario = scenario();
     let runner = played(&scenario);
     let (sim, core) = (&runner.sim, runner.survey().all_nodes());
-    let leadership = Leadership::of(sim, &core, &[]).unwrap();
+    let leadership = Leadership::of(sim, &core, &[], &[]).unwrap();
     assert_eq!(leadership.agrees(sim, 1), Ok(()));
     assert_eq!(leadership.agrees(sim, 2), Err(Pending::Command));
     let (leader, term) = (leadership.leader, leadership.term);
@@ -87,8 +87,8 @@ fn the_leader_of_the_highest_term_must_be_followed() {
     let scenario = scenario();
     let runner = played(&scenario);
     let (sim, core) = (&runner.sim, runner.survey().all_nodes());
-    let Leadership { leader, term, .. } = Leadership::of(sim, &core, &[]).unwrap();
-    let of = |sim: &Cluster<'_>| Leadership::of(sim, &core, &[]).map(|leadership| leadership.leader);
+    let Leadership { leader, term, .. } = Leadership::of(sim, &core, &[], &[]).unwrap();
+    let of = |sim: &Cluster<'_>| Leadership::of(sim, &core, &[], &[]).map(|leadership| leadership.leader);
     assert_eq!(of(sim), Ok(leader));
     assert_eq!(
         of(&with_note(sim, leader, Note::Role { role: Role::Follower, term })),
@@ -108,11 +108,11 @@ fn a_stopped_node_must_follow_unless_it_could_not_start() {
     let scenario = scenario();
     let mut runner = played(&scenario);
     let core = runner.survey().all_nodes();
-    let leader = Leadership::of(&runner.sim, &core, &[]).unwrap().leader;
+    let leader = Leadership::of(&runner.sim, &core, &[], &[]).unwrap().leader;
     let process = core.nodes.iter().copied().find(|node| *node != leader).unwrap();
     runner.inject(&Fault::Crash { process }).unwrap();
     let of = |refused: &[ProcessId]| {
-        Leadership::of(&runner.sim, &core, refused).map(|leadership| leadership.leader)
+        Leadership::of(&runner.sim, &core, refused, &[]).map(|leadership| leadership.leader)
     };
     assert_eq!(of(&[]), Err(Pending::Down(process)));
     assert_eq!(of(&[process]), Ok(leader));
@@ -145,11 +145,11 @@ fn a_joint_configuration_that_ends_by_itself_must_end() {
     let scenario = scenario();
     let mut runner = played(&scenario);
     let core = runner.survey().all_nodes();
-    let leader = Leadership::of(&runner.sim, &core, &[]).unwrap().leader;
+    let leader = Leadership::of(&runner.sim, &core, &[], &[]).unwrap().leader;
     let others = core.nodes.iter().copied().filter(|node| *node != leader);
     let removals: Vec<Change> = others.map(|node| Change::Remove(node_id(node))).collect();
     runner.sim.request(leader, Request::Change(Box::new(ChangeRequest::auto(&removals))));
-    let leadership = Leadership::of(&runner.sim, &core, &[]).unwrap();
+    let leadership = Leadership::of(&runner.sim, &core, &[], &[]).unwrap();
     assert_eq!(leadership.agrees(&runner.sim, 1), Err(Pending::Joint));
     runner.advance(Span::from_millis(200)).unwrap();
     assert_eq!(leadership.agrees(&runner.sim, 3), Ok(()));
@@ -158,7 +158,7 @@ fn a_joint_configuration_that_ends_by_itself_must_end() {
 /// Returns the result of waiting for quiet nodes with a deadline that has passed.
 fn rest(runner: &mut Runner<'_>) -> Result<bool, String> {
     let core = runner.survey().all_nodes();
-    let leadership = Leadership::of(&runner.sim, &core, &[]).unwrap();
+    let leadership = Leadership::of(&runner.sim, &core, &[], &[]).unwrap();
     match runner.become_quiet(&leadership, Span::from_millis(200), VirtualTime::ZERO) {
         Ok(rests) => Ok(rests),
         Err(Halt::Failed(violation)) => {
@@ -176,7 +176,7 @@ fn a_quiet_cluster_sends_only_heartbeats() {
     runner.advance(Span::from_millis(200)).unwrap();
     assert_eq!(rest(&mut runner), Ok(true));
     let core = runner.survey().all_nodes();
-    let leader = Leadership::of(&runner.sim, &core, &[]).unwrap().leader;
+    let leader = Leadership::of(&runner.sim, &core, &[], &[]).unwrap().leader;
     runner.sim.request(leader, Request::propose("y"));
     let noise = "end: after healing, the cluster did not become idle (time limit 1600ms): \
                  the nodes still sent 2 messages besides heartbeats";
@@ -190,7 +190,7 @@ fn a_cluster_with_different_state_machines_is_not_quiet() {
     let mut runner = played(&scenario);
     runner.advance(Span::from_millis(200)).unwrap();
     let core = runner.survey().all_nodes();
-    let leader = Leadership::of(&runner.sim, &core, &[]).unwrap().leader;
+    let leader = Leadership::of(&runner.sim, &core, &[], &[]).unwrap().leader;
     let node = core.nodes.iter().copied().find(|node| *node != leader).unwrap();
     // Otherwise the safety checks would stop the run first.
     Judge::SAFETY.into_iter().for_each(|property| runner.sim.observer_mut().judge.disable(property));

@@ -145,6 +145,9 @@ impl Files {
     }
 
     fn serve(&mut self, number: u64, call: Call<'_>, fx: Fx<'_, '_>) -> Returned {
+        if let Call::Read { .. } = call {
+            fx.begin_read().inspect_err(|_| self.has_failed = true)?;
+        }
         let open = self.open.get_mut(&number).ok_or(Errno::BadDescriptor)?;
         let (inode, tree) = (open.inode, fx.tree());
         let contents = tree.contents(inode);

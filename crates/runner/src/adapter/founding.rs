@@ -1,0 +1,20 @@
+//! The injected bug of the tool that forces a new cluster. Only with the feature `mutations`.
+
+use super::{Configuration, Durable, HostMutation, Mutation, node_id};
+use seaworthy_checker::record::InitialDisk;
+use std::sync::Arc;
+
+/// Returns the state `new` with which a node founds a cluster, with the bug if it belongs there. `old` is its disk before.
+pub(crate) fn with_founding_bug(bug: Option<Mutation>, old: &InitialDisk, mut new: Durable) -> Durable {
+    if bug == Some(Mutation::Host(HostMutation::ForcedClusterKeepsLearners))
+        && let (Some(before), Some(snapshot)) = (&old.snapshot, &mut new.snapshot)
+    {
+        let founder = snapshot.membership.voters();
+        let learners = before.members.learners.iter().copied().map(node_id);
+        let learners: Vec<_> = learners.filter(|learner| !founder.contains(learner)).collect();
+        let members =
+            Configuration::new(founder, &[], &learners, &[], false).expect("the founder is no learner");
+        Arc::make_mut(snapshot).membership = Arc::new(members);
+    }
+    new
+}

@@ -1,0 +1,58 @@
+//! Compares the state machines of a run with one independent model.
+//!
+//! The model follows whichever node applies a command first. The oracles compare the other nodes with that one.
+
+use super::{AnyProcess, notes};
+use seaworthy_checker::record::Note;
+use seaworthy_kv::{Applied, Machine, Mismatch, Model};
+use sim_core::Effects;
+
+/// The notebook of a run whose nodes are state machines.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SharedModel {
+    /// `None` before the first command.
+    model: Option<Model>,
+    /// The index of the last command. After a mismatch it is the highest one, so that nothing more is compared.
+    index: u64,
+}
+
+/// Applies a command to a machine, and to the model unless another node has applied it before.
+pub(super) fn apply(
+    machine: &mut Machine,
+    index: u64,
+    bytes: &[u8],
+    fx: &mut Effects<'_, AnyProcess>,
+) -> (Applied, Option<Mismatch>) {
+    if fx.has_stopped() {
+        return (machine.apply(index, bytes), None);
+    }
+    let shared = fx.notebook::<SharedModel>();
+    if index <= shared.index {
+        return (machine.apply(index, bytes), None);
+    }
+    let model = shared.model.get_or_insert_with(|| Model::like(machine));
+    let applied = machine.apply(index, bytes);
+    shared.index = index;
+    let mismatch = model.follow(bytes, &applied, machine).err();
+    (applied, mismatch)
+}
+
+/// Compares all keys and sessions of a machine with the model, if it has applied the same commands.
+pub(super) fn compare(machine: &Machine, fx: &mut Effects<'_, AnyProcess>) {
+    let shared = fx.notebook::<SharedModel>();
+    if let Some(Err(mismatch)) =
+        shared.model.as_ref().filter(|_| machine.applied() >= shared.index).map(|it| it.compare(machine))
+    {
+        report(mismatch, machine.applied(), fx);
+    }
+}
+
+#[cold]
+pub(super) fn report(
+    Mismatch { is_of_sessions, what }: Mismatch,
+    index: u64,
+    fx: &mut Effects<'_, AnyProcess>,
+) {
+    fx.notebook::<SharedModel>().index = u64::MAX;
+    notes::rare(fx, Note::DiffersFromModel { index, is_of_sessions, how: what.into() });
+}

@@ -1,0 +1,134 @@
+//! **Bounded state** and **catch-up** while a follower is away for long, or restarts often.
+
+use super::bounds::LARGE;
+use super::calm::SPARE;
+use super::{Abort, Calm, require};
+use crate::{Cluster, state_of};
+use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_checker::violation::{Facts, Kept};
+use seaworthy_node::Feature;
+use seaworthy_scenario::Step;
+use sim_core::{Fault, ProcessId};
+
+/// The highest `snapshot_after` that a drill reaches, entry by entry. More would only make the run long.
+const SNAPSHOT_AFTER_MAX: u64 = 32;
+
+/// The link of a follower that returns loses one of this many snapshot chunks.
+const LOSES_ONE_IN: u64 = 4;
+
+impl Calm<'_, '_> {
+    pub(super) fn outage(&mut self) -> Result<(), Abort> {
+        self.require_feature(Feature::Operations)?;
+        let node = self.follower(Self::can_spare, SPARE)?;
+        self.settle()?;
+        let (leader, began) = (self.leader, self.state(self.leader).log.last_index());
+        let first_base = self.state(leader).log.base();
+        self.crash(node)?;
+        self.pass(self.times.election.1.plus(self.times.heartbeat))?;
+        self.write_past_a_snapshot(Some(began))?;
+        let before = chunks_sent(&self.run.sim, leader);
+        self.restart(node)?;
+        let index = self.state(node).log.last_index();
+        let has_entries =
+            first_base.max(self.covered(leader).saturating_sub(self.options(leader).snapshot_keep)) < index;
+        self.lose_chunks(node)?;
+        let is_needless = has_entries && chunks_sent(&self.run.sim, leader) > before;
+        self.demand(!is_needless, leader, Facts::NeedlessSnapshot { to: node, index })?;
+        self.settle()?;
+        self.write_past_a_snapshot(None)?;
+        // Now it answers, but stores nothing.
+        self.on(node, Step::HoldWrites)?;
+        self.members.retain(|member| *member != node);
+        self.write_past_a_snapshot(None)?;
+        self.members.push(node);
+        self.on(node, Step::ReleaseWrites)
+    }
+
+    fn write_past_a_snapshot(&mut self, compacts_after: Option<u64>) -> Result<(), Abort> {
+        self.load(self.snapshot_interval() + 3)?;
+        self.settle()?;
+        self.require_snapshots(compacts_after)
+    }
+
+    /// Returns the index of a node's snapshot.
+    fn covered(&self, node: ProcessId) -> u64 {
+        self.state(node).snapshot.as_ref().map_or(0, |snapshot| snapshot.index)
+    }
+
+    /// Waits until a follower has caught up, and loses some of its snapshot chunks meanwhile.
+    fn lose_chunks(&mut self, node: ProcessId) -> Result<(), Abort> {
+        let (leader, last) = (self.leader, self.state(self.leader).log.last_index());
+        let losses = self.lag() / (LOSES_ONE_IN - 1) + 1;
+        let within = self
+            .catch_up_time()
+            .plus(self.times.election.1.plus(self.times.heartbeat.times(2)).times(losses));
+        let deadline = self.run.sim.now().after(within);
+        let has_all = |sim: &Cluster<'_>| state_of(sim, node).log.last_index() >= last;
+        while !has_all(&self.run.sim) && self.run.sim.now() < deadline {
+            let lost = chunks_sent(&self.run.sim, leader) + LOSES_ONE_IN;
+            self.wait(self.time_until(deadline), |sim| has_all(sim) || chunks_sent(sim, leader) >= lost)?;
+            self.run.inject(&Fault::DropPending {
+                from: Some(leader),
+                to: Some(node),
+                kind: chunk_kind(),
+            })?;
+        }
+        self.demand(has_all(&self.run.sim), node, Facts::LagsWithoutLoad { within })
+    }
+
+    pub(super) fn restarts(&mut self) -> Result<(), Abort> {
+        self.require_feature(Feature::Operations)?;
+        let mut followers = self.followers();
+        followers.retain(|node| self.can_spare(*node));
+        require(!followers.is_empty(), SPARE)?;
+        for _ in 0..4 {
+            self.load(self.snapshot_interval().saturating_sub(1) / 2)?;
+            self.propose_padded(Some(LARGE))?;
+            for node in followers.iter().copied() {
+                self.settle()?;
+                self.crash(node)?;
+                self.restart(node)?;
+            }
+        }
+        self.settle()?;
+        self.require_snapshots(None)
+    }
+
+    /// Returns the number of entries after which every member has taken a snapshot, of those that take them often.
+    fn snapshot_interval(&self) -> u64 {
+        self.members.iter().filter_map(|node| self.snapshot_after(*node)).max().unwrap_or(0)
+    }
+
+    fn snapshot_after(&self, node: ProcessId) -> Option<u64> {
+        self.options(node)
+            .snapshot_after
+            .filter(|after| *after <= SNAPSHOT_AFTER_MAX && self.has(Feature::Snapshots))
+    }
+
+    /// Checks that the members take snapshots by themselves, and that those after the index `since` have shortened their logs.
+    fn require_snapshots(&mut self, since: Option<u64>) -> Result<(), Abort> {
+        for node in self.members.clone() {
+            let Some(after) = self.snapshot_after(node) else { continue };
+            let (state, max) = (self.state(node), self.options(node).snapshot_keep);
+            let covered = self.covered(node);
+            let (fresh, count) =
+                (state.applied.saturating_sub(covered), covered.saturating_sub(state.log.base()));
+            self.demand(
+                fresh < after,
+                node,
+                Facts::KeepsTooMuch { kept: Kept::EntriesSinceSnapshot, count: fresh, max: after - 1 },
+            )?;
+            let is_compacted = count <= max || since.is_none_or(|since| covered <= since);
+            self.demand(is_compacted, node, Facts::KeepsTooMuch { kept: Kept::EntriesInMemory, count, max })?;
+        }
+        Ok(())
+    }
+}
+
+fn chunk_kind() -> Option<u8> {
+    (0..).zip(MESSAGE_KINDS).find(|(_, name)| **name == "InstallSnapshot").map(|(kind, _)| kind)
+}
+
+fn chunks_sent(sim: &Cluster<'_>, from: ProcessId) -> u64 {
+    sim.stats().traffic(Some(from), chunk_kind()).messages
+}

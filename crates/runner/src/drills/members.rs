@@ -1,0 +1,87 @@
+//! **Planned changes** of followers: each takes effect as it was asked for, in time, and the leader stays.
+
+use super::calm::SPARE;
+use super::{Abort, Calm, require};
+use crate::steps::replace::Unfinished;
+use crate::{Cluster, state_of};
+use seaworthy_checker::record::Members;
+use seaworthy_checker::violation::Facts;
+use seaworthy_node::Feature;
+use seaworthy_scenario::{Answer, Change, LeaveJoint, MemberChange, MemberChanges, Step, Target, Transition};
+use sim_core::ProcessId;
+
+impl Calm<'_, '_> {
+    pub(super) fn change_members(&mut self) -> Result<(), Abort> {
+        [Feature::Learners, Feature::JointConsensus]
+            .into_iter()
+            .try_for_each(|feature| self.require_feature(feature))?;
+        let (node, with) = self.leaving_voter()?;
+        let mut without = with.clone();
+        without.voters.retain(|voter| *voter != node);
+        without.learners.push(node);
+        without.learners.sort_unstable();
+        self.change(MemberChange::AddLearner(Target::Node(node.0)), Transition::Implicit)?;
+        self.await_members("make a voter a learner", |members| *members == without)?;
+        self.settle()?;
+        self.traffic(true)?;
+        if self.has(Feature::ExplicitJoint) {
+            self.change(MemberChange::AddVoter(Target::Node(node.0)), Transition::Explicit)?;
+            self.load(2)?;
+            self.await_members("stay in a joint configuration", |members| {
+                members.is_joint() && members.voters == with.voters
+            })?;
+            self.run.step(&Step::LeaveJoint(LeaveJoint {
+                to: Target::Node(self.leader.0),
+                expect: Answer::Any,
+            }))?;
+        } else {
+            self.change(MemberChange::AddVoter(Target::Node(node.0)), Transition::Auto)?;
+        }
+        self.await_members("make a learner a voter", |members| *members == with)
+    }
+
+    pub(super) fn replace_node(&mut self) -> Result<(), Abort> {
+        self.require_feature(Feature::ConfigurationChanges)?;
+        let (node, before) = self.leaving_voter()?;
+        let within = self.times.request().times(6).plus(self.refill_time());
+        match self.run.replace_member(node, node, self.run.sim.now().after(within)) {
+            Ok(()) => self.await_members("add a replaced voter again", |members| *members == before),
+            Err(Unfinished::Halt(halt)) => Err(halt.into()),
+            Err(Unfinished::Waits(operation)) => {
+                self.demand(false, self.leader, Facts::OperationNotDone { operation, within })
+            }
+            Err(Unfinished::UnsafeToWipe) => {
+                self.members.retain(|member| *member != node);
+                require(false, "enough nodes that learn of a removal")
+            }
+        }
+    }
+
+    /// Draws a voter that the cluster can do without. Returns it with the configuration.
+    fn leaving_voter(&mut self) -> Result<(ProcessId, Members), Abort> {
+        self.require_feature(Feature::Operations)?;
+        let members = Members::clone(&self.state(self.leader).members);
+        require(!members.is_joint(), "a configuration that is not joint")?;
+        let suits = |calm: &Self, node| {
+            let running =
+                members.voters.iter().filter(|voter| **voter != node && calm.members.contains(voter));
+            calm.is_voter(node) && 2 * running.count() >= members.voters.len()
+        };
+        Ok((self.follower(suits, SPARE)?, members))
+    }
+
+    fn change(&mut self, change: MemberChange, transition: Transition) -> Result<(), Abort> {
+        let (to, changes) = (Target::Node(self.leader.0), MemberChanges(vec![change]));
+        Ok(self.run.step(&Step::Change(Change { to, changes, transition, expect: Answer::Any }))?)
+    }
+
+    /// Waits until the leader has committed a configuration that `is_asked`.
+    fn await_members(&mut self, operation: &str, is_asked: impl Fn(&Members) -> bool) -> Result<(), Abort> {
+        let (leader, within) = (self.leader, self.times.request().times(2));
+        let is_done = self.wait(within, |sim: &Cluster<'_>| {
+            let state = state_of(sim, leader);
+            is_asked(&state.members) && state.members_index <= state.commit
+        })?;
+        self.demand(is_done, leader, Facts::OperationNotDone { operation: operation.into(), within })
+    }
+}

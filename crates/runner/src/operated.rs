@@ -1,0 +1,81 @@
+//! What operators have changed about the nodes since the run began: options, versions and the founders of the cluster.
+
+use crate::adapter::{Change, Configuration, node_id};
+use crate::kind::NodeKind;
+use crate::{Halt, Runner, all_nodes, build};
+use seaworthy_checker::record::Directive;
+use seaworthy_scenario::{RaftOptions, Version};
+use sim_core::{FileId, ProcessId};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+#[derive(Clone, Default)]
+pub(crate) struct Operated {
+    /// The options that nodes were restarted with.
+    pub(crate) options: BTreeMap<ProcessId, RaftOptions>,
+    /// The current version of each node that runs the previous one.
+    current: BTreeMap<ProcessId, Arc<dyn NodeKind>>,
+    /// The only founder, after a new cluster was forced.
+    pub(crate) founder: Option<ProcessId>,
+    /// The nodes whose requests were redirected. Records no longer show what they mean to send to each follower.
+    pub(crate) redirected: BTreeSet<ProcessId>,
+    /// The changes that were asked to stay joint until further notice.
+    pub(crate) explicit_changes: Vec<Vec<Change>>,
+    pub(crate) backups: BTreeMap<ProcessId, Backup>,
+}
+
+/// A copy of the files of a node.
+#[derive(Clone)]
+pub(crate) struct Backup {
+    pub(crate) files: Vec<Vec<u8>>,
+    pub(crate) damaged: Vec<FileId>,
+}
+
+impl Runner<'_> {
+    /// Returns the options that a node has now.
+    pub(crate) fn options_of(&self, node: u16) -> RaftOptions {
+        self.operated.options.get(&ProcessId(node)).cloned().unwrap_or_else(|| self.scenario.options_of(node))
+    }
+
+    /// Returns the configuration that a node with an empty disk starts in, if it is a member of it.
+    pub(crate) fn founders(&self) -> Configuration {
+        self.operated
+            .founder
+            .map_or_else(|| build::first_membership(self.scenario), |node| build::alone(node_id(node)))
+    }
+
+    /// Returns whether a node runs the previous version.
+    pub(crate) fn runs_previous(&self, node: ProcessId) -> bool {
+        self.operated.current.contains_key(&node)
+    }
+
+    /// Chooses the version with which a node starts next.
+    pub(crate) fn set_version(&mut self, node: ProcessId, version: Version) -> Result<(), Halt> {
+        let kind = match version {
+            Version::Current => self.operated.current.remove(&node),
+            Version::Previous if self.runs_previous(node) => None,
+            Version::Previous => {
+                let previous =
+                    self.kinds[node].previous(self.scenario).map_err(|why| self.impossible(why.message))?;
+                self.operated.current.insert(node, Arc::clone(&self.kinds.0[node.index()]));
+                Some(previous)
+            }
+        };
+        kind.into_iter().for_each(|kind| self.kinds.0[node.index()] = kind);
+        Ok(())
+    }
+
+    /// Makes all changes take effect when a node starts next, and tells the oracles its rules.
+    pub(crate) fn declare_changes(&mut self) {
+        let bug = build::mutation(self.scenario).expect("the run has started with it");
+        let (founders, mut rules) = (self.founders(), Vec::new());
+        for node in all_nodes(&self.sim) {
+            let (kind, options) = (&self.kinds[node], self.options_of(node.0));
+            self.sim.set_config(node, kind.process(build::node_config(node, &founders, &options, bug), true));
+            let mut own = build::rules(kind, &options, self.scenario.strict);
+            own.send_limits.take_if(|_| self.operated.redirected.contains(&node));
+            rules.push(own);
+        }
+        self.direct(Directive::Rules(rules));
+    }
+}

@@ -1,0 +1,144 @@
+//! Steps that an operator takes on stopped nodes, and redirects.
+
+use crate::adapter::{SharedModel, contents};
+use crate::build::{disks, machine_options};
+use crate::damage::Damages;
+use crate::operated::Backup;
+use crate::steps::Lazy;
+use crate::{Halt, Runner, all_nodes, state_of};
+use seaworthy_checker::cluster_state::DiskState;
+use seaworthy_checker::record::{Cause, Directive, MESSAGE_KINDS};
+use seaworthy_checker::violation::{Facts, Property};
+use seaworthy_kv::Machine;
+use seaworthy_scenario::{Nodes, Redirect, RestartWith, Step, Version};
+use sim_core::{Fault, ProcessId};
+
+/// The kinds of message that a node sends on its own initiative.
+const REQUESTS: [&str; 7] =
+    ["RequestVote", "PreVote", "AppendEntries", "InstallSnapshot", "TimeoutNow", "ReadIndex", "Forward"];
+
+impl Runner<'_> {
+    pub(super) fn restart_with(&mut self, step: &Step, restart: &RestartWith) -> Result<(), Halt> {
+        let version = restart.version.map(|version| match version {
+            Version::Previous => "the previous version".to_string(),
+            Version::Current => "the current version".to_string(),
+        });
+        let options = restart
+            .raft
+            .as_ref()
+            .map(|raft| format!("options {}", serde_json::to_string(raft).unwrap_or_default()));
+        let rest = format!(" with {}", version.into_iter().chain(options).collect::<Vec<_>>().join(" and "));
+        let nodes = self.annotate_step(step, &restart.nodes, &rest)?;
+        for node in nodes.iter().copied() {
+            restart.version.map_or(Ok(()), |version| self.set_version(node, version))?;
+            if self.sim.is_up(node) {
+                self.inject(&Fault::Crash { process: node })?;
+            }
+            if let Some(change) = &restart.raft {
+                let options = self.scenario.options_of(node.0).with(change);
+                self.waive_for_options(node, &options);
+                self.operated.options.insert(node, options);
+            }
+        }
+        self.declare_changes();
+        nodes.into_iter().try_for_each(|node| self.restart(node))
+    }
+
+    pub(super) fn redirect(&mut self, step: &Step, redirect: &Redirect) -> Result<(), Halt> {
+        let (to, receiver) = (self.one(step, &redirect.to)?, self.one(step, &redirect.reaches)?);
+        let mut senders = self.nodes(step, &redirect.from)?;
+        senders.retain(|from| *from != to && *from != receiver);
+        let listed = self.listed(&senders);
+        self.annotate(Lazy(|| {
+            format!("redirect the requests from {listed} to node {to} to node {receiver}")
+        }));
+        let kinds = (0..)
+            .zip(MESSAGE_KINDS)
+            .filter(|(_, name)| REQUESTS.contains(name))
+            .map(|(bit, _)| 1 << bit)
+            .sum();
+        self.waive_for_redirect(to, receiver);
+        self.operated.redirected.extend(&senders);
+        self.declare_changes();
+        senders.into_iter().try_for_each(|from| self.inject(&Fault::Redirect { from, to, kinds, receiver }))
+    }
+
+    pub(super) fn back_up(&mut self, node: ProcessId) {
+        self.follow_disks();
+        let files = self.kinds[node].files().iter().map(|file| self.sim.durable_file(node, *file)).collect();
+        self.operated.backups.insert(node, Backup { files, damaged: self.damages.of(node) });
+    }
+
+    pub(super) fn restore(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        for node in self.annotate_step(step, &nodes.nodes, "")? {
+            self.require_down(node, "restored")?;
+            let Some(Backup { files, damaged }) = self.operated.backups.get(&node).cloned() else {
+                let since = if self.operated.founder.is_some() { " of the new cluster" } else { "" };
+                return Err(self
+                    .impossible(format!("node {node} has no backup{since}: make one with `backup` first")));
+            };
+            let files: Vec<_> = self.kinds[node].files().iter().copied().zip(files).collect();
+            if files.iter().any(|(file, bytes)| self.sim.file(node, *file) != bytes) {
+                files.into_iter().for_each(|(file, bytes)| self.sim.put_file(node, file, bytes));
+                self.note_restore(node, &damaged);
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn force_new_cluster(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        let node = self.one(step, &nodes.nodes)?;
+        self.annotate(format_args!("force a new cluster with node {node}"));
+        all_nodes(&self.sim).try_for_each(|process| self.inject(&Fault::Crash { process }))?;
+        // What had reached a node that has just resumed is no longer pending, and must find it down.
+        self.run_to(self.sim.now(), |_| false)?;
+        self.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
+        self.check()?;
+        let (kind, files) = (&self.kinds[node], &|file| self.sim.file(node, file));
+        let empty = Machine::new(machine_options(&self.scenario.raft));
+        let Some((old, new)) = kind.contents(files).zip(kind.founding_state(files, node, empty)) else {
+            return Err(
+                self.impossible(format!("the disk of node {node} cannot be read: choose another node"))
+            );
+        };
+        #[cfg(feature = "mutations")]
+        let new = crate::adapter::with_founding_bug(
+            crate::build::mutation(self.scenario).ok().flatten(),
+            &old,
+            new,
+        );
+        let (log, committed) = (DiskState::from(&old).log, self.sim.observer().judge.committed_log());
+        let end = committed.last_index();
+        let lost = (log.last_index() < end || !committed.agrees(&log, end)).then(|| {
+            committed.first_difference(&log, end).unwrap_or_else(|| log.last_index().min(end - 1) + 1)
+        });
+        if lost.is_some() {
+            let because = format!("node {node} lacked committed entries when a new cluster was forced");
+            self.waive(self.waivable(&[Property::Linearizability]), Cause::ForcedCluster, because);
+        }
+        all_nodes(&self.sim).try_for_each(|process| self.inject(&Fault::WipeDisk { process }))?;
+        disks::put(&mut self.sim, node, &self.kinds[node], &new, self.seed);
+        self.damages = Damages::default();
+        *self.sim.notebook_mut() = SharedModel::default();
+        // A backup of the old cluster would bring back its members.
+        self.operated.backups.clear();
+        self.operated.founder = Some(node);
+        self.direct(Directive::NewCluster {
+            node,
+            disk: contents(&new).expect("the snapshot was just written"),
+            lost,
+        });
+        self.declare_changes();
+        self.restart(node)?;
+        self.check()?;
+        self.direct(Directive::Checked(Property::PlannedChange));
+        let members = &state_of(&self.sim, node).members;
+        let others: Vec<ProcessId> =
+            all_nodes(&self.sim).filter(|other| *other != node && members.contains(*other)).collect();
+        if others.is_empty() || !self.sim.is_up(node) {
+            Ok(())
+        } else {
+            Err(self.failed(Some(node), Facts::OldMembersKept { members: others }))
+        }
+    }
+}

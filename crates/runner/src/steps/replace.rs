@@ -1,0 +1,173 @@
+//! The step `replace`: the procedure by which an operator replaces a member (thesis §4.4). It acts only through other steps.
+
+use crate::{Cluster, Halt, Runner, state_of};
+use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::record::Members;
+use seaworthy_node::Feature;
+use seaworthy_scenario::{Change, Crash, MemberChange, MemberChanges, Nodes, Propose, Replace, Step, Target};
+use sim_core::{ProcessId, VirtualTime};
+
+/// Why a replacement ends early.
+pub(crate) enum Unfinished {
+    /// The time was over before a leader did this.
+    Waits(String),
+    /// The time was over while a quorum could still count the promises of the old node.
+    UnsafeToWipe,
+    Halt(Halt),
+}
+
+impl From<Halt> for Unfinished {
+    fn from(halt: Halt) -> Self {
+        Self::Halt(halt)
+    }
+}
+
+/// Returns the running leader of the highest term.
+fn leader<'a>(sim: &'a Cluster<'_>) -> Option<(ProcessId, &'a NodeState)> {
+    let leaders = sim.observer().judge.cluster().those(|node| node.leads() && !node.paused);
+    leaders.map(|node| (node, state_of(sim, node))).max_by_key(|(_, state)| state.term)
+}
+
+/// Returns why this replacement makes no sense.
+fn obstacle(members: &Members, old: ProcessId, new: ProcessId) -> Option<String> {
+    if !members.contains(old) {
+        Some(format!("node {old} is no member, so it cannot be replaced"))
+    } else if new != old && members.is_voter(new) {
+        Some(format!("node {new} is a voter already: replace node {old} with another one"))
+    } else {
+        (new == old && members.voters == [old])
+            .then(|| format!("node {old} is the only voter: name its successor in `with`"))
+    }
+}
+
+impl Runner<'_> {
+    pub(super) fn replace(&mut self, step: &Step, replace: &Replace) -> Result<(), Halt> {
+        let old = self.one(step, &replace.node)?;
+        let new = replace.with.as_ref().map_or(Ok(old), |with| self.one(step, with))?;
+        self.annotate(format_args!(
+            "replace node {old} by node {new}{}",
+            if new == old { " with an empty disk" } else { "" }
+        ));
+        if let Some(why) = leader(&self.sim)
+            .filter(|_| !replace.may_fail)
+            .and_then(|(_, it)| obstacle(&it.members, old, new))
+        {
+            return Err(self.impossible(why));
+        }
+        let why = match self.replace_member(old, new, self.sim.now().after(replace.within)) {
+            Ok(()) => return Ok(()),
+            Err(Unfinished::Halt(halt)) => return Err(halt),
+            Err(Unfinished::Waits(what)) => format!("no leader could {what}"),
+            Err(Unfinished::UnsafeToWipe) => {
+                format!("too many nodes lack the removal of node {old} to wipe its disk")
+            }
+        };
+        if !replace.may_fail {
+            return Err(
+                self.impossible(format!("the replacement was not done within {}: {why}", replace.within))
+            );
+        }
+        self.annotate(format_args!("the replacement is left half done: {why}"));
+        Ok(())
+    }
+
+    pub(crate) fn replace_member(
+        &mut self,
+        old: ProcessId,
+        new: ProcessId,
+        deadline: VirtualTime,
+    ) -> Result<(), Unfinished> {
+        self.wait_until(deadline, "be elected", |sim| leader(sim).is_some())?;
+        let votes =
+            leader(&self.sim).is_none_or(|(_, it)| !it.members.contains(old) || it.members.is_voter(old));
+        if new != old {
+            self.add_member(new, votes, deadline)?;
+        }
+        self.change_until(MemberChange::Remove, old, deadline, |members| !members.contains(old))?;
+        self.step(&Step::Crash(Crash::of(Target::Node(old.0))))?;
+        if new == old {
+            while !self.sim.observer().judge.has_released(old) || self.has_promises_in_flight(old) {
+                if !self.pause_before_retry(deadline, |_| false)? {
+                    return Err(Unfinished::UnsafeToWipe);
+                }
+            }
+            self.step(&Step::Wipe(Nodes { nodes: Target::Node(old.0) }))?;
+            self.add_member(new, votes, deadline)?;
+        }
+        Ok(())
+    }
+
+    fn add_member(&mut self, node: ProcessId, votes: bool, deadline: VirtualTime) -> Result<(), Unfinished> {
+        self.step(&Step::Restart(Nodes { nodes: Target::Node(node.0) }))?;
+        if self.kinds.all_have(Feature::Learners) {
+            self.change_until(MemberChange::AddLearner, node, deadline, |members| members.contains(node))?;
+            let committed = self.sim.observer().judge.committed_log().last_index();
+            let what = format!("send its log to node {node}");
+            self.wait_until(deadline, &what, |sim| {
+                state_of(sim, node).durable.log.last_index() >= committed
+            })?;
+        }
+        if votes {
+            self.change_until(MemberChange::AddVoter, node, deadline, |members| members.is_voter(node))?;
+        }
+        Ok(())
+    }
+
+    /// Asks the leader for a change again and again, until it has committed a configuration that `has` it.
+    fn change_until(
+        &mut self,
+        change: fn(Target) -> MemberChange,
+        node: ProcessId,
+        deadline: VirtualTime,
+        has: impl Fn(&Members) -> bool,
+    ) -> Result<(), Unfinished> {
+        let change = change(Target::Node(node.0));
+        let is_done = |sim: &Cluster<'_>| {
+            leader(sim).is_some_and(|(_, it)| {
+                has(&it.members) && !it.members.is_joint() && it.members_index <= it.commit
+            })
+        };
+        while !is_done(&self.sim) {
+            if let Some((leader, state)) = leader(&self.sim) {
+                let (to, is_asked) = (Target::Node(leader.0), has(&state.members));
+                // A leader commits nothing, and changes nothing, before it has an entry of its own term.
+                if state.log.last_term() < state.term {
+                    let command = format!("seaworthy replace {}", state.term);
+                    self.step(&Step::Propose(Propose { to, ..Propose::to_leader(command) }))?;
+                } else if !is_asked {
+                    self.step(&Step::Change(Change {
+                        to,
+                        ..Change::of_leader(MemberChanges(vec![change.clone()]))
+                    }))?;
+                }
+            }
+            if !self.pause_before_retry(deadline, is_done)? {
+                return Err(Unfinished::Waits(format!("commit the change `{change}`")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits for one heartbeat, or until `is_done`. Returns false if the time is over.
+    fn pause_before_retry(
+        &mut self,
+        deadline: VirtualTime,
+        is_done: impl Fn(&Cluster<'_>) -> bool,
+    ) -> Result<bool, Halt> {
+        let until = self.sim.now().after(self.scenario.raft.heartbeat).min(deadline);
+        Ok(self.run_to(until, is_done)? || self.sim.now() < deadline)
+    }
+
+    fn wait_until(
+        &mut self,
+        deadline: VirtualTime,
+        what: &str,
+        is_done: impl Fn(&Cluster<'_>) -> bool,
+    ) -> Result<(), Unfinished> {
+        if is_done(&self.sim) || self.run_to(deadline, is_done)? {
+            Ok(())
+        } else {
+            Err(Unfinished::Waits(what.into()))
+        }
+    }
+}

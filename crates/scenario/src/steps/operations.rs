@@ -1,0 +1,173 @@
+//! Steps that an operator takes: restarts with other options or versions, hand-overs, replacements and redirects.
+
+use crate::answer::Answer;
+use crate::check::Checker;
+use crate::defaults::{is_leader, is_within_default, leader, within_default};
+use crate::raft::RaftChange;
+use crate::shorthand::shorthand;
+use crate::steps::links::or_target;
+use crate::steps::{StepValue, on_nodes};
+use crate::target::Target;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use sim_core::Span;
+
+/// A version of the implementation under test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Version {
+    /// The version that the current one replaces.
+    Previous,
+    /// The version that nodes begin with.
+    Current,
+}
+
+/// Restarts nodes with other options or another version, on the disk that they have. A node that is up crashes first. At least
+/// one of `raft` and `version` is required; the other stays as it is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RestartWith {
+    /// The nodes.
+    pub nodes: Target,
+    /// The options that differ from those that the node began with. `{}` returns to those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub raft: Option<Box<RaftChange>>,
+    /// The version: `previous` or `current`. Without `--previous`, the scenario is skipped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<Version>,
+}
+
+on_nodes!(RestartWith, nodes, |restart, c| {
+    c.wrong_if(restart.raft.is_none() && restart.version.is_none(), || {
+        "this changes nothing: expected `raft` or `version`\n`reboot` restarts a node as it is".to_owned()
+    });
+    let (named, found) = (restart.nodes.literal(), c.found());
+    let is_meant = |node: &u16| named.as_ref().is_none_or(|named| named.contains(node));
+    for node in (0..c.nodes).filter(is_meant) {
+        if let (Some(change), Some(base)) = (&restart.raft, c.options.get(usize::from(node)).cloned())
+            && c.found() == found
+        {
+            c.under("raft", |c| c.raft(&base.with(change), &base));
+        }
+    }
+});
+
+/// Asks the leader to choose a successor and transfer its leadership: the candidates, or an object with `among`. A node without
+/// the feature `hand_over` is asked for a transfer to the voter that has acknowledged the most to it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "HandOver", transform = or_target)]
+pub struct HandOver {
+    /// The node to ask. Default: leader.
+    #[serde(default = "leader", skip_serializing_if = "is_leader")]
+    pub from: Target,
+    /// The nodes that may become the leader.
+    pub among: Target,
+    /// The answer that the node must give. Default: any.
+    #[serde(default, skip_serializing_if = "Answer::is_any")]
+    pub expect: Answer,
+}
+
+shorthand!(
+    HandOver,
+    "a target, or an object with `among`",
+    Target,
+    |among| HandOver { from: Target::Leader, among, expect: Answer::Any },
+    |full| (is_leader(&full.from) && full.expect.is_any()).then_some(&full.among)
+);
+
+impl StepValue for HandOver {
+    fn check(&self, c: &mut Checker) {
+        c.target_at("from", &self.from);
+        c.target_at("among", &self.among);
+    }
+
+    fn targets_mut(&mut self) -> Vec<&mut Target> {
+        vec![&mut self.from, &mut self.among]
+    }
+}
+
+/// Replaces a member as an operator would: one node, or an object with `node`. Without `with`, the node is removed, stopped and
+/// wiped, and joins again. With it, the other node joins first, and the old one is removed and stopped. A new voter is a learner
+/// until it has caught up, if the implementation has learners.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "Replace", transform = or_target)]
+pub struct Replace {
+    /// The member. Must be one node.
+    pub node: Target,
+    /// The node that takes its place. Must be one node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [3]))]
+    pub with: Option<Target>,
+    /// How long it may take. Default 5s.
+    #[serde(default = "within_default", skip_serializing_if = "is_within_default")]
+    pub within: Span,
+    /// Whether the scenario goes on if the time is over, with the replacement half done. Default false: it fails.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub may_fail: bool,
+}
+
+shorthand!(Replace, "a target, or an object with `node`", Target, |node| Replace::of(node), |full| {
+    (*full == Replace::of(full.node.clone())).then_some(&full.node)
+});
+
+impl Replace {
+    /// Returns the replacement of a node by itself with an empty disk.
+    #[must_use]
+    pub fn of(node: Target) -> Self {
+        Self { node, with: None, within: within_default(), may_fail: false }
+    }
+}
+
+impl StepValue for Replace {
+    fn check(&self, c: &mut Checker) {
+        one_node(c, "node", &self.node);
+        if let Some(with) = &self.with {
+            one_node(c, "with", with);
+            let is_same = with.literal().is_some() && with.literal() == self.node.literal();
+            c.under("with", |c| {
+                c.wrong_if(is_same, || "the same node: expected another one, or no `with`".to_owned())
+            });
+        }
+        c.under("within", |c| c.time(self.within));
+    }
+
+    fn targets_mut(&mut self) -> Vec<&mut Target> {
+        [&mut self.node].into_iter().chain(&mut self.with).collect()
+    }
+}
+
+/// Sends the requests for one node to another one, as if that had taken over its address, until `heal`. Responses are not
+/// affected: they use the connection of their request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Redirect {
+    /// The senders.
+    pub from: Target,
+    /// The node that they mean. Must be one node.
+    pub to: Target,
+    /// The node that gets the requests. Must be one node.
+    pub reaches: Target,
+}
+
+impl StepValue for Redirect {
+    fn check(&self, c: &mut Checker) {
+        c.target_at("from", &self.from);
+        one_node(c, "to", &self.to);
+        one_node(c, "reaches", &self.reaches);
+        let is_same = self.to.literal().is_some() && self.to.literal() == self.reaches.literal();
+        c.under("reaches", |c| {
+            c.wrong_if(is_same, || "the same node as `to`: expected another one".to_owned())
+        });
+    }
+
+    fn targets_mut(&mut self) -> Vec<&mut Target> {
+        vec![&mut self.from, &mut self.to, &mut self.reaches]
+    }
+}
+
+fn one_node(c: &mut Checker, key: &str, target: &Target) {
+    c.target_at(key, target);
+    c.under(key, |c| c.only_one(target));
+}
