@@ -91,7 +91,7 @@ fn random_stalls_are_written_out_and_shrunk() {
     let stalls = r#"{ "stall_randomly": { "nodes": "all", "sites": "30%", "longest": "400ms" } }"#;
     write(&directory, &format!(r#""steps": [{stalls}, {{ "sleep": "1s" }}], "end": {{ "stop": "enough" }}"#));
     let run = |command: &str| on("threaded", &directory, command);
-    run("fuzz s.json --mutation stale_vote --runs 2000 --jobs 1 --no-shrink --capsules found")
+    run("fuzz s.json --seed 1 --mutation stale_vote --runs 2000 --jobs 1 --no-shrink --capsules found")
         .ends(1, &["election_safety"]);
     let files = std::fs::read_dir(directory.join("found")).unwrap().map(|file| file.unwrap().path());
     let path = files.into_iter().find(|path| path.extension().is_some_and(|end| end == "json")).unwrap();
