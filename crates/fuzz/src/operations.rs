@@ -15,37 +15,74 @@ use sim_core::RandomStream;
 /// Steps that follow each other at once. Other steps may come between two groups.
 type Groups = Vec<Vec<Step>>;
 
+/// What an operator does in one run.
+#[derive(Clone, Copy)]
+enum Kind {
+    Drill,
+    OtherOptions,
+    Replacement,
+    NewCluster,
+    Backup,
+    LostFile,
+    HandOver,
+    FailedRead,
+    Redirect,
+    EntriesLost,
+}
+
+impl Kind {
+    const WEIGHTS: [(Self, u32); 10] = [
+        (Self::Drill, 12),
+        (Self::OtherOptions, 4),
+        (Self::Replacement, 3),
+        (Self::NewCluster, 3),
+        (Self::Backup, 1),
+        (Self::LostFile, 2),
+        (Self::HandOver, 2),
+        (Self::FailedRead, 2),
+        (Self::Redirect, 2),
+        (Self::EntriesLost, 2),
+    ];
+
+    /// Returns whether it is safe among the faults of `swarm`, which may have damaged a disk.
+    const fn fits_random_faults(self) -> bool {
+        matches!(
+            self,
+            Self::OtherOptions | Self::Replacement | Self::FailedRead | Self::Redirect | Self::EntriesLost
+        )
+    }
+}
+
 /// Draws the scenario of a seed.
 pub(super) fn draw(seed: u64) -> Scenario {
     let stream = &mut stream_for(seed, "operations");
-    let kind = stream.weighted(&[12, 4, 3, 3, 1, 2, 2, 2, 2, 2]);
-    // Only these are safe among the faults of `swarm`, which may have damaged a disk.
-    let mut scenario = if matches!(kind, 1 | 2 | 7..) && stream.below(3) == 0 {
+    let (kind, _) = Kind::WEIGHTS[stream.weighted(&Kind::WEIGHTS.map(|(_, weight)| weight))];
+    let mut scenario = if kind.fits_random_faults() && stream.below(3) == 0 {
         swarm::draw(seed)
     } else {
         reactive::draw(seed)
     };
     let (node, nodes) = (random_node(stream, scenario.nodes), scenario.nodes);
     let groups = match kind {
-        0 => return with_drill(stream, scenario),
-        1 => other_options(stream, &mut scenario),
-        2 => replacement(stream, node, nodes),
-        3 => new_cluster(stream, node, nodes),
-        4 => vec![vec![Step::Backup(one(node))], stopped(node, Step::Restore(one(node)))],
-        5 => {
+        Kind::Drill => return with_drill(stream, scenario),
+        Kind::OtherOptions => other_options(stream, &mut scenario),
+        Kind::Replacement => replacement(stream, node, nodes),
+        Kind::NewCluster => new_cluster(stream, node, nodes),
+        Kind::Backup => vec![vec![Step::Backup(one(node))], stopped(node, Step::Restore(one(node)))],
+        Kind::LostFile => {
             let file = *stream.pick(&[File::Log, File::Tail, File::Snapshot]);
             vec![stopped(node, Step::LoseFile(LoseFile { nodes: Target::node(node), file }))]
         }
-        6 => hand_over(stream, &mut scenario),
-        7 => {
+        Kind::HandOver => hand_over(stream, &mut scenario),
+        Kind::FailedRead => {
             let fail = Step::FailRead(FailRead { nodes: Target::node(node), after: stream.below(3) });
             vec![stopped(node, fail), vec![Step::Restart(one(node))]]
         }
-        8 => {
+        Kind::Redirect => {
             let (to, reaches) = (Target::node(node), Target::node(other_node(stream, node, nodes)));
             vec![vec![Step::Redirect(Redirect { from: Target::All, to, reaches })], vec![Step::Heal]]
         }
-        _ => entries_lost(stream, node, nodes),
+        Kind::EntriesLost => entries_lost(stream, node, nodes),
     };
     insert(stream, &mut scenario.steps, groups);
     scenario
@@ -190,14 +227,10 @@ fn hand_over(stream: &mut RandomStream, scenario: &mut Scenario) -> Groups {
 /// Loses the entries for one node or for all, while heartbeats arrive.
 fn entries_lost(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
     let to = if nodes > 1 && stream.coin() { Target::node(node) } else { Target::All };
-    let kind = (0..)
-        .map_while(MessageKind::from_index)
-        .find(|kind| kind.name() == "AppendEntries")
-        .expect("it is a kind");
     let pin = MessagePin {
         from: Target::All,
         to,
-        kind,
+        kind: MessageKind::APPEND_ENTRIES,
         term: None,
         nth: None,
         with_entries: true,

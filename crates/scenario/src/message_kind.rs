@@ -12,6 +12,11 @@ use serde::{Serialize, Serializer};
 pub struct MessageKind(u8);
 
 impl MessageKind {
+    /// The request that carries entries, or a heartbeat.
+    pub const APPEND_ENTRIES: Self = Self(2);
+    /// The request that carries a chunk of a snapshot.
+    pub const INSTALL_SNAPSHOT: Self = Self(6);
+
     /// Returns the kind at `index` in [`MESSAGE_KINDS`].
     #[must_use]
     pub fn from_index(index: u8) -> Option<Self> {
@@ -56,3 +61,14 @@ read_forms!(
 );
 
 schema!(MessageKind, { "description": "A kind of message.", "enum": MESSAGE_KINDS });
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_constants_have_their_names() {
+        assert_eq!(MessageKind::APPEND_ENTRIES.name(), "AppendEntries");
+        assert_eq!(MessageKind::INSTALL_SNAPSHOT.name(), "InstallSnapshot");
+    }
+}

@@ -4,10 +4,9 @@ use super::bounds::LARGE;
 use super::calm::SPARE;
 use super::{Abort, Calm, require};
 use crate::{Cluster, state_of};
-use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::violation::{Facts, Kept};
 use seaworthy_node::Feature;
-use seaworthy_scenario::Step;
+use seaworthy_scenario::{MessageKind, Step};
 use sim_core::{Fault, ProcessId};
 
 /// The highest `snapshot_after` that a drill reaches, entry by entry. More would only make the run long.
@@ -70,7 +69,7 @@ impl Calm<'_, '_> {
             self.run.inject(&Fault::DropPending {
                 from: Some(leader),
                 to: Some(node),
-                kind: chunk_kind(),
+                kind: Some(MessageKind::INSTALL_SNAPSHOT.index()),
             })?;
         }
         self.demand(has_all(&self.run.sim), node, Facts::LagsWithoutLoad { within })
@@ -125,10 +124,6 @@ impl Calm<'_, '_> {
     }
 }
 
-fn chunk_kind() -> Option<u8> {
-    (0..).zip(MESSAGE_KINDS).find(|(_, name)| **name == "InstallSnapshot").map(|(kind, _)| kind)
-}
-
 fn chunks_sent(sim: &Cluster<'_>, from: ProcessId) -> u64 {
-    sim.stats().traffic(Some(from), chunk_kind()).messages
+    sim.stats().traffic(Some(from), Some(MessageKind::INSTALL_SNAPSHOT.index())).messages
 }
