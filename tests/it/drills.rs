@@ -1,6 +1,6 @@
 //! The drills: each property about service passes, fails, and almost fails.
 
-use crate::support::{passes, play, scenario};
+use crate::support::{always_passes, passes, play, scenario};
 use seaworthy::violation::Property;
 
 /// Returns the fields of a scenario with the production preset, more `options`, more `fields` and one drill.
@@ -31,6 +31,22 @@ fn the_slowest_cluster_that_drills_accept_passes_them() {
     let skipped = passes(&drill("all", options, world)).skipped_drills;
     // That drill has a limit of its own: here every follower looks stuck.
     assert!(matches!(&skipped[..], [only] if only.contains("`stuck_follower`")), "{skipped:?}");
+}
+
+#[test]
+fn a_leader_that_is_leaving_a_joint_configuration_need_not_hand_over() {
+    let steps = r#""steps": [LED, { "change": { "changes": ["learner +f", "-l"], "transition": "explicit" } },
+        { "sleep": "50ms" }],"#;
+    always_passes(&drill("stuck_follower", "", steps));
+}
+
+#[test]
+fn a_successor_gets_time_to_send_the_snapshot_that_a_follower_needs() {
+    always_passes(
+        r#""past": { "bytes": 65537, "index": 4, "term": 3 }, "storage": { "write": { "constant": "0ms" } },
+        "raft": { "noop_on_election": true, "snapshot_after": 3, "snapshot_chunk": 4096, "transfer_on_shutdown": true },
+        "end": { "live": { "drills": ["rolling_restart"] } }"#,
+    );
 }
 
 #[test]

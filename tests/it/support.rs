@@ -64,6 +64,16 @@ pub(crate) fn passes(fields: &str) -> Outcome {
     outcome
 }
 
+/// Runs a scenario with these fields from many seeds. It must pass with each.
+#[track_caller]
+pub(crate) fn always_passes(fields: &str) {
+    let scenario = scenario(fields);
+    for seed in 0..60 {
+        let (outcome, ()) = run(&scenario, seed, Limits::default(), ()).expect("no bug is named");
+        assert_eq!(outcome.verdict, Verdict::Passed, "seed {seed} of {fields}: {:?}", outcome.violations);
+    }
+}
+
 /// Runs a scenario with these fields, which must fail with a message that contains `because`.
 #[track_caller]
 pub(crate) fn fails(fields: &str, because: &str) -> Outcome {

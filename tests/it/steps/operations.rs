@@ -1,6 +1,7 @@
 //! Steps for operations, and what Raft guarantees after each.
 
 use super::{Example, fails, passes};
+use crate::support::always_passes;
 use seaworthy::Outcome;
 use seaworthy::violation::Property;
 
@@ -82,10 +83,10 @@ fn a_forced_cluster_waives_only_linearizability_and_only_if_entries_are_lost() {
 
 #[test]
 fn no_message_of_the_old_cluster_reaches_a_forced_one() {
-    passes(&format!(
-        r#""steps": [LED, {{ "pause": "f" }}, {PUT}, {{ "sleep": "100ms" }}, {{ "resume": "f" }}, {{ "force_new_cluster": "f" }},
-        {{ "sleep": "50ms" }}]"#
-    ));
+    always_passes(
+        r#""steps": [LED, { "pause": "f" }, { "propose": { "command": "x", "count": 3 } }, { "sleep": "100ms" }, { "resume": "f" },
+        { "force_new_cluster": "f" }, { "sleep": "50ms" }]"#,
+    );
 }
 
 #[test]
@@ -173,11 +174,11 @@ fn an_old_cluster_begins_with_its_past() {
 
 #[test]
 fn a_hand_over_skips_a_state_machine_that_hangs_and_waits_for_one_that_recovers() {
-    passes(
-        r#""steps": [LED, { "hold_applies": "f" }, { "propose": "x" }, { "sleep": "20ms" }, { "hand_over": { "among": ["f", "g"] } },
+    always_passes(
+        r#""steps": [LED, { "hold_applies": "f" }, { "hand_over": { "among": ["f", "g"] } },
         { "until": { "that": { "leader_is": "g" }, "within": "100ms" } }]"#,
     );
-    passes(
+    always_passes(
         r#""steps": [LED, { "hold_applies": ["f", "g"] }, { "hand_over": { "among": ["f", "g"] } }, { "sleep": "215ms" },
         { "release_applies": "all" }, { "until": { "that": { "not": { "leader_is": "l" } }, "within": "80ms" } }]"#,
     );
