@@ -47,7 +47,7 @@ pub fn workload() -> impl Strategy<Value = Workload> {
             clients,
             operations,
             keys,
-            mix: Mix { get: mix.0, put: mix.1, cas: mix.2, append: mix.3, delete: mix.4 },
+            mix: Mix { get: mix.0, put: mix.1, cas: mix.2, append: mix.3, delete: mix.4, put_empty: 0 },
             reads: ReadMix { log: reads.0, read_index: reads.1, lease: reads.2, follower: reads.3, local: 0 },
             think: (Span::from_millis(least), Span::from_millis(least + more)),
             timeout: Span::from_millis(timeout),

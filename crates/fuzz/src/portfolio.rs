@@ -225,15 +225,13 @@ mod tests {
     }
 
     #[test]
-    fn every_operation_and_both_bandwidths_are_drawn() {
+    fn every_operation_and_empty_values_are_drawn() {
         let texts = |strategy| (0..400).map(|seed| draw_by(strategy, seed).to_text()).collect::<String>();
         let operations = texts(Strategy::Operations);
         let words = "restart_with hand_over replace force_new_cluster redirect fail_read lose_file backup restore with_entries";
         for word in words.split(' ') {
             assert!(operations.contains(&format!("\"{word}\":")), "{word}");
         }
-        let sizes = || (0..400).map(|seed| draw_by(Strategy::Sizes, seed));
-        assert!(sizes().any(|it| !it.network.bandwidth.is_unlimited()));
-        assert!(sizes().any(|it| !it.storage.bandwidth.is_unlimited()));
+        assert!(texts(Strategy::Sizes).contains("\"put_empty\":"));
     }
 }

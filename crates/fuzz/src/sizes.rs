@@ -7,7 +7,7 @@ use crate::swarm::MS;
 use crate::swarm::work::if_led;
 use crate::{random_node, reactive, stream_for, swarm};
 use seaworthy_scenario::{
-    Core, Drill, End, Live, NodeKey, Nodes, Past, Propose, Scenario, Sleep, Step, Target,
+    Core, Drill, End, LinkRule, Live, NodeKey, Nodes, Past, Propose, Scenario, Sleep, Step, Target,
 };
 use sim_core::{Bandwidth, RandomStream};
 
@@ -54,6 +54,10 @@ pub(super) fn draw(seed: u64) -> Scenario {
         *live = Live { core: Core::All, drills: vec![Drill::Idle], ..live.clone() };
     }
     fit_options(stream, &mut scenario, entries.into());
+    slow_node(stream, &mut scenario);
+    if let (Some(workload), 0) = (&mut scenario.workload, stream.below(6)) {
+        workload.mix.put_empty = workload.mix.put;
+    }
     scenario
 }
 
@@ -124,6 +128,18 @@ fn long_session(stream: &mut RandomStream, scenario: &mut Scenario) -> u32 {
     (workload.clients, workload.keys, workload.operations, workload.think) = (1, 1, 400, (MS(0), MS(1)));
     scenario.steps.extend([Step::Heal, Step::Sleep(Sleep::For(MS(stream.between(2_000, 6_000))))]);
     workload.operations
+}
+
+/// Sometimes limits the bandwidth of the links to one node, or of its disk, so that it falls behind the others.
+fn slow_node(stream: &mut RandomStream, scenario: &mut Scenario) {
+    let node = random_node(stream, scenario.nodes);
+    if scenario.nodes > 1 && stream.below(10) == 0 {
+        let links = LinkRule::new(Target::All, Target::node(node));
+        scenario.network.links.push(LinkRule { bandwidth: Some(bandwidth(stream)), ..links });
+    }
+    if stream.below(10) == 0 {
+        scenario.storage.nodes.entry(NodeKey(node)).or_default().bandwidth = Some(bandwidth(stream));
+    }
 }
 
 fn bandwidth(stream: &mut RandomStream) -> Bandwidth {

@@ -74,18 +74,26 @@ pub struct Mix {
     #[serde(default)]
     #[schemars(range(max = 1_000_000))]
     pub delete: u32,
+    /// Sets a key to the empty value. All other writes have values that differ from each other.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 1_000_000))]
+    pub put_empty: u32,
+}
+
+fn is_zero(weight: &u32) -> bool {
+    *weight == 0
 }
 
 impl Default for Mix {
     fn default() -> Self {
-        Self { get: 4, put: 3, cas: 2, append: 2, delete: 0 }
+        Self { get: 4, put: 3, cas: 2, append: 2, delete: 0, put_empty: 0 }
     }
 }
 
 impl Mix {
     /// Returns the weights, in the order of the fields.
-    pub(crate) const fn weights(self) -> [u32; 5] {
-        [self.get, self.put, self.cas, self.append, self.delete]
+    pub(crate) const fn weights(self) -> [u32; 6] {
+        [self.get, self.put, self.cas, self.append, self.delete, self.put_empty]
     }
 }
 
@@ -165,12 +173,13 @@ impl Workload {
                 format!("{number} is out of range: expected 1 to {most}")
             });
         }
-        let weights: [(u32, &'static [_]); 10] = [
+        let weights: [(u32, &'static [_]); 11] = [
             (self.mix.get, &["mix", "get"]),
             (self.mix.put, &["mix", "put"]),
             (self.mix.cas, &["mix", "cas"]),
             (self.mix.append, &["mix", "append"]),
             (self.mix.delete, &["mix", "delete"]),
+            (self.mix.put_empty, &["mix", "put_empty"]),
             (self.reads.log, &["reads", "log"]),
             (self.reads.read_index, &["reads", "read_index"]),
             (self.reads.lease, &["reads", "lease"]),
@@ -182,7 +191,7 @@ impl Workload {
                 format!("{weight} is out of range: expected 0 to {WEIGHT_MAX}")
             });
         }
-        wrong_if(self.mix.weights() == [0; 5], &["mix"], &|| {
+        wrong_if(self.mix.weights() == [0; 6], &["mix"], &|| {
             "no operation has any weight: expected at least one above 0".to_owned()
         });
         wrong_if(self.mix.get > 0 && self.reads.weights() == [0; 5], &["reads"], &|| {

@@ -74,15 +74,16 @@ fn varied<T: Serialize + JsonSchema>(drawn: &[T], usual: &T) -> (BTreeSet<String
     let value = |one: &T| serde_json::to_value(one).expect("options can be written");
     let usual = value(usual);
     let drawn: Vec<_> = drawn.iter().map(value).collect();
-    // A preset only stands for other options, and bandwidths belong to the strategy `sizes`.
-    let fields: BTreeSet<String> = fields.filter(|field| field != "preset" && field != "bandwidth").collect();
+    // A preset only stands for other options.
+    let fields: BTreeSet<String> = fields.filter(|field| field != "preset").collect();
     let differs = |field: &&String| drawn.iter().any(|one| one[*field] != usual[*field]);
     (fields.iter().filter(differs).cloned().collect(), fields.clone())
 }
 
 #[test]
 fn every_option_is_drawn() {
-    let scenarios: Vec<Scenario> = four_hundred().collect();
+    // Only `sizes` draws bandwidths.
+    let scenarios: Vec<Scenario> = four_hundred().chain((0..100).map(crate::sizes::draw)).collect();
     let each = || scenarios.iter();
     let own = |scenario: &Scenario, node| match scenario.node_options.get(&seaworthy_scenario::NodeKey(node))
     {

@@ -17,6 +17,7 @@ pub(crate) fn workload(stream: &mut RandomStream, scenario: &Scenario) -> Worklo
         cas: small(stream, 2),
         append: small(stream, 2),
         delete: small(stream, 1),
+        put_empty: 0,
     };
     mix.get += u32::from(stream.coin());
     let mut reads = ReadMix {

@@ -35,6 +35,7 @@ pub(super) fn choose(
         1 => Asked::Write(Operation::Put { key, value }),
         2 => Asked::Write(Operation::Cas { key, expected: last_seen.at(key).cloned(), value }),
         3 => Asked::Write(Operation::Append { key, value }),
-        _ => Asked::Write(Operation::Delete { key }),
+        4 => Asked::Write(Operation::Delete { key }),
+        _ => Asked::Write(Operation::Put { key, value: Value::from("") }),
     }
 }

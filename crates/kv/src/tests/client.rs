@@ -20,7 +20,7 @@ impl Draws for Zero {
     }
 }
 
-const NONE: Mix = Mix { get: 0, put: 0, cas: 0, append: 0, delete: 0 };
+const NONE: Mix = Mix { get: 0, put: 0, cas: 0, append: 0, delete: 0, put_empty: 0 };
 pub(super) const PUTS: Mix = Mix { put: 1, ..NONE };
 const APPENDS: Mix = Mix { append: 1, ..NONE };
 const CASES: Mix = Mix { cas: 1, ..NONE };
@@ -168,6 +168,15 @@ fn a_client_pauses_opens_a_session_calls_and_pauses_again() {
     let last = [returned(2, Response::Written), cancel_timeout, cancel_give_up, close, Output::Done];
     assert_eq!(driven.done(3, Response::Written), last);
     assert!(driven.client.is_done());
+}
+
+#[test]
+fn put_empty_writes_the_empty_value() {
+    let mut driven = Driven::new(Mix { put_empty: 1, ..NONE }, ReadKind::Log, 1);
+    driven.step(Input::Start);
+    driven.fire(ClientTimer::Think);
+    let asked = Asked::Write(Operation::Put { key: Key(0), value: value("") });
+    assert_eq!(driven.opened(1, 5)[0], Output::Call { process: 1, number: 1, asked });
 }
 
 #[test]

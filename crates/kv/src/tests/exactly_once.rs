@@ -12,7 +12,7 @@ fn appends() -> Workload {
         clients: 5,
         operations: 40,
         keys: 3,
-        mix: Mix { get: 1, put: 0, cas: 0, append: 3, delete: 0 },
+        mix: Mix { get: 1, put: 0, cas: 0, append: 3, delete: 0, put_empty: 0 },
         timeout: Span::from_millis(250),
         give_up: Span::from_millis(1_500),
         ..Workload::default()
@@ -22,7 +22,7 @@ fn appends() -> Workload {
 /// All kinds of operations and reads.
 fn everything() -> Workload {
     Workload {
-        mix: Mix { get: 4, put: 2, cas: 4, append: 2, delete: 1 },
+        mix: Mix { get: 4, put: 2, cas: 4, append: 2, delete: 1, put_empty: 1 },
         reads: ReadMix { log: 1, read_index: 1, lease: 1, follower: 1, local: 1 },
         ..appends()
     }

@@ -17,7 +17,7 @@ fn wrong(workload: &Workload) -> Vec<String> {
 fn workloads_round_trip() {
     let workload = Workload {
         clients: 3,
-        mix: Mix { get: 0, put: 1, cas: 0, append: 0, delete: 7 },
+        mix: Mix { get: 0, put: 1, cas: 0, append: 0, delete: 7, put_empty: 2 },
         reads: ReadMix { log: 0, read_index: 1, lease: 2, follower: 3, local: 4 },
         think: (Span::from_millis(1), Span::from_micros(1_500)),
         start: Span::from_secs(1),
@@ -34,7 +34,7 @@ fn missing_fields_have_defaults_and_missing_weights_are_zero() {
     assert_eq!(read("{}"), Ok(Workload::default()));
     let workload = read(r#"{"mix": {"append": 2}, "reads": {"lease": 1}, "think": ["1ms", "2ms"]}"#);
     let expected = Workload {
-        mix: Mix { get: 0, put: 0, cas: 0, append: 2, delete: 0 },
+        mix: Mix { get: 0, put: 0, cas: 0, append: 2, delete: 0, put_empty: 0 },
         reads: ReadMix { log: 0, read_index: 0, lease: 1, follower: 0, local: 0 },
         think: (Span::from_millis(1), Span::from_millis(2)),
         ..Workload::default()
@@ -65,7 +65,7 @@ fn limits_are_inclusive_and_values_beyond_them_are_reported() {
         clients: 1,
         operations: 1,
         keys: 1,
-        mix: Mix { get: 0, put: 1, cas: 0, append: 0, delete: 0 },
+        mix: Mix { get: 0, put: 1, cas: 0, append: 0, delete: 0, put_empty: 0 },
         reads: ReadMix { log: 0, read_index: 0, lease: 0, follower: 0, local: 0 },
         think: (Span::ZERO, Span::ZERO),
         timeout: Span::from_nanos(1),
@@ -77,7 +77,14 @@ fn limits_are_inclusive_and_values_beyond_them_are_reported() {
         clients: 1_000,
         operations: 1_000_000,
         keys: 10_000,
-        mix: Mix { get: 1_000_000, put: 1_000_000, cas: 1_000_000, append: 1_000_000, delete: 1_000_000 },
+        mix: Mix {
+            get: 1_000_000,
+            put: 1_000_000,
+            cas: 1_000_000,
+            append: 1_000_000,
+            delete: 1_000_000,
+            put_empty: 1_000_000,
+        },
         reads: ReadMix {
             log: 1_000_000,
             read_index: 1_000_000,
@@ -116,7 +123,7 @@ fn limits_are_inclusive_and_values_beyond_them_are_reported() {
             "timeout: 0ms is too short: expected more than 0",
         ]
     );
-    let idle = Mix { get: 0, put: 0, cas: 0, append: 0, delete: 0 };
+    let idle = Mix { get: 0, put: 0, cas: 0, append: 0, delete: 0, put_empty: 0 };
     let hasty = Workload { mix: idle, give_up: Span::from_millis(199), ..Workload::default() };
     assert_eq!(
         wrong(&hasty),
