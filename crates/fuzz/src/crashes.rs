@@ -1,7 +1,7 @@
 //! Crashes in the middle of an operation with several writes: at one storage operation, or at each one in turn with each outcome
 //! that the disk allows (Pillai et al., "All file systems are not created equal", OSDI 2014).
 
-use crate::swarm::work::if_follows;
+use crate::swarm::work::{if_any, if_follows, if_led};
 use crate::swarm::{self, Features, MS};
 use crate::{LIMITS, one, stream_for};
 use seaworthy_runner::Run;
@@ -33,8 +33,14 @@ fn campaign(node: u16) -> Step {
     if_follows(Target::node(node), vec![Step::Campaign(Target::node(node))])
 }
 
+/// Returns a step that runs unless a node is down. A node with a bug may have stopped early.
+fn if_all_up(step: Step) -> Step {
+    if_any(Target::Up, 3, vec![step])
+}
+
 fn compact(node: u16) -> [Step; 3] {
-    [Step::Snapshot(one(node)), sleep(5), Step::Compact(Compact { nodes: Target::node(node), keep: 0 })]
+    let compact = Step::Compact(Compact { nodes: Target::node(node), keep: 0 });
+    [if_all_up(Step::Snapshot(one(node))), sleep(5), if_all_up(compact)]
 }
 
 /// Draws a cluster of three without other faults, in which one node crashes at a random point of one operation.
@@ -57,7 +63,11 @@ pub(super) fn draw(seed: u64) -> Scenario {
     scenario.end = End::Live(Live { stable_for: Some(MS(1)), ..Live::default() });
     let mut steps = vec![campaign(0), sleep(20), write(stream, 0, "a"), sleep(20)];
     if stream.coin() {
-        steps.extend([Step::Snapshot(Nodes { nodes: Target::All }), write(stream, 0, "b"), sleep(20)]);
+        steps.extend([
+            if_all_up(Step::Snapshot(Nodes { nodes: Target::All })),
+            write(stream, 0, "b"),
+            sleep(20),
+        ]);
     }
     let (victim, operation) = operation(stream, &mut steps);
     let when = *stream.pick(&[CrashPoint::Before, CrashPoint::Before, CrashPoint::Torn]);
@@ -72,7 +82,7 @@ pub(super) fn draw(seed: u64) -> Scenario {
     ]);
     // What it writes after its recovery must fit what it has found.
     let bytes = (stream.below(4) == 0).then_some(LARGE);
-    let after = swarm::work::if_led(vec![Step::Propose(Propose { bytes, ..Propose::to_leader("after") })]);
+    let after = if_led(vec![Step::Propose(Propose { bytes, ..Propose::to_leader("after") })]);
     for _ in 0..if bytes.is_some() { 3 } else { 1 } {
         steps.extend([after.clone(), sleep(*stream.pick(&[3, 60]))]);
     }
@@ -107,7 +117,6 @@ fn operation(stream: &mut RandomStream, steps: &mut Vec<Step>) -> (u16, Vec<Step
         // It takes a snapshot and compacts its log, while it appends.
         2 => {
             let [snapshot, pause, compact] = compact(any);
-            let compact = swarm::work::if_any(Target::Up, 3, vec![compact]);
             (any, vec![snapshot, write(stream, 0, "c"), pause, compact])
         }
         // It recovers from a torn write.
@@ -119,7 +128,7 @@ fn operation(stream: &mut RandomStream, steps: &mut Vec<Step>) -> (u16, Vec<Step
                 when: CrashPoint::Torn,
                 keep: None,
             }));
-            steps.extend([Step::Snapshot(one(any))].into_iter().filter(|_| stream.coin()));
+            steps.extend([if_all_up(Step::Snapshot(one(any)))].into_iter().filter(|_| stream.coin()));
             steps.extend([write(stream, 0, "c"), sleep(10)]);
             (any, vec![Step::Restart(one(any)), write(stream, 0, "d")])
         }
