@@ -19,7 +19,7 @@ fn excuse(causes: impl Iterator<Item = Cause> + Clone) -> &'static str {
     }
 }
 
-/// The most properties that a sentence names.
+/// The most properties or causes that a sentence names.
 const NAMED_MAX: usize = 3;
 
 /// A number of runs, and the lowest of their seeds.
@@ -79,7 +79,10 @@ pub fn some_names(properties: impl IntoIterator<Item = Property>) -> String {
     // These two matter most to users.
     let is_minor = |property| !matches!(property, Property::Durability | Property::Linearizability);
     let sorted: BTreeSet<_> = properties.into_iter().map(|property| (is_minor(property), property)).collect();
-    let names: Vec<&str> = sorted.into_iter().map(|(_, property)| property.name()).collect();
+    first_of(&sorted.into_iter().map(|(_, property)| property.name()).collect::<Vec<_>>())
+}
+
+fn first_of(names: &[&str]) -> String {
     match names.len() {
         0..=NAMED_MAX => names.join(", "),
         count => format!("{} and {} more", names[..NAMED_MAX - 1].join(", "), count + 1 - NAMED_MAX),
@@ -244,9 +247,13 @@ impl Warnings {
             lines.push(format!("warning: {what}, {excuse} ({}, such as seed {seed}{rest})", in_runs(runs)));
         }
         if let Some(Runs { runs, .. }) = self.with_waiver {
-            let causes: Vec<&str> = self.causes.keys().map(|cause| cause.phrase()).collect();
+            let mut causes = Vec::from_iter(&self.causes);
+            if causes.len() > NAMED_MAX {
+                causes.sort_by_key(|(_, runs)| Reverse(**runs));
+            }
+            let causes = first_of(&causes.iter().map(|(cause, _)| cause.phrase()).collect::<Vec<_>>());
             let names = some_names(self.waived.keys().copied());
-            lines.push(format!("waived in {}, because of {}: {names}", in_runs(runs), causes.join(", ")));
+            lines.push(format!("waived in {}, because of {causes}: {names}", in_runs(runs)));
         }
         if let Some(Runs { runs, .. }) = self.with_breach {
             lines.push(format!(
@@ -269,5 +276,25 @@ impl Warnings {
             lines.push(format!("notes (legal, and failures only with --strict): {}", notes.join(", ")));
         }
         lines
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn of_many_causes_the_most_frequent_are_named() {
+        let causes =
+            [(Cause::WipedDisk, 1), (Cause::LyingFsync, 5), (Cause::OldBackup, 9), (Cause::Leases, 2)];
+        let warnings = Warnings {
+            with_waiver: Some(Runs { runs: 17, seed: Seed(1) }),
+            causes: causes.into(),
+            waived: [(Property::Durability, 17)].into(),
+            ..Warnings::default()
+        };
+        let line =
+            "waived in 17 runs, because of a restored backup, an fsync that lied and 2 more: durability";
+        assert_eq!(warnings.lines(), [line]);
     }
 }
