@@ -1,6 +1,7 @@
 // Tests the first screen of a failure: its explanation, the diagnosis of a stuck cluster, and the history of its calls.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
+import { staleRead, stuckCluster } from "./failures.mjs";
 import { assertQuiet, browserPath, close, found, open, openPage, press, redrawn, run, seaworthy } from "./support.mjs";
 import { selectedEvent } from "./support.mjs";
 
@@ -48,7 +49,7 @@ test("the report has the events of explain, and each line selects its event", { 
 });
 
 test("a stuck cluster opens with its diagnosis, where its trouble began", { skip }, async () => {
-  const { page, seen } = await open(found("parts_in_any_order").page, SCREEN);
+  const { page, seen } = await open(stuckCluster().page, SCREEN);
   const [, node] = (await page.textContent("#why > :first-child #obstacles")).match(/^(node \d) has stopped/);
   assert.match(await page.textContent("#diagnosis"), /healed nodes \d and \d, a quorum, and left node \d broken on purpose/);
   await redrawn(page);
@@ -71,7 +72,7 @@ test("events that do not fit the screen are folded, but no decisive one", { skip
 });
 
 test("a stale read is red in the history, and has its marks in the diagram", { skip }, async () => {
-  const { page, seen } = await open(found("read_before_applied").page, SCREEN);
+  const { page, seen } = await open(staleRead().page, SCREEN);
   assert.ok(await isOnScreen(page, "#history figure"));
   const [, number] = (await page.textContent("#history .misfit text")).match(/^#(\d+) get → nothing$/);
   assert.ok((await textsOf(page, "#picture text.read")).some((text) => text.startsWith("serves read")));
@@ -83,10 +84,13 @@ test("a stale read is red in the history, and has its marks in the diagram", { s
   await page.close();
 });
 
-test("the page of a campaign links to the report of each failure", { skip }, async () => {
+test("the page of a campaign links to the report of each failure, and of its harm", { skip }, async () => {
   const { page } = await openPage();
   await page.goto(`file://${found("commit_not_capped").campaign}`);
-  await page.getByText("Open the report").click();
+  await page.getByText("Open the report", { exact: true }).click();
   await page.waitForSelector("#events .broken");
+  await page.goBack();
+  await page.getByText("Open the report of the harm").click();
+  assert.match(await page.textContent("#scenario pre"), /"check_only"/);
   await page.close();
 });

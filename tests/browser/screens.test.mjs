@@ -4,8 +4,9 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { staleRead, stuckCluster } from "./failures.mjs";
 import { legibilityProblems } from "./legibility.mjs";
-import { assertQuiet, browserPath, close, folder, found, open, openPage, playground, press, redrawn } from "./support.mjs";
+import { assertQuiet, browserPath, close, folder, open, openPage, playground, press, redrawn } from "./support.mjs";
 import { run, seaworthy } from "./support.mjs";
 
 const skip = browserPath ? false : "no browser found: install chromium, or set SEAWORTHY_BROWSER to one";
@@ -62,12 +63,12 @@ for (const [name, file] of [
   });
 }
 
-for (const [name, mutation] of [
-  ["stuck-cluster", "parts_in_any_order"],
-  ["stale-read", "read_before_applied"],
+for (const [name, find] of [
+  ["stuck-cluster", stuckCluster],
+  ["stale-read", staleRead],
 ]) {
   test(`the report of the ${name} is legible on every screen`, { skip }, async () => {
-    const { page, seen } = await open(found(mutation).page, SCREENS[0]);
+    const { page, seen } = await open(find().page, SCREENS[0]);
     await checkScreens(name, page);
     assertQuiet(seen);
     await page.close();

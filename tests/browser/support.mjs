@@ -43,9 +43,9 @@ export function scenario(name, value) {
 }
 
 /** Searches for an injected bug. Returns the paths of its capsule, of the report beside it, and of the campaign's page. */
-export function found(mutation) {
+export function found(mutation, where = ["--mutation", mutation]) {
   const [capsules, campaign] = [join(folder, `capsules of ${mutation}`), join(folder, `campaign_${mutation}.html`)];
-  const search = ["fuzz", "--seed", "2", "--runs", "5000", "--mutation", mutation, "--format", "json"];
+  const search = ["fuzz", "--seed", "2", "--runs", "5000", ...where, "--format", "json"];
   const capsule = JSON.parse(seaworthy([...search, "--capsules", capsules, "--html", campaign], [1])).runs[0].capsule.file;
   return { capsule, page: capsule.replace(/json$/, "html"), campaign };
 }

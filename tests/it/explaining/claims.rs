@@ -139,6 +139,9 @@ fn is_note(phrase: &str, actor: ProcessId, note: &Note) -> bool {
         Note::AwaitsSession { waits } => (if *waits { "waits for" } else { "stops waiting" }, Vec::new()),
         Note::Call(call) => ("starts call", vec![call.number]),
         Note::Return(back) => return phrase.starts_with(&format!("ends call {}:", back.number)),
+        Note::DiffersFromModel { how, .. } => {
+            return phrase.strip_prefix("differs from the model: ") == Some(&unquoted(how));
+        }
         Note::StorageFailed { what } | Note::StorageCorrupt { what } | Note::InvalidSnapshot { what } => {
             return unquoted(what).starts_with(phrase.splitn(2, ": ").last().unwrap_or(phrase))
                 || phrase.ends_with(&unquoted(what));
