@@ -65,7 +65,7 @@ fn the_search_finds_the_reported_bugs_and_nothing_unknown() {
         for signature in bulk(&REPORTED[..0], &REPORTED[..]) {
             let is_it = |one: &&Value| one["signature"].as_str().unwrap().contains(signature);
             assert!(
-                accepted.iter().filter(is_it).any(|one| one["runs"].as_u64().unwrap() > 0),
+                accepted.iter().filter(is_it).any(|one| one["count"].as_u64().unwrap() > 0),
                 "{signature}"
             );
         }
