@@ -57,3 +57,13 @@ fn written_drills_always_run_and_the_other_checks_only_for_a_node_that_declares_
         assert_eq!(play(&scenario).violation().map(|violation| violation.property), expected, "{name}");
     }
 }
+
+#[test]
+fn a_skipped_drill_names_the_feature_that_the_node_lacks() {
+    let node = Declaration::new("generous-plain", "1");
+    register(Implementation::new::<Generous>(node.clone(), 0));
+    let mut scenario = scenario(r#""end": { "live": { "drills": ["growth"] } }"#);
+    adapt_written(&mut scenario, &node);
+    let skipped = "the drill `growth` was skipped: it needs a node with the feature `operations`";
+    assert_eq!(play(&scenario).skipped_drills, [skipped]);
+}

@@ -139,7 +139,7 @@ impl<'r, 's> Calm<'r, 's> {
     }
 
     pub(super) fn require_feature(&self, feature: Feature) -> Result<(), Abort> {
-        require(self.has(feature), &feature.to_string())
+        require(self.has(feature), &format!("a node with the feature `{}`", feature.name()))
     }
 
     pub(super) fn is_voter(&self, node: ProcessId) -> bool {
