@@ -1,12 +1,12 @@
 //! Advances virtual time: for a span, until a predicate holds, or until the run must be inspected or reseeded.
 
 use crate::predicates::{Evaluator, reads_clock_or_traffic};
-use crate::{Cluster, Halt, Reseed, Runner};
+use crate::{Cluster, Driver, Halt, Reseed};
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::Predicate;
 use sim_core::{Span, VirtualTime};
 
-impl Runner<'_> {
+impl Driver<'_> {
     /// Advances time by `span`.
     pub(crate) fn advance(&mut self, span: Span) -> Result<(), Halt> {
         self.run_to(self.sim.now().after(span), |_| false).map(|_| ())

@@ -3,7 +3,7 @@
 //! Damage lasts from when it reaches the disk until its file is replaced as a whole. A misdirected write may reach the disk
 //! long after the step that caused it, or never.
 
-use super::{Cluster, Runner};
+use super::{Cluster, Driver};
 use seaworthy_checker::record::{Cause, Damage, Directive};
 use sim_core::{FileId, ProcessId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,7 +44,7 @@ impl Damages {
     }
 }
 
-impl Runner<'_> {
+impl Driver<'_> {
     /// Notes that a file of a node is damaged.
     pub(super) fn note_damage(&mut self, node: ProcessId, file: FileId) {
         self.note_damage_of(node, file, self.sim.last_replacement(node, file));

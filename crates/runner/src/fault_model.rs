@@ -3,7 +3,7 @@
 //! Owns which faults are outside the fault model, and which properties depend on what they break.
 
 use crate::all_nodes;
-use crate::{Halt, Runner};
+use crate::{Driver, Halt};
 use seaworthy_checker::record::{Cause, Directive, MessageFacts};
 use seaworthy_checker::violation::Property;
 use seaworthy_node::{Difference, Feature};
@@ -63,8 +63,8 @@ const NEEDS_DISKS: [Property; 24] = [
 pub(super) const NEEDS_LEASES: [Property; 2] = [Property::ReadSafety, Property::Linearizability];
 
 /// Whether a clock change exceeds the drift that the leases of the scenario allow.
-fn breaks_leases(run: &Runner<'_>, clock: ClockChange) -> bool {
-    let all = all_nodes(&run.sim).map(|node| run.options_of(node.0));
+fn breaks_leases(driver: &Driver<'_>, clock: ClockChange) -> bool {
+    let all = all_nodes(&driver.sim).map(|node| driver.options_of(node.0));
     let bounds = all.filter(|raft| raft.lease_reads).map(|raft| raft.clock_drift_max.ppm());
     let Some(bound) = bounds.min() else { return false };
     match clock {
@@ -85,7 +85,7 @@ fn uneven_leases(scenario: &Scenario) -> Option<[u16; 2]> {
     (least.0 < most.0).then_some([most.1, least.1])
 }
 
-impl Runner<'_> {
+impl Driver<'_> {
     pub(super) fn is_waived(&self, property: Property) -> bool {
         self.sim.observer().judge.is_waived(property)
     }
@@ -216,7 +216,7 @@ impl Runner<'_> {
 
     /// Waives what depends on leases if the options of the nodes do not fit together.
     pub(super) fn waive_for_uneven_leases(&mut self) {
-        let Some([longer, shorter]) = uneven_leases(self.scenario) else { return };
+        let Some([longer, shorter]) = uneven_leases(&self.scenario) else { return };
         self.waive_for_leases(format!(
             "the lease of node {longer} outlasts the election timeout of node {shorter}"
         ));

@@ -1,7 +1,7 @@
 //! Shows the cluster and the current step to a callback between events. The callback cannot change the run.
 
 use crate::predicates::Evaluator;
-use crate::{Halt, Runner};
+use crate::{Driver, Halt};
 use sim_core::VirtualTime;
 
 /// What an [`Inspector`] sees.
@@ -28,6 +28,8 @@ pub struct Inspector<'w> {
     began: Vec<VirtualTime>,
     /// Whether the innermost step is done.
     is_done: bool,
+    /// Whether the liveness check has begun.
+    pub(crate) is_ending: bool,
     callback: Callback<'w>,
 }
 
@@ -35,11 +37,11 @@ impl<'w> Inspector<'w> {
     /// Calls `callback` as soon as the run has `after` records and no event is in progress, and whenever a step begins or
     /// ends. The callback returns the number of records for the next call, or `None` to end the run.
     pub fn after(after: u64, callback: impl FnMut(&Inspection<'_>) -> Option<u64> + 'w) -> Self {
-        Self { after, began: Vec::new(), is_done: false, callback: Box::new(callback) }
+        Self { after, began: Vec::new(), is_done: false, is_ending: false, callback: Box::new(callback) }
     }
 }
 
-impl Runner<'_> {
+impl Driver<'_> {
     /// The number of records at which the next inspection is due.
     pub(super) fn inspects_after(&self) -> u64 {
         self.inspector.as_ref().map_or(u64::MAX, |inspector| inspector.after)
@@ -80,7 +82,7 @@ impl Runner<'_> {
             place: self.path.texts(),
             began: innermost.and_then(|step| inspector.began.get(step).copied()).unwrap_or_default(),
             is_done: inspector.is_done,
-            is_ending: self.ending.is_some(),
+            is_ending: inspector.is_ending,
         };
         // With `None` the inspector stays out and the run ends.
         inspector.after = (inspector.callback)(&inspection).ok_or(Halt::Stopped)?;

@@ -38,7 +38,10 @@ pub mod build;
 mod compat;
 mod damage;
 mod drills;
+mod driver;
 mod dyn_observer;
+mod ending;
+mod executor;
 #[doc(hidden)]
 pub mod explore;
 mod fault_model;
@@ -47,6 +50,7 @@ mod inspector;
 mod kind;
 mod liveness;
 mod observers;
+mod open_calls;
 mod operated;
 mod outcome;
 mod predicates;
@@ -55,7 +59,6 @@ mod provoke;
 mod request_tracker;
 mod run;
 mod run_stats;
-mod runner;
 mod schedule;
 mod step_path;
 mod steps;
@@ -82,7 +85,8 @@ pub use {
 #[doc(hidden)]
 pub use compat::root::*;
 
-use runner::{Bound, Halt, Marked, Memory, Runner, all_nodes, state_of};
+use driver::{Bound, Driver, Halt, Marked, Memory, all_nodes, state_of};
+use executor::Executor;
 
 /// Compiles the program in the README.
 #[cfg(doctest)]

@@ -2,7 +2,7 @@
 
 use crate::adapter::{Change, Configuration, node_id};
 use crate::kind::NodeKind;
-use crate::{Halt, Runner, all_nodes, build};
+use crate::{Driver, Halt, all_nodes, build};
 use seaworthy_checker::record::Directive;
 use seaworthy_scenario::{RaftOptions, Version};
 use sim_core::{FileId, ProcessId};
@@ -31,7 +31,7 @@ pub(crate) struct Backup {
     pub(crate) damaged: Vec<FileId>,
 }
 
-impl Runner<'_> {
+impl Driver<'_> {
     /// Returns the options that a node has now.
     pub(crate) fn options_of(&self, node: u16) -> RaftOptions {
         self.operated.options.get(&ProcessId(node)).cloned().unwrap_or_else(|| self.scenario.options_of(node))
@@ -41,7 +41,7 @@ impl Runner<'_> {
     pub(crate) fn founders(&self) -> Configuration {
         self.operated
             .founder
-            .map_or_else(|| build::first_membership(self.scenario), |node| build::alone(node_id(node)))
+            .map_or_else(|| build::first_membership(&self.scenario), |node| build::alone(node_id(node)))
     }
 
     /// Returns whether a node runs the previous version.
@@ -56,7 +56,7 @@ impl Runner<'_> {
             Version::Previous if self.runs_previous(node) => None,
             Version::Previous => {
                 let previous =
-                    self.kinds[node].previous(self.scenario).map_err(|why| self.impossible(why.message))?;
+                    self.kinds[node].previous(&self.scenario).map_err(|why| self.impossible(why.message))?;
                 self.operated.current.insert(node, Arc::clone(&self.kinds.0[node.index()]));
                 Some(previous)
             }
@@ -67,7 +67,7 @@ impl Runner<'_> {
 
     /// Makes all changes take effect when a node starts next, and tells the oracles its rules.
     pub(crate) fn declare_changes(&mut self) {
-        let bug = build::mutation(self.scenario).expect("the run has started with it");
+        let bug = build::mutation(&self.scenario).expect("the run has started with it");
         let (founders, mut rules) = (self.founders(), Vec::new());
         for node in all_nodes(&self.sim) {
             let (kind, options) = (&self.kinds[node], self.options_of(node.0));
@@ -77,5 +77,12 @@ impl Runner<'_> {
             rules.push(own);
         }
         self.direct(Directive::Rules(rules));
+    }
+
+    /// Copies the durable files of a node.
+    pub(crate) fn back_up(&mut self, node: ProcessId) {
+        self.follow_disks();
+        let files = self.kinds[node].files().iter().map(|file| self.sim.durable_file(node, *file)).collect();
+        self.operated.backups.insert(node, Backup { files, damaged: self.damages.of(node) });
     }
 }

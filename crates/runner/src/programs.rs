@@ -2,7 +2,7 @@
 
 use crate::adapter::Request;
 use crate::adapter::program::{Installs, Notebook};
-use crate::{Cluster, Runner, all_nodes};
+use crate::{Cluster, Driver, all_nodes};
 use seaworthy_program::{PlannedStall, Stalls};
 use sim_core::ProcessId;
 
@@ -35,7 +35,7 @@ pub(crate) fn caveats(sim: &Cluster<'_>) -> Vec<String> {
     missed.chain(notebook.has_opaque_entries().then(|| ENCODED.to_string())).collect()
 }
 
-impl Runner<'_> {
+impl Driver<'_> {
     pub(crate) fn is_program(&self, node: ProcessId) -> bool {
         self.kinds[node].declaration().program().is_some()
     }

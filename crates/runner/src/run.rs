@@ -1,12 +1,14 @@
 //! Configures and starts a run.
 
-use crate::runner::Runner;
 use crate::schedule::Log;
-use crate::{Done, DynObserver, Inspector, Limits, Manner, Outcome, Unavailable, build};
+use crate::{
+    Done, Driver, DynObserver, Executor, Inspector, Limits, Manner, Outcome, Unavailable, build, ending,
+};
 use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_node::Implementation;
 use seaworthy_scenario::Scenario;
 use sim_core::Observer;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// A run of a scenario: set what differs from the defaults, then call [`run`](Self::run).
@@ -126,9 +128,16 @@ impl<'a> Run<'a> {
         let kinds = build::kinds(scenario, &implementations)?;
         let sim = build::cluster(scenario, &kinds, seed, observer, inspector.is_some())?;
         let log = (steps.is_some() || manner != Manner::default()).then(|| Log::new(manner));
-        let runner =
-            Runner { log, reseed, inspector, ..Runner::new(scenario, seed, limits, kinds.clone(), sim) };
-        let (outcome, done) = runner.run();
+
+        let mut driver = Driver::new(Cow::Borrowed(scenario), seed, limits, kinds.clone(), sim);
+        driver.log = log;
+        driver.reseed = reseed;
+        driver.inspector = inspector;
+
+        let mut executor = Executor::new(driver);
+        let played = executor.start(&scenario.steps);
+        let (outcome, done) = ending::finish(executor, &scenario.end, played);
+
         kinds.check_available()?;
         if let Some(steps) = steps {
             steps.extend(done);

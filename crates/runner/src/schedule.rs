@@ -4,9 +4,9 @@
 //! older version, may ask for messages that no node sends. It can be executed approximately, and the log then says what
 //! happened instead.
 
-use crate::runner::hash_of;
+use crate::driver::hash_of;
 use crate::targets::is_random;
-use crate::{Halt, Runner};
+use crate::{Driver, Executor, Halt};
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{Crash, Family, MessageKind, Nodes, Step, Target};
 use sim_core::{MessageId, ProcessId, Stamp};
@@ -67,55 +67,7 @@ impl Log {
     }
 }
 
-impl Runner<'_> {
-    pub(super) fn step(&mut self, step: &Step) -> Result<(), Halt> {
-        match &self.log {
-            Some(log) if !is_flow(step) => self.logged(log.manner, step),
-            _ => self.execute(step),
-        }
-    }
-
-    fn logged(&mut self, manner: Manner, step: &Step) -> Result<(), Halt> {
-        let after = self.now();
-        let is_lenient = manner != Manner::Strict;
-        let concrete = match self.concrete(step) {
-            Ok(concrete) => concrete,
-            // This fails again, with the reason.
-            Err(_) if !is_lenient => return self.execute(step),
-            Err(_) => {
-                self.log_step(after, step.clone(), How::Skipped);
-                return Ok(());
-            }
-        };
-        if concrete.has_no_target() {
-            // For example `restart: crashed` when no node is down. There is nothing to log.
-            return self.execute(step);
-        }
-        let result = self.execute(step);
-        let delivered = self.log.as_mut().and_then(|log| log.delivered.take());
-        let is_impossible = matches!(&result,
-            Err(Halt::Failed(violation)) if violation.property == Property::Expectation);
-        if is_impossible && is_lenient {
-            self.log_step(after, concrete, How::Skipped);
-            return Ok(());
-        }
-        let (step, how) = match (concrete, delivered) {
-            (Step::DeliverOne(one), Some((id, is_exact))) => {
-                let (term, nth) = (Some(id.epoch), Some(id.ordinal));
-                let kind = MessageKind::from_index(id.kind);
-                let one = seaworthy_scenario::DeliverOne { kind, term, nth, ..one };
-                (Step::DeliverOne(one), if is_exact { How::Exactly } else { How::Approximately })
-            }
-            (Step::Shutdown(Nodes { nodes }), _) => {
-                self.log_step(self.now(), Step::Crash(Crash::of(nodes)), How::Exactly);
-                return result;
-            }
-            (concrete, _) => (concrete, How::Exactly),
-        };
-        self.log_step(after, step, how);
-        result
-    }
-
+impl Driver<'_> {
     fn log_step(&mut self, after: Stamp, step: Step, how: How) {
         if let Some(log) = &mut self.log {
             log.done.push(Done { after, step, how });
@@ -128,17 +80,68 @@ impl Runner<'_> {
             self.log_step(self.now(), step, How::Exactly);
         }
     }
+}
+
+impl Executor<'_> {
+    pub(super) fn step(&mut self, step: &Step) -> Result<(), Halt> {
+        match &self.driver.log {
+            Some(log) if !is_flow(step) => self.logged(log.manner, step),
+            _ => self.execute(step),
+        }
+    }
+
+    fn logged(&mut self, manner: Manner, step: &Step) -> Result<(), Halt> {
+        let after = self.driver.now();
+        let is_lenient = manner != Manner::Strict;
+        let concrete = match self.concrete(step) {
+            Ok(concrete) => concrete,
+            // This fails again, with the reason.
+            Err(_) if !is_lenient => return self.execute(step),
+            Err(_) => {
+                self.driver.log_step(after, step.clone(), How::Skipped);
+                return Ok(());
+            }
+        };
+        if concrete.has_no_target() {
+            // For example `restart: crashed` when no node is down. There is nothing to log.
+            return self.execute(step);
+        }
+        let result = self.execute(step);
+        let delivered = self.driver.log.as_mut().and_then(|log| log.delivered.take());
+        let is_impossible = matches!(&result,
+            Err(Halt::Failed(violation)) if violation.property == Property::Expectation);
+        if is_impossible && is_lenient {
+            self.driver.log_step(after, concrete, How::Skipped);
+            return Ok(());
+        }
+        let (step, how) = match (concrete, delivered) {
+            (Step::DeliverOne(one), Some((id, is_exact))) => {
+                let (term, nth) = (Some(id.epoch), Some(id.ordinal));
+                let kind = MessageKind::from_index(id.kind);
+                let one = seaworthy_scenario::DeliverOne { kind, term, nth, ..one };
+                (Step::DeliverOne(one), if is_exact { How::Exactly } else { How::Approximately })
+            }
+            (Step::Shutdown(Nodes { nodes }), _) => {
+                self.driver.log_step(self.driver.now(), Step::Crash(Crash::of(nodes)), How::Exactly);
+                return result;
+            }
+            (concrete, _) => (concrete, How::Exactly),
+        };
+        self.driver.log_step(after, step, how);
+        result
+    }
 
     /// Returns the step with its targets replaced by node numbers. This does not affect the draws of the step.
     fn concrete(&mut self, step: &Step) -> Result<Step, Halt> {
         let mut concrete = step.clone();
         // Only the draws of this step are counted below.
         let is_random = concrete.targets_mut().into_iter().any(|target| is_random(target));
-        let drawn = is_random.then(|| hash_of(step)).map(|which| (which, self.drawn.get(&which).copied()));
+        let drawn =
+            is_random.then(|| hash_of(step)).map(|which| (which, self.driver.drawn.get(&which).copied()));
         let mut resolve = || {
             for target in concrete.targets_mut() {
                 let processes = self.nodes(step, target)?;
-                let clients = &self.memory.clients;
+                let clients = &self.driver.memory.clients;
                 let mut named = processes.iter().map(|process| clients.name(*process));
                 *target = match (named.next(), named.next()) {
                     (Some(one), None) => one,
@@ -149,7 +152,7 @@ impl Runner<'_> {
         };
         let resolved = resolve();
         if let Some((which, times)) = drawn {
-            self.drawn.insert(which, times.unwrap_or_default());
+            self.driver.drawn.insert(which, times.unwrap_or_default());
         }
         // Drops empty groups.
         let is_empty = |target: &Target| matches!(target, Target::List(items) if items.is_empty());
@@ -170,16 +173,16 @@ impl Runner<'_> {
         matches: impl Fn(&MessageId) -> bool,
         is_like_it: impl Fn(&MessageId) -> bool,
     ) -> Option<MessageId> {
-        let mut held = self.sim.held_on(from, to);
-        let exact = self.sim.held_on(from, to).find(matches);
-        let found = match (exact, self.log.as_ref().map(|log| log.manner)) {
+        let mut held = self.driver.sim.held_on(from, to);
+        let exact = self.driver.sim.held_on(from, to).find(matches);
+        let found = match (exact, self.driver.log.as_ref().map(|log| log.manner)) {
             (Some(id), _) => Some((id, true)),
             (None, Some(Manner::AsNear(Nearest::Oldest))) => held.find(is_like_it).zip(Some(false)),
             (None, Some(Manner::AsNear(Nearest::Newest))) => held.rfind(is_like_it).zip(Some(false)),
             (None, Some(Manner::Strict) | None) => None,
         };
         drop(held);
-        if let Some(log) = &mut self.log {
+        if let Some(log) = &mut self.driver.log {
             log.delivered = found;
         }
         found.map(|(id, _)| id)

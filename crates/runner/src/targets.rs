@@ -1,6 +1,6 @@
 //! Finds the nodes that a target means at the moment.
 
-use crate::Runner;
+use crate::Executor;
 use crate::all_nodes;
 use crate::predicates::Evaluator;
 use seaworthy_checker::record::Role;
@@ -131,17 +131,18 @@ impl Evaluator<'_> {
     }
 }
 
-impl Runner<'_> {
+impl Executor<'_> {
     /// Returns the nodes that the target of a step means now. The draws belong to the step.
     pub(crate) fn nodes(
         &mut self,
         step: &impl serde::Serialize,
         target: &Target,
     ) -> Result<Vec<ProcessId>, crate::Halt> {
-        let mut draws = if is_random(target) { Some(self.draws(step)) } else { None };
-        self.evaluator()
+        let mut draws = if is_random(target) { Some(self.driver.draws(step)) } else { None };
+        self.driver
+            .evaluator()
             .resolve(target, draws.as_mut())
-            .map_err(|why| self.impossible(format!("`{target}`: {why}")))
+            .map_err(|why| self.driver.impossible(format!("`{target}`: {why}")))
     }
 
     /// Returns the only node that the target of a step means now.
@@ -152,9 +153,9 @@ impl Runner<'_> {
     ) -> Result<ProcessId, crate::Halt> {
         match self.nodes(step, target)?.as_slice() {
             [node] => Ok(*node),
-            nodes => {
-                Err(self.impossible(format!("{} nodes match `{target}` now, expected one", nodes.len())))
-            }
+            nodes => Err(self
+                .driver
+                .impossible(format!("{} nodes match `{target}` now, expected one", nodes.len()))),
         }
     }
 }

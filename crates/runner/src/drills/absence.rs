@@ -1,8 +1,8 @@
 //! **Bounded state** and **catch-up** while a follower is away for long, or restarts often.
 
 use super::bounds::LARGE;
-use super::calm::SPARE;
-use super::{Abort, Calm, require};
+use super::healthy::SPARE;
+use super::{Abort, HealthyCluster, require};
 use crate::{Cluster, state_of};
 use seaworthy_checker::violation::{Facts, Kept};
 use seaworthy_node::Feature;
@@ -15,7 +15,7 @@ const SNAPSHOT_AFTER_MAX: u64 = 32;
 /// The link of a follower that returns loses one of this many snapshot chunks.
 const LOSES_ONE_IN: u64 = 4;
 
-impl Calm<'_, '_> {
+impl HealthyCluster<'_, '_> {
     pub(super) fn outage(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Operations)?;
         let node = self.follower(Self::can_spare, SPARE)?;
@@ -25,13 +25,13 @@ impl Calm<'_, '_> {
         self.crash(node)?;
         self.pass(self.times.election.1.plus(self.times.heartbeat))?;
         self.write_past_a_snapshot(Some(began))?;
-        let before = chunks_sent(&self.run.sim, leader);
+        let before = chunks_sent(self.sim(), leader);
         self.restart(node)?;
         let index = self.state(node).log.last_index();
         let has_entries =
             first_base.max(self.covered(leader).saturating_sub(self.options(leader).snapshot_keep)) < index;
         self.lose_chunks(node)?;
-        let is_needless = has_entries && chunks_sent(&self.run.sim, leader) > before;
+        let is_needless = has_entries && chunks_sent(self.sim(), leader) > before;
         self.demand(!is_needless, leader, Facts::NeedlessSnapshot { to: node, index })?;
         self.settle()?;
         self.write_past_a_snapshot(None)?;
@@ -61,18 +61,18 @@ impl Calm<'_, '_> {
         let within = self
             .catch_up_time()
             .plus(self.times.election.1.plus(self.times.heartbeat.times(2)).times(losses));
-        let deadline = self.run.sim.now().after(within);
+        let deadline = self.sim().now().after(within);
         let has_all = |sim: &Cluster<'_>| state_of(sim, node).log.last_index() >= last;
-        while !has_all(&self.run.sim) && self.run.sim.now() < deadline {
-            let lost = chunks_sent(&self.run.sim, leader) + LOSES_ONE_IN;
+        while !has_all(self.sim()) && self.sim().now() < deadline {
+            let lost = chunks_sent(self.sim(), leader) + LOSES_ONE_IN;
             self.wait(self.time_until(deadline), |sim| has_all(sim) || chunks_sent(sim, leader) >= lost)?;
-            self.run.inject(&Fault::DropPending {
+            self.executor.driver.inject(&Fault::DropPending {
                 from: Some(leader),
                 to: Some(node),
                 kind: Some(MessageKind::INSTALL_SNAPSHOT.index()),
             })?;
         }
-        self.demand(has_all(&self.run.sim), node, Facts::LagsWithoutLoad { within })
+        self.demand(has_all(self.sim()), node, Facts::LagsWithoutLoad { within })
     }
 
     pub(super) fn restarts(&mut self) -> Result<(), Abort> {

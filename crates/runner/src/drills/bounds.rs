@@ -1,7 +1,7 @@
 //! **Bounded state**: logs, queues, sessions, files and memory do not grow beyond what the options allow.
 
-use super::calm::SPARE;
-use super::{Abort, Calm, require};
+use super::healthy::SPARE;
+use super::{Abort, HealthyCluster, require};
 use crate::kind::{RunningNode, running};
 use crate::{Cluster, all_nodes, state_of};
 use seaworthy_checker::cluster_state::LogState;
@@ -30,10 +30,10 @@ pub(super) const LARGE: u32 = 30_000;
 /// By how many bytes the memory of an idle node may vary.
 const NOISE: u64 = 120;
 
-impl Calm<'_, '_> {
+impl HealthyCluster<'_, '_> {
     pub(super) fn slow_state_machine(&mut self) -> Result<(), Abort> {
         let node = self.follower(Self::can_spare, SPARE)?;
-        require(!self.run.is_program(node), "a state machine that can be held")?;
+        require(!self.executor.driver.is_program(node), "a state machine that can be held")?;
         let max = self.options(node).unapplied_entries.unwrap_or(u64::MAX);
         require(max <= UNAPPLIED_MAX, &format!("`unapplied_entries` of at most {UNAPPLIED_MAX}"))?;
         self.on(node, Step::HoldApplies)?;
@@ -43,7 +43,7 @@ impl Calm<'_, '_> {
         if let Some(max) =
             self.options(node).apply_window.map(u64::from).filter(|_| self.has(Feature::ApplyWindow))
         {
-            let count = running(&self.run.sim, node).map_or(0, |it| it.unapplied() as u64);
+            let count = running(self.sim(), node).map_or(0, |it| it.unapplied() as u64);
             self.demand(count <= max, node, Facts::KeepsTooMuch { kept: Kept::EntriesToApply, count, max })?;
         }
         self.on(node, Step::ReleaseApplies)
@@ -90,7 +90,7 @@ impl Calm<'_, '_> {
             self.settle()?;
             self.idle()?;
             for node in self.members.clone() {
-                let count = running(&self.run.sim, node).and_then(RunningNode::footprint).unwrap_or(0);
+                let count = running(self.sim(), node).and_then(RunningNode::footprint).unwrap_or(0);
                 let max = *first.entry(node).or_insert(count + NOISE);
                 self.demand(
                     count <= max,
@@ -105,7 +105,7 @@ impl Calm<'_, '_> {
     /// Returns whether every member runs. A leader remembers what it has sent to one that does not.
     fn has_all_members(&self) -> bool {
         let members = &self.state(self.leader).members;
-        all_nodes(&self.run.sim).all(|node| !members.contains(node) || self.members.contains(&node))
+        all_nodes(self.sim()).all(|node| !members.contains(node) || self.members.contains(&node))
     }
 
     pub(super) fn idle(&mut self) -> Result<(), Abort> {
@@ -119,7 +119,8 @@ impl Calm<'_, '_> {
             if compacts {
                 self.on(node, Step::Snapshot)?;
             }
-            let files = [File::Log, File::Tail, File::Snapshot].map(|role| self.run.kinds[node].file(role));
+            let files = [File::Log, File::Tail, File::Snapshot]
+                .map(|role| self.executor.driver.kinds[node].file(role));
             let idle = Idle {
                 node,
                 options: self.options(node),
@@ -131,7 +132,7 @@ impl Calm<'_, '_> {
             self.wait(self.times.election.1.times(2), |sim| {
                 idle.excess(sim).is_none() && sim.syncs_under_way(node) == 0
             })?;
-            let excess = idle.excess(&self.run.sim);
+            let excess = idle.excess(self.sim());
             let holds = excess.is_none();
             let (kept, count, max) = excess.unwrap_or((Kept::Sessions, 0, 0));
             self.demand(holds, node, Facts::KeepsTooMuch { kept, count, max })?;

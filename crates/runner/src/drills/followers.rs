@@ -1,14 +1,14 @@
 //! **Leader stability** and **catch-up**: trouble at followers neither deposes the leader nor lasts.
 
-use super::calm::SPARE;
-use super::{Abort, Calm, require};
+use super::healthy::SPARE;
+use super::{Abort, HealthyCluster, require};
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Compact, ReadKind, Step, Target};
 use sim_core::{Fault, InFlight};
 
-impl Calm<'_, '_> {
+impl HealthyCluster<'_, '_> {
     pub(super) fn slow_disks(&mut self) -> Result<(), Abort> {
         let followers = self.followers();
         require(!followers.is_empty(), "a follower")?;
@@ -22,7 +22,7 @@ impl Calm<'_, '_> {
     pub(super) fn rejoin(&mut self) -> Result<(), Abort> {
         require(self.all_have(|raft| raft.pre_vote && raft.check_quorum), "`pre_vote` and `check_quorum`")?;
         let process = self.follower(Self::can_spare, SPARE)?;
-        self.run.inject(&Fault::Isolate { process, in_flight: InFlight::Drop })?;
+        self.executor.driver.inject(&Fault::Isolate { process, in_flight: InFlight::Drop })?;
         self.pass(self.times.election.1.times(2))?;
         self.on(process, Step::Reconnect)?;
         self.pass(self.times.election.1)?;
@@ -32,8 +32,8 @@ impl Calm<'_, '_> {
     pub(super) fn refill(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Refill)?;
         let node = self.follower(Self::can_spare, SPARE)?;
-        require(!self.run.is_program(node), "files that can be copied")?;
-        let is_wiped = self.run.draws(&"drill").coin();
+        require(!self.executor.driver.is_program(node), "files that can be copied")?;
+        let is_wiped = self.executor.driver.draws(&"drill").coin();
         if !is_wiped {
             self.on(node, Step::Backup)?;
         }
@@ -42,9 +42,9 @@ impl Calm<'_, '_> {
         self.crash(node)?;
         self.on(node, if is_wiped { Step::Wipe } else { Step::Restore })?;
         // A quorum of other nodes has every entry, and the drill fails if there is an election. So no promise of it matters.
-        self.run.declare_contents(node);
-        self.run.damages.losses.remove(&node);
-        self.run.direct(Directive::Replaced { node });
+        self.executor.driver.declare_contents(node);
+        self.executor.driver.damages.losses.remove(&node);
+        self.executor.driver.direct(Directive::Replaced { node });
         self.restart(node)
     }
 
@@ -54,7 +54,7 @@ impl Calm<'_, '_> {
         self.load(3)?;
         if self.has(Feature::Snapshots) {
             self.on(self.leader, Step::Snapshot)?;
-            self.run.step(&Step::Compact(Compact { nodes: Target::Node(self.leader.0), keep: 0 }))?;
+            self.executor.step(&Step::Compact(Compact { nodes: Target::Node(self.leader.0), keep: 0 }))?;
             self.load(1)?;
         }
         self.restart(node)?;
@@ -65,9 +65,10 @@ impl Calm<'_, '_> {
             return require(false, "a `catch_up_keep` that covers the writes during a snapshot");
         }
         let within = self.catch_up_time();
-        let deadline = self.run.sim.now().after(within);
-        let lags = |calm: &Self| calm.state(node).log.last_index() < calm.state(calm.leader).commit;
-        while lags(self) && self.run.sim.now() < deadline {
+        let deadline = self.sim().now().after(within);
+        let lags =
+            |cluster: &Self| cluster.state(node).log.last_index() < cluster.state(cluster.leader).commit;
+        while lags(self) && self.sim().now() < deadline {
             self.load(1)?;
         }
         let pace = self.times.pace();

@@ -1,7 +1,7 @@
 //! **Planned changes** of followers: each takes effect as it was asked for, in time, and the leader stays.
 
-use super::calm::SPARE;
-use super::{Abort, Calm, require};
+use super::healthy::SPARE;
+use super::{Abort, HealthyCluster, require};
 use crate::steps::replace::Unfinished;
 use crate::{Cluster, state_of};
 use seaworthy_checker::record::Members;
@@ -10,7 +10,7 @@ use seaworthy_node::Feature;
 use seaworthy_scenario::{Answer, Change, LeaveJoint, MemberChange, MemberChanges, Step, Target, Transition};
 use sim_core::ProcessId;
 
-impl Calm<'_, '_> {
+impl HealthyCluster<'_, '_> {
     pub(super) fn change_members(&mut self) -> Result<(), Abort> {
         [Feature::Learners, Feature::JointConsensus]
             .into_iter()
@@ -30,7 +30,7 @@ impl Calm<'_, '_> {
             self.await_members("stay in a joint configuration", |members| {
                 members.is_joint() && members.voters == with.voters
             })?;
-            self.run.step(&Step::LeaveJoint(LeaveJoint {
+            self.executor.step(&Step::LeaveJoint(LeaveJoint {
                 to: Target::Node(self.leader.0),
                 expect: Answer::Any,
             }))?;
@@ -44,7 +44,7 @@ impl Calm<'_, '_> {
         self.require_feature(Feature::ConfigurationChanges)?;
         let (node, before) = self.leaving_voter()?;
         let within = self.times.request().times(6).plus(self.refill_time());
-        match self.run.replace_member(node, node, self.run.sim.now().after(within)) {
+        match self.executor.replace_member(node, node, self.sim().now().after(within)) {
             Ok(()) => self.await_members("add a replaced voter again", |members| *members == before),
             Err(Unfinished::Halt(halt)) => Err(halt.into()),
             Err(Unfinished::Waits(operation)) => {
@@ -62,17 +62,17 @@ impl Calm<'_, '_> {
         self.require_feature(Feature::Operations)?;
         let members = Members::clone(&self.state(self.leader).members);
         require(!members.is_joint(), "a configuration that is not joint")?;
-        let suits = |calm: &Self, node| {
+        let suits = |cluster: &Self, node| {
             let running =
-                members.voters.iter().filter(|voter| **voter != node && calm.members.contains(voter));
-            calm.is_voter(node) && 2 * running.count() >= members.voters.len()
+                members.voters.iter().filter(|voter| **voter != node && cluster.members.contains(voter));
+            cluster.is_voter(node) && 2 * running.count() >= members.voters.len()
         };
         Ok((self.follower(suits, SPARE)?, members))
     }
 
     fn change(&mut self, change: MemberChange, transition: Transition) -> Result<(), Abort> {
         let (to, changes) = (Target::Node(self.leader.0), MemberChanges(vec![change]));
-        Ok(self.run.step(&Step::Change(Change { to, changes, transition, expect: Answer::Any }))?)
+        Ok(self.executor.step(&Step::Change(Change { to, changes, transition, expect: Answer::Any }))?)
     }
 
     /// Waits until the leader has committed a configuration that `is_asked`.

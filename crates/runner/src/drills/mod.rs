@@ -1,22 +1,22 @@
 //! Checks service after the liveness check: each drill disturbs a healthy cluster in one routine way, and checks time
 //! limits and sizes.
 //!
-//! `calm.rs` sets the cluster up and derives the time limits; the other files have the drills.
+//! `healthy.rs` sets the cluster up and derives the time limits; the other files have the drills.
 
 mod absence;
 mod bounds;
-mod calm;
 mod followers;
+mod healthy;
 mod members;
 mod planned;
 mod requests;
 
+use crate::liveness::Core;
 use crate::step_path::StepPath;
-use crate::{Halt, Runner};
-use calm::Calm;
+use crate::{Driver, Executor, Halt};
+use healthy::HealthyCluster;
 use seaworthy_checker::violation::Property;
-use seaworthy_scenario::Drill;
-use sim_core::ProcessId;
+use seaworthy_scenario::{Connectivity, Drill};
 
 /// Why a drill ends early.
 enum Abort {
@@ -36,48 +36,76 @@ fn require(is_met: bool, need: &str) -> Result<(), Abort> {
     if is_met { Ok(()) } else { Err(Abort::Skip(format!("it needs {need}"))) }
 }
 
-impl Runner<'_> {
-    /// Runs drills on `nodes`, which agree under one leader and are all linked with each other.
-    pub(crate) fn drills(&mut self, drills: &[Drill], nodes: &[ProcessId]) -> Result<(), Halt> {
-        if drills.is_empty() || self.is_waived(Property::Convergence) {
+/// The progress of the drills of a run.
+#[derive(Default)]
+pub(crate) struct Drills {
+    /// The number of drills that have passed or were skipped.
+    finished: usize,
+    /// The drills that were not run, each with its reason.
+    pub(crate) skipped: Vec<String>,
+}
+
+impl Drills {
+    /// Runs drills on a core that agrees under one leader.
+    pub(crate) fn run(
+        &mut self,
+        executor: &mut Executor<'_>,
+        drills: &[Drill],
+        core: &Core,
+    ) -> Result<(), Halt> {
+        if matches!(core.connectivity, Connectivity::Bridge | Connectivity::Chain | Connectivity::Ring) {
+            self.skip_rest(&mut executor.driver, drills, "it needs links between all healed nodes");
             return Ok(());
         }
-        let mut calm = match Calm::begin(self, nodes) {
-            Ok(calm) => calm,
+        if drills.is_empty() || executor.driver.is_waived(Property::Convergence) {
+            return Ok(());
+        }
+
+        let mut cluster = match HealthyCluster::begin(executor, &core.nodes) {
+            Ok(cluster) => cluster,
             Err(Abort::Halt(halt)) => return Err(halt),
             Err(Abort::Skip(why)) => {
-                self.skip_drills(drills, &why);
+                self.skip_rest(&mut executor.driver, drills, &why);
                 return Ok(());
             }
         };
+
         for drill in drills.iter().flat_map(Drill::expanded) {
-            calm.run.path = StepPath::named(format!("drill {drill}"));
-            calm.run.annotate(format_args!("service check `{drill}`"));
-            match calm.drill(*drill) {
-                Ok(()) => calm.run.drills_over += 1,
+            let driver = &mut cluster.executor.driver;
+            driver.path = StepPath::named(format!("drill {drill}"));
+            driver.annotate(format_args!("service check `{drill}`"));
+
+            match cluster.drill(*drill) {
+                Ok(()) => self.finished += 1,
                 Err(Abort::Halt(halt)) => return Err(halt),
-                Err(Abort::Skip(why)) => calm.run.skip_drills(&[*drill], &why),
+                Err(Abort::Skip(why)) => self.skip(&mut cluster.executor.driver, *drill, &why),
             }
         }
         Ok(())
     }
 
-    /// Notes that drills were not run, so that a pass does not claim them.
-    pub(crate) fn skip_drills(&mut self, drills: &[Drill], why: &str) {
-        for drill in drills.iter().flat_map(Drill::expanded) {
-            let text = format!("the drill `{drill}` was skipped: {why}");
-            self.annotate(format_args!("service check `{drill}` is skipped: {why}"));
-            if !self.skipped_drills.contains(&text) {
-                self.skipped_drills.push(text);
-            }
-            self.drills_over += 1;
+    /// Skips all drills that have not finished.
+    pub(crate) fn skip_rest(&mut self, driver: &mut Driver<'_>, drills: &[Drill], why: &str) {
+        for drill in drills.iter().flat_map(Drill::expanded).skip(self.finished) {
+            self.skip(driver, *drill, why);
+        }
+    }
+
+    /// Notes that a drill was not run, so that a pass does not claim it.
+    fn skip(&mut self, driver: &mut Driver<'_>, drill: Drill, why: &str) {
+        driver.annotate(format_args!("service check `{drill}` is skipped: {why}"));
+        self.finished += 1;
+
+        let text = format!("the drill `{drill}` was skipped: {why}");
+        if !self.skipped.contains(&text) {
+            self.skipped.push(text);
         }
     }
 }
 
-impl Calm<'_, '_> {
+impl HealthyCluster<'_, '_> {
     fn drill(&mut self, drill: Drill) -> Result<(), Abort> {
-        require(!self.run.is_waived(Property::Convergence), "disks that kept their data")?;
+        require(!self.executor.driver.is_waived(Property::Convergence), "disks that kept their data")?;
         // Nothing is written before `rejoin`, so that the log of its follower could win an election.
         self.traffic(drill != Drill::Rejoin)?;
         match drill {

@@ -1,7 +1,7 @@
 //! **Planned changes**: a new leader takes over in less than an election timeout.
 
-use super::calm::SPARE;
-use super::{Abort, Calm, require};
+use super::healthy::SPARE;
+use super::{Abort, HealthyCluster, require};
 use crate::{Cluster, state_of};
 use seaworthy_checker::record::Members;
 use seaworthy_checker::violation::Facts;
@@ -12,14 +12,14 @@ use seaworthy_scenario::{
 };
 use sim_core::{ProcessId, VirtualTime};
 
-impl Calm<'_, '_> {
+impl HealthyCluster<'_, '_> {
     pub(super) fn transfer(&mut self) -> Result<(), Abort> {
         self.require_equal_priorities()?;
         self.require_feature(Feature::Transfer)?;
         let successor = self.follower(Self::is_voter, "a second voter")?;
         self.ask_for_transfer(successor)?;
         let (old, within) = (self.leader, self.times.election.0);
-        self.await_successor(self.run.sim.now())?;
+        self.await_successor(self.sim().now())?;
         let operation = "hand over to the node that it was given".to_string();
         self.demand(self.leader == successor, old, Facts::OperationNotDone { operation, within })?;
         self.all_requests()
@@ -27,7 +27,7 @@ impl Calm<'_, '_> {
 
     pub(super) fn failed_transfer(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Transfer)?;
-        let suits = |calm: &Self, node| calm.is_voter(node) && calm.can_spare(node);
+        let suits = |cluster: &Self, node| cluster.is_voter(node) && cluster.can_spare(node);
         let successor = self.follower(suits, SPARE)?;
         self.crash(successor)?;
         self.ask_for_transfer(successor)?;
@@ -46,10 +46,10 @@ impl Calm<'_, '_> {
 
     pub(super) fn rolling_upgrade(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Operations)?;
-        let has_previous = self.members.iter().any(|node| self.run.runs_previous(*node))
-            || self.run.kinds.declarations().all(|node| node.previous().is_some());
+        let has_previous = self.members.iter().any(|node| self.executor.driver.runs_previous(*node))
+            || self.executor.driver.kinds.declarations().all(|node| node.previous().is_some());
         // The time limits follow from the options that nodes have now, and a step can only return to the first ones.
-        let may_change = self.run.operated.options.is_empty();
+        let may_change = self.executor.driver.operated.options.is_empty();
         require(has_previous || may_change, "a previous version, or nodes with their first options")?;
         let own = self.options(self.leader);
         let other = RaftChange {
@@ -79,7 +79,7 @@ impl Calm<'_, '_> {
             self.write()?;
             if raft.is_some() || version.is_some() {
                 let (nodes, raft) = (Target::Node(node.0), raft.clone().map(Box::new));
-                self.run.step(&Step::RestartWith(RestartWith { nodes, raft, version }))?;
+                self.executor.step(&Step::RestartWith(RestartWith { nodes, raft, version }))?;
             }
             self.restart(node)?;
             self.settle()?;
@@ -105,7 +105,7 @@ impl Calm<'_, '_> {
         self.settle()?;
         let rest_suffices =
             self.state(old).members.is_quorum(|it| it != old && it != node && self.members.contains(&it));
-        let holds_disk = rest_suffices && self.run.draws(&"drill").coin();
+        let holds_disk = rest_suffices && self.executor.driver.draws(&"drill").coin();
         self.on(node, if holds_disk { Step::HoldWrites } else { Step::HoldApplies })?;
         self.shut_down(old)?;
         let (operation, within) = ("hand over to a node that can serve".to_string(), self.times.election.0);
@@ -124,7 +124,7 @@ impl Calm<'_, '_> {
     fn shut_down(&mut self, node: ProcessId) -> Result<(), Abort> {
         // A leader that chooses its successor first waits for an entry to be applied, and serves meanwhile.
         let began =
-            self.run.sim.now().after(self.times.waiting.times(2 * u64::from(self.has(Feature::HandOver))));
+            self.sim().now().after(self.times.waiting.times(2 * u64::from(self.has(Feature::HandOver))));
         self.on(node, Step::Shutdown)?;
         self.members.retain(|member| *member != node);
         if node == self.leader { self.await_successor(began) } else { Ok(()) }
@@ -144,7 +144,7 @@ impl Calm<'_, '_> {
         )?;
         let (to, changes) =
             (Target::Node(old.0), MemberChanges(vec![MemberChange::Remove(Target::Node(old.0))]));
-        self.run.step(&Step::Change(Change {
+        self.executor.step(&Step::Change(Change {
             to,
             changes,
             transition: Transition::Auto,
@@ -154,7 +154,7 @@ impl Calm<'_, '_> {
         if self.times.waiting <= self.times.round_trip.times(2) {
             self.propose()?;
         }
-        self.await_successor(self.run.sim.now())?;
+        self.await_successor(self.sim().now())?;
         self.crash(old)?;
         self.all_requests()
     }
@@ -167,7 +167,7 @@ impl Calm<'_, '_> {
 
     fn ask_for_transfer(&mut self, successor: ProcessId) -> Result<(), Abort> {
         let (from, to) = (Target::Node(self.leader.0), Target::Node(successor.0));
-        Ok(self.run.step(&Step::Transfer(Transfer { from, to, expect: Answer::Any }))?)
+        Ok(self.executor.step(&Step::Transfer(Transfer { from, to, expect: Answer::Any }))?)
     }
 
     /// Waits until another node leads, at most for the shortest election timeout since the change `began`.
@@ -176,10 +176,10 @@ impl Calm<'_, '_> {
         let successor =
             |sim: &Cluster<'_>| followers.iter().copied().find(|node| state_of(sim, *node).leads());
         let deadline = began.after(within);
-        if successor(&self.run.sim).is_none() && self.run.sim.now() < deadline {
-            self.run.run_to(deadline, |sim| successor(sim).is_some())?;
+        if successor(self.sim()).is_none() && self.sim().now() < deadline {
+            self.executor.driver.run_to(deadline, |sim| successor(sim).is_some())?;
         }
-        let new = successor(&self.run.sim).filter(|_| self.run.sim.now() < deadline);
+        let new = successor(self.sim()).filter(|_| self.sim().now() < deadline);
         if let Some(new) = new {
             (self.leader, self.term) = (new, self.state(new).term);
         }
@@ -188,7 +188,7 @@ impl Calm<'_, '_> {
         let base = self.state(self.leader).log.base();
         let can_help =
             |sim: &Cluster<'_>| followers.iter().all(|node| state_of(sim, *node).log.last_index() >= base);
-        if !can_help(&self.run.sim) {
+        if !can_help(self.sim()) {
             self.wait(self.catch_up_time(), can_help)?;
         }
         Ok(())

@@ -1,6 +1,6 @@
 //! **Availability**: writes and reads of every kind are served in time.
 
-use super::{Abort, Calm};
+use super::{Abort, HealthyCluster};
 use crate::adapter::{Reading, Request};
 use crate::kind::running;
 use crate::liveness::Probe;
@@ -12,7 +12,7 @@ use seaworthy_node::Feature;
 use seaworthy_scenario::{Propose, Read, ReadKind, Step, Target};
 use sim_core::{ProcessId, Span, VirtualTime};
 
-impl Calm<'_, '_> {
+impl HealthyCluster<'_, '_> {
     /// Makes one request of each kind. A read comes first, because a new leader must serve it without the help of a write.
     pub(super) fn all_requests(&mut self) -> Result<(), Abort> {
         let times = self.times;
@@ -45,14 +45,14 @@ impl Calm<'_, '_> {
             0 => within.nanos() / 64,
             batch => (batch / 2).clamp(within.nanos() / 256, within.nanos() / 64),
         };
-        let (deadline, first) = (self.run.sim.now().after(within), self.propose()?);
-        let index = first.index(&self.run.sim).unwrap_or(0);
-        self.run.sim.observer_mut().requests.track_reads(true);
+        let (deadline, first) = (self.sim().now().after(within), self.propose()?);
+        let index = first.index(self.sim()).unwrap_or(0);
+        self.executor.driver.sim.observer_mut().requests.track_reads(true);
         self.traffic(false)?;
-        self.run.sim.observer_mut().requests.track_reads(false);
-        let waits = |calm: &Self| {
-            calm.run
-                .sim
+        self.executor.driver.sim.observer_mut().requests.track_reads(false);
+        let waits = |cluster: &Self| {
+            cluster
+                .sim()
                 .observer()
                 .requests
                 .tracked_reads()
@@ -60,7 +60,7 @@ impl Calm<'_, '_> {
                 .find(|read| read.end.is_none())
                 .map(|read| read.node)
         };
-        while (self.state(leader).applied < index || waits(self).is_some()) && self.run.sim.now() < deadline {
+        while (self.state(leader).applied < index || waits(self).is_some()) && self.sim().now() < deadline {
             self.pass(Span::from_nanos(gap.max(1)))?;
             self.propose()?;
             self.traffic(false)?;
@@ -75,8 +75,12 @@ impl Calm<'_, '_> {
         if !self.has(Feature::Reads) {
             return Ok(());
         }
-        self.run.step(&Step::Read(Read { at: Target::Node(node.0), within, ..Read::at_leader(kind) }))?;
-        let reads = self.run.sim.observer().requests.tracked_reads();
+        self.executor.step(&Step::Read(Read {
+            at: Target::Node(node.0),
+            within,
+            ..Read::at_leader(kind)
+        }))?;
+        let reads = self.sim().observer().requests.tracked_reads();
         let is_served = reads.iter().any(|read| matches!(read.end, Some(ReadResult::Served(_))));
         let kind = crate::steps::read_kind(kind);
         self.demand(is_served, node, Facts::ReadNotServed { kind, within })
@@ -89,17 +93,17 @@ impl Calm<'_, '_> {
         }
         if self.has(Feature::Reads) {
             let followers = if self.has(Feature::FollowerReads) { self.followers() } else { Vec::new() };
-            self.run.annotate(if followers.is_empty() {
+            self.executor.driver.annotate(if followers.is_empty() {
                 "read at the leader"
             } else {
                 "read at every member"
             });
             let reads = followers.into_iter().map(|node| (node, record::ReadKind::Follower));
             for (node, kind) in [(self.leader, record::ReadKind::ReadIndex)].into_iter().chain(reads) {
-                self.run.sim.request(node, Request::Read(Reading { key: None, kind }));
+                self.executor.driver.request(node, Request::Read(Reading { key: None, kind }));
             }
         }
-        Ok(self.run.check()?)
+        Ok(self.executor.driver.check()?)
     }
 
     /// Waits until every read is served or refused. Other nodes may drop a read when the leader changes.
@@ -112,11 +116,11 @@ impl Calm<'_, '_> {
             self.demand(
                 are_answered,
                 node,
-                Facts::KeepsTooMuch { kept: Kept::Reads, count: waiting(&self.run.sim), max: 0 },
+                Facts::KeepsTooMuch { kept: Kept::Reads, count: waiting(self.sim()), max: 0 },
             )?;
             // A client waits for one command at a time.
-            let count = running(&self.run.sim, node).map_or(0, |it| it.waiting_writes() as u64);
-            let max = u64::from(self.run.sim.count()) - all_nodes(&self.run.sim).count() as u64;
+            let count = running(self.sim(), node).map_or(0, |it| it.waiting_writes() as u64);
+            let max = u64::from(self.sim().count()) - all_nodes(self.sim()).count() as u64;
             self.demand(count <= max, node, Facts::KeepsTooMuch { kept: Kept::Requests, count, max })?;
         }
         Ok(())
@@ -136,8 +140,8 @@ impl Calm<'_, '_> {
     pub(super) fn propose_at(&mut self, node: ProcessId, bytes: Option<u32>) -> Result<Probe, Abort> {
         self.commands += 1;
         let command = format!("seaworthy drill {}", self.commands);
-        let probe = Probe::new(&self.run.sim, self.leader, &command);
-        self.run.step(&Step::Propose(Propose {
+        let probe = Probe::new(self.sim(), self.leader, &command);
+        self.executor.step(&Step::Propose(Propose {
             to: Target::Node(node.0),
             bytes,
             ..Propose::to_leader(command)
@@ -148,15 +152,15 @@ impl Calm<'_, '_> {
     /// Writes, and waits until the leader has applied the command.
     pub(super) fn write(&mut self) -> Result<(), Abort> {
         let (leader, within) = (self.leader, self.times.request());
-        let deadline = self.run.sim.now().after(within);
+        let deadline = self.sim().now().after(within);
         let mut probes = vec![self.propose()?];
         let appended = |probes: &[Probe], sim: &Cluster<'_>| probes.iter().find_map(|probe| probe.index(sim));
         // A leader may append later, or refuse for a moment: it is new, or applies back pressure.
-        while appended(&probes, &self.run.sim).is_none() && self.run.sim.now() < deadline {
+        while appended(&probes, self.sim()).is_none() && self.sim().now() < deadline {
             self.pass(Span::from_nanos(within.nanos().div_ceil(16)))?;
             probes.push(self.propose()?);
         }
-        let index = appended(&probes, &self.run.sim);
+        let index = appended(&probes, self.sim());
         let is_applied =
             |sim: &Cluster<'_>| index.is_some_and(|index| state_of(sim, leader).applied >= index);
         let is_served = self.wait(self.time_until(deadline), is_applied)?;
@@ -164,14 +168,14 @@ impl Calm<'_, '_> {
     }
 
     pub(super) fn time_until(&self, then: VirtualTime) -> Span {
-        let now = self.run.sim.now();
+        let now = self.sim().now();
         then.max(now).since(now)
     }
 
     /// Reads and writes `count` times, at a pace that every follower can keep.
     pub(super) fn load(&mut self, count: u64) -> Result<(), Abort> {
         for _ in 0..count {
-            let next = self.run.sim.now().after(self.times.pace());
+            let next = self.sim().now().after(self.times.pace());
             self.traffic(false)?;
             self.write()?;
             self.pass(self.time_until(next))?;

@@ -2,12 +2,13 @@
 
 use super::danger::{Danger, Dangers};
 use crate::targets::is_random;
-use crate::{DynObserver, Halt, Limits, Runner, Unavailable, build};
+use crate::{Driver, DynObserver, Executor, Halt, Limits, Unavailable, build};
 use seaworthy_checker::violation::Violation;
 use seaworthy_scenario::{
     Call, End, Expect, If, Predicate, Provoke, Read, ReadAnswer, Scenario, Seed, Sleep, Step,
 };
 use sim_core::{ProcessId, RandomStream, Span, Stamp, VirtualTime};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// A step that has begun.
@@ -19,10 +20,10 @@ pub(crate) struct Begun {
     step: Option<Step>,
 }
 
-impl Runner<'_> {
+impl Executor<'_> {
     /// Notes that a step begins, if the steps are wanted.
     pub(crate) fn note_begun(&mut self, step: &Step) {
-        let (after, is_outermost) = (self.now(), self.path.len() == 1);
+        let (after, is_outermost) = (self.driver.now(), self.driver.path.len() == 1);
         if let Some(begun) = &mut self.begun {
             begun.push(Begun { after, is_outermost, step: step.blocks().is_empty().then(|| step.clone()) });
         }
@@ -70,20 +71,21 @@ impl<'s> Course<'s> {
             return Err(Unavailable { name: node.label(), message });
         }
         let sim = build::cluster(scenario, &kinds, seed, DynObserver::new(&mut dangers), false)?;
-        let mut runner = Runner::new(scenario, seed, limits, kinds, sim);
-        runner.begun = Some(Vec::new());
-        let played = runner.boot().and_then(|()| runner.all(&scenario.steps, "steps"));
-        let (mut begun, end) = (runner.begun.take().unwrap_or_default(), runner.now());
+        let driver = Driver::new(Cow::Borrowed(scenario), seed, limits, kinds, sim);
+        let mut executor = Executor::new(driver);
+        executor.begun = Some(Vec::new());
+        let played = executor.start(&scenario.steps);
+        let (mut begun, end) = (executor.begun.take().unwrap_or_default(), executor.driver.now());
         if played.is_ok() || begun.is_empty() {
             begun.push(Begun { after: end, is_outermost: true, step: None });
         }
-        runner.sim.observer_mut().judge.conclude(end);
+        executor.driver.sim.observer_mut().judge.conclude(end);
         let violation = match played {
             Err(Halt::Failed(violation)) => Some(violation),
-            _ => runner.sim.observer().judge.violations().first().cloned(),
+            _ => executor.driver.sim.observer().judge.violations().first().cloned(),
         };
-        let invalid_snapshot = runner.sim.observer().judge.invalid_snapshot();
-        drop(runner);
+        let invalid_snapshot = executor.driver.sim.observer().judge.invalid_snapshot();
+        drop(executor);
         let mut course = Self { scenario, seed, begun, ended: end.at, dangers, violation };
         // Any other violation stops the run, so this one came first.
         if let Some(violation) = invalid_snapshot {

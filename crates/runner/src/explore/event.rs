@@ -6,7 +6,7 @@ use super::state::State;
 use super::{Bounds, Variation};
 use crate::adapter::{ELECTION, HEARTBEAT};
 use crate::kind::running;
-use crate::{Runner, all_nodes, state_of};
+use crate::{Executor, all_nodes, state_of};
 use seaworthy_checker::record::wording::{Fields, named_kind, named_processes};
 use seaworthy_scenario::{
     Crash, DeliverOne, Keep, MessageKind, Nodes, Propose, Read, ReadAnswer, ReadKind, Sleep, Step, Target,
@@ -100,22 +100,22 @@ impl Event {
     }
 
     /// Returns the steps that cause the event now.
-    pub(super) fn steps(self, runner: &Runner<'_>) -> Vec<Step> {
+    pub(super) fn steps(self, executor: &Executor<'_>) -> Vec<Step> {
         match self {
             Self::Message { id, is_copy, .. } => {
-                let [from, to] = [id.from, id.to].map(|process| runner.memory.clients.name(process));
+                let [from, to] = [id.from, id.to].map(|process| executor.driver.memory.clients.name(process));
                 let (kind, term, nth) = (MessageKind::from_index(id.kind), Some(id.epoch), Some(id.ordinal));
                 vec![Step::DeliverOne(DeliverOne { from, to, kind, term, nth, copy: is_copy })]
             }
-            Self::Node(node, action) => action.steps(node, runner),
+            Self::Node(node, action) => action.steps(node, executor),
             Self::Delay(span) => vec![Step::Sleep(Sleep::For(span))],
-            Self::Wait => vec![Step::Sleep(Sleep::For(wait(runner)))],
+            Self::Wait => vec![Step::Sleep(Sleep::For(wait(executor)))],
         }
     }
 
     /// Describes the event, which is possible in `state`.
-    pub(super) fn describe(self, state: &State<'_>, runner: &Runner<'_>) -> String {
-        let name = |process| named_processes(&[process], runner.scenario.nodes);
+    pub(super) fn describe(self, state: &State<'_>, executor: &Executor<'_>) -> String {
+        let name = |process| named_processes(&[process], executor.driver.scenario.nodes);
         match self {
             Self::Message { id, is_copy, .. } => {
                 let copy = if is_copy { "a copy of " } else { "" };
@@ -128,19 +128,20 @@ impl Event {
             }
             Self::Node(node, action) => format!("node {node} {}", action.describe()),
             Self::Delay(span) => format!("{span} pass"),
-            Self::Wait => format!("{} pass", wait(runner)),
+            Self::Wait => format!("{} pass", wait(executor)),
         }
     }
 }
 
 /// Returns the length of a wait.
-fn wait(runner: &Runner<'_>) -> Span {
-    let timeouts = (0..runner.scenario.nodes).map(|node| runner.options_of(node).election_timeout.1);
+fn wait(executor: &Executor<'_>) -> Span {
+    let timeouts =
+        (0..executor.driver.scenario.nodes).map(|node| executor.driver.options_of(node).election_timeout.1);
     timeouts.fold(Span::ZERO, Span::max).plus(Span::from_millis(1))
 }
 
 impl Action {
-    fn steps(self, node: ProcessId, runner: &Runner<'_>) -> Vec<Step> {
+    fn steps(self, node: ProcessId, executor: &Executor<'_>) -> Vec<Step> {
         let nodes = Target::Node(node.0);
         vec![match self {
             Self::Write => Step::CompleteWrite(Nodes { nodes }),
@@ -157,13 +158,13 @@ impl Action {
             }
             Self::Proposal => {
                 // The command depends only on the node, so that the order of other events does not change it.
-                let state = state_of(&runner.sim, node);
+                let state = state_of(&executor.driver.sim, node);
                 let command = format!("x{node}-{}-{}", state.term, state.log.last_index() + 1);
                 Step::Propose(Propose { to: nodes, ..Propose::to_leader(command) })
             }
             Self::Read => Step::Read(Read {
                 at: nodes,
-                kind: if runner.options_of(node.0).lease_reads {
+                kind: if executor.driver.options_of(node.0).lease_reads {
                     ReadKind::Lease
                 } else {
                     ReadKind::ReadIndex

@@ -1,7 +1,7 @@
 //! Tries every order of the next events, from states that a run has reached. `docs/explore.md` describes the result.
 //!
 //! A [`Course`] lists the moments of a run. At each chosen one, steps hold all links, disks and Raft timers, so that nothing
-//! happens by itself. Every further event is a scenario step too, and the runner executes it. The path to a violation is
+//! happens by itself. Every further event is a scenario step too, and the executor executes it. The path to a violation is
 //! therefore a scenario. Nothing here starts a thread: the caller of `search` may [`Spread`] the work.
 
 mod course;

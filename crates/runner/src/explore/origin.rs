@@ -6,11 +6,11 @@ use crate::adapter::AnyProcess;
 use crate::damage::Damages;
 use crate::fault_model::NEEDS_LEASES;
 use crate::kind::Kinds;
+use crate::open_calls::OpenCalls;
 use crate::operated::Operated;
-use crate::steps::clients::OpenCalls;
 use crate::{
-    Cluster, DynObserver, Halt, Limits, Observers, Outcome, RequestTracker, Run, Runner, StatsCollector,
-    Unavailable, all_nodes, build,
+    Cluster, Driver, DynObserver, Executor, Halt, Limits, Observers, Outcome, RequestTracker, Run,
+    StatsCollector, Unavailable, all_nodes, build,
 };
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{Cause, Directive};
@@ -18,6 +18,7 @@ use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_node::BUILTIN;
 use seaworthy_scenario::{Held, Hold, Nodes, Partition, Scenario, SlowDisk, Step, Target};
 use sim_core::{InFlight, Latency, ProcessId, Simulation, Span};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A violation that a search found.
@@ -64,14 +65,17 @@ impl Origin {
     pub(super) fn at_end_of(mut scenario: Scenario) -> Result<Self, Unavailable> {
         let kinds = build::kinds(&scenario, &BTreeMap::new())?;
         let sim = build::cluster(&scenario, &kinds, scenario.seed.0, DynObserver::new(()), true)?;
-        let mut runner = Runner::new(&scenario, scenario.seed.0, Limits::of(&scenario), kinds, sim);
+        let driver =
+            Driver::new(Cow::Borrowed(&scenario), scenario.seed.0, Limits::of(&scenario), kinds, sim);
+        let mut executor = Executor::new(driver);
         let mut steps = Vec::new();
-        let played = runner.boot().and_then(|()| runner.all(&scenario.steps, "steps"));
-        let played = played.and_then(|()| runner.hold_everything(&mut steps));
-        let violation = runner.verdict(played, true).err();
-        let Observers { judge, requests, stats, .. } = runner.sim.observer();
-        let (sim, observers) = (runner.sim.unwatched(), (judge.clone(), requests.clone(), stats.clone()));
-        let Runner { damages, held_applies, operated, kinds, .. } = { runner };
+        let played = executor.start(&scenario.steps);
+        let played = played.and_then(|()| executor.hold_everything(&mut steps));
+        let violation = executor.verdict(played, true).err();
+        let Observers { judge, requests, stats, .. } = executor.driver.sim.observer();
+        let (sim, observers) =
+            (executor.driver.sim.unwatched(), (judge.clone(), requests.clone(), stats.clone()));
+        let Executor { driver: Driver { damages, operated, kinds, .. }, held_applies, .. } = { executor };
         scenario.steps.extend(steps);
         Ok(Self { scenario, sim, observers, damages, held_applies, operated, kinds, violation })
     }
@@ -91,14 +95,20 @@ impl Origin {
         State { parts: Parts::of(&sim), sim, damages: self.damages.clone(), interventions: 0 }
     }
 
-    /// Returns a runner for the events of any state that comes from this one.
-    pub(super) fn runner(&self) -> Runner<'_> {
+    /// Returns an executor for the events of any state that comes from this one.
+    pub(super) fn executor(&self) -> Executor<'_> {
         let scenario = &self.scenario;
-        let mut runner =
-            Runner::new(scenario, scenario.seed.0, Limits::of(scenario), self.kinds.clone(), self.cluster());
-        runner.held_applies.clone_from(&self.held_applies);
-        runner.operated.clone_from(&self.operated);
-        runner
+        let driver = Driver::new(
+            Cow::Borrowed(scenario),
+            scenario.seed.0,
+            Limits::of(scenario),
+            self.kinds.clone(),
+            self.cluster(),
+        );
+        let mut executor = Executor::new(driver);
+        executor.held_applies.clone_from(&self.held_applies);
+        executor.driver.operated.clone_from(&self.operated);
+        executor
     }
 
     /// Writes the path to a violation as a scenario, and runs that. A path has the index of each event among those of its state.
@@ -111,11 +121,11 @@ impl Origin {
     ) -> Result<Finding, Unavailable> {
         let (mut scenario, mut events) = (self.scenario.clone(), Vec::new());
         if !path.is_empty() {
-            let (mut state, mut runner) = (self.state(), self.runner());
+            let (mut state, mut executor) = (self.state(), self.executor());
             for choice in path {
                 let Some(&event) = state.events(bounds).get(*choice as usize) else { break };
-                events.push(event.describe(&state, &runner));
-                if state.advance(event, bounds, &mut runner, &mut scenario.steps).is_err() {
+                events.push(event.describe(&state, &executor));
+                if state.advance(event, bounds, &mut executor, &mut scenario.steps).is_err() {
                     break;
                 }
             }
@@ -149,11 +159,11 @@ fn drop_expectations(steps: &mut [Step]) {
     }
 }
 
-impl Runner<'_> {
+impl Executor<'_> {
     /// Opens and holds all links, holds disks and Raft timers, and resumes paused nodes. Appends the steps to `steps`.
     fn hold_everything(&mut self, steps: &mut Vec<Step>) -> Result<(), Halt> {
         self.end_checks_of_timing();
-        let sim = &self.sim;
+        let sim = &self.driver.sim;
         let all = || Nodes { nodes: Target::All };
         let mut wanted = vec![
             Step::Hold(Hold { links: Held::Of(Target::All), capture: true }),
@@ -168,7 +178,7 @@ impl Runner<'_> {
             wanted.push(Step::Reconnect(all()));
             wanted.push(Step::Partition(Partition { groups: vec![Target::All], in_flight: InFlight::Drop }));
         }
-        if self.memory.clients.all().any(|client| sim.messages_left(client).is_some()) {
+        if self.driver.memory.clients.all().any(|client| sim.messages_left(client).is_some()) {
             wanted.push(Step::StopDropping(Nodes { nodes: Target::Clients }));
         }
         let at_once = Latency::Constant(Span::ZERO);
@@ -190,13 +200,14 @@ impl Runner<'_> {
     /// Ends the checks that a correct node can fail if its timers fire early or late. This adds no record: the
     /// scenario of a finding keeps these checks, and its records must have the same numbers as those of the search.
     fn end_checks_of_timing(&mut self) {
-        self.open_calls = OpenCalls::default();
+        self.driver.open_calls = OpenCalls::default();
         // The built-in node measures its leases with its clock.
         let may_use_timers = |node: ProcessId| {
-            self.kinds[node].declaration().name() != BUILTIN && self.options_of(node.0).lease_reads
+            self.driver.kinds[node].declaration().name() != BUILTIN
+                && self.driver.options_of(node.0).lease_reads
         };
-        let (waives_leases, now) = (all_nodes(&self.sim).any(may_use_timers), self.now());
-        let judge = &mut self.sim.observer_mut().judge;
+        let (waives_leases, now) = (all_nodes(&self.driver.sim).any(may_use_timers), self.driver.now());
+        let judge = &mut self.driver.sim.observer_mut().judge;
         judge.check_flow_control(Vec::new());
         if waives_leases {
             let because = "the node may measure its leases with timers".to_string();

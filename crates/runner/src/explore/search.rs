@@ -11,7 +11,7 @@ use super::hash::hash;
 use super::origin::{Finding, Origin};
 use super::state::State;
 use super::{Bounds, Course, Start};
-use crate::{Runner, Unavailable};
+use crate::{Executor, Unavailable};
 use seaworthy_checker::violation::{Property, Violation};
 use std::collections::BTreeMap;
 
@@ -227,7 +227,7 @@ impl<'a> Tree<'a> {
     fn expand_one(&self, index: usize, trail: &mut Trail<'a>, batch: &mut Batch) -> Result<(), Stop> {
         let depth = self.levels.len() - 1;
         let path = self.path(depth, index);
-        let (state, runner) = trail.follow(&path, self.origins, self.bounds).ok_or(Stop::Diverged)?;
+        let (state, executor) = trail.follow(&path, self.origins, self.bounds).ok_or(Stop::Diverged)?;
         let own = state.hash();
         if shortened(own) != self.levels[depth][index].check {
             return Err(Stop::Diverged);
@@ -245,7 +245,7 @@ impl<'a> Tree<'a> {
             }
             batch.events += 1;
             let mut next = state.clone();
-            let verdict = next.advance(event, self.bounds, runner, &mut Vec::new());
+            let verdict = next.advance(event, self.bounds, executor, &mut Vec::new());
             verdict.map_err(|violation| Stop::Violation([&path[..], &[choice]].concat(), violation))?;
             add_waived(&mut batch.waived, &next.waivers()[state.waivers().len()..]);
             let new = next.hash();
@@ -263,7 +263,7 @@ impl<'a> Tree<'a> {
 #[derive(Default)]
 struct Trail<'a> {
     states: Vec<(u32, State<'a>)>,
-    runner: Option<Runner<'a>>,
+    executor: Option<Executor<'a>>,
 }
 
 impl<'a> Trail<'a> {
@@ -273,21 +273,21 @@ impl<'a> Trail<'a> {
         path: &[u32],
         origins: &'a [Origin],
         bounds: &Bounds,
-    ) -> Option<(&State<'a>, &mut Runner<'a>)> {
+    ) -> Option<(&State<'a>, &mut Executor<'a>)> {
         let shared = self.states.iter().zip(path).take_while(|((old, _), new)| old == *new).count();
         self.states.truncate(shared);
         if shared == 0 {
             let origin = &origins[path[0] as usize];
             self.states.push((path[0], origin.state()));
-            self.runner = Some(origin.runner());
+            self.executor = Some(origin.executor());
         }
-        let runner = self.runner.as_mut()?;
+        let executor = self.executor.as_mut()?;
         for choice in &path[self.states.len()..] {
             let mut state = self.states.last()?.1.clone();
             let event = *state.events(bounds).get(*choice as usize)?;
-            state.advance(event, bounds, runner, &mut Vec::new()).ok()?;
+            state.advance(event, bounds, executor, &mut Vec::new()).ok()?;
             self.states.push((*choice, state));
         }
-        Some((&self.states.last()?.1, runner))
+        Some((&self.states.last()?.1, executor))
     }
 }

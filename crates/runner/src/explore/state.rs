@@ -9,7 +9,7 @@ use super::hash::{WideHasher, hash};
 use super::{Bounds, Variation};
 use crate::adapter::{AnyProcess, Message};
 use crate::damage::Damages;
-use crate::{Cluster, Halt, Runner, all_nodes};
+use crate::{Cluster, Executor, Halt, all_nodes};
 use core::hash::Hash;
 use core::mem::swap;
 use seaworthy_checker::violation::{Property, Violation};
@@ -93,10 +93,10 @@ impl<'s> State<'s> {
         self.sim.observer().judge.waivers()
     }
 
-    /// Exchanges this state with the one that a runner has.
-    fn exchange(&mut self, runner: &mut Runner<'s>) {
-        swap(&mut self.sim, &mut runner.sim);
-        swap(&mut self.damages, &mut runner.damages);
+    /// Exchanges this state with the one that an executor has.
+    fn exchange(&mut self, executor: &mut Executor<'s>) {
+        swap(&mut self.sim, &mut executor.driver.sim);
+        swap(&mut self.damages, &mut executor.driver.damages);
     }
 
     /// Lets an event happen, and appends its steps to `steps`. After a violation the state is no longer usable.
@@ -104,7 +104,7 @@ impl<'s> State<'s> {
         &mut self,
         event: Event,
         bounds: &Bounds,
-        runner: &mut Runner<'s>,
+        executor: &mut Executor<'s>,
         steps: &mut Vec<Step>,
     ) -> Result<(), Violation> {
         let (receiver, input) = match event {
@@ -113,13 +113,14 @@ impl<'s> State<'s> {
             Event::Delay(_) | Event::Wait => (None, 0),
         };
         let before = self.sim.now();
-        self.exchange(runner);
-        let played = runner.cause(event, receiver, bounds, steps);
+        self.exchange(executor);
+        let played = executor.cause(event, receiver, bounds, steps);
         // An event reaches other processes only through held messages, unless time passes.
-        let is_local = runner.sim.now() == before;
-        let reaches_client = !is_local || receiver.is_some_and(|process| process.0 >= runner.scenario.nodes);
-        let verdict = runner.verdict(played, reaches_client);
-        self.exchange(runner);
+        let is_local = executor.driver.sim.now() == before;
+        let reaches_client =
+            !is_local || receiver.is_some_and(|process| process.0 >= executor.driver.scenario.nodes);
+        let verdict = executor.verdict(played, reaches_client);
+        self.exchange(executor);
         verdict?;
         self.interventions += u8::from(event.is_intervention());
         if let Event::Message { id, is_copy: false, .. } = event {
@@ -136,7 +137,7 @@ impl<'s> State<'s> {
     }
 }
 
-impl Runner<'_> {
+impl Executor<'_> {
     /// Executes the steps of an event. `receiver` is `None` if the event concerns all processes.
     fn cause(
         &mut self,
@@ -150,9 +151,11 @@ impl Runner<'_> {
         if bounds.varies(Variation::Writes) {
             return Ok(());
         }
-        for node in all_nodes(&self.sim).filter(|node| receiver.is_none_or(|receiver| receiver == *node)) {
+        for node in
+            all_nodes(&self.driver.sim).filter(|node| receiver.is_none_or(|receiver| receiver == *node))
+        {
             for _ in 0..WRITES_MAX {
-                if self.sim.syncs_stalled(node) == 0 {
+                if self.driver.sim.syncs_stalled(node) == 0 {
                     break;
                 }
                 self.add_step(Step::CompleteWrite(Nodes { nodes: Target::Node(node.0) }), steps)?;
@@ -165,12 +168,17 @@ impl Runner<'_> {
     pub(super) fn add_step(&mut self, step: Step, steps: &mut Vec<Step>) -> Result<(), Halt> {
         let played = self.execute(&step);
         steps.push(step);
-        played.and_then(|()| self.check())
+        played.and_then(|()| self.driver.check())
     }
 
     /// Executes what is due now and not held. It would otherwise race with the next event, by a draw that no hash covers.
     pub(super) fn run_due_events(&mut self, steps: &mut Vec<Step>) -> Result<(), Halt> {
-        if self.sim.next_unheld(self.sim.count()).is_some_and(|due| due <= self.sim.now()) {
+        if self
+            .driver
+            .sim
+            .next_unheld(self.driver.sim.count())
+            .is_some_and(|due| due <= self.driver.sim.now())
+        {
             self.add_step(Step::Sleep(Sleep::For(Span::from_nanos(1))), steps)?;
         }
         Ok(())
@@ -185,8 +193,8 @@ impl Runner<'_> {
         if let Err(Halt::Failed(violation)) = played {
             return Err(violation);
         }
-        let now = self.now();
-        let judge = &mut self.sim.observer_mut().judge;
+        let now = self.driver.now();
+        let judge = &mut self.driver.sim.observer_mut().judge;
         if let Some(violation) = judge.invalid_snapshot() {
             return Err(violation);
         }

@@ -5,7 +5,7 @@ use super::search::Tree;
 use super::state::State;
 use super::{Bounds, Course, Ending, Variation, one_by_one};
 use crate::adapter::{AnyProcess, LOG, SNAPSHOT, TAIL};
-use crate::{Limits, Run, Runner};
+use crate::{Executor, Limits, Run};
 use seaworthy_checker::record::{Directive, Record};
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::Scenario;
@@ -56,11 +56,11 @@ struct Enumeration {
 impl Enumeration {
     fn of(origin: &Origin, bounds: &Bounds) -> Self {
         let mut all = Self::default();
-        all.visit(&origin.state(), 0, bounds, &mut origin.runner());
+        all.visit(&origin.state(), 0, bounds, &mut origin.executor());
         all
     }
 
-    fn visit<'s>(&mut self, state: &State<'s>, depth: u32, bounds: &Bounds, runner: &mut Runner<'s>) {
+    fn visit<'s>(&mut self, state: &State<'s>, depth: u32, bounds: &Bounds, executor: &mut Executor<'s>) {
         self.sequences += 1;
         let (hash, picture) = (state.hash(), picture(state));
         assert_eq!(
@@ -75,9 +75,9 @@ impl Enumeration {
         for event in state.events(bounds) {
             let mut next = state.clone();
             let verdict =
-                next.advance(event, bounds, runner, &mut Vec::new()).map_err(|found| found.property);
+                next.advance(event, bounds, executor, &mut Vec::new()).map_err(|found| found.property);
             match verdict {
-                Ok(()) => self.visit(&next, depth + 1, bounds, runner),
+                Ok(()) => self.visit(&next, depth + 1, bounds, executor),
                 Err(property) => self.violations.extend([(depth + 1, property)]),
             }
             successors.insert(verdict.map(|()| next.hash()));
@@ -88,10 +88,10 @@ impl Enumeration {
 }
 
 fn follow<'s>(origin: &'s Origin, path: &[u32], bounds: &Bounds) -> State<'s> {
-    let (mut state, mut runner) = (origin.state(), origin.runner());
+    let (mut state, mut executor) = (origin.state(), origin.executor());
     for choice in path {
         state
-            .advance(state.events(bounds)[*choice as usize], bounds, &mut runner, &mut Vec::new())
+            .advance(state.events(bounds)[*choice as usize], bounds, &mut executor, &mut Vec::new())
             .expect("the search took this path");
     }
     state
@@ -163,12 +163,13 @@ fn every_branch_is_a_valid_scenario_with_the_same_digest() {
     };
     assert!(ProcessId::all(sim.count()).all(is_free));
     for seed in 0..12 {
-        let (mut state, mut runner, mut branch) = (origin.state(), origin.runner(), origin.scenario.clone());
+        let (mut state, mut executor, mut branch) =
+            (origin.state(), origin.executor(), origin.scenario.clone());
         let mut stream = RandomStream::new(seed, "branch", 0);
         for _ in 0..bounds.depth {
             let events = state.events(&bounds);
             if !events.is_empty() {
-                state.advance(*stream.pick(&events), &bounds, &mut runner, &mut branch.steps).unwrap();
+                state.advance(*stream.pick(&events), &bounds, &mut executor, &mut branch.steps).unwrap();
             }
         }
         let read = Scenario::parse("branch.json", &branch.to_text()).unwrap();

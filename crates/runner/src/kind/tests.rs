@@ -1,8 +1,8 @@
-//! Runs a kind of node that answers differently from our server, to see that the runner asks instead of assuming.
+//! Runs a kind of node that answers differently from our server, to see that the executor asks instead of assuming.
 
 use super::{Files, Kinds, NodeKind, Recovered};
 use crate::adapter::{Durable, InServer, LOG, NodeConfig, ProcessConfig};
-use crate::{DynObserver, Limits, Outcome, Runner, build};
+use crate::{Driver, DynObserver, Executor, Limits, Outcome, build};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{Damage, Directive, Members, Record};
@@ -10,6 +10,7 @@ use seaworthy_checker::violation::Property;
 use seaworthy_node::Declaration;
 use seaworthy_scenario::{File, Scenario};
 use sim_core::{FileId, ProcessId, Stamp};
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// The built-in node, which claims to have only a log, to notice no damage to it, never to start again, and not to report reads.
@@ -63,7 +64,10 @@ fn run(steps: &str, end: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
     let kinds = Kinds(vec![Arc::new(InServer::Builtin), Arc::new(InServer::Builtin), Arc::new(OnlyLog)]);
     let mut records = Vec::new();
     let sim = build::cluster(&scenario, &kinds, seed, DynObserver::new(&mut records), false).unwrap();
-    let (outcome, _) = Runner::new(&scenario, seed, Limits::default(), kinds, sim).run();
+    let driver = Driver::new(Cow::Borrowed(&scenario), seed, Limits::default(), kinds, sim);
+    let mut executor = Executor::new(driver);
+    let played = executor.start(&scenario.steps);
+    let (outcome, _) = crate::ending::finish(executor, &scenario.end, played);
     (outcome, records)
 }
 

@@ -1,5 +1,6 @@
 //! Checks that a healed core makes progress.
 
+use super::Liveness;
 use super::core::Core;
 use super::pending::Pending;
 use super::probe::Probe;
@@ -7,7 +8,7 @@ use crate::adapter::program::Installs;
 use crate::adapter::{Change, Request};
 use crate::kind::{RunningNode, running};
 use crate::programs::snapshot_loop;
-use crate::{Cluster, Halt, Runner, state_of};
+use crate::{Cluster, Halt, state_of};
 use seaworthy_checker::record::{Directive, Hash64, Members, Role};
 use seaworthy_checker::violation::{Facts, Goal, Property};
 use seaworthy_node::Feature;
@@ -161,7 +162,7 @@ fn are_answered(clients: &[ProcessId], sim: &Cluster<'_>) -> Result<(), Pending>
     waiting.map_or(Ok(()), |client| Err(Pending::Client(*client)))
 }
 
-impl Runner<'_> {
+impl Liveness<'_, '_> {
     /// Waits until a leader is followed, a new command is committed, all nodes agree and every client is answered, within
     /// `budget`. The leader must then keep its leadership, and the nodes must become quiet.
     pub(super) fn check_progress(
@@ -170,35 +171,35 @@ impl Runner<'_> {
         refused: &[ProcessId],
         budget: Span,
     ) -> Result<(), Halt> {
-        let clients: Vec<ProcessId> = self.memory.clients.all().collect();
-        let due = Due { at: self.sim.now().after(budget), within: budget };
+        let clients: Vec<ProcessId> = self.driver.memory.clients.all().collect();
+        let due = Due { at: self.driver.sim.now().after(budget), within: budget };
         let (long, rest) = (self.leadership_min(), self.quiet_min());
         let rested = due.at.after(long.times(2)).after(rest.times(8));
-        let is_calm = self.heartbeats_suffice();
+        let can_keep_leader = self.heartbeats_suffice();
         let only_elects =
-            self.kinds.declarations().any(|it| it.program().is_some_and(|it| it.lacks_commands));
-        let explicit = &self.operated.explicit_changes.clone();
+            self.driver.kinds.declarations().any(|it| it.program().is_some_and(|it| it.lacks_commands));
+        let explicit = &self.driver.operated.explicit_changes.clone();
         let mut attempt = 0;
         let mut stopped = Vec::new();
         loop {
             let mut seen = None;
-            self.run_to(due.at, |sim| {
+            self.driver.run_to(due.at, |sim| {
                 changed(sim, &mut seen)
                     && (needed_again(sim, core, &stopped).is_some()
                         || Leadership::of(sim, core, refused, explicit).is_ok()
                         || snapshot_loop(sim).is_some())
             })?;
-            if let Some(node) = needed_again(&self.sim, core, &stopped) {
+            if let Some(node) = needed_again(&self.driver.sim, core, &stopped) {
                 self.restart_needed(node, &mut stopped)?;
                 continue;
             }
-            let leadership = match Leadership::of(&self.sim, core, refused, explicit) {
+            let leadership = match Leadership::of(&self.driver.sim, core, refused, explicit) {
                 Ok(leadership) => leadership,
                 Err(pending) => {
                     return Err(self.no_progress(Goal::Elect, budget, core, pending));
                 }
             };
-            let since = self.sim.now();
+            let since = self.driver.sim.now();
             // Before the followers catch up, which may take long and must not be disrupted.
             self.stop_removed(core, &leadership, &mut stopped)?;
             if !only_elects && !self.commit(&leadership, &clients, &stopped, &mut attempt, due)? {
@@ -206,8 +207,8 @@ impl Runner<'_> {
             }
             self.stop_removed(core, &leadership, &mut stopped)?;
             let all = if refused.is_empty() { "all nodes" } else { "all nodes that could start" };
-            if !is_calm {
-                self.annotate(format_args!(
+            if !can_keep_leader {
+                self.driver.annotate(format_args!(
                     "live: node {} leads term {}, {all} agree",
                     leadership.leader, leadership.term
                 ));
@@ -220,14 +221,14 @@ impl Runner<'_> {
                 if self.should_have_left(leadership.leader) {
                     return Err(self.no_progress(Goal::Elect, budget, core, Pending::Removed));
                 }
-                self.annotate(format_args!(
+                self.driver.annotate(format_args!(
                     "live: node {} leads term {}, {all} agree and are quiet",
                     leadership.leader, leadership.term
                 ));
                 return Ok(());
             }
-            if self.sim.now() >= due.at {
-                let pending = leadership.is_followed(&self.sim).err().unwrap_or(Pending::Deposed);
+            if self.driver.sim.now() >= due.at {
+                let pending = leadership.is_followed(&self.driver.sim).err().unwrap_or(Pending::Deposed);
                 return Err(self.no_progress(Goal::KeepLeader, budget.plus(long), core, pending));
             }
         }
@@ -235,9 +236,9 @@ impl Runner<'_> {
 
     /// Returns whether a leader has no vote, although its options say that it steps down then.
     fn should_have_left(&self, leader: ProcessId) -> bool {
-        !state_of(&self.sim, leader).members.is_voter(leader)
-            && self.options_of(leader.0).step_down_on_removal
-            && self.kinds[leader].declaration().has(Feature::LeadAfterRemoval)
+        !state_of(&self.driver.sim, leader).members.is_voter(leader)
+            && self.driver.options_of(leader.0).step_down_on_removal
+            && self.driver.kinds[leader].declaration().has(Feature::LeadAfterRemoval)
     }
 
     /// Proposes a command, and waits until it is applied, all nodes agree and all clients are answered. Returns false if the
@@ -253,24 +254,24 @@ impl Runner<'_> {
         let is_over = |sim: &Cluster<'_>| {
             !leadership.lasts(sim) || needed_again(sim, leadership.core, stopped).is_some()
         };
-        let patience = self.options_of(leadership.leader.0).election_timeout.1.times(2);
+        let patience = self.driver.options_of(leadership.leader.0).election_timeout.1.times(2);
         loop {
             let command = self.probe(leadership, attempt);
-            if command.index(&self.sim).is_none() {
+            if command.index(&self.driver.sim).is_none() {
                 // The leader writes the command later. Or it is transferring its leadership, or waits for earlier entries to be
                 // committed, and will accept another command.
-                let retry = self.sim.now().after(patience).min(due.at);
+                let retry = self.driver.sim.now().after(patience).min(due.at);
                 let mut seen = None;
-                self.run_to(retry, |sim| {
+                self.driver.run_to(retry, |sim| {
                     changed(sim, &mut seen) && (is_over(sim) || command.index(sim).is_some())
                 })?;
             }
-            let Some(probe) = command.index(&self.sim) else {
-                if is_over(&self.sim) {
+            let Some(probe) = command.index(&self.driver.sim) else {
+                if is_over(&self.driver.sim) {
                     return Ok(false);
                 }
-                if self.sim.now() >= due.at {
-                    let program = self.kinds[leadership.leader].declaration().program();
+                if self.driver.sim.now() >= due.at {
+                    let program = self.driver.kinds[leadership.leader].declaration().program();
                     let shows_log = program.is_none_or(|it| it.checks(Property::LogMatching));
                     return Err(self.no_progress(
                         if shows_log { Goal::Accept } else { Goal::Commit },
@@ -286,7 +287,7 @@ impl Runner<'_> {
             let mut seen = None;
             // The client that waited last. Asking all of them at every event would take long.
             let mut waiting = clients.first().copied();
-            self.run_to(due.at, |sim| {
+            self.driver.run_to(due.at, |sim| {
                 let has_changed = changed(sim, &mut seen);
                 if has_changed && (is_over(sim) || snapshot_loop(sim).is_some()) {
                     return true;
@@ -298,9 +299,9 @@ impl Runner<'_> {
                 let is_due = has_changed || !clients.is_empty();
                 waiting.is_none() && is_due && leadership.agrees(sim, probe).is_ok()
             })?;
-            return match goal(&self.sim) {
+            return match goal(&self.driver.sim) {
                 Ok(()) => Ok(true),
-                Err(_) if is_over(&self.sim) => Ok(false),
+                Err(_) if is_over(&self.driver.sim) => Ok(false),
                 Err(pending) => Err(self.no_progress(Goal::Commit, due.within, leadership.core, pending)),
             };
         }
@@ -311,9 +312,9 @@ impl Runner<'_> {
         let command = self.new_command(*attempt);
         *attempt += 1;
         let asked = Propose { to: Target::Node(leadership.leader.0), ..Propose::to_leader(command.as_str()) };
-        self.log_action(Step::Propose(asked));
-        let probe = Probe::new(&self.sim, leadership.leader, &command);
-        self.sim.request(leadership.leader, Request::propose(&command));
+        self.driver.log_action(Step::Propose(asked));
+        let probe = Probe::new(&self.driver.sim, leadership.leader, &command);
+        self.driver.request(leadership.leader, Request::propose(&command));
         probe
     }
 
@@ -327,29 +328,30 @@ impl Runner<'_> {
         stopped: &mut Vec<ProcessId>,
     ) -> Result<(), Halt> {
         let (leader, committed) =
-            (state_of(&self.sim, leadership.leader), self.sim.observer().judge.committed_log());
+            (state_of(&self.driver.sim, leadership.leader), self.driver.sim.observer().judge.committed_log());
         // A deposed leader may have a different entry at this index than the committed one.
         let at = leader.members_index;
         if at > committed.last_index() || !committed.agrees(&leader.log, at) {
             return Ok(());
         }
         let members = leader.members.clone();
-        let raft = |node: ProcessId| self.options_of(node.0);
+        let raft = |node: ProcessId| self.driver.options_of(node.0);
         let undisturbed = core.neighbours(leadership.leader).all(|node| raft(node).check_quorum);
         let disturbs = |node: &ProcessId| {
-            let own = state_of(&self.sim, *node);
+            let own = state_of(&self.driver.sim, *node);
             // Another Raft may campaign without a vote, or may have dropped its removal from its memory only.
-            let campaigns = own.role == Role::Candidate && self.sim.observer().judge.is_lenient(*node);
+            let campaigns = own.role == Role::Candidate && self.driver.sim.observer().judge.is_lenient(*node);
             !members.contains(*node)
                 && (own.members.is_voter(*node) || campaigns)
                 && !raft(*node).pre_vote
                 && *node != leadership.leader
         };
         let gone: Vec<ProcessId> =
-            core.nodes.iter().copied().filter(|node| self.sim.is_up(*node)).filter(disturbs).collect();
+            core.nodes.iter().copied().filter(|node| self.driver.sim.is_up(*node)).filter(disturbs).collect();
         for process in gone.into_iter().filter(|_| !undisturbed) {
-            self.annotate(format_args!("end: stop node {process}, which was removed and does not know it"));
-            self.inject(&Fault::Crash { process })?;
+            self.driver
+                .annotate(format_args!("end: stop node {process}, which was removed and does not know it"));
+            self.driver.inject(&Fault::Crash { process })?;
             stopped.push(process);
         }
         Ok(())
@@ -358,14 +360,15 @@ impl Runner<'_> {
     /// Restarts a node that is in the configuration again.
     fn restart_needed(&mut self, process: ProcessId, stopped: &mut Vec<ProcessId>) -> Result<(), Halt> {
         stopped.retain(|node| *node != process);
-        self.annotate(format_args!("end: restart node {process}, which is in the configuration again"));
-        self.inject(&Fault::Restart { process })
+        self.driver
+            .annotate(format_args!("end: restart node {process}, which is in the configuration again"));
+        self.driver.inject(&Fault::Restart { process })
     }
 
     fn lasts_until(&mut self, leadership: &Leadership<'_>, until: VirtualTime) -> Result<bool, Halt> {
         let mut seen = None;
-        self.run_to(until, |sim| changed(sim, &mut seen) && leadership.is_followed(sim).is_err())?;
-        Ok(leadership.is_followed(&self.sim).is_ok())
+        self.driver.run_to(until, |sim| changed(sim, &mut seen) && leadership.is_followed(sim).is_err())?;
+        Ok(leadership.is_followed(&self.driver.sim).is_ok())
     }
 
     /// Waits until the nodes that agree send only heartbeats for `rest`. Returns false if the leadership ended.
@@ -375,32 +378,32 @@ impl Runner<'_> {
         rest: Span,
         deadline: VirtualTime,
     ) -> Result<bool, Halt> {
-        let followers = leadership.followers(&self.sim);
+        let followers = leadership.followers(&self.driver.sim);
         let among: Vec<ProcessId> = [leadership.leader].into_iter().chain(followers).collect();
-        let (within, since) = (rest.times(8), self.sim.now());
-        let may_be_noisy = among.iter().any(|node| self.sim.observer().judge.is_lenient(*node));
+        let (within, since) = (rest.times(8), self.driver.sim.now());
+        let may_be_noisy = among.iter().any(|node| self.driver.sim.observer().judge.is_lenient(*node));
         loop {
-            self.sim.observer_mut().stats.listen(among.clone());
-            let lasts = self.lasts_until(leadership, self.sim.now().after(rest))?;
-            let noise = self.sim.observer_mut().stats.heard();
+            self.driver.sim.observer_mut().stats.listen(among.clone());
+            let lasts = self.lasts_until(leadership, self.driver.sim.now().after(rest))?;
+            let noise = self.driver.sim.observer_mut().stats.heard();
             if !lasts {
                 return Ok(false);
             }
-            let pending = match leadership.agrees(&self.sim, 0) {
+            let pending = match leadership.agrees(&self.driver.sim, 0) {
                 Ok(()) if noise == 0 => return Ok(true),
                 Ok(()) => Pending::NotQuiet(noise),
                 Err(pending) => pending,
             };
             if may_be_noisy
                 && matches!(pending, Pending::NotQuiet(_))
-                && self.sim.now().since(since) >= within
+                && self.driver.sim.now().since(since) >= within
             {
                 if let Halt::Failed(note) = self.no_progress(Goal::Idle, within, leadership.core, pending) {
-                    self.direct(Directive::Noted(note));
+                    self.driver.direct(Directive::Noted(note));
                 }
                 return Ok(true);
             }
-            if self.sim.now() >= deadline {
+            if self.driver.sim.now() >= deadline {
                 return Err(self.no_progress(Goal::Idle, within, leadership.core, pending));
             }
         }
@@ -410,7 +413,7 @@ impl Runner<'_> {
     fn new_command(&self, attempt: u32) -> String {
         let seen = |command: &str| {
             let hash = Hash64::of_command(command.as_bytes());
-            let nodes = &self.sim.observer().judge.cluster().nodes;
+            let nodes = &self.driver.sim.observer().judge.cluster().nodes;
             let mut logs = nodes.iter().flat_map(|node| node.log.cells().chain(node.durable.log.cells()));
             logs.any(|cell| cell.command == hash)
         };
@@ -422,16 +425,16 @@ impl Runner<'_> {
     }
 
     fn no_progress(&self, goal: Goal, within: Span, core: &Core, pending: Pending) -> Halt {
-        if let Some((node, Installs { index, count, had_conflict })) = snapshot_loop(&self.sim) {
+        if let Some((node, Installs { index, count, had_conflict })) = snapshot_loop(&self.driver.sim) {
             let (goal, over) =
                 if had_conflict { (Goal::Discard, ", over a conflicting log") } else { (Goal::Install, "") };
             let obstacle = format!(
                 "node {node} installed the snapshot up to index {index} {count} times in a row{over}"
             );
-            return self.failed(Some(node), Facts::NoProgress { goal, within, obstacle });
+            return self.driver.failed(Some(node), Facts::NoProgress { goal, within, obstacle });
         }
-        let obstacle = self.obstacle(pending, core, current_leader(&self.sim, core));
-        self.failed(None, Facts::NoProgress { goal, within, obstacle })
+        let obstacle = self.obstacle(pending, core, current_leader(&self.driver.sim, core));
+        self.driver.failed(None, Facts::NoProgress { goal, within, obstacle })
     }
 }
 

@@ -62,13 +62,13 @@ pub(super) struct Survey {
 
 /// The nodes that must make progress, and the links that work.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Core {
+pub(crate) struct Core {
     /// The nodes, in ascending order.
-    pub(super) nodes: Vec<ProcessId>,
+    pub(crate) nodes: Vec<ProcessId>,
     /// The links that work. All others between nodes are cut.
     pub(super) links: BTreeSet<(ProcessId, ProcessId)>,
     /// The shape of its links, never `any`.
-    pub(super) connectivity: Connectivity,
+    pub(crate) connectivity: Connectivity,
     /// Why the core is not the requested one, if it is not.
     pub(super) instead: Option<&'static str>,
 }

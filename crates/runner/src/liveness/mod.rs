@@ -11,18 +11,20 @@ mod heal;
 mod pending;
 mod probe;
 
-pub(crate) use heal::fast_enough;
+pub(crate) use budget::snapshot_parts;
+pub(crate) use core::Core;
+pub(crate) use heal::{fast_enough, healed_disk, healed_link};
 pub(crate) use probe::Probe;
 
 use crate::adapter;
 use crate::kind::{Recovered, RunningNode, running};
 use crate::step_path::StepPath;
-use crate::{Halt, Runner, all_nodes};
-use core::{Core, EVERY_NODE, NodeFacts, Survey};
+use crate::{Driver, Halt, all_nodes};
+use core::{EVERY_NODE, NodeFacts, Survey};
 use seaworthy_checker::record::{Cause, Members, Role};
 use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::{BUILTIN, Difference};
-use seaworthy_scenario::{Connectivity, Core as Asked, End, Live};
+use seaworthy_scenario::{Connectivity, Core as Asked, Live};
 use sim_core::{Fault, ProcessId, Span};
 use std::sync::Arc;
 
@@ -52,101 +54,111 @@ fn healed_instead(core: &Core, asked: Connectivity) -> Option<String> {
     is_asked.then(|| format!("every link was healed at the end instead of {}: {why}", shape(asked)))
 }
 
-impl Runner<'_> {
-    pub(super) fn end(&mut self) -> Result<(), Halt> {
-        let scenario = self.scenario;
-        let committed = self.sim.observer().judge.committed_log().last_index();
-        self.sim.observer_mut().stats.steps_done(committed);
-        match &scenario.end {
-            End::Stop(_) => Ok(()),
-            End::Live(live) => {
-                self.path = StepPath::named("end");
-                self.crash_nodes_with_failed_syncs()?;
-                let core = self.core(live)?;
-                match self.check_core(live, &core) {
-                    Err(Halt::Failed(violation))
-                        if violation.property == Property::Convergence && self.is_outgrown(&core) =>
-                    {
-                        let why = "a change that was still waiting needs another node";
-                        self.annotate(format_args!("end: heal everything: {why}"));
-                        self.healed_instead = Some(not_only_a_quorum(why));
-                        self.check_core(live, &self.survey().all_nodes())
-                    }
-                    result => result,
-                }
+/// How the liveness check differed from the requested one.
+#[derive(Default)]
+pub(crate) struct Caveats {
+    /// Why the check was skipped.
+    pub(crate) excused: Option<String>,
+    /// What was healed instead of the requested core, and why.
+    pub(crate) healed_instead: Option<String>,
+}
+
+/// A liveness check in progress.
+pub(crate) struct Liveness<'r, 's> {
+    driver: &'r mut Driver<'s>,
+    live: &'r Live,
+    pub(crate) caveats: Caveats,
+}
+
+impl<'r, 's> Liveness<'r, 's> {
+    pub(crate) fn new(driver: &'r mut Driver<'s>, live: &'r Live) -> Self {
+        Self { driver, live, caveats: Caveats::default() }
+    }
+
+    /// Runs the check. Returns the core that made progress, or `None` if it is excused.
+    pub(crate) fn check(&mut self) -> Result<Option<Core>, Halt> {
+        self.driver.path = StepPath::named("end");
+        self.crash_nodes_with_failed_syncs()?;
+
+        let mut core = self.core()?;
+        match self.check_core(&core) {
+            Err(Halt::Failed(violation))
+                if violation.property == Property::Convergence && self.is_outgrown(&core) =>
+            {
+                let why = "a change that was still waiting needs another node";
+                self.driver.annotate(format_args!("end: heal everything: {why}"));
+                self.caveats.healed_instead = Some(not_only_a_quorum(why));
+
+                core = self.survey().all_nodes();
+                self.check_core(&core)?;
             }
+            result => result?,
         }
+
+        Ok(self.caveats.excused.is_none().then_some(core))
     }
 
     /// Returns whether a configuration has come into force that the core was not chosen for. Another Raft may keep a change or
     /// entries in a queue, where no record shows them.
     fn is_outgrown(&self, core: &Core) -> bool {
-        self.kinds.declarations().any(|node| node.name() != BUILTIN)
+        self.driver.kinds.declarations().any(|node| node.name() != BUILTIN)
             && self.survey().without_quorum(&core.nodes).is_some()
     }
 
-    /// Heals a core, and checks that it makes progress and passes the drills.
-    fn check_core(&mut self, live: &Live, core: &Core) -> Result<(), Halt> {
+    /// Heals a core, and checks that it makes progress.
+    fn check_core(&mut self, core: &Core) -> Result<(), Halt> {
         // Messages and writes that are slow now are still in progress after healing.
         let stragglers = self.longest_delay();
         self.heal(core)?;
         let refused: Vec<ProcessId> =
-            core.nodes.iter().copied().filter(|node| !self.sim.is_up(*node)).collect();
+            core.nodes.iter().copied().filter(|node| !self.driver.sim.is_up(*node)).collect();
         if self.is_excused(core, &refused) {
             return Ok(());
         }
         // If convergence is waived, the run goes on only for the remaining properties.
-        let divisor = if self.is_waived(Property::Convergence) { 16 } else { 1 };
-        let budget =
-            live.within.unwrap_or_else(|| Span::from_nanos(self.budget().nanos() / divisor).plus(stragglers));
+        let divisor = if self.driver.is_waived(Property::Convergence) { 16 } else { 1 };
+        let budget = self
+            .live
+            .within
+            .unwrap_or_else(|| Span::from_nanos(self.budget().nanos() / divisor).plus(stragglers));
         match self.check_progress(core, &refused, budget) {
             // Input that waited at a paused node may have contained a configuration that needs a node whose disk is
             // corrupt. Nodes that stopped later are no excuse.
             Err(Halt::Failed(violation)) if violation.property == Property::Convergence => {
                 if self.is_excused(core, &refused) { Ok(()) } else { Err(Halt::Failed(violation)) }
             }
-            Err(halt) => Err(halt),
-            Ok(())
-                if matches!(
-                    core.connectivity,
-                    Connectivity::Bridge | Connectivity::Chain | Connectivity::Ring
-                ) =>
-            {
-                self.skip_drills(&live.drills, "it needs links between all healed nodes");
-                Ok(())
-            }
-            Ok(()) => self.drills(&live.drills, &core.nodes),
+            result => result,
         }
     }
 
     /// Crashes the nodes whose next sync will fail, or that have had such an error: they may stop by themselves later, when
     /// others rely on them.
     fn crash_nodes_with_failed_syncs(&mut self) -> Result<(), Halt> {
-        for process in all_nodes(&self.sim) {
-            let has_failed = running(&self.sim, process).is_some_and(RunningNode::has_disk_error);
-            if has_failed || (self.sim.is_up(process) && self.sim.sync_will_fail(process)) {
-                self.inject(&Fault::Crash { process })?;
+        for process in all_nodes(&self.driver.sim) {
+            let has_failed = running(&self.driver.sim, process).is_some_and(RunningNode::has_disk_error);
+            if has_failed || (self.driver.sim.is_up(process) && self.driver.sim.sync_will_fail(process)) {
+                self.driver.inject(&Fault::Crash { process })?;
             }
         }
         Ok(())
     }
 
-    fn core(&mut self, live: &Live) -> Result<Core, Halt> {
-        match live.core {
+    fn core(&mut self) -> Result<Core, Halt> {
+        match self.live.core {
             Asked::All => {
-                self.annotate("end: heal everything, then check liveness");
+                self.driver.annotate("end: heal everything, then check liveness");
                 Ok(self.survey().all_nodes())
             }
             Asked::Quorum(quorum) => {
                 self.settle()?;
                 // Nodes that were paused have now processed their input, or are about to.
                 self.crash_nodes_with_failed_syncs()?;
-                let mut draws = self.draws(live);
+                let mut draws = self.driver.draws(self.live);
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
                 let shape = shape(core.connectivity);
-                self.healed_instead = healed_instead(&core, quorum.connectivity);
+                self.caveats.healed_instead = healed_instead(&core, quorum.connectivity);
                 let instead = core.instead.map(|why| format!(" ({why})")).unwrap_or_default();
-                self.annotate(format_args!(
+                self.driver.annotate(format_args!(
                     "end: heal {} over {shape}{instead}, then check liveness",
                     node_list(&core.nodes)
                 ));
@@ -157,7 +169,7 @@ impl Runner<'_> {
 
     /// Collects the facts about every node.
     fn survey(&self) -> Survey {
-        let committed = self.sim.observer().judge.committed_log();
+        let committed = self.driver.sim.observer().judge.committed_log();
         let end = committed.last_index();
         let in_force = committed.members_at(end).cloned();
         let settled = in_force.into_iter().chain((end > 0).then(|| committed.committed_under().clone()));
@@ -165,26 +177,26 @@ impl Runner<'_> {
         if settled.is_empty() {
             // Nothing was committed, or no configuration was recorded: the initial one counts.
             settled.extend(
-                all_nodes(&self.sim)
+                all_nodes(&self.driver.sim)
                     .map(|node| self.first_members(node))
                     .find(|members| !members.voters.is_empty()),
             );
         }
         settled.dedup();
         Survey {
-            nodes: all_nodes(&self.sim).map(|node| self.node_facts(node)).collect(),
+            nodes: all_nodes(&self.driver.sim).map(|node| self.node_facts(node)).collect(),
             committed: end,
             settled,
         }
     }
 
     fn first_members(&self, node: ProcessId) -> Members {
-        let founders = adapter::members(&self.founders());
+        let founders = adapter::members(&self.driver.founders());
         if founders.contains(node) { founders } else { Members::default() }
     }
 
     fn node_facts(&self, node: ProcessId) -> NodeFacts {
-        let raft = self.options_of(node.0);
+        let raft = self.driver.options_of(node.0);
         let mut facts = NodeFacts {
             members: Arc::default(),
             members_index: 0,
@@ -193,11 +205,11 @@ impl Runner<'_> {
             priority: raft.priority,
             is_guarded: raft.pre_vote && raft.check_quorum,
             may_lead: false,
-            is_blocked: running(&self.sim, node).is_some_and(RunningNode::is_blocked),
+            is_blocked: running(&self.driver.sim, node).is_some_and(RunningNode::is_blocked),
             boots: true,
         };
-        let state = &self.sim.observer().judge.cluster().nodes[node.index()];
-        let kind = &self.kinds[node];
+        let state = &self.driver.sim.observer().judge.cluster().nodes[node.index()];
+        let kind = &self.driver.kinds[node];
         if state.up {
             facts.may_lead = state.leads() || state.role == Role::Candidate;
             facts.members = Arc::clone(&state.members);
@@ -205,12 +217,13 @@ impl Runner<'_> {
             facts.last = (state.log.last_term(), state.log.last_index());
             if kind.declaration().differs(Difference::ConfigurationOnApply) {
                 let later = state.members_index.max(state.log.base()) + 1..=state.log.last_index();
-                facts.unapplied =
-                    later.filter_map(|index| Some((index, self.evaluator().in_log(node, index)?))).collect();
+                facts.unapplied = later
+                    .filter_map(|index| Some((index, self.driver.evaluator().in_log(node, index)?)))
+                    .collect();
             }
             return facts;
         }
-        match kind.recover(&|file| self.sim.file(node, file), self.first_members(node), state) {
+        match kind.recover(&|file| self.driver.sim.file(node, file), self.first_members(node), state) {
             Some(Recovered { configuration: (members_index, members), unapplied, last }) => {
                 NodeFacts { members: Arc::new(members), members_index, unapplied, last, ..facts }
             }
@@ -222,19 +235,19 @@ impl Runner<'_> {
     /// go on: a node may have removed the entries only from its memory so far, and `durability` reports that once the write is
     /// durable.
     fn is_loss_explained(&self) -> bool {
-        let judge = &self.sim.observer().judge;
+        let judge = &self.driver.sim.observer().judge;
         // For a program it is waived from the start, without a fault.
         let has_fault = judge.causes().iter().any(|(cause, _)| *cause != Cause::MissingReports);
-        (has_fault && self.is_waived(Property::Durability)) || !judge.violations().is_empty()
+        (has_fault && self.driver.is_waived(Property::Durability)) || !judge.violations().is_empty()
     }
 
     fn is_excused(&mut self, core: &Core, refused: &[ProcessId]) -> bool {
         let why = self.excuse(core, refused);
         if let Some(why) = &why {
-            self.annotate(format_args!("end: liveness is not checked: {why}"));
+            self.driver.annotate(format_args!("end: liveness is not checked: {why}"));
         }
-        self.excused = why;
-        self.excused.is_some()
+        self.caveats.excused = why;
+        self.caveats.excused.is_some()
     }
 
     /// Returns why the core cannot make progress: too few nodes can start from their disks, or no quorum still has the
@@ -249,17 +262,17 @@ impl Runner<'_> {
             let (refused, voters) = (node_list(refused), node_list(&members.voters));
             return Some(format!("{refused} cannot start from the disk, which leaves no quorum of {voters}"));
         }
-        let committed = self.sim.observer().judge.committed_log();
+        let committed = self.driver.sim.observer().judge.committed_log();
         let end = committed.last_index();
         let holds = |node: ProcessId| {
-            self.evaluator().node(node).log.last_index() >= end
-                && committed.agrees(&self.evaluator().node(node).log, end)
+            self.driver.evaluator().node(node).log.last_index() >= end
+                && committed.agrees(&self.driver.evaluator().node(node).log, end)
         };
         let anywhere = |node: ProcessId| {
-            if self.sim.is_up(node) {
+            if self.driver.sim.is_up(node) {
                 holds(node)
             } else {
-                committed.agrees(&self.evaluator().node(node).durable.log, end)
+                committed.agrees(&self.driver.evaluator().node(node).durable.log, end)
             }
         };
         if end > 0 && self.is_loss_explained() && !committed.committed_under().is_quorum(anywhere) {

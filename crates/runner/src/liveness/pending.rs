@@ -1,7 +1,8 @@
 //! What a healed cluster has not achieved yet, and how to say it.
 
+use super::Liveness;
 use super::core::Core;
-use crate::{Runner, state_of};
+use crate::state_of;
 use seaworthy_checker::record::Role;
 use seaworthy_checker::violation::{Property, node_list};
 use sim_core::ProcessId;
@@ -28,32 +29,34 @@ pub(super) enum Pending {
     Deposed,
 }
 
-impl Runner<'_> {
+impl Liveness<'_, '_> {
     /// Describes what is missing now. `leader` is that of the highest term in the core.
     pub(super) fn obstacle(&self, pending: Pending, core: &Core, leader: Option<ProcessId>) -> String {
         let obstacle = match leader {
             Some(leader) => self.obstacle_under(pending, leader),
             // A program may have won an election, and not shown it.
-            None if self.is_program(core.nodes[0]) => "no node acts as the leader".to_string(),
+            None if self.driver.is_program(core.nodes[0]) => "no node acts as the leader".to_string(),
             None => "no node leads".to_string(),
         };
-        if core.nodes.len() == usize::from(self.scenario.nodes) {
+        if core.nodes.len() == usize::from(self.driver.scenario.nodes) {
             return obstacle;
         }
         format!("{obstacle} (the check heals only a quorum: {})", node_list(&core.nodes))
     }
 
     fn obstacle_under(&self, pending: Pending, leader: ProcessId) -> String {
-        let (state, name) = (state_of(&self.sim, leader), format!("the leader (node {leader})"));
+        let (state, name) = (state_of(&self.driver.sim, leader), format!("the leader (node {leader})"));
         let (term, last) = (state.term, state.log.last_index());
-        let hides_log =
-            self.kinds[leader].declaration().program().is_some_and(|it| !it.checks(Property::LogMatching));
+        let hides_log = self.driver.kinds[leader]
+            .declaration()
+            .program()
+            .is_some_and(|it| !it.checks(Property::LogMatching));
         match pending {
             Pending::Refused if hides_log => format!("{name} does not apply a new command"),
             Pending::Log(node) if hides_log => {
                 format!(
                     "node {node} has applied up to index {}, but {name} up to index {last}",
-                    state_of(&self.sim, node).applied
+                    state_of(&self.driver.sim, node).applied
                 )
             }
             Pending::NoLeader | Pending::Deposed => {
@@ -63,12 +66,13 @@ impl Runner<'_> {
             Pending::Rival(node) => {
                 format!(
                     "node {leader} leads term {term}, but node {node} leads too, in term {}",
-                    state_of(&self.sim, node).term
+                    state_of(&self.driver.sim, node).term
                 )
             }
             Pending::Term(node, own) => format!("node {node} is in term {own}, but {name} in term {term}"),
             Pending::Campaigning(node) => {
-                let pre = if state_of(&self.sim, node).role == Role::PreCandidate { "pre-" } else { "" };
+                let pre =
+                    if state_of(&self.driver.sim, node).role == Role::PreCandidate { "pre-" } else { "" };
                 format!("node {leader} leads term {term}, but node {node} is a {pre}candidate")
             }
             Pending::Refused => format!("{name} does not append a new command"),
@@ -81,7 +85,7 @@ impl Runner<'_> {
             Pending::Log(node) => {
                 format!(
                     "node {node} lacks the leader's log: {}",
-                    self.evaluator().how_logs_differ(node, leader)
+                    self.driver.evaluator().how_logs_differ(node, leader)
                 )
             }
             Pending::Commit(node, index) => {
@@ -95,7 +99,7 @@ impl Runner<'_> {
             }
             Pending::Disk(node) => format!("node {node} has state in memory that is not durable"),
             Pending::Client(process) => {
-                format!("client {} still waits for an answer", process.0 - self.scenario.nodes)
+                format!("client {} still waits for an answer", process.0 - self.driver.scenario.nodes)
             }
             Pending::NotQuiet(count) => {
                 format!(

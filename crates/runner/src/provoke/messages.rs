@@ -21,7 +21,7 @@ impl Chain<'_, '_> {
         let exchanges = self.triggers_among(|one| EXCHANGES.contains(one), Trigger::Write);
         let operation = *self.draws.pick(&exchanges);
         let Some(involved @ Involved { node, .. }) = self.trigger(operation)? else { return Ok(None) };
-        let newest = self.newest_of(node).filter(|id| id.to.0 < self.run.scenario.nodes);
+        let newest = self.newest_of(node).filter(|id| id.to.0 < self.executor.driver.scenario.nodes);
         let (Some(id), has_led) = (newest, self.state(node).leads()) else { return Ok(Some(involved)) };
         // Most operations end the term, and the receiver then ignores the old message without looking at its contents.
         let keeps_term = self.one_in(3);
@@ -85,7 +85,7 @@ impl Chain<'_, '_> {
     }
 
     fn newest_of(&self, node: ProcessId) -> Option<MessageId> {
-        self.run.sim.newest_in_flight(|id| id.from == node || id.to == node)
+        self.sim().newest_in_flight(|id| id.from == node || id.to == node)
     }
 
     /// Delays, duplicates or drops the newest message of a node, alone or with all that go in the same direction.
@@ -94,17 +94,18 @@ impl Chain<'_, '_> {
             return Ok(false);
         };
         let is_wide = !self.one_in(3);
-        let end = |end: ProcessId| (end == node || !is_wide).then(|| self.run.memory.clients.name(end));
+        let end =
+            |end: ProcessId| (end == node || !is_wide).then(|| self.executor.driver.memory.clients.name(end));
         let pending = Pending { from: end(id.from), to: end(id.to), kind: None };
         if reaction == Reaction::Drop {
             return self.step(&Step::DropPending(pending));
         }
-        let before = self.run.sim.all_held(|id| id.from == node || id.to == node);
+        let before = self.sim().all_held(|id| id.from == node || id.to == node);
         self.step(&Step::HoldPending(pending))?;
         // Holding every heartbeat is rarely needed: a split does much the same.
         let quarters = if MESSAGE_KINDS[usize::from(id.kind)].starts_with("AppendEntries") { 1 } else { 3 };
         if reaction == Reaction::Duplicate {
-            for id in self.run.sim.all_held(|id| (id.from == node || id.to == node) && !before.contains(id)) {
+            for id in self.sim().all_held(|id| (id.from == node || id.to == node) && !before.contains(id)) {
                 self.deliver(id, true)?;
             }
         } else if self.draws.below(4) < quarters {
@@ -116,15 +117,15 @@ impl Chain<'_, '_> {
     /// Also holds the next messages of the same kind on the same link, until their sender has had time to give up.
     fn hold_repetitions(&mut self, first: MessageId) -> Result<(), Halt> {
         let is_alike = |id: &MessageId| (id.from, id.to, id.kind) == (first.from, first.to, first.kind);
-        let name = |process| Some(self.run.memory.clients.name(process));
+        let name = |process| Some(self.executor.driver.memory.clients.name(process));
         let hold = Step::HoldPending(Pending {
             from: name(first.from),
             to: name(first.to),
             kind: MessageKind::from_index(first.kind),
         });
-        let heartbeats = self.run.scenario.raft.heartbeat.times(2);
-        let deadline = self.run.sim.now().after(self.timeout.plus(heartbeats));
-        while self.run.sim.now() < deadline
+        let heartbeats = self.executor.driver.scenario.raft.heartbeat.times(2);
+        let deadline = self.sim().now().after(self.timeout.plus(heartbeats));
+        while self.sim().now() < deadline
             && self.wait(heartbeats, &|sim| sim.newest_in_flight(is_alike).is_some())?
         {
             self.step(&hold)?;
@@ -138,8 +139,7 @@ impl Chain<'_, '_> {
         let spares = !self.one_in(4);
         let running = self.nodes(|node| self.runs(node));
         let mut held = self
-            .run
-            .sim
+            .sim()
             .all_held(|id| running.contains(&id.to) && !(spares && id.epoch > self.state(id.to).term));
         if held.iter().any(|id| id.to == node) {
             held.retain(|id| id.to == node);
@@ -158,7 +158,7 @@ impl Chain<'_, '_> {
     }
 
     fn deliver(&mut self, id: MessageId, copy: bool) -> Result<(), Halt> {
-        let clients = &self.run.memory.clients;
+        let clients = &self.executor.driver.memory.clients;
         let one =
             DeliverOne::of(clients.name(id.from), clients.name(id.to), MessageKind::from_index(id.kind));
         self.step(&Step::DeliverOne(DeliverOne { term: Some(id.epoch), nth: Some(id.ordinal), copy, ..one }))

@@ -10,7 +10,7 @@ mod reactions;
 mod traffic;
 mod triggers;
 
-use crate::{Cluster, Halt, Runner, fit};
+use crate::{Cluster, Executor, Halt, fit};
 use seaworthy_scenario::{Provoke, Reaction, Step, Trigger};
 use sim_core::{ProcessId, RandomStream, Span, VirtualTime};
 use traffic::Traffic;
@@ -29,7 +29,7 @@ struct Involved {
 
 /// A chain in progress.
 struct Chain<'r, 's> {
-    run: &'r mut Runner<'s>,
+    executor: &'r mut Executor<'s>,
     triggers: &'r [Trigger],
     reactions: &'r [Reaction],
     /// When to break off.
@@ -51,46 +51,48 @@ struct Chain<'r, 's> {
     timeout: Span,
 }
 
-impl Runner<'_> {
-    pub(crate) fn provoke(&mut self, provoke: &Provoke) -> Result<(), Halt> {
-        let mut chain = Chain::new(self, provoke);
-        match chain.play(provoke.length) {
-            Err(Halt::Stopped) if chain.is_broken_off => Ok(()),
-            played => played,
-        }
+/// Executes a `provoke` step.
+pub(crate) fn execute(executor: &mut Executor<'_>, provoke: &Provoke) -> Result<(), Halt> {
+    let mut chain = Chain::new(executor, provoke);
+    match chain.play(provoke.length) {
+        Err(Halt::Stopped) if chain.is_broken_off => Ok(()),
+        played => played,
     }
 }
 
 impl<'r, 's> Chain<'r, 's> {
-    fn new(run: &'r mut Runner<'s>, provoke: &'r Provoke) -> Self {
+    fn new(executor: &'r mut Executor<'s>, provoke: &'r Provoke) -> Self {
         // Not keyed by the text of the step, so that `stop_after` leaves the chain as it is.
-        let mut draws = run.draws(&"provoke");
-        let scenario = run.scenario;
+        let mut draws = executor.driver.draws(&"provoke");
+        let scenario = &executor.driver.scenario;
         let timeout = scenario.raft.election_timeout.1;
         let one_way = scenario.network.latency.longest().plus(scenario.storage.write.longest());
         let round_trip = one_way.times(2).min(timeout).max(Span::from_nanos(timeout.nanos() / 100 + 1));
-        let processes = || ProcessId::all(run.sim.count());
+        let processes = || ProcessId::all(executor.driver.sim.count());
         Self {
             triggers: if provoke.on.is_empty() { Trigger::ALL } else { &provoke.on },
             reactions: if provoke.with.is_empty() { Reaction::ALL } else { &provoke.with },
             stop: provoke
                 .stop_after
-                .map_or(VirtualTime::from_nanos(u64::MAX), |span| run.sim.now().after(span)),
+                .map_or(VirtualTime::from_nanos(u64::MAX), |span| executor.driver.sim.now().after(span)),
             is_broken_off: false,
-            seed: run.seed,
-            has_fifo: processes().any(|from| processes().any(|to| run.sim.quality(from, to).fifo)),
-            traffic: Traffic::new(&mut draws, &run.sim),
+            seed: executor.driver.seed,
+            has_fifo: processes()
+                .any(|from| processes().any(|to| executor.driver.sim.quality(from, to).fifo)),
+            traffic: Traffic::new(&mut draws, &executor.driver.sim),
             repairs: Vec::new(),
             focus: ProcessId(0),
-            run,
+            executor,
             draws,
             round_trip,
             timeout,
         }
     }
-}
 
-impl Chain<'_, '_> {
+    const fn sim(&self) -> &Cluster<'s> {
+        &self.executor.driver.sim
+    }
+
     fn play(&mut self, length: u32) -> Result<(), Halt> {
         self.begin()?;
         for _ in 0..length {
@@ -114,7 +116,8 @@ impl Chain<'_, '_> {
             self.elect()?;
             self.sleep(self.round_trip.times(2))?;
         }
-        let awaited = self.run.sim.oldest_held(|id| id.to.0 < self.run.scenario.nodes).map(|id| id.to);
+        let awaited =
+            self.sim().oldest_held(|id| id.to.0 < self.executor.driver.scenario.nodes).map(|id| id.to);
         let choices = [awaited.or_else(|| self.leader()), self.leader(), awaited];
         self.focus = self.draws.pick(&choices).unwrap_or_else(|| self.any_node());
         Ok(())
@@ -161,23 +164,27 @@ impl Chain<'_, '_> {
         while self.repair_one()? {
             self.delay()?;
         }
-        let rest =
-            self.draws.span(self.round_trip, self.round_trip.times(2).plus(self.run.scenario.raft.heartbeat));
+        let rest = self.draws.span(
+            self.round_trip,
+            self.round_trip.times(2).plus(self.executor.driver.scenario.raft.heartbeat),
+        );
         self.sleep(rest)
     }
 
     /// Waits for no time, some events, a round trip, or until operations in progress are given up.
     fn delay(&mut self) -> Result<(), Halt> {
-        let heartbeats = self.run.scenario.raft.heartbeat.times(2);
+        let heartbeats = self.executor.driver.scenario.raft.heartbeat.times(2);
         let span = match self.draws.weighted(&[20, 8, 5, 3, 2]) {
             0 => return Ok(()),
             1 => {
-                let end = self.run.sim.stats().events + self.draws.between(1, 6);
+                let end = self.sim().stats().events + self.draws.between(1, 6);
                 return self.wait(self.round_trip, &|sim| sim.stats().events >= end).map(drop);
             }
             2 => self.draws.span(Span::ZERO, self.round_trip.times(2)),
             3 => self.draws.span(Span::ZERO, heartbeats),
-            _ => self.draws.span(self.run.scenario.raft.election_timeout.0, self.timeout.plus(heartbeats)),
+            _ => self
+                .draws
+                .span(self.executor.driver.scenario.raft.election_timeout.0, self.timeout.plus(heartbeats)),
         };
         self.sleep(span)
     }
@@ -188,12 +195,14 @@ impl Chain<'_, '_> {
 
     /// Lets time pass, with traffic, until a condition holds. Returns whether it did within the limit.
     fn wait(&mut self, limit: Span, holds: &dyn Fn(&Cluster<'_>) -> bool) -> Result<bool, Halt> {
-        let deadline = self.run.sim.now().after(limit);
-        while !holds(&self.run.sim) {
+        let deadline = self.sim().now().after(limit);
+        while !holds(self.sim()) {
             self.send_traffic()?;
             let (traffic, focus) = (&self.traffic, self.focus);
-            let has_stopped =
-                self.run.run_to(deadline.min(self.stop), |sim| traffic.is_due(sim, focus) || holds(sim))?;
+            let has_stopped = self
+                .executor
+                .driver
+                .run_to(deadline.min(self.stop), |sim| traffic.is_due(sim, focus) || holds(sim))?;
             self.follow_seed();
             if !has_stopped {
                 self.is_broken_off = self.stop < deadline;
@@ -205,12 +214,12 @@ impl Chain<'_, '_> {
 
     /// Executes a step. Returns false if a node lacks a feature for it.
     fn step(&mut self, step: &Step) -> Result<bool, Halt> {
-        if self.run.kinds.declarations().any(|node| fit::lacking_for(step, node).is_some()) {
+        if self.executor.driver.kinds.declarations().any(|node| fit::lacking_for(step, node).is_some()) {
             return Ok(false);
         }
-        self.run.step(step)?;
+        self.executor.step(step)?;
         self.follow_seed();
-        self.run.check().map(|()| true)
+        self.executor.driver.check().map(|()| true)
     }
 
     /// Executes a step, and remembers the one that undoes it.
@@ -237,8 +246,8 @@ impl Chain<'_, '_> {
 
     /// Draws the rest of the chain anew if the run has switched to another seed.
     fn follow_seed(&mut self) {
-        if core::mem::replace(&mut self.seed, self.run.seed) != self.seed {
-            self.draws = self.run.draws(&"provoke");
+        if core::mem::replace(&mut self.seed, self.executor.driver.seed) != self.seed {
+            self.draws = self.executor.driver.draws(&"provoke");
         }
     }
 

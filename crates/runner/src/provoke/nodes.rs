@@ -19,26 +19,25 @@ pub(super) fn these(nodes: &[ProcessId]) -> Nodes {
 
 impl Chain<'_, '_> {
     pub(super) fn state(&self, node: ProcessId) -> &NodeState {
-        state_of(&self.run.sim, node)
+        state_of(self.sim(), node)
     }
 
     pub(super) fn nodes(&self, fits: impl Fn(ProcessId) -> bool) -> Vec<ProcessId> {
-        all_nodes(&self.run.sim).filter(|node| fits(*node)).collect()
+        all_nodes(self.sim()).filter(|node| fits(*node)).collect()
     }
 
     pub(super) fn runs(&self, node: ProcessId) -> bool {
-        self.run.sim.is_up(node) && !self.run.sim.is_paused(node)
+        self.sim().is_up(node) && !self.sim().is_paused(node)
     }
 
     /// Returns the running leader of the highest term.
     pub(super) fn leader(&self) -> Option<ProcessId> {
-        self.run.evaluator().leader().filter(|node| self.runs(*node))
+        self.executor.driver.evaluator().leader().filter(|node| self.runs(*node))
     }
 
     /// Returns whether a node does not know of everything that is committed.
     pub(super) fn is_outdated(&self, node: ProcessId) -> bool {
-        self.runs(node)
-            && self.state(node).commit < self.run.sim.observer().judge.committed_log().last_index()
+        self.runs(node) && self.state(node).commit < self.sim().observer().judge.committed_log().last_index()
     }
 
     pub(super) fn outdated_leaders(&self) -> Vec<ProcessId> {
@@ -46,7 +45,7 @@ impl Chain<'_, '_> {
     }
 
     pub(super) fn carries(&self, from: ProcessId, to: ProcessId) -> bool {
-        from == to || (self.run.sim.is_open(from, to) && !self.run.sim.is_held(from, to))
+        from == to || (self.sim().is_open(from, to) && !self.sim().is_held(from, to))
     }
 
     /// Returns whether a node can talk to a quorum of its own configuration whose logs are no newer than its own.
@@ -54,8 +53,9 @@ impl Chain<'_, '_> {
         let end = |node| (self.state(node).log.last_term(), self.state(node).log.last_index());
         let members = &self.state(node).members;
         let votes = |voter: ProcessId| {
-            let works =
-                voter.0 < self.run.scenario.nodes && self.runs(voter) && !self.run.sim.is_stalled(voter);
+            let works = voter.0 < self.executor.driver.scenario.nodes
+                && self.runs(voter)
+                && !self.sim().is_stalled(voter);
             works && self.carries(node, voter) && self.carries(voter, node) && end(voter) <= end(node)
         };
         members.is_voter(node) && votes(node) && members.is_quorum(votes)
@@ -76,7 +76,7 @@ impl Chain<'_, '_> {
 
     /// Draws the nodes for an action on `node`: mostly that one alone; else all, all but the leader, or a random group.
     pub(super) fn widen(&mut self, node: ProcessId) -> Vec<ProcessId> {
-        let (mut nodes, leader) = (self.nodes(|other| self.run.sim.is_up(other)), self.leader());
+        let (mut nodes, leader) = (self.nodes(|other| self.sim().is_up(other)), self.leader());
         match self.draws.weighted(&[8, 1, 3, 2]) {
             0 => nodes.retain(|other| *other == node),
             1 => {}

@@ -124,26 +124,27 @@ impl Chain<'_, '_> {
             return Ok(false);
         }
         self.wait(self.round_trip, &|sim| running.iter().all(|node| sim.syncs_under_way(*node) == 0))?;
-        let running = self.nodes(|node| running.contains(&node) && state_of(&self.run.sim, node).up);
+        let running = self.nodes(|node| running.contains(&node) && state_of(self.sim(), node).up);
         // A program compacts by itself.
-        let running = self.nodes(|node| running.contains(&node) && !self.run.is_program(node));
+        let running = self.nodes(|node| running.contains(&node) && !self.executor.driver.is_program(node));
         Ok(running.is_empty() || self.step(&Step::Compact(Compact { nodes: target(&running), keep: 0 }))?)
     }
 
     /// Makes the lease of a node last as long as possible. Clocks matter to nothing else that is checked.
     fn skew_clocks(&mut self, node: ProcessId) -> Result<bool, Halt> {
-        let scenario = self.run.scenario;
+        let scenario = &self.executor.driver.scenario;
         if !scenario.raft.lease_reads {
             return Ok(false);
         }
         let set = |nodes, ppm: Option<i32>, step| {
             Step::SetClock(SetClock { nodes, drift: ppm.map(Drift::from_ppm), periodic: None, step })
         };
-        if self.run.noticed_until(node, JUMP).is_some() && self.draws.coin() {
+        if self.executor.driver.noticed_until(node, JUMP).is_some() && self.draws.coin() {
             return self.step(&set(target(&[node]), None, Some(Jump::back(JUMP))));
         }
-        let allowed =
-            all_nodes(&self.run.sim).map(|node| self.run.options_of(node.0).clock_drift_max.ppm()).min();
+        let allowed = all_nodes(self.sim())
+            .map(|node| self.executor.driver.options_of(node.0).clock_drift_max.ppm())
+            .min();
         let ppm = allowed.and_then(|ppm| i32::try_from(ppm).ok()).unwrap_or_default();
         self.fault(&set(Target::All, Some(ppm), None), set(Target::All, Some(0), None))?;
         self.step(&set(target(&[node]), Some(-ppm), None))

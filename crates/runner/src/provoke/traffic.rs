@@ -56,7 +56,7 @@ impl Traffic {
 impl Chain<'_, '_> {
     /// Reacts to the elections and commits since the last call.
     pub(super) fn send_traffic(&mut self) -> Result<(), Halt> {
-        let now = progress(&self.run.sim, self.focus);
+        let now = progress(self.sim(), self.focus);
         let before = core::mem::replace(&mut self.traffic.seen, now);
         if now == before {
             return Ok(());
@@ -89,7 +89,7 @@ impl Chain<'_, '_> {
         self.traffic.reads_left = left;
         let kind = if !self.state(node).leads() && !self.one_in(4) {
             ReadKind::Follower
-        } else if self.run.scenario.raft.lease_reads && !self.one_in(4) {
+        } else if self.executor.driver.scenario.raft.lease_reads && !self.one_in(4) {
             ReadKind::Lease
         } else {
             ReadKind::ReadIndex
@@ -101,8 +101,8 @@ impl Chain<'_, '_> {
     /// Proposes between one and `most` new commands.
     pub(super) fn write(&mut self, node: ProcessId, most: u64) -> Result<(), Halt> {
         for _ in 0..self.draws.between(1, most) {
-            self.run.provoked_commands += 1;
-            let command = format!("p{}", self.run.provoked_commands);
+            self.executor.provoked_commands += 1;
+            let command = format!("p{}", self.executor.provoked_commands);
             self.step(&Step::Propose(Propose { to: target(&[node]), ..Propose::to_leader(command) }))?;
         }
         Ok(())

@@ -62,7 +62,7 @@ impl Chain<'_, '_> {
 
     fn reach_within(&mut self, limit: Span, node: ProcessId, stages: &[Stage]) -> Triggered {
         let mut peer = self.any_node();
-        let before = (committed(&self.run.sim), elections(&self.run.sim));
+        let before = (committed(self.sim()), elections(self.sim()));
         match *self.draws.pick(stages) {
             Begun => false,
             Committed => self.wait(limit, &|sim| committed(sim) > before.0)?,
@@ -74,8 +74,7 @@ impl Chain<'_, '_> {
                     |id: &MessageId| usize::from(id.kind) == kind && (id.from == node || id.to == node);
                 let is_sent = self.wait(limit, &|sim| sim.newest_in_flight(fits).is_some())?;
                 peer = self
-                    .run
-                    .sim
+                    .sim()
                     .newest_in_flight(fits)
                     .map_or(peer, |id| if id.from == node { id.to } else { id.from });
                 is_sent
@@ -88,16 +87,17 @@ impl Chain<'_, '_> {
         let followers = self.nodes(|node| self.runs(node) && !self.state(node).leads());
         let Some(node) = self.one_of(&followers) else { return Ok(None) };
         self.step(&Step::Campaign(target(&[node])))?;
-        let first = if self.run.scenario.raft.pre_vote { Sent("PreVoteResponse") } else { VOTED };
+        let first = if self.executor.driver.scenario.raft.pre_vote { Sent("PreVoteResponse") } else { VOTED };
         self.reach(node, &[Begun, first, Sent("RequestVote"), VOTED])
     }
 
     /// Lets nodes campaign again and again, so that one wins as early as the voters allow.
     pub(super) fn elect(&mut self) -> Triggered {
-        let (before, old) = (elections(&self.run.sim), self.leader());
-        let deadline = self.run.sim.now().after(self.timeout);
-        let pause = self.round_trip.plus(self.draws.span(Span::ZERO, self.run.scenario.raft.heartbeat));
-        while self.run.sim.now() < deadline {
+        let (before, old) = (elections(self.sim()), self.leader());
+        let deadline = self.sim().now().after(self.timeout);
+        let pause =
+            self.round_trip.plus(self.draws.span(Span::ZERO, self.executor.driver.scenario.raft.heartbeat));
+        while self.sim().now() < deadline {
             // A node with a bug may win although it should not.
             let tries_any = self.one_in(6);
             let able = self.nodes(|node| {
@@ -119,7 +119,7 @@ impl Chain<'_, '_> {
     pub(super) fn new_leader(&mut self) -> Triggered {
         let Some(old) = self.leader().filter(|old| self.can_win(*old)) else { return self.elect() };
         // With `check_quorum`, a leader that is followed cannot be voted out.
-        let is_protected = self.run.scenario.raft.check_quorum;
+        let is_protected = self.executor.driver.scenario.raft.check_quorum;
         if (is_protected || self.draws.coin()) && self.transfer(old, &[Elected])?.is_some() {
             return Ok(self.leader().map(|node| Involved { node, peer: old }));
         }
@@ -198,7 +198,7 @@ impl Chain<'_, '_> {
         }
         self.write(leader, 1)?;
         // The leader may notice only with its next heartbeat what the follower lacks.
-        let limit = self.round_trip.times(3).plus(self.run.scenario.raft.heartbeat);
+        let limit = self.round_trip.times(3).plus(self.executor.driver.scenario.raft.heartbeat);
         self.reach_within(limit, node, &[Sent("InstallSnapshot"), Sent("InstallSnapshotResponse")])
     }
 
@@ -235,7 +235,7 @@ impl Chain<'_, '_> {
     }
 
     fn restart(&mut self) -> Triggered {
-        let (down, all) = (self.nodes(|node| !self.run.sim.is_up(node)), self.nodes(|_| true));
+        let (down, all) = (self.nodes(|node| !self.sim().is_up(node)), self.nodes(|_| true));
         let Some(node) = self.one_of(if down.is_empty() { &all } else { &down }) else { return Ok(None) };
         let nodes = if down.is_empty() { self.widen(node) } else { down };
         if nodes.is_empty() {

@@ -3,12 +3,12 @@
 use crate::adapter::Request;
 use crate::request_tracker::NodeReply;
 use crate::steps::Response;
-use crate::{Halt, Runner};
+use crate::{Executor, Halt};
 use seaworthy_checker::record::Hash64;
 use seaworthy_scenario::{Answer, Propose, Step, Target};
 use sim_core::ProcessId;
 
-impl Runner<'_> {
+impl Executor<'_> {
     /// Fails if an answer is expected, but no node matches the target.
     pub(super) fn require_node(
         &self,
@@ -17,7 +17,7 @@ impl Runner<'_> {
         expected: Answer,
     ) -> Result<(), Halt> {
         if nodes.is_empty() && expected != Answer::Any {
-            return Err(self.impossible(format!("no node matches `{target}` now, so none answers")));
+            return Err(self.driver.impossible(format!("no node matches `{target}` now, so none answers")));
         }
         Ok(())
     }
@@ -41,11 +41,11 @@ impl Runner<'_> {
         let mut bytes = command.as_bytes().to_vec();
         if let Some(length) = propose.bytes.and_then(|length| usize::try_from(length).ok()) {
             bytes.resize(length.max(bytes.len()), b'.');
-            self.memory.padded.insert(command.to_string(), Hash64::of_command(&bytes));
+            self.driver.memory.padded.insert(command.to_string(), Hash64::of_command(&bytes));
         } else {
-            self.memory.padded.remove(command);
+            self.driver.memory.padded.remove(command);
         }
-        self.annotate(format_args!("propose {command:?} to node {node}"));
+        self.driver.annotate(format_args!("propose {command:?} to node {node}"));
         // Only an acceptance can be bound, so it is worth waiting for.
         let binds = propose.bind.is_some() && propose.expect == Answer::Any;
         let awaited = if binds { Answer::Accepted } else { propose.expect };

@@ -1,6 +1,6 @@
 //! Steps about disks.
 
-use crate::{Halt, Runner};
+use crate::{Executor, Halt};
 use seaworthy_scenario::{
     DiskOperation, FailWrite, File, FilePlace, FillDisk, LieAboutFsync, LoseFile, MisdirectWrite, Nodes, Rot,
     SlowDisk, Step,
@@ -14,36 +14,36 @@ const fn offset(at: FilePlace) -> Option<u64> {
     }
 }
 
-impl Runner<'_> {
+impl Executor<'_> {
     /// Returns the file of a node that a step names.
     fn file_of(&self, node: ProcessId, role: File) -> Result<FileId, Halt> {
-        let kind = &self.kinds[node];
+        let kind = &self.driver.kinds[node];
         kind.file(role).ok_or_else(|| {
-            self.impossible(format!("{} on node {node} has no such file", kind.declaration().name()))
+            self.driver.impossible(format!("{} on node {node} has no such file", kind.declaration().name()))
         })
     }
 
     pub(super) fn fill_disk(&mut self, step: &Step, fill: &FillDisk) -> Result<(), Halt> {
         for process in self.annotate_step(step, &fill.nodes, "")? {
-            let bytes = Some(self.sim.disk_bytes(process).saturating_add(fill.free));
-            self.inject(&Fault::LimitDisk { process, bytes })?;
+            let bytes = Some(self.driver.sim.disk_bytes(process).saturating_add(fill.free));
+            self.driver.inject(&Fault::LimitDisk { process, bytes })?;
         }
         Ok(())
     }
 
     pub(super) fn free_disk(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
-        let storage = &self.scenario.storage;
-        self.each(step, &nodes.nodes, "", |process| Fault::LimitDisk {
-            process,
-            bytes: storage.of(process.0).capacity,
-        })
+        for process in self.annotate_step(step, &nodes.nodes, "")? {
+            let bytes = self.driver.scenario.storage.of(process.0).capacity;
+            self.driver.inject(&Fault::LimitDisk { process, bytes })?;
+        }
+        Ok(())
     }
 
     pub(super) fn misdirect_write(&mut self, step: &Step, misdirect: &MisdirectWrite) -> Result<(), Halt> {
         for process in self.annotate_step(step, &misdirect.nodes, "")? {
             let (file, offset) = (self.file_of(process, misdirect.file)?, offset(misdirect.at));
-            self.expect_damage(process, file);
-            self.inject(&Fault::Misdirect { process, file, offset })?;
+            self.driver.expect_damage(process, file);
+            self.driver.inject(&Fault::Misdirect { process, file, offset })?;
         }
         Ok(())
     }
@@ -56,9 +56,9 @@ impl Runner<'_> {
 
     /// Fails unless a node is down, so that its disk can be `changed`.
     pub(super) fn require_down(&self, node: ProcessId, changed: &str) -> Result<(), Halt> {
-        if self.sim.is_up(node) {
+        if self.driver.sim.is_up(node) {
             let what = format!("the disk of node {node} cannot be {changed} while the node is up");
-            return Err(self.impossible(format!("{what}: `crash` it first")));
+            return Err(self.driver.impossible(format!("{what}: `crash` it first")));
         }
         Ok(())
     }
@@ -67,15 +67,15 @@ impl Runner<'_> {
         for process in self.annotate_step(step, &lose.nodes, "")? {
             self.require_down(process, "changed")?;
             let file = self.file_of(process, lose.file)?;
-            if self.sim.file(process, file).is_empty() {
+            if self.driver.sim.file(process, file).is_empty() {
                 continue;
             }
-            self.inject(&Fault::LoseFile { process, file })?;
+            self.driver.inject(&Fault::LoseFile { process, file })?;
             // No node can tell that it has lost its only file.
-            if self.sim.disk_bytes(process) == 0 {
-                self.note_wipe(process);
+            if self.driver.sim.disk_bytes(process) == 0 {
+                self.driver.note_wipe(process);
             } else {
-                self.note_damage(process, file);
+                self.driver.note_damage(process, file);
             }
         }
         Ok(())
@@ -84,19 +84,19 @@ impl Runner<'_> {
     pub(super) fn wipe(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         for process in self.annotate_step(step, &nodes.nodes, "")? {
             self.require_down(process, "wiped")?;
-            self.inject(&Fault::WipeDisk { process })?;
-            self.note_wipe(process);
+            self.driver.inject(&Fault::WipeDisk { process })?;
+            self.driver.note_wipe(process);
         }
         Ok(())
     }
 
     pub(super) fn complete_write(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
-        if let Some(node) = nodes.iter().find(|node| self.sim.syncs_stalled(**node) == 0) {
+        if let Some(node) = nodes.iter().find(|node| self.driver.sim.syncs_stalled(**node) == 0) {
             let what = format!("node {node} has no stalled write to complete");
-            return Err(self.impossible(format!("{what}: `hold_writes` it before it writes")));
+            return Err(self.driver.impossible(format!("{what}: `hold_writes` it before it writes")));
         }
-        nodes.into_iter().try_for_each(|process| self.inject(&Fault::CompleteSync { process }))?;
+        nodes.into_iter().try_for_each(|process| self.driver.inject(&Fault::CompleteSync { process }))?;
         self.catch_up()
     }
 
@@ -115,14 +115,14 @@ impl Runner<'_> {
 
     pub(super) fn slow_disk(&mut self, step: &Step, slow: &SlowDisk) -> Result<(), Halt> {
         for process in self.annotate_step(step, &slow.nodes, "")? {
-            let usual = self.sim.disk_quality(process);
+            let usual = self.driver.sim.disk_quality(process);
             let quality = DiskQuality {
                 write: slow.write.unwrap_or(usual.write),
                 notice: slow.notice.unwrap_or(usual.notice),
                 bandwidth: slow.bandwidth.unwrap_or(usual.bandwidth),
                 ..usual
             };
-            self.inject(&Fault::SetDisk { process, quality: Box::new(quality) })?;
+            self.driver.inject(&Fault::SetDisk { process, quality: Box::new(quality) })?;
         }
         Ok(())
     }
@@ -131,14 +131,15 @@ impl Runner<'_> {
         let mut order = [1u8, 2, 4, 8, 16, 32, 64, 128];
         for process in self.annotate_step(step, &rot.nodes, "")? {
             let (file, offset) = (self.file_of(process, rot.file)?, offset(rot.at));
-            self.draws(rot).shuffle(&mut order);
+            self.driver.draws(rot).shuffle(&mut order);
             let count = usize::try_from(rot.bits).unwrap_or(usize::MAX).min(order.len());
             let bits = order[..count].iter().fold(0, |all, bit| all | bit);
             let fault = Fault::FlipBits { process, file: Some(file), offset, bits: Some(bits) };
-            self.sim.inject(&fault).map_err(|why| {
-                self.impossible(format!("{why}: choose another file or place, or let the node write first"))
+            self.driver.sim.inject(&fault).map_err(|why| {
+                self.driver
+                    .impossible(format!("{why}: choose another file or place, or let the node write first"))
             })?;
-            self.note_damage(process, file);
+            self.driver.note_damage(process, file);
         }
         Ok(())
     }

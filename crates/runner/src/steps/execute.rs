@@ -1,11 +1,11 @@
 //! The execution of each step: one `match` without a wildcard, so that a step without an execution does not compile.
 
 use crate::adapter::{ChangeRequest, Request};
-use crate::{Halt, Runner};
+use crate::{Driver, Executor, Halt};
 use seaworthy_scenario::Step;
 use sim_core::Fault;
 
-impl Runner<'_> {
+impl Executor<'_> {
     /// Executes a step.
     #[forbid(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
     pub(crate) fn execute(&mut self, step: &Step) -> Result<(), Halt> {
@@ -19,12 +19,12 @@ impl Runner<'_> {
             Step::Pick(pick) => self.pick(step, pick),
             Step::Mark(name) => self.mark(name),
             Step::Note(text) => {
-                self.annotate(text);
+                self.driver.annotate(text);
                 Ok(())
             }
             Step::Repeat(repeat) => self.repeat(repeat.times, &repeat.steps),
             Step::Choose(branches) => self.choose(step, branches),
-            Step::Provoke(provoke) => self.provoke(provoke),
+            Step::Provoke(provoke) => crate::provoke::execute(self, provoke),
             Step::If(condition) => self.branch(condition),
             Step::Stop(stop) => self.stop(stop),
 
@@ -48,8 +48,8 @@ impl Runner<'_> {
             Step::Join(links) => self.join(step, links),
             Step::Partition(partition) => self.partition(step, partition),
             Step::Heal => {
-                self.annotate("heal");
-                self.inject(&Fault::Heal)
+                self.driver.annotate("heal");
+                self.driver.inject(&Fault::Heal)
             }
             Step::Clog(clog) => self.clog(step, clog),
             Step::SetLink(rule) => self.set_link(step, rule),
@@ -88,8 +88,8 @@ impl Runner<'_> {
             Step::CrashAt(crash) => self.crash_at(step, crash),
             Step::Disarm(nodes) => self.disarm(step, nodes),
             Step::SetCrashMode(set) => self.set_crash_mode(step, set),
-            Step::HoldTimers(nodes) => self.for_each_node(step, nodes, Self::hold_timers),
-            Step::ReleaseTimers(nodes) => self.for_each_node(step, nodes, Self::release_timers),
+            Step::HoldTimers(nodes) => self.for_each_node(step, nodes, Driver::hold_timers),
+            Step::ReleaseTimers(nodes) => self.for_each_node(step, nodes, Driver::release_timers),
             Step::Tick(tick) => self.tick(step, tick),
             Step::SetClock(set) => self.set_clock(step, set),
 
@@ -100,7 +100,7 @@ impl Runner<'_> {
             // operations.rs, replace.rs
             Step::RestartWith(restart) => self.restart_with(step, restart),
             Step::Redirect(redirect) => self.redirect(step, redirect),
-            Step::Backup(nodes) => self.for_each_node(step, nodes, Self::back_up),
+            Step::Backup(nodes) => self.for_each_node(step, nodes, Driver::back_up),
             Step::Restore(nodes) => self.restore(step, nodes),
             Step::ForceNewCluster(nodes) => self.force_new_cluster(step, nodes),
             Step::Replace(replace) => self.replace(step, replace),

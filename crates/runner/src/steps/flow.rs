@@ -3,7 +3,7 @@
 use crate::predicates::{Reason, index_of};
 use crate::steps::Lazy;
 use crate::steps::predicate_words::PredicateWords;
-use crate::{Bound, Halt, Marked, Runner, all_nodes};
+use crate::{Bound, Executor, Halt, Marked, all_nodes};
 use core::fmt::Display;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_checker::violation::Facts;
@@ -18,9 +18,9 @@ const INDEXES: [Which; 5] = [Which::Commit, Which::Applied, Which::Last, Which::
 /// The reason why a name cannot be bound to the subject of a predicate.
 const NOT_ABOUT_ONE: &str = "the predicate is not about one node";
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn branch(&mut self, condition: &If) -> Result<(), Halt> {
-        if self.evaluator().holds(&condition.that) {
+        if self.driver.evaluator().holds(&condition.that) {
             self.all(&condition.then, "then")
         } else {
             self.all(&condition.otherwise, "else")
@@ -29,30 +29,30 @@ impl Runner<'_> {
 
     pub(super) fn stop(&mut self, stop: &Stop) -> Result<(), Halt> {
         let colon = if stop.why.is_empty() { "" } else { ": " };
-        self.annotate(format_args!("stop{colon}{}", stop.why));
+        self.driver.annotate(format_args!("stop{colon}{}", stop.why));
         Err(Halt::Stopped)
     }
 
     pub(super) fn sleep(&mut self, step: &Step, sleep: Sleep) -> Result<(), Halt> {
         match sleep {
-            Sleep::For(span) => self.advance(span),
+            Sleep::For(span) => self.driver.advance(span),
             Sleep::Between(min, max) => {
-                let span = self.draws(step).span(min, max);
-                self.advance(span)
+                let span = self.driver.draws(step).span(min, max);
+                self.driver.advance(span)
             }
         }
     }
 
     pub(super) fn until(&mut self, until: &Until) -> Result<(), Halt> {
-        let deadline = self.sim.now().after(until.within);
-        let held = self.advance_until(&until.that, deadline)?;
-        let subject = match self.evaluator().explain(&until.that) {
+        let deadline = self.driver.sim.now().after(until.within);
+        let held = self.driver.advance_until(&until.that, deadline)?;
+        let subject = match self.driver.evaluator().explain(&until.that) {
             Ok(subject) if held => subject,
             Ok(_) => unreachable!("the predicate did not hold a moment ago"),
             Err(Reason { text: reason, detail }) => {
                 let (predicate, within) = (text(&until.that), until.within);
                 let facts = Facts::UntilTimedOut { predicate, within, reason, detail: Some(detail) };
-                return Err(self.failed(None, facts));
+                return Err(self.driver.failed(None, facts));
             }
         };
         self.annotate_predicate("waited until", &until.that, subject);
@@ -60,14 +60,14 @@ impl Runner<'_> {
     }
 
     pub(super) fn assert(&mut self, assert: &Assert) -> Result<(), Halt> {
-        match self.evaluator().explain(&assert.that) {
+        match self.driver.evaluator().explain(&assert.that) {
             Ok(subject) => {
                 self.annotate_predicate("checked that", &assert.that, subject);
                 self.bind_result(assert.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
             }
             Err(Reason { text: reason, detail }) => {
                 let predicate = text(&assert.that);
-                Err(self.failed(None, Facts::AssertFailed { predicate, reason, detail: Some(detail) }))
+                Err(self.driver.failed(None, Facts::AssertFailed { predicate, reason, detail: Some(detail) }))
             }
         }
     }
@@ -75,27 +75,34 @@ impl Runner<'_> {
     pub(super) fn always(&mut self, always: &Always) -> Result<(), Halt> {
         self.annotate_predicate(format_args!("check for {} that", always.during), &always.that, None);
         let broken = always.that.clone().negated();
-        let deadline = self.sim.now().after(always.during);
-        if self.advance_until(&broken, deadline)? {
+        let deadline = self.driver.sim.now().after(always.during);
+        if self.driver.advance_until(&broken, deadline)? {
             let Reason { text: reason, detail } =
-                self.evaluator().explain(&always.that).err().unwrap_or_default();
+                self.driver.evaluator().explain(&always.that).err().unwrap_or_default();
             let predicate = text(&always.that);
-            return Err(self.failed(None, Facts::AlwaysFailed { predicate, reason, detail: Some(detail) }));
+            return Err(self
+                .driver
+                .failed(None, Facts::AlwaysFailed { predicate, reason, detail: Some(detail) }));
         }
         Ok(())
     }
 
     /// Marks a step about a predicate in the record. `leader` is the node that the predicate has found.
     fn annotate_predicate(&mut self, start: impl Display, predicate: &Predicate, leader: Option<ProcessId>) {
-        let is_builtin = self.evaluator().is_builtin();
-        let words =
-            PredicateWords { names: &self.memory.names, count: self.scenario.nodes, leader, is_builtin };
-        self.sim.caption(Lazy(|| format!("{start} {}", words.clause(predicate))));
+        let is_builtin = self.driver.evaluator().is_builtin();
+        let words = PredicateWords {
+            names: &self.driver.memory.names,
+            count: self.driver.scenario.nodes,
+            leader,
+            is_builtin,
+        };
+        self.driver.sim.caption(Lazy(|| format!("{start} {}", words.clause(predicate))));
     }
 
     pub(super) fn bind(&mut self, name: &Name, nodes: Vec<ProcessId>) {
-        let term = nodes.iter().map(|node| self.evaluator().node(*node).term).max().unwrap_or_default();
-        self.memory.names.insert(name.clone(), Bound { nodes, term });
+        let term =
+            nodes.iter().map(|node| self.driver.evaluator().node(*node).term).max().unwrap_or_default();
+        self.driver.memory.names.insert(name.clone(), Bound { nodes, term });
     }
 
     /// Binds `name`, if there is one, to the nodes that were found. `reason` says why there may be none.
@@ -107,7 +114,7 @@ impl Runner<'_> {
     ) -> Result<(), Halt> {
         match name {
             Some(name) if found.is_empty() => {
-                Err(self.impossible(format!("{reason}, so `{name}` cannot be bound")))
+                Err(self.driver.impossible(format!("{reason}, so `{name}` cannot be bound")))
             }
             Some(name) => {
                 self.bind(name, found);
@@ -122,12 +129,12 @@ impl Runner<'_> {
         let count = usize::from(pick.count);
         if nodes.len() < count {
             let why = format!("{} nodes match `{}` now, not enough to pick {count}", nodes.len(), pick.from);
-            return Err(self.impossible(why));
+            return Err(self.driver.impossible(why));
         }
-        self.draws(pick).shuffle(&mut nodes);
+        self.driver.draws(pick).shuffle(&mut nodes);
         nodes.truncate(count);
         nodes.sort_unstable();
-        self.annotate(format_args!("pick {} as `{}`", self.listed(&nodes), pick.name));
+        self.driver.annotate(format_args!("pick {} as `{}`", self.listed(&nodes), pick.name));
         self.bind(&pick.name, nodes);
         Ok(())
     }
@@ -135,23 +142,23 @@ impl Runner<'_> {
     pub(super) fn mark(&mut self, name: &Name) -> Result<(), Halt> {
         let mut traffic = Vec::new();
         // Including the clients.
-        for process in ProcessId::all(self.sim.count()) {
+        for process in ProcessId::all(self.driver.sim.count()) {
             for (kind, _) in (0u8..).zip(MESSAGE_KINDS) {
-                traffic.push(self.sim.stats().traffic(Some(process), Some(kind)));
+                traffic.push(self.driver.sim.stats().traffic(Some(process), Some(kind)));
             }
         }
-        let era = self.sim.observer_mut().requests.mark();
-        let asking = self.evaluator();
-        let nodes = || all_nodes(&self.sim).map(|node| asking.node(node));
+        let era = self.driver.sim.observer_mut().requests.mark();
+        let asking = self.driver.evaluator();
+        let nodes = || all_nodes(&self.driver.sim).map(|node| asking.node(node));
         let term = nodes().map(|node| node.term).max().unwrap_or_default();
         let indexes =
             INDEXES.map(|which| nodes().map(|node| index_of(which, node)).max().unwrap_or_default());
-        let at = self.sim.now();
-        let stats = &mut self.sim.observer_mut().stats;
+        let at = self.driver.sim.now();
+        let stats = &mut self.driver.sim.observer_mut().stats;
         stats.calls.mark(name, at);
         let (links, elections) = (stats.links.clone().unwrap_or_default(), stats.elections());
         let mark = Marked { at, traffic, links, elections, term, indexes, era };
-        self.memory.marks.insert(name.clone(), mark);
+        self.driver.memory.marks.insert(name.clone(), mark);
         Ok(())
     }
 
@@ -160,7 +167,7 @@ impl Runner<'_> {
         if weights.iter().all(|weight| *weight == 0) {
             return Ok(());
         }
-        let chosen = self.draws(step).weighted(&weights);
+        let chosen = self.driver.draws(step).weighted(&weights);
         self.all(&branches[chosen].steps, format!("choose[{chosen}].steps"))
     }
 }

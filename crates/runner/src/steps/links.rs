@@ -1,7 +1,7 @@
 //! Steps that cut, hold and change links.
 
 use crate::steps::{Lazy, Listed};
-use crate::{Halt, Runner};
+use crate::{Executor, Halt};
 use core::fmt;
 use seaworthy_scenario::{Clog, Cut, Ends, Held, HeldLinks, Hold, LinkRule, Links, Partition, Step, Target};
 use sim_core::{Fault, InFlight, ProcessId};
@@ -22,41 +22,41 @@ enum Shape {
     Of,
 }
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn cut_links(&mut self, step: &Step, cut: &Cut) -> Result<(), Halt> {
         let (links, in_flight) = (self.ends(step, &cut.ends)?, cut.in_flight);
-        self.annotate(format_args!("cut {links}{}", in_flight_note(in_flight)));
+        self.driver.annotate(format_args!("cut {links}{}", in_flight_note(in_flight)));
         self.over(&links, |from, to| Fault::Cut { from, to, in_flight })
     }
 
     pub(super) fn join(&mut self, step: &Step, links: &Links) -> Result<(), Halt> {
         let links = self.ends(step, &links.ends)?;
-        self.annotate(format_args!("join {links}"));
+        self.driver.annotate(format_args!("join {links}"));
         self.over(&links, |from, to| Fault::Restore { from, to })
     }
 
     pub(super) fn hold(&mut self, step: &Step, hold: &Hold) -> Result<(), Halt> {
         let (links, capture) = (self.held(step, &hold.links)?, hold.capture);
-        self.annotate(format_args!("hold {links}"));
+        self.driver.annotate(format_args!("hold {links}"));
         self.over(&links, |from, to| Fault::Hold { from, to, capture })
     }
 
     pub(super) fn release(&mut self, step: &Step, held: &HeldLinks) -> Result<(), Halt> {
         let links = self.held(step, &held.links)?;
-        self.annotate(format_args!("release {links}"));
+        self.driver.annotate(format_args!("release {links}"));
         self.over(&links, |from, to| Fault::Release { from, to })
     }
 
     pub(super) fn clog(&mut self, step: &Step, clog: &Clog) -> Result<(), Halt> {
         let links = self.links(step, &clog.from, &clog.to)?;
-        self.annotate(format_args!("clog {links} for {}", clog.span));
+        self.driver.annotate(format_args!("clog {links} for {}", clog.span));
         self.over(&links, |from, to| Fault::Clog { from, to, span: clog.span })
     }
 
     /// Returns the links from some processes to others.
     pub(super) fn links(&mut self, step: &Step, from: &Target, to: &Target) -> Result<LinkSet, Halt> {
         let (from, to) = (self.nodes(step, from)?, self.nodes(step, to)?);
-        Ok(LinkSet { from, to, shape: Shape::OneWay, count: self.scenario.nodes })
+        Ok(LinkSet { from, to, shape: Shape::OneWay, count: self.driver.scenario.nodes })
     }
 
     fn ends(&mut self, step: &Step, ends: &Ends) -> Result<LinkSet, Halt> {
@@ -72,14 +72,15 @@ impl Runner<'_> {
         match held {
             Held::OneWay { from, to } => self.links(step, from, to),
             Held::Of(nodes) => {
-                let (from, to) = (self.nodes(step, nodes)?, ProcessId::all(self.sim.count()).collect());
-                Ok(LinkSet { from, to, shape: Shape::Of, count: self.scenario.nodes })
+                let (from, to) =
+                    (self.nodes(step, nodes)?, ProcessId::all(self.driver.sim.count()).collect());
+                Ok(LinkSet { from, to, shape: Shape::Of, count: self.driver.scenario.nodes })
             }
         }
     }
 
     fn over(&mut self, links: &LinkSet, fault: impl Fn(ProcessId, ProcessId) -> Fault) -> Result<(), Halt> {
-        links.pairs().into_iter().try_for_each(|(from, to)| self.inject(&fault(from, to)))
+        links.pairs().into_iter().try_for_each(|(from, to)| self.driver.inject(&fault(from, to)))
     }
 
     pub(super) fn partition(&mut self, step: &Step, partition: &Partition) -> Result<(), Halt> {
@@ -88,23 +89,23 @@ impl Runner<'_> {
             let nodes = self.nodes(step, target)?;
             if let Some(node) = nodes.iter().find(|node| groups.iter().flatten().any(|other| other == *node))
             {
-                return Err(self.impossible(format!("node {node} is in two groups of the partition")));
+                return Err(self.driver.impossible(format!("node {node} is in two groups of the partition")));
             }
             groups.push(nodes);
         }
-        let (in_flight, count) = (partition.in_flight, self.scenario.nodes);
+        let (in_flight, count) = (partition.in_flight, self.driver.scenario.nodes);
         let side = |group: &Vec<ProcessId>| Listed { processes: group, count }.to_string();
         let sides = Lazy(|| groups.iter().map(side).collect::<Vec<_>>().join(" | "));
-        self.annotate(format_args!("partition {sides}{}", in_flight_note(in_flight)));
-        self.inject(&Fault::Partition { groups, in_flight })
+        self.driver.annotate(format_args!("partition {sides}{}", in_flight_note(in_flight)));
+        self.driver.inject(&Fault::Partition { groups, in_flight })
     }
 
     pub(super) fn set_link(&mut self, step: &Step, rule: &LinkRule) -> Result<(), Halt> {
         let links = self.links(step, &rule.from, &rule.to)?;
-        self.annotate(format_args!("set the quality of {links}"));
+        self.driver.annotate(format_args!("set the quality of {links}"));
         for (from, to) in links.pairs() {
-            let quality = rule.over(self.sim.quality(from, to));
-            self.inject(&Fault::SetQuality { from, to, quality })?;
+            let quality = rule.over(self.driver.sim.quality(from, to));
+            self.driver.inject(&Fault::SetQuality { from, to, quality })?;
         }
         Ok(())
     }

@@ -4,7 +4,7 @@ use crate::adapter::{self, ChangeRequest, Request, node_id};
 use crate::kind::running;
 use crate::request_tracker::NodeReply;
 use crate::steps::Response;
-use crate::{Halt, Runner, state_of};
+use crate::{Executor, Halt, state_of};
 use seaworthy_checker::record::Refusal;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{
@@ -12,16 +12,16 @@ use seaworthy_scenario::{
 };
 use sim_core::ProcessId;
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn change(&mut self, step: &Step, change: &Change) -> Result<(), Halt> {
         let mut changes = Vec::new();
         for one in &change.changes.0 {
             let nodes = self.nodes(step, one.nodes())?;
             if nodes.is_empty() {
-                return Err(self.impossible(format!("no node matches `{one}` now")));
+                return Err(self.driver.impossible(format!("no node matches `{one}` now")));
             }
             if !matches!(one, MemberChange::Remove(_)) {
-                nodes.iter().for_each(|node| self.note_late_promises(*node));
+                nodes.iter().for_each(|node| self.driver.note_late_promises(*node));
             }
             changes.extend(nodes.into_iter().map(node_id).map(|node| match one {
                 MemberChange::AddVoter(_) => adapter::Change::AddVoter(node),
@@ -34,8 +34,10 @@ impl Runner<'_> {
             Transition::Implicit => adapter::Transition::Implicit,
             Transition::Explicit => adapter::Transition::Explicit,
         };
-        if transition == adapter::Transition::Explicit && !self.operated.explicit_changes.contains(&changes) {
-            self.operated.explicit_changes.push(changes.clone());
+        if transition == adapter::Transition::Explicit
+            && !self.driver.operated.explicit_changes.contains(&changes)
+        {
+            self.driver.operated.explicit_changes.push(changes.clone());
         }
         self.ask_for_change(step, &change.to, &ChangeRequest { changes, transition }, change.expect)
     }
@@ -81,11 +83,13 @@ impl Runner<'_> {
         self.require_node(&hand_over.from, &nodes, hand_over.expect)?;
         for node in nodes {
             let mut among = candidates.clone();
-            let request = if self.kinds[node].declaration().has(Feature::HandOver) {
+            let request = if self.driver.kinds[node].declaration().has(Feature::HandOver) {
                 Request::HandOver { among }
             } else {
-                among.retain(|other| *other != node && state_of(&self.sim, node).members.is_voter(*other));
-                let best = running(&self.sim, node).and_then(|it| it.heard()?.best(&among));
+                among.retain(|other| {
+                    *other != node && state_of(&self.driver.sim, node).members.is_voter(*other)
+                });
+                let best = running(&self.driver.sim, node).and_then(|it| it.heard()?.best(&among));
                 let Some(to) = best.or_else(|| among.first().copied()) else {
                     let refused = Response::Replied(NodeReply::Refused(Refusal::Impossible));
                     self.expect(node, "the transfer", refused, hand_over.expect)?;

@@ -2,7 +2,7 @@
 
 use crate::build::set_pin;
 use crate::steps::{Listed, listed};
-use crate::{Halt, Runner};
+use crate::{Executor, Halt};
 use core::fmt;
 use seaworthy_checker::record::MESSAGE_KINDS;
 use seaworthy_scenario::{
@@ -79,7 +79,7 @@ impl fmt::Display for Matching {
     }
 }
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn drop_after(&mut self, step: &Step, drop: &DropAfter) -> Result<(), Halt> {
         let count = drop.count;
         let rest = format!(" after the next {count}");
@@ -87,21 +87,22 @@ impl Runner<'_> {
     }
 
     pub(super) fn pin(&mut self, step: &Step, pin: &Pin) -> Result<(), Halt> {
-        self.annotate(super::Lazy(|| format!("pin {}", serde_json::to_string(pin).unwrap_or_default())));
+        self.driver
+            .annotate(super::Lazy(|| format!("pin {}", serde_json::to_string(pin).unwrap_or_default())));
         let links = match pin {
             Pin::Message(message) => self.links(step, &message.from, &message.to)?.pairs(),
             Pin::ElectionTimeout(_) => Vec::new(),
         };
-        set_pin(&mut self.sim, pin, &links);
+        set_pin(&mut self.driver.sim, pin, &links);
         Ok(())
     }
 
     pub(super) fn unpin(&mut self, step: &Step, unpin: &Unpin) -> Result<(), Halt> {
         if let Some(target) = &unpin.of {
-            self.annotate_step(step, target, "")?.into_iter().for_each(|node| self.sim.unpin(node));
+            self.annotate_step(step, target, "")?.into_iter().for_each(|node| self.driver.sim.unpin(node));
         } else {
-            self.annotate("unpin");
-            self.sim.unpin_all();
+            self.driver.annotate("unpin");
+            self.driver.sim.unpin_all();
         }
         Ok(())
     }
@@ -121,7 +122,7 @@ impl Runner<'_> {
             from: ends(from)?,
             to: ends(to)?,
             kind: kind.map(|kind| kind.index()),
-            count: self.scenario.nodes,
+            count: self.driver.scenario.nodes,
         })
     }
 
@@ -132,8 +133,8 @@ impl Runner<'_> {
         fault: impl Fn(Option<ProcessId>, Option<ProcessId>, Option<u8>) -> Fault,
     ) -> Result<(), Halt> {
         let matching = self.matching(step, which.from.as_ref(), which.to.as_ref(), which.kind)?;
-        self.annotate(format_args!("{} {matching}", super::verb(step)));
-        matching.ends().try_for_each(|(from, to)| self.inject(&fault(from, to, matching.kind)))
+        self.driver.annotate(format_args!("{} {matching}", super::verb(step)));
+        matching.ends().try_for_each(|(from, to)| self.driver.inject(&fault(from, to, matching.kind)))
     }
 
     pub(super) fn deliver_one(&mut self, step: &Step, one: &DeliverOne) -> Result<(), Halt> {
@@ -144,17 +145,17 @@ impl Runner<'_> {
         let copy = if one.copy { "a copy of " } else { "" };
         let ends = [[from], [to]];
         let [sender, receiver] = ends.each_ref().map(|end| self.listed(end));
-        self.annotate(format_args!("deliver {copy}one {what}{which} from {sender} to {receiver}"));
+        self.driver.annotate(format_args!("deliver {copy}one {what}{which} from {sender} to {receiver}"));
         let is_like_it = |id: &MessageId| kind.is_none_or(|kind| kind == id.kind);
         let Some(id) = self.message_to_deliver((from, to), |id| is_like_it(id) && which.has(id), is_like_it)
         else {
             let what = format!("no such message is held on {from}→{to}: {what}{which}");
-            return Err(self.impossible(format!("{what}; `hold` that link first")));
+            return Err(self.driver.impossible(format!("{what}; `hold` that link first")));
         };
         if which == Which::default() && !one.copy {
-            self.inject(&Fault::DeliverOne { from, to, kind })?;
+            self.driver.inject(&Fault::DeliverOne { from, to, kind })?;
         } else {
-            self.inject(&Fault::DeliverThis { id, copy: one.copy })?;
+            self.driver.inject(&Fault::DeliverThis { id, copy: one.copy })?;
         }
         self.catch_up()
     }
@@ -163,7 +164,7 @@ impl Runner<'_> {
     pub(super) fn deliver(&mut self, step: &Step, deliver: &Deliver) -> Result<(), Halt> {
         let matching = self.matching(step, deliver.from.as_ref(), deliver.to.as_ref(), deliver.kind)?;
         let held: usize =
-            matching.ends().map(|(from, to)| self.sim.held_messages(from, to, matching.kind)).sum();
+            matching.ends().map(|(from, to)| self.driver.sim.held_messages(from, to, matching.kind)).sum();
         let (count, how) = match deliver.count {
             HowMany::All => (held, "all".to_string()),
             HowMany::UntilQuiet => (DELIVERIES_MAX, "until quiet all".to_string()),
@@ -174,23 +175,23 @@ impl Runner<'_> {
                         "{held} messages are held on {}, not enough to deliver {count}",
                         matching.links()
                     );
-                    return Err(self.impossible(format!("{what}: `hold` those links first")));
+                    return Err(self.driver.impossible(format!("{what}: `hold` those links first")));
                 }
                 (count, count.to_string())
             }
         };
-        self.annotate(format_args!("deliver {how} {matching}"));
+        self.driver.annotate(format_args!("deliver {how} {matching}"));
         for _ in 0..count {
-            let Some(id) = self.sim.oldest_held(|id| matching.has(id)) else { return Ok(()) };
+            let Some(id) = self.driver.sim.oldest_held(|id| matching.has(id)) else { return Ok(()) };
             let MessageId { from, to, kind, .. } = id;
-            self.inject(&Fault::DeliverOne { from, to, kind: Some(kind) })?;
+            self.driver.inject(&Fault::DeliverOne { from, to, kind: Some(kind) })?;
             self.catch_up()?;
         }
-        let is_quiet = self.sim.oldest_held(|id| matching.has(id)).is_none();
+        let is_quiet = self.driver.sim.oldest_held(|id| matching.has(id)).is_none();
         if deliver.count == HowMany::UntilQuiet && !is_quiet {
-            return Err(
-                self.impossible(format!("more messages are still held after {DELIVERIES_MAX} deliveries"))
-            );
+            return Err(self
+                .driver
+                .impossible(format!("more messages are still held after {DELIVERIES_MAX} deliveries")));
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 //!
 //! Owns what these modules share.
 
-pub(super) mod clients;
+mod clients;
 mod commands;
 mod disks;
 mod elect;
@@ -24,7 +24,7 @@ pub(super) use reads::read_kind;
 use crate::adapter::Request;
 use crate::kind::{RunningNode, running};
 use crate::request_tracker::NodeReply;
-use crate::{Cluster, Halt, Runner};
+use crate::{Cluster, Driver, Executor, Halt};
 use core::fmt;
 use seaworthy_checker::record::wording::named_processes;
 use seaworthy_checker::record::{Directive, Refusal};
@@ -46,25 +46,10 @@ enum Response {
     Replied(NodeReply),
 }
 
-impl Runner<'_> {
-    /// Adds a mark to the record, for its readers. Most runs have none, so pass a text that is not formatted yet.
-    pub(super) fn annotate(&mut self, text: impl fmt::Display) {
-        self.sim.caption(text);
-    }
-
-    pub(super) fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
-        if let Fault::Restart { process } = *fault
-            && process.0 < self.scenario.nodes
-            && !self.sim.is_up(process)
-        {
-            self.waive_for_restart(process);
-        }
-        self.sim.inject(fault).map_err(|why| self.impossible(why.to_string()))
-    }
-
+impl<'s> Executor<'s> {
     /// Executes all events that are due now.
     fn catch_up(&mut self) -> Result<(), Halt> {
-        self.run_to(self.sim.now(), |_| false).map(|_| ())
+        self.driver.run_to(self.driver.sim.now(), |_| false).map(|_| ())
     }
 
     /// Returns the nodes of a step, and marks the step in the record.
@@ -72,15 +57,15 @@ impl Runner<'_> {
         let nodes = self.nodes(step, target)?;
         let (verb, list) = (Lazy(|| before_nodes(step)), self.listed(&nodes));
         match target {
-            Target::Node(_) | Target::List(_) => self.annotate(format_args!("{verb} {list}{rest}")),
-            target => self.annotate(format_args!("{verb} {list} ({target}){rest}")),
+            Target::Node(_) | Target::List(_) => self.driver.annotate(format_args!("{verb} {list}{rest}")),
+            target => self.driver.annotate(format_args!("{verb} {list} ({target}){rest}")),
         }
         Ok(nodes)
     }
 
     /// Names nodes and clients, when the result is formatted.
-    const fn listed<'a>(&self, processes: &'a [ProcessId]) -> Listed<'a> {
-        Listed { processes, count: self.scenario.nodes }
+    fn listed<'a>(&self, processes: &'a [ProcessId]) -> Listed<'a> {
+        Listed { processes, count: self.driver.scenario.nodes }
     }
 
     /// Injects a fault into each node of a step.
@@ -92,7 +77,7 @@ impl Runner<'_> {
         fault: impl Fn(ProcessId) -> Fault,
     ) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, target, rest)?;
-        nodes.into_iter().try_for_each(|node| self.inject(&fault(node)))
+        nodes.into_iter().try_for_each(|node| self.driver.inject(&fault(node)))
     }
 
     /// Does something that cannot fail for each node of a step.
@@ -100,25 +85,27 @@ impl Runner<'_> {
         &mut self,
         step: &Step,
         nodes: &Nodes,
-        action: fn(&mut Self, ProcessId),
+        action: fn(&mut Driver<'s>, ProcessId),
     ) -> Result<(), Halt> {
-        self.annotate_step(step, &nodes.nodes, "")?.into_iter().for_each(|node| action(self, node));
+        self.annotate_step(step, &nodes.nodes, "")?
+            .into_iter()
+            .for_each(|node| action(&mut self.driver, node));
         Ok(())
     }
 
     /// Sends a request to a node and returns its immediate response.
     fn ask(&mut self, node: ProcessId, request: Request) -> Response {
-        self.sim.observer_mut().requests.forget_reply(node);
+        self.driver.sim.observer_mut().requests.forget_reply(node);
         if let Request::Unreachable { node: follower } | Request::SendSnapshot { to: follower } = request {
-            self.direct(Directive::RepeatAllowed { follower });
+            self.driver.direct(Directive::RepeatAllowed { follower });
         }
-        if !self.sim.request(node, request) {
+        if !self.driver.request(node, request) {
             return Response::Down;
         }
-        if self.sim.is_paused(node) {
+        if self.driver.sim.is_paused(node) {
             return Response::Paused;
         }
-        self.sim.observer().requests.reply(node).map_or(Response::Silent, Response::Replied)
+        self.driver.sim.observer().requests.reply(node).map_or(Response::Silent, Response::Replied)
     }
 
     /// Sends a request that needs the leader. If it must be accepted, a leader with [`Difference::SlowStart`] is asked again
@@ -129,23 +116,24 @@ impl Runner<'_> {
         request: impl Fn() -> Request,
         expected: Answer,
     ) -> Result<Response, Halt> {
-        let began = self.sim.now();
+        let began = self.driver.sim.now();
         loop {
             self.await_unblocked(node, expected)?;
             let mut response = self.ask(node, request());
-            if response == Response::Silent && self.kinds[node].declaration().follows(Convention::LateAnswers)
+            if response == Response::Silent
+                && self.driver.kinds[node].declaration().follows(Convention::LateAnswers)
             {
                 response = self.await_answer(node, expected)?;
             }
             let retries = expected == Answer::Accepted
                 && response == Response::Replied(NodeReply::Refused(Refusal::NotLeader))
-                && self.kinds[node].declaration().differs(Difference::SlowStart)
-                && self.evaluator().node(node).leads()
-                && self.sim.now() < began.after(self.options_of(node.0).election_timeout.1);
+                && self.driver.kinds[node].declaration().differs(Difference::SlowStart)
+                && self.driver.evaluator().node(node).leads()
+                && self.driver.sim.now() < began.after(self.driver.options_of(node.0).election_timeout.1);
             if !retries {
                 return Ok(response);
             }
-            self.advance(Span::from_millis(1))?;
+            self.driver.advance(Span::from_millis(1))?;
         }
     }
 
@@ -159,19 +147,19 @@ impl Runner<'_> {
     /// Waits for the late answer of a leader, if it matters. A request that stays unanswered counts as refused.
     fn await_answer(&mut self, node: ProcessId, expected: Answer) -> Result<Response, Halt> {
         let reply = |sim: &Cluster<'_>| sim.observer().requests.reply(node);
-        if expected != Answer::Any && self.evaluator().node(node).leads() {
+        if expected != Answer::Any && self.driver.evaluator().node(node).leads() {
             self.await_node(node, |sim| reply(sim).is_some())?;
         }
         let implied =
             expected.is_refusal().then(|| NodeReply::Refused(refusal(expected).unwrap_or(Refusal::Busy)));
-        Ok(reply(&self.sim).or(implied).map_or(Response::Silent, Response::Replied))
+        Ok(reply(&self.driver.sim).or(implied).map_or(Response::Silent, Response::Replied))
     }
 
     /// Waits until `is_done`, at most for the shortest election timeout of `node`.
     fn await_node(&mut self, node: ProcessId, is_done: impl Fn(&Cluster<'_>) -> bool) -> Result<(), Halt> {
-        if !is_done(&self.sim) {
-            let deadline = self.sim.now().after(self.options_of(node.0).election_timeout.0);
-            self.run_to(deadline, is_done)?;
+        if !is_done(&self.driver.sim) {
+            let deadline = self.driver.sim.now().after(self.driver.options_of(node.0).election_timeout.0);
+            self.driver.run_to(deadline, is_done)?;
         }
         Ok(())
     }
@@ -187,7 +175,7 @@ impl Runner<'_> {
         for node in self.annotate_step(step, target, rest)? {
             if self.ask(node, request(node)) == Response::Down {
                 let what = format!("node {node} is down and cannot {}: `restart` it first", step.verb());
-                return Err(self.impossible(what));
+                return Err(self.driver.impossible(what));
             }
         }
         Ok(())
@@ -221,7 +209,7 @@ impl Runner<'_> {
                 violation::Response::Refused(reason(why).to_string())
             }
         };
-        Err(self.failed(Some(node), Facts::UnexpectedResponse { request: what.to_string(), response }))
+        Err(self.driver.failed(Some(node), Facts::UnexpectedResponse { request: what.to_string(), response }))
     }
 }
 

@@ -5,7 +5,7 @@ use crate::build::{disks, machine_options};
 use crate::damage::Damages;
 use crate::operated::Backup;
 use crate::steps::Lazy;
-use crate::{Halt, Runner, all_nodes, state_of};
+use crate::{Executor, Halt, all_nodes, state_of};
 use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::record::{Cause, Directive, MESSAGE_KINDS};
 use seaworthy_checker::violation::{Facts, Property};
@@ -17,7 +17,7 @@ use sim_core::{Fault, ProcessId};
 const REQUESTS: [&str; 7] =
     ["RequestVote", "PreVote", "AppendEntries", "InstallSnapshot", "TimeoutNow", "ReadIndex", "Forward"];
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn restart_with(&mut self, step: &Step, restart: &RestartWith) -> Result<(), Halt> {
         let version = restart.version.map(|version| match version {
             Version::Previous => "the previous version".to_string(),
@@ -30,17 +30,17 @@ impl Runner<'_> {
         let rest = format!(" with {}", version.into_iter().chain(options).collect::<Vec<_>>().join(" and "));
         let nodes = self.annotate_step(step, &restart.nodes, &rest)?;
         for node in nodes.iter().copied() {
-            restart.version.map_or(Ok(()), |version| self.set_version(node, version))?;
-            if self.sim.is_up(node) {
-                self.inject(&Fault::Crash { process: node })?;
+            restart.version.map_or(Ok(()), |version| self.driver.set_version(node, version))?;
+            if self.driver.sim.is_up(node) {
+                self.driver.inject(&Fault::Crash { process: node })?;
             }
             if let Some(change) = &restart.raft {
-                let options = self.scenario.options_of(node.0).with(change);
-                self.waive_for_options(node, &options);
-                self.operated.options.insert(node, options);
+                let options = self.driver.scenario.options_of(node.0).with(change);
+                self.driver.waive_for_options(node, &options);
+                self.driver.operated.options.insert(node, options);
             }
         }
-        self.declare_changes();
+        self.driver.declare_changes();
         nodes.into_iter().try_for_each(|node| self.restart(node))
     }
 
@@ -49,7 +49,7 @@ impl Runner<'_> {
         let mut senders = self.nodes(step, &redirect.from)?;
         senders.retain(|from| *from != to && *from != receiver);
         let listed = self.listed(&senders);
-        self.annotate(Lazy(|| {
+        self.driver.annotate(Lazy(|| {
             format!("redirect the requests from {listed} to node {to} to node {receiver}")
         }));
         let kinds = (0..)
@@ -57,30 +57,27 @@ impl Runner<'_> {
             .filter(|(_, name)| REQUESTS.contains(name))
             .map(|(bit, _)| 1 << bit)
             .sum();
-        self.waive_for_redirect(to, receiver);
-        self.operated.redirected.extend(&senders);
-        self.declare_changes();
-        senders.into_iter().try_for_each(|from| self.inject(&Fault::Redirect { from, to, kinds, receiver }))
-    }
-
-    pub(super) fn back_up(&mut self, node: ProcessId) {
-        self.follow_disks();
-        let files = self.kinds[node].files().iter().map(|file| self.sim.durable_file(node, *file)).collect();
-        self.operated.backups.insert(node, Backup { files, damaged: self.damages.of(node) });
+        self.driver.waive_for_redirect(to, receiver);
+        self.driver.operated.redirected.extend(&senders);
+        self.driver.declare_changes();
+        senders
+            .into_iter()
+            .try_for_each(|from| self.driver.inject(&Fault::Redirect { from, to, kinds, receiver }))
     }
 
     pub(super) fn restore(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         for node in self.annotate_step(step, &nodes.nodes, "")? {
             self.require_down(node, "restored")?;
-            let Some(Backup { files, damaged }) = self.operated.backups.get(&node).cloned() else {
-                let since = if self.operated.founder.is_some() { " of the new cluster" } else { "" };
+            let Some(Backup { files, damaged }) = self.driver.operated.backups.get(&node).cloned() else {
+                let since = if self.driver.operated.founder.is_some() { " of the new cluster" } else { "" };
                 return Err(self
+                    .driver
                     .impossible(format!("node {node} has no backup{since}: make one with `backup` first")));
             };
-            let files: Vec<_> = self.kinds[node].files().iter().copied().zip(files).collect();
-            if files.iter().any(|(file, bytes)| self.sim.file(node, *file) != bytes) {
-                files.into_iter().for_each(|(file, bytes)| self.sim.put_file(node, file, bytes));
-                self.note_restore(node, &damaged);
+            let files: Vec<_> = self.driver.kinds[node].files().iter().copied().zip(files).collect();
+            if files.iter().any(|(file, bytes)| self.driver.sim.file(node, *file) != bytes) {
+                files.into_iter().for_each(|(file, bytes)| self.driver.sim.put_file(node, file, bytes));
+                self.driver.note_restore(node, &damaged);
             }
         }
         Ok(())
@@ -88,57 +85,62 @@ impl Runner<'_> {
 
     pub(super) fn force_new_cluster(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let node = self.one(step, &nodes.nodes)?;
-        self.annotate(format_args!("force a new cluster with node {node}"));
-        all_nodes(&self.sim).try_for_each(|process| self.inject(&Fault::Crash { process }))?;
+        self.driver.annotate(format_args!("force a new cluster with node {node}"));
+        all_nodes(&self.driver.sim).try_for_each(|process| self.driver.inject(&Fault::Crash { process }))?;
         // What had reached a node that has just resumed is no longer pending, and must find it down.
-        self.run_to(self.sim.now(), |_| false)?;
-        self.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
-        self.check()?;
-        let (kind, files) = (&self.kinds[node], &|file| self.sim.file(node, file));
-        let empty = Machine::new(machine_options(&self.scenario.raft));
+        self.driver.run_to(self.driver.sim.now(), |_| false)?;
+        self.driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
+        self.driver.check()?;
+        let (kind, files) = (&self.driver.kinds[node], &|file| self.driver.sim.file(node, file));
+        let empty = Machine::new(machine_options(&self.driver.scenario.raft));
         let Some((old, new)) = kind.contents(files).zip(kind.founding_state(files, node, empty)) else {
-            return Err(
-                self.impossible(format!("the disk of node {node} cannot be read: choose another node"))
-            );
+            return Err(self
+                .driver
+                .impossible(format!("the disk of node {node} cannot be read: choose another node")));
         };
         #[cfg(feature = "mutations")]
         let new = crate::adapter::with_founding_bug(
-            crate::build::mutation(self.scenario).ok().flatten(),
+            crate::build::mutation(&self.driver.scenario).ok().flatten(),
             &old,
             new,
         );
-        let (log, committed) = (DiskState::from(&old).log, self.sim.observer().judge.committed_log());
+        let (log, committed) = (DiskState::from(&old).log, self.driver.sim.observer().judge.committed_log());
         let end = committed.last_index();
         let lost = (log.last_index() < end || !committed.agrees(&log, end)).then(|| {
             committed.first_difference(&log, end).unwrap_or_else(|| log.last_index().min(end - 1) + 1)
         });
         if lost.is_some() {
             let because = format!("node {node} lacked committed entries when a new cluster was forced");
-            self.waive(self.waivable(&[Property::Linearizability]), Cause::ForcedCluster, because);
+            self.driver.waive(
+                self.driver.waivable(&[Property::Linearizability]),
+                Cause::ForcedCluster,
+                because,
+            );
         }
-        all_nodes(&self.sim).try_for_each(|process| self.inject(&Fault::WipeDisk { process }))?;
-        disks::put(&mut self.sim, node, &self.kinds[node], &new, self.seed);
-        self.damages = Damages::default();
-        *self.sim.notebook_mut() = SharedModel::default();
+        all_nodes(&self.driver.sim)
+            .try_for_each(|process| self.driver.inject(&Fault::WipeDisk { process }))?;
+        disks::put(&mut self.driver.sim, node, &self.driver.kinds[node], &new, self.driver.seed);
+        self.driver.damages = Damages::default();
+        *self.driver.sim.notebook_mut() = SharedModel::default();
         // A backup of the old cluster would bring back its members.
-        self.operated.backups.clear();
-        self.operated.founder = Some(node);
-        self.direct(Directive::NewCluster {
+        self.driver.operated.backups.clear();
+        self.driver.operated.founder = Some(node);
+        self.driver.direct(Directive::NewCluster {
             node,
             disk: contents(&new).expect("the snapshot was just written"),
             lost,
         });
-        self.declare_changes();
+        self.driver.declare_changes();
         self.restart(node)?;
-        self.check()?;
-        self.direct(Directive::Checked(Property::PlannedChange));
-        let members = &state_of(&self.sim, node).members;
+        self.driver.check()?;
+        self.driver.direct(Directive::Checked(Property::PlannedChange));
+        let members = &state_of(&self.driver.sim, node).members;
         let others: Vec<ProcessId> =
-            all_nodes(&self.sim).filter(|other| *other != node && members.contains(*other)).collect();
-        if others.is_empty() || !self.sim.is_up(node) {
+            all_nodes(&self.driver.sim).filter(|other| *other != node && members.contains(*other)).collect();
+        if others.is_empty() || !self.driver.sim.is_up(node) {
             Ok(())
         } else {
-            Err(self.failed(Some(node), Facts::OldMembersKept { members: others }))
+            Err(self.driver.failed(Some(node), Facts::OldMembersKept { members: others }))
         }
     }
 }

@@ -3,24 +3,21 @@
 use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::build::{clocks, disks};
 use crate::request_tracker::NodeReply;
-use crate::{Halt, Runner, state_of};
+use crate::{Executor, Halt, state_of};
 use seaworthy_scenario::{
     Answer, Crash, CrashAt, CrashPoint, HandOver, Keep, Nodes, OperationRef, SetClock, SetCrashMode, Step,
     Target, Tick, TimerKind,
 };
-use sim_core::{ClockChange, CrashMode, Fault, ProcessId, Span, TimerId, Unsynced};
-
-/// The Raft timers, which steps can hold and fire.
-const TIMERS: [TimerId; 2] = [ELECTION, HEARTBEAT];
+use sim_core::{ClockChange, CrashMode, Fault, ProcessId, Span, Unsynced};
 
 /// How long a shutdown may wait for writes in progress.
 const SHUTDOWN_MAX: Span = Span::from_secs(1);
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn set_crash_mode(&mut self, step: &Step, set: &SetCrashMode) -> Result<(), Halt> {
         for process in self.annotate_step(step, &set.nodes, "")? {
-            let mode = changed(self.sim.crash_mode(process), set.keep, set.torn);
-            self.inject(&Fault::SetCrashMode { process, mode })?;
+            let mode = changed(self.driver.sim.crash_mode(process), set.keep, set.torn);
+            self.driver.inject(&Fault::SetCrashMode { process, mode })?;
         }
         Ok(())
     }
@@ -32,21 +29,21 @@ impl Runner<'_> {
     /// Does the same as `crash` and then `restart`.
     pub(super) fn reboot(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
-        nodes.iter().try_for_each(|process| self.inject(&Fault::Crash { process: *process }))?;
+        nodes.iter().try_for_each(|process| self.driver.inject(&Fault::Crash { process: *process }))?;
         nodes.into_iter().try_for_each(|process| self.restart(process))
     }
 
     /// Crashes nodes. `keep` and `torn` apply to this crash only.
     pub(super) fn crash(&mut self, step: &Step, crash: &Crash) -> Result<(), Halt> {
         for process in self.annotate_step(step, &crash.nodes, "")? {
-            let usual = self.sim.crash_mode(process);
+            let usual = self.driver.sim.crash_mode(process);
             let mode = changed(usual, crash.keep, crash.torn);
             if mode != usual {
-                self.inject(&Fault::SetCrashMode { process, mode })?;
+                self.driver.inject(&Fault::SetCrashMode { process, mode })?;
             }
-            self.inject(&Fault::Crash { process })?;
+            self.driver.inject(&Fault::Crash { process })?;
             if mode != usual {
-                self.inject(&Fault::SetCrashMode { process, mode: usual })?;
+                self.driver.inject(&Fault::SetCrashMode { process, mode: usual })?;
             }
         }
         Ok(())
@@ -61,29 +58,30 @@ impl Runner<'_> {
         };
         match crash.operation {
             OperationRef::Number(operation) => {
-                self.annotate(format_args!("crash node {process} at its storage operation {operation}"));
-                self.inject(&Fault::CrashAt { process, operation, when })?;
+                self.driver
+                    .annotate(format_args!("crash node {process} at its storage operation {operation}"));
+                self.driver.inject(&Fault::CrashAt { process, operation, when })?;
             }
             OperationRef::Coming(coming) => {
-                self.annotate(format_args!(
+                self.driver.annotate(format_args!(
                     "crash node {process} at its storage operation {coming} from now"
                 ));
-                self.inject(&Fault::CrashAtComing { process, coming, when })?;
+                self.driver.inject(&Fault::CrashAtComing { process, coming, when })?;
             }
         }
         let kept =
             crash.keep.as_ref().map(|keep| keep.iter().fold(0, |bits, position| bits | 1 << (position - 1)));
-        kept.map_or(Ok(()), |kept| self.inject(&Fault::KeepAtCrash { process, kept }))
+        kept.map_or(Ok(()), |kept| self.driver.inject(&Fault::KeepAtCrash { process, kept }))
     }
 
     /// Cancels crash points and failures of the disk that have not happened yet.
     pub(super) fn disarm(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         for process in self.annotate_step(step, &nodes.nodes, "")? {
-            self.inject(&Fault::DisarmCrash { process })?;
-            self.inject(&Fault::FailOperation { process, nth: 0 })?;
-            self.inject(&Fault::FailSync { process, nth: 0, unsynced: Unsynced::Gone })?;
-            if self.sim.read_will_fail(process) {
-                self.inject(&Fault::FailRead { process, nth: 0 })?;
+            self.driver.inject(&Fault::DisarmCrash { process })?;
+            self.driver.inject(&Fault::FailOperation { process, nth: 0 })?;
+            self.driver.inject(&Fault::FailSync { process, nth: 0, unsynced: Unsynced::Gone })?;
+            if self.driver.sim.read_will_fail(process) {
+                self.driver.inject(&Fault::FailRead { process, nth: 0 })?;
             }
         }
         Ok(())
@@ -91,8 +89,8 @@ impl Runner<'_> {
 
     /// Restarts a node. A held state machine stays held.
     pub(super) fn restart(&mut self, process: ProcessId) -> Result<(), Halt> {
-        let was_down = !self.sim.is_up(process);
-        self.inject(&Fault::Restart { process })?;
+        let was_down = !self.driver.sim.is_up(process);
+        self.driver.inject(&Fault::Restart { process })?;
         if was_down && self.held_applies.contains(&process) {
             self.ask(process, Request::HoldApplies(true));
         }
@@ -105,44 +103,51 @@ impl Runner<'_> {
         nodes.iter().try_for_each(|node| self.leave_successor(*node, &nodes))?;
         for process in &nodes {
             // The log has a shutdown in parts, with what happens between them.
-            self.log_action(Step::Pause(Nodes { nodes: Target::Node(process.0) }));
-            self.inject(&Fault::Pause { process: *process })?;
+            self.driver.log_action(Step::Pause(Nodes { nodes: Target::Node(process.0) }));
+            self.driver.inject(&Fault::Pause { process: *process })?;
         }
-        let busy = nodes.iter().map(|node| self.sim.disk_busy_for(*node)).max().unwrap_or_default();
-        let deadline = self.sim.now().after(busy.plus(SHUTDOWN_MAX));
+        let busy = nodes.iter().map(|node| self.driver.sim.disk_busy_for(*node)).max().unwrap_or_default();
+        let deadline = self.driver.sim.now().after(busy.plus(SHUTDOWN_MAX));
         let writes = |sim: &crate::Cluster<'_>| {
             nodes.iter().copied().find(|node| sim.is_up(*node) && sim.syncs_under_way(*node) > 0)
         };
-        if writes(&self.sim).is_some() {
-            self.run_to(deadline, |sim| writes(sim).is_none())?;
+        if writes(&self.driver.sim).is_some() {
+            self.driver.run_to(deadline, |sim| writes(sim).is_none())?;
         }
-        if let Some(node) = writes(&self.sim) {
+        if let Some(node) = writes(&self.driver.sim) {
             let what = format!("the disk of node {node} did not finish within {SHUTDOWN_MAX}");
-            return Err(self.impossible(format!("{what}: `release_writes` it first, or `crash` the node")));
+            return Err(self
+                .driver
+                .impossible(format!("{what}: `release_writes` it first, or `crash` the node")));
         }
-        nodes.into_iter().try_for_each(|process| self.inject(&Fault::Crash { process }))
+        nodes.into_iter().try_for_each(|process| self.driver.inject(&Fault::Crash { process }))
     }
 
     /// Asks a leader with `transfer_on_shutdown` to hand over to a node that is not stopping. Waits until another node leads and
     /// this one has answered its clients, at most for an election timeout.
     fn leave_successor(&mut self, node: ProcessId, stopping: &[ProcessId]) -> Result<(), Halt> {
-        let (options, state) = (self.options_of(node.0), state_of(&self.sim, node));
+        let (options, state) = (self.driver.options_of(node.0), state_of(&self.driver.sim, node));
         let staying: Vec<ProcessId> =
             state.members.voters.iter().copied().filter(|it| !stopping.contains(it)).collect();
-        if !options.transfer_on_shutdown || !state.leads() || self.sim.is_paused(node) || staying.is_empty() {
+        if !options.transfer_on_shutdown
+            || !state.leads()
+            || self.driver.sim.is_paused(node)
+            || staying.is_empty()
+        {
             return Ok(());
         }
         let (term, last, among) =
             (state.term, state.log.last_index(), Target::nodes(staying.iter().map(|it| it.0)));
         self.step(&Step::HandOver(HandOver { from: Target::Node(node.0), among, expect: Answer::Any }))?;
-        if let Some(NodeReply::Refused(_)) = self.sim.observer().requests.reply(node) {
+        if let Some(NodeReply::Refused(_)) = self.driver.sim.observer().requests.reply(node) {
             return Ok(());
         }
-        self.run_to(self.sim.now().after(options.election_timeout.1), |sim| {
-            let succeeds = |other: &ProcessId| state_of(sim, *other).leader_of > Some(term);
-            staying.iter().any(succeeds) && state_of(sim, node).applied >= last
-        })
-        .map(drop)
+        self.driver
+            .run_to(self.driver.sim.now().after(options.election_timeout.1), |sim| {
+                let succeeds = |other: &ProcessId| state_of(sim, *other).leader_of > Some(term);
+                staying.iter().any(succeeds) && state_of(sim, node).applied >= last
+            })
+            .map(drop)
     }
 
     pub(super) fn set_clock(&mut self, step: &Step, set: &SetClock) -> Result<(), Halt> {
@@ -153,20 +158,11 @@ impl Runner<'_> {
         });
         for process in self.annotate_step(step, &set.nodes, "")? {
             for clock in rate.into_iter().chain(jump) {
-                self.waive_for_clock(process, clock);
-                self.inject(&Fault::SetClock { process, clock })?;
+                self.driver.waive_for_clock(process, clock);
+                self.driver.inject(&Fault::SetClock { process, clock })?;
             }
         }
         Ok(())
-    }
-
-    pub(super) fn hold_timers(&mut self, node: ProcessId) {
-        TIMERS.into_iter().for_each(|timer| self.sim.timer(node, timer).hold());
-    }
-
-    /// Lets the timers of a node run again.
-    pub(crate) fn release_timers(&mut self, node: ProcessId) {
-        TIMERS.into_iter().for_each(|timer| self.sim.timer(node, timer).release());
     }
 
     pub(super) fn tick(&mut self, step: &Step, tick: &Tick) -> Result<(), Halt> {
@@ -175,7 +171,7 @@ impl Runner<'_> {
             TimerKind::Heartbeat => (HEARTBEAT, ", heartbeat timer"),
         };
         for node in self.annotate_step(step, &tick.nodes, name)? {
-            self.sim.timer(node, timer).fire();
+            self.driver.sim.timer(node, timer).fire();
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use crate::adapter::{Reading, Request};
 use crate::request_tracker::ReadResult;
-use crate::{Cluster, Halt, Runner};
+use crate::{Cluster, Executor, Halt};
 use seaworthy_checker::record::{self};
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{Read, ReadAnswer, ReadKind, Step};
@@ -18,26 +18,28 @@ pub(crate) const fn read_kind(kind: ReadKind) -> record::ReadKind {
     }
 }
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn read(&mut self, step: &Step, read: &Read) -> Result<(), Halt> {
         let kind = read_kind(read.kind);
         let nodes = self.nodes(step, &read.at)?;
         if nodes.is_empty() && read.expect != ReadAnswer::Any {
-            return Err(self.impossible(format!("no node matches `{}` now, so none answers", read.at)));
+            return Err(self
+                .driver
+                .impossible(format!("no node matches `{}` now, so none answers", read.at)));
         }
-        self.annotate(format_args!("{} read on {}", kind.name(), self.listed(&nodes)));
-        let key = read.key.as_ref().and_then(|key| self.memory.keys.get(key).copied());
-        self.sim.observer_mut().requests.track_reads(true);
+        self.driver.annotate(format_args!("{} read on {}", kind.name(), self.listed(&nodes)));
+        let key = read.key.as_ref().and_then(|key| self.driver.memory.keys.get(key).copied());
+        self.driver.sim.observer_mut().requests.track_reads(true);
         for node in &nodes {
-            self.sim.request(*node, Request::Read(Reading { key, kind }));
+            self.driver.request(*node, Request::Read(Reading { key, kind }));
         }
-        self.sim.observer_mut().requests.track_reads(false);
+        self.driver.sim.observer_mut().requests.track_reads(false);
         // A paused node has not processed the request, and will not answer in time.
-        let waits = nodes.iter().any(|node| self.sim.is_paused(*node));
+        let waits = nodes.iter().any(|node| self.driver.sim.is_paused(*node));
         let is_over =
             |sim: &Cluster<'_>| sim.observer().requests.tracked_reads().iter().all(|read| read.end.is_some());
-        if waits || !is_over(&self.sim) {
-            self.run_to(self.sim.now().after(read.within), |sim| !waits && is_over(sim))?;
+        if waits || !is_over(&self.driver.sim) {
+            self.driver.run_to(self.driver.sim.now().after(read.within), |sim| !waits && is_over(sim))?;
         }
         let mut served = Vec::new();
         for node in nodes {
@@ -50,7 +52,7 @@ impl Runner<'_> {
 
     /// Checks the result of a read. Returns whether the node served it.
     fn read_result(&mut self, node: ProcessId, read: &Read) -> Result<bool, Halt> {
-        let followed = self.sim.observer().requests.tracked_reads();
+        let followed = self.driver.sim.observer().requests.tracked_reads();
         let end = followed.iter().find(|followed| followed.node == node).and_then(|followed| followed.end);
         let (came, index) = match end {
             Some(ReadResult::Served(index)) => (ReadAnswer::Served, Some(index)),
@@ -62,10 +64,12 @@ impl Runner<'_> {
             Some(ReadResult::Refused) => "refused".to_string(),
             None => format!("not answered within {}", read.within),
         });
-        let what = self.evaluator().value_read(node, read.key.as_ref()).filter(|_| index.is_some());
-        self.annotate(format_args!("read on node {node}: {words}{}", what.unwrap_or_default()));
+        let what = self.driver.evaluator().value_read(node, read.key.as_ref()).filter(|_| index.is_some());
+        self.driver.annotate(format_args!("read on node {node}: {words}{}", what.unwrap_or_default()));
         let failed = |at_least| {
-            Err(self.failed(Some(node), Facts::UnexpectedReadResult { result: words.to_string(), at_least }))
+            Err(self
+                .driver
+                .failed(Some(node), Facts::UnexpectedReadResult { result: words.to_string(), at_least }))
         };
         if read.expect != ReadAnswer::Any && read.expect != came {
             return failed(None);

@@ -1,6 +1,6 @@
 //! The step `replace`: the procedure by which an operator replaces a member (thesis §4.4). It acts only through other steps.
 
-use crate::{Cluster, Halt, Runner, state_of};
+use crate::{Cluster, Executor, Halt, state_of};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Members;
 use seaworthy_node::Feature;
@@ -40,21 +40,21 @@ fn obstacle(members: &Members, old: ProcessId, new: ProcessId) -> Option<String>
     }
 }
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn replace(&mut self, step: &Step, replace: &Replace) -> Result<(), Halt> {
         let old = self.one(step, &replace.node)?;
         let new = replace.with.as_ref().map_or(Ok(old), |with| self.one(step, with))?;
-        self.annotate(format_args!(
+        self.driver.annotate(format_args!(
             "replace node {old} by node {new}{}",
             if new == old { " with an empty disk" } else { "" }
         ));
-        if let Some(why) = leader(&self.sim)
+        if let Some(why) = leader(&self.driver.sim)
             .filter(|_| !replace.may_fail)
             .and_then(|(_, it)| obstacle(&it.members, old, new))
         {
-            return Err(self.impossible(why));
+            return Err(self.driver.impossible(why));
         }
-        let why = match self.replace_member(old, new, self.sim.now().after(replace.within)) {
+        let why = match self.replace_member(old, new, self.driver.sim.now().after(replace.within)) {
             Ok(()) => return Ok(()),
             Err(Unfinished::Halt(halt)) => return Err(halt),
             Err(Unfinished::Waits(what)) => format!("no leader could {what}"),
@@ -63,11 +63,11 @@ impl Runner<'_> {
             }
         };
         if !replace.may_fail {
-            return Err(
-                self.impossible(format!("the replacement was not done within {}: {why}", replace.within))
-            );
+            return Err(self
+                .driver
+                .impossible(format!("the replacement was not done within {}: {why}", replace.within)));
         }
-        self.annotate(format_args!("the replacement is left half done: {why}"));
+        self.driver.annotate(format_args!("the replacement is left half done: {why}"));
         Ok(())
     }
 
@@ -78,15 +78,17 @@ impl Runner<'_> {
         deadline: VirtualTime,
     ) -> Result<(), Unfinished> {
         self.wait_until(deadline, "be elected", |sim| leader(sim).is_some())?;
-        let votes =
-            leader(&self.sim).is_none_or(|(_, it)| !it.members.contains(old) || it.members.is_voter(old));
+        let votes = leader(&self.driver.sim)
+            .is_none_or(|(_, it)| !it.members.contains(old) || it.members.is_voter(old));
         if new != old {
             self.add_member(new, votes, deadline)?;
         }
         self.change_until(MemberChange::Remove, old, deadline, |members| !members.contains(old))?;
         self.step(&Step::Crash(Crash::of(Target::Node(old.0))))?;
         if new == old {
-            while !self.sim.observer().judge.has_released(old) || self.has_promises_in_flight(old) {
+            while !self.driver.sim.observer().judge.has_released(old)
+                || self.driver.has_promises_in_flight(old)
+            {
                 if !self.pause_before_retry(deadline, |_| false)? {
                     return Err(Unfinished::UnsafeToWipe);
                 }
@@ -99,9 +101,9 @@ impl Runner<'_> {
 
     fn add_member(&mut self, node: ProcessId, votes: bool, deadline: VirtualTime) -> Result<(), Unfinished> {
         self.step(&Step::Restart(Nodes { nodes: Target::Node(node.0) }))?;
-        if self.kinds.all_have(Feature::Learners) {
+        if self.driver.kinds.all_have(Feature::Learners) {
             self.change_until(MemberChange::AddLearner, node, deadline, |members| members.contains(node))?;
-            let committed = self.sim.observer().judge.committed_log().last_index();
+            let committed = self.driver.sim.observer().judge.committed_log().last_index();
             let what = format!("send its log to node {node}");
             self.wait_until(deadline, &what, |sim| {
                 state_of(sim, node).durable.log.last_index() >= committed
@@ -127,8 +129,8 @@ impl Runner<'_> {
                 has(&it.members) && !it.members.is_joint() && it.members_index <= it.commit
             })
         };
-        while !is_done(&self.sim) {
-            if let Some((leader, state)) = leader(&self.sim) {
+        while !is_done(&self.driver.sim) {
+            if let Some((leader, state)) = leader(&self.driver.sim) {
                 let (to, is_asked) = (Target::Node(leader.0), has(&state.members));
                 // A leader commits nothing, and changes nothing, before it has an entry of its own term.
                 if state.log.last_term() < state.term {
@@ -154,8 +156,8 @@ impl Runner<'_> {
         deadline: VirtualTime,
         is_done: impl Fn(&Cluster<'_>) -> bool,
     ) -> Result<bool, Halt> {
-        let until = self.sim.now().after(self.scenario.raft.heartbeat).min(deadline);
-        Ok(self.run_to(until, is_done)? || self.sim.now() < deadline)
+        let until = self.driver.sim.now().after(self.driver.scenario.raft.heartbeat).min(deadline);
+        Ok(self.driver.run_to(until, is_done)? || self.driver.sim.now() < deadline)
     }
 
     fn wait_until(
@@ -164,7 +166,7 @@ impl Runner<'_> {
         what: &str,
         is_done: impl Fn(&Cluster<'_>) -> bool,
     ) -> Result<(), Unfinished> {
-        if is_done(&self.sim) || self.run_to(deadline, is_done)? {
+        if is_done(&self.driver.sim) || self.driver.run_to(deadline, is_done)? {
             Ok(())
         } else {
             Err(Unfinished::Waits(what.into()))

@@ -4,10 +4,10 @@ use crate::adapter::Request;
 use crate::kind::running;
 use crate::request_tracker::NodeReply;
 use crate::steps::{Response, reason};
-use crate::{Halt, Runner};
+use crate::{Executor, Halt};
 use seaworthy_scenario::{Nodes, SendSnapshot, Step, Target};
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn send_snapshot(&mut self, step: &Step, send: &SendSnapshot) -> Result<(), Halt> {
         let to = self.nodes(step, &send.to)?;
         let nodes = self.annotate_step(step, &send.from, "")?;
@@ -22,7 +22,7 @@ impl Runner<'_> {
                     }
                 };
                 let what = format!("node {node} sends no snapshot to node {to}: {why}");
-                return Err(self.impossible(format!(
+                return Err(self.driver.impossible(format!(
                     "{what}; it must be the leader, and have taken one with `snapshot`"
                 )));
             }
@@ -52,11 +52,11 @@ impl Runner<'_> {
     pub(super) fn complete_apply(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let nodes = self.annotate_step(step, &nodes.nodes, "")?;
         for node in nodes {
-            if running(&self.sim, node).is_none_or(|node| node.unapplied() == 0) {
+            if running(&self.driver.sim, node).is_none_or(|node| node.unapplied() == 0) {
                 let what = format!("node {node} has no entry to apply");
-                return Err(
-                    self.impossible(format!("{what}: `hold_applies` it before something is committed"))
-                );
+                return Err(self
+                    .driver
+                    .impossible(format!("{what}: `hold_applies` it before something is committed")));
             }
             self.ask(node, Request::ApplyOne);
         }
@@ -67,9 +67,9 @@ impl Runner<'_> {
     pub(crate) fn release_applies(&mut self) -> Result<(), Halt> {
         self.finish_holding_applies()?;
         for node in core::mem::take(&mut self.held_applies) {
-            self.log_action(Step::ReleaseApplies(Nodes { nodes: Target::Node(node.0) }));
+            self.driver.log_action(Step::ReleaseApplies(Nodes { nodes: Target::Node(node.0) }));
             self.ask(node, Request::HoldApplies(false));
         }
-        self.check()
+        self.driver.check()
     }
 }

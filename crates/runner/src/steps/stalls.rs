@@ -2,12 +2,12 @@
 
 use crate::programs::point;
 use crate::steps::Lazy;
-use crate::{Halt, Runner};
+use crate::{Executor, Halt};
 use seaworthy_program::{PlannedStall, RandomStalls};
 use seaworthy_scenario::{StallRandomly, StallThread, Step, Target};
 use sim_core::{ProcessId, Ratio};
 
-impl Runner<'_> {
+impl Executor<'_> {
     pub(super) fn stall(&mut self, step: &Step, stall: &StallThread) -> Result<(), Halt> {
         let nodes = self.programs(step, &stall.nodes)?;
         let call = stall.before.as_ref().or(stall.after.as_ref());
@@ -21,9 +21,9 @@ impl Runner<'_> {
         let (list, point) = (self.listed(&nodes), Lazy(|| point(&planned)));
         let nth =
             Lazy(|| if stall.nth > 1 { format!(" (match {} from now)", stall.nth) } else { String::new() });
-        self.annotate(format_args!("stall a thread of {list} for {}{point}{nth}", stall.span));
+        self.driver.annotate(format_args!("stall a thread of {list} for {}{point}{nth}", stall.span));
         for node in nodes {
-            self.stalls(node).plan(planned.clone());
+            self.driver.stalls(node).plan(planned.clone());
         }
         Ok(())
     }
@@ -31,19 +31,19 @@ impl Runner<'_> {
     pub(super) fn stall_randomly(&mut self, step: &Step, stall: &StallRandomly) -> Result<(), Halt> {
         let nodes = self.programs(step, &stall.nodes)?;
         let (list, sites) = (self.listed(&nodes), stall.sites);
-        let longest = stall.longest.unwrap_or_else(|| self.scenario.raft.election_timeout.1.times(2));
+        let longest = stall.longest.unwrap_or_else(|| self.driver.scenario.raft.election_timeout.1.times(2));
         match sites {
-            Ratio::ZERO => self.annotate(format_args!("end the random stalls of {list}")),
-            _ => self.annotate(format_args!(
+            Ratio::ZERO => self.driver.annotate(format_args!("end the random stalls of {list}")),
+            _ => self.driver.annotate(format_args!(
                 "stall threads of {list} at {sites} of the sites, for up to {longest}"
             )),
         }
         // Keyed by the verb, so that the step draws the same if its nodes are named in another way.
-        let mut draws = self.draws(&step.verb());
+        let mut draws = self.driver.draws(&step.verb());
         let (sites_seed, first) = (draws.below(u64::MAX), draws.below(u64::MAX));
         for node in nodes {
             let random = RandomStalls { sites_seed, seed: first ^ u64::from(node.0), sites, longest };
-            self.stalls(node).set_random((sites != Ratio::ZERO).then_some(random));
+            self.driver.stalls(node).set_random((sites != Ratio::ZERO).then_some(random));
         }
         Ok(())
     }
@@ -51,11 +51,10 @@ impl Runner<'_> {
     /// Returns the nodes of a step. Fails unless all of them have threads.
     fn programs(&mut self, step: &Step, target: &Target) -> Result<Vec<ProcessId>, Halt> {
         let nodes = self.nodes(step, target)?;
-        match nodes.iter().find(|node| !self.is_program(**node)) {
-            Some(node) => {
-                Err(self
-                    .impossible(format!("node {node} is not a whole program, and has no threads to stall")))
-            }
+        match nodes.iter().find(|node| !self.driver.is_program(**node)) {
+            Some(node) => Err(self
+                .driver
+                .impossible(format!("node {node} is not a whole program, and has no threads to stall"))),
             None => Ok(nodes),
         }
     }

@@ -3,13 +3,15 @@
 use super::*;
 use crate::adapter::{Change, ChangeRequest, node_id};
 use crate::dyn_observer::DynObserver;
-use crate::{Limits, build};
+use crate::step_path::StepPath;
+use crate::{Driver, Executor, Limits, build};
 use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{Effect, Members, Note, Record};
 use seaworthy_checker::violation::Property;
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{Live, Scenario};
 use sim_core::{Observer, Stamp, VirtualTime};
+use std::borrow::Cow;
 
 /// Returns a scenario that commits one command on all disks. Its leader collects commands for a while before it sends them.
 fn scenario() -> Scenario {
@@ -21,12 +23,17 @@ fn scenario() -> Scenario {
 }
 
 /// Returns a run after its steps.
-fn played(scenario: &Scenario) -> Runner<'_> {
+fn played(scenario: &Scenario) -> Driver<'_> {
     let kinds = build::kinds(scenario, &Default::default()).unwrap();
     let sim = build::cluster(scenario, &kinds, 1, DynObserver::new(()), true).unwrap();
-    let mut runner = Runner::new(scenario, 1, Limits::default(), kinds, sim);
-    runner.play().unwrap();
-    runner
+    let mut executor = Executor::new(Driver::new(Cow::Borrowed(scenario), 1, Limits::default(), kinds, sim));
+    executor.start(&scenario.steps).unwrap();
+    executor.driver.path = StepPath::named("end");
+    executor.driver
+}
+
+fn whole_core(driver: &mut Driver<'_>) -> Core {
+    Liveness::new(driver, &Live::default()).survey().all_nodes()
 }
 
 /// Returns a copy of the cluster in which the checks have also seen this note.
@@ -44,8 +51,9 @@ fn applied(index: u64, state: Hash64) -> Note {
 #[test]
 fn nodes_agree_if_term_log_state_and_disk_are_those_of_the_leader() {
     let scenario = scenario();
-    let runner = played(&scenario);
-    let (sim, core) = (&runner.sim, runner.survey().all_nodes());
+    let mut driver = played(&scenario);
+    let core = whole_core(&mut driver);
+    let sim = &driver.sim;
     let leadership = Leadership::of(sim, &core, &[], &[]).unwrap();
     assert_eq!(leadership.agrees(sim, 1), Ok(()));
     assert_eq!(leadership.agrees(sim, 2), Err(Pending::Command));
@@ -85,8 +93,9 @@ fn nodes_agree_if_term_log_state_and_disk_are_those_of_the_leader() {
 #[test]
 fn the_leader_of_the_highest_term_must_be_followed() {
     let scenario = scenario();
-    let runner = played(&scenario);
-    let (sim, core) = (&runner.sim, runner.survey().all_nodes());
+    let mut driver = played(&scenario);
+    let core = whole_core(&mut driver);
+    let sim = &driver.sim;
     let Leadership { leader, term, .. } = Leadership::of(sim, &core, &[], &[]).unwrap();
     let of = |sim: &Cluster<'_>| Leadership::of(sim, &core, &[], &[]).map(|leadership| leadership.leader);
     assert_eq!(of(sim), Ok(leader));
@@ -106,13 +115,13 @@ fn the_leader_of_the_highest_term_must_be_followed() {
 #[test]
 fn a_stopped_node_must_follow_unless_it_could_not_start() {
     let scenario = scenario();
-    let mut runner = played(&scenario);
-    let core = runner.survey().all_nodes();
-    let leader = Leadership::of(&runner.sim, &core, &[], &[]).unwrap().leader;
+    let mut driver = played(&scenario);
+    let core = whole_core(&mut driver);
+    let leader = Leadership::of(&driver.sim, &core, &[], &[]).unwrap().leader;
     let process = core.nodes.iter().copied().find(|node| *node != leader).unwrap();
-    runner.inject(&Fault::Crash { process }).unwrap();
+    driver.inject(&Fault::Crash { process }).unwrap();
     let of = |refused: &[ProcessId]| {
-        Leadership::of(&runner.sim, &core, refused, &[]).map(|leadership| leadership.leader)
+        Leadership::of(&driver.sim, &core, refused, &[]).map(|leadership| leadership.leader)
     };
     assert_eq!(of(&[]), Err(Pending::Down(process)));
     assert_eq!(of(&[process]), Ok(leader));
@@ -121,8 +130,9 @@ fn a_stopped_node_must_follow_unless_it_could_not_start() {
 #[test]
 fn a_stopped_node_is_needed_again_if_a_linked_leader_has_it_in_its_configuration() {
     let scenario = scenario();
-    let runner = played(&scenario);
-    let (sim, core) = (&runner.sim, runner.survey().all_nodes());
+    let mut driver = played(&scenario);
+    let core = whole_core(&mut driver);
+    let sim = &driver.sim;
     let leader = current_leader(sim, &core).unwrap();
     let node = core.nodes.iter().copied().find(|node| *node != leader).unwrap();
     assert_eq!((needed_again(sim, &core, &[node]), needed_again(sim, &core, &[])), (Some(node), None));
@@ -143,23 +153,27 @@ fn a_stopped_node_is_needed_again_if_a_linked_leader_has_it_in_its_configuration
 #[test]
 fn a_joint_configuration_that_ends_by_itself_must_end() {
     let scenario = scenario();
-    let mut runner = played(&scenario);
-    let core = runner.survey().all_nodes();
-    let leader = Leadership::of(&runner.sim, &core, &[], &[]).unwrap().leader;
+    let mut driver = played(&scenario);
+    let core = whole_core(&mut driver);
+    let leader = Leadership::of(&driver.sim, &core, &[], &[]).unwrap().leader;
     let others = core.nodes.iter().copied().filter(|node| *node != leader);
     let removals: Vec<Change> = others.map(|node| Change::Remove(node_id(node))).collect();
-    runner.sim.request(leader, Request::Change(Box::new(ChangeRequest::auto(&removals))));
-    let leadership = Leadership::of(&runner.sim, &core, &[], &[]).unwrap();
-    assert_eq!(leadership.agrees(&runner.sim, 1), Err(Pending::Joint));
-    runner.advance(Span::from_millis(200)).unwrap();
-    assert_eq!(leadership.agrees(&runner.sim, 3), Ok(()));
+    driver.request(leader, Request::Change(Box::new(ChangeRequest::auto(&removals))));
+    let leadership = Leadership::of(&driver.sim, &core, &[], &[]).unwrap();
+    assert_eq!(leadership.agrees(&driver.sim, 1), Err(Pending::Joint));
+    driver.advance(Span::from_millis(200)).unwrap();
+    assert_eq!(leadership.agrees(&driver.sim, 3), Ok(()));
 }
 
 /// Returns the result of waiting for quiet nodes with a deadline that has passed.
-fn rest(runner: &mut Runner<'_>) -> Result<bool, String> {
-    let core = runner.survey().all_nodes();
-    let leadership = Leadership::of(&runner.sim, &core, &[], &[]).unwrap();
-    match runner.become_quiet(&leadership, Span::from_millis(200), VirtualTime::ZERO) {
+fn rest(driver: &mut Driver<'_>) -> Result<bool, String> {
+    let core = whole_core(driver);
+    let leadership = Leadership::of(&driver.sim, &core, &[], &[]).unwrap();
+    match Liveness::new(driver, &Live::default()).become_quiet(
+        &leadership,
+        Span::from_millis(200),
+        VirtualTime::ZERO,
+    ) {
         Ok(rests) => Ok(rests),
         Err(Halt::Failed(violation)) => {
             assert_eq!(violation.property, Property::Convergence);
@@ -172,32 +186,32 @@ fn rest(runner: &mut Runner<'_>) -> Result<bool, String> {
 #[test]
 fn a_quiet_cluster_sends_only_heartbeats() {
     let scenario = scenario();
-    let mut runner = played(&scenario);
-    runner.advance(Span::from_millis(200)).unwrap();
-    assert_eq!(rest(&mut runner), Ok(true));
-    let core = runner.survey().all_nodes();
-    let leader = Leadership::of(&runner.sim, &core, &[], &[]).unwrap().leader;
-    runner.sim.request(leader, Request::propose("y"));
+    let mut driver = played(&scenario);
+    driver.advance(Span::from_millis(200)).unwrap();
+    assert_eq!(rest(&mut driver), Ok(true));
+    let core = whole_core(&mut driver);
+    let leader = Leadership::of(&driver.sim, &core, &[], &[]).unwrap().leader;
+    driver.request(leader, Request::propose("y"));
     let noise = "end: after healing, the cluster did not become idle (time limit 1600ms): \
                  the nodes still sent 2 messages besides heartbeats";
-    assert_eq!(rest(&mut runner), Err(noise.to_string()));
-    assert_eq!(rest(&mut runner), Ok(true));
+    assert_eq!(rest(&mut driver), Err(noise.to_string()));
+    assert_eq!(rest(&mut driver), Ok(true));
 }
 
 #[test]
 fn a_cluster_with_different_state_machines_is_not_quiet() {
     let scenario = scenario();
-    let mut runner = played(&scenario);
-    runner.advance(Span::from_millis(200)).unwrap();
-    let core = runner.survey().all_nodes();
-    let leader = Leadership::of(&runner.sim, &core, &[], &[]).unwrap().leader;
+    let mut driver = played(&scenario);
+    driver.advance(Span::from_millis(200)).unwrap();
+    let core = whole_core(&mut driver);
+    let leader = Leadership::of(&driver.sim, &core, &[], &[]).unwrap().leader;
     let node = core.nodes.iter().copied().find(|node| *node != leader).unwrap();
     // Otherwise the safety checks would stop the run first.
-    Judge::SAFETY.into_iter().for_each(|property| runner.sim.observer_mut().judge.disable(property));
-    runner.sim = with_note(&runner.sim, node, applied(1, Hash64::of_command(b"other")));
+    Judge::SAFETY.into_iter().for_each(|property| driver.sim.observer_mut().judge.disable(property));
+    driver.sim = with_note(&driver.sim, node, applied(1, Hash64::of_command(b"other")));
     let differs = format!(
         "end: after healing, the cluster did not become idle (time limit 1600ms): \
          after index 1, the state machine of node {node} differs from that of the leader (node {leader})"
     );
-    assert_eq!(rest(&mut runner), Err(differs));
+    assert_eq!(rest(&mut driver), Err(differs));
 }

@@ -1,8 +1,8 @@
 //! A cluster without faults, the time limits that follow from its options, and what all drills do with it.
 
 use super::{Abort, require};
-use crate::liveness::fast_enough;
-use crate::{Cluster, Runner, all_nodes, state_of};
+use crate::liveness::{fast_enough, healed_disk, healed_link, snapshot_parts};
+use crate::{Cluster, Executor, all_nodes, state_of};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::Facts;
@@ -13,7 +13,7 @@ use sim_core::{DiskQuality, Fault, LinkQuality, ProcessId, Span};
 /// What a drill needs that takes a node away.
 pub(super) const SPARE: &str = "a quorum that survives the loss of one node";
 
-/// The times of a calm cluster. Of options that differ between nodes, each is the least favourable.
+/// The times of a healthy cluster. Of options that differ between nodes, each is the least favourable.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Times {
     /// The shortest and the longest election timeout.
@@ -59,8 +59,8 @@ impl Times {
 }
 
 /// A cluster in which only the current drill causes trouble.
-pub(super) struct Calm<'r, 's> {
-    pub(super) run: &'r mut Runner<'s>,
+pub(super) struct HealthyCluster<'r, 's> {
+    pub(super) executor: &'r mut Executor<'s>,
     /// The members that run, with the leader.
     pub(super) members: Vec<ProcessId>,
     pub(super) leader: ProcessId,
@@ -70,18 +70,19 @@ pub(super) struct Calm<'r, 's> {
     pub(super) commands: u64,
 }
 
-impl<'r, 's> Calm<'r, 's> {
+impl<'r, 's> HealthyCluster<'r, 's> {
     /// Stops all nodes except the members among `nodes`, speeds up links and disks, and drops old messages.
-    pub(super) fn begin(run: &'r mut Runner<'s>, nodes: &[ProcessId]) -> Result<Self, Abort> {
-        let running = nodes.iter().copied().filter(|node| run.sim.is_up(*node));
-        let leaders = running.clone().filter(|node| state_of(&run.sim, *node).leads());
+    pub(super) fn begin(executor: &'r mut Executor<'s>, nodes: &[ProcessId]) -> Result<Self, Abort> {
+        let running = nodes.iter().copied().filter(|node| executor.driver.sim.is_up(*node));
+        let leaders = running.clone().filter(|node| state_of(&executor.driver.sim, *node).leads());
         let leader = leaders
-            .max_by_key(|node| state_of(&run.sim, *node).term)
+            .max_by_key(|node| state_of(&executor.driver.sim, *node).term)
             .expect("the liveness check ends with a leader");
-        let NodeState { members: configuration, term, .. } = state_of(&run.sim, leader);
+        let NodeState { members: configuration, term, .. } = state_of(&executor.driver.sim, leader);
         require(configuration.is_voter(leader), "a leader that is a voter")?;
         let members: Vec<ProcessId> = running.filter(|node| configuration.contains(*node)).collect();
-        let options: Vec<RaftOptions> = members.iter().map(|node| run.options_of(node.0)).collect();
+        let options: Vec<RaftOptions> =
+            members.iter().map(|node| executor.driver.options_of(node.0)).collect();
         let (times, term) = (Times::of(&options), *term);
         require(
             times.heartbeat <= times.part(2),
@@ -91,43 +92,48 @@ impl<'r, 's> Calm<'r, 's> {
             times.batch <= times.part(4),
             "a `batch_delay` of at most a quarter of the shortest election timeout",
         )?;
-        let mut calm = Self { run, members, leader, term, times, commands: 0 };
-        calm.remove_faults()?;
-        Ok(calm)
+        let mut cluster = Self { executor, members, leader, term, times, commands: 0 };
+        cluster.remove_faults()?;
+        Ok(cluster)
     }
 
     fn remove_faults(&mut self) -> Result<(), Abort> {
-        let Self { run, members, times, .. } = self;
-        let link = run.healed_link();
+        let Self { executor, members, times, .. } = self;
+        let driver = &mut executor.driver;
+        let link = healed_link(driver);
         let quality = LinkQuality { latency: fast_enough(link.latency, times.part(30)), ..link };
-        for process in all_nodes(&run.sim) {
+        for process in all_nodes(&driver.sim) {
             if !members.contains(&process) {
-                run.inject(&Fault::Crash { process })?;
+                driver.inject(&Fault::Crash { process })?;
                 continue;
             }
             for to in members.iter().copied().filter(|to| *to != process && quality != link) {
-                run.inject(&Fault::SetQuality { from: process, to, quality })?;
+                driver.inject(&Fault::SetQuality { from: process, to, quality })?;
             }
-            run.sim.timer(process, crate::adapter::ELECTION).lengthen_pinned(times.election.0);
-            let disk = run.healed_disk(process);
+            driver.sim.timer(process, crate::adapter::ELECTION).lengthen_pinned(times.election.0);
+            let disk = healed_disk(driver, process);
             let [write, notice] = [disk.write, disk.notice].map(|usual| fast_enough(usual, times.part(150)));
             let quality = Box::new(DiskQuality { write, notice, ..disk });
             if *quality != disk {
-                run.inject(&Fault::SetDisk { process, quality })?;
+                driver.inject(&Fault::SetDisk { process, quality })?;
             }
         }
-        run.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
+        driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
         // In place of heartbeats that were just dropped.
-        run.sim.timer(self.leader, crate::adapter::HEARTBEAT).fire();
+        driver.sim.timer(self.leader, crate::adapter::HEARTBEAT).fire();
         self.pass(self.times.round_trip.times(2))
     }
 
+    pub(super) const fn sim(&self) -> &Cluster<'s> {
+        &self.executor.driver.sim
+    }
+
     pub(super) fn state(&self, node: ProcessId) -> &NodeState {
-        state_of(&self.run.sim, node)
+        state_of(self.sim(), node)
     }
 
     pub(super) fn options(&self, node: ProcessId) -> RaftOptions {
-        self.run.options_of(node.0)
+        self.executor.driver.options_of(node.0)
     }
 
     pub(super) fn all_have(&self, option: impl Fn(&RaftOptions) -> bool) -> bool {
@@ -135,7 +141,7 @@ impl<'r, 's> Calm<'r, 's> {
     }
 
     pub(super) fn has(&self, feature: Feature) -> bool {
-        self.run.kinds.all_have(feature)
+        self.executor.driver.kinds.all_have(feature)
     }
 
     pub(super) fn require_feature(&self, feature: Feature) -> Result<(), Abort> {
@@ -164,44 +170,44 @@ impl<'r, 's> Calm<'r, 's> {
         let mut followers = self.followers();
         followers.retain(|node| suits(self, *node));
         require(!followers.is_empty(), need)?;
-        Ok(*self.run.draws(&"drill").pick(&followers))
+        Ok(*self.executor.driver.draws(&"drill").pick(&followers))
     }
 
     /// Executes a step on one node.
     pub(super) fn on(&mut self, node: ProcessId, step: fn(Nodes) -> Step) -> Result<(), Abort> {
-        Ok(self.run.step(&step(Nodes { nodes: Target::Node(node.0) }))?)
+        Ok(self.executor.step(&step(Nodes { nodes: Target::Node(node.0) }))?)
     }
 
     pub(super) fn crash(&mut self, process: ProcessId) -> Result<(), Abort> {
         self.members.retain(|node| *node != process);
-        Ok(self.run.inject(&Fault::Crash { process })?)
+        Ok(self.executor.driver.inject(&Fault::Crash { process })?)
     }
 
     /// Restarts a member. Damage from before the drills may show only now.
     pub(super) fn restart(&mut self, process: ProcessId) -> Result<(), Abort> {
-        self.run.check()?;
-        self.run.inject(&Fault::Restart { process })?;
-        self.run.check()?;
-        require(self.run.sim.is_up(process), "a node that can start from its disk")?;
+        self.executor.driver.check()?;
+        self.executor.driver.inject(&Fault::Restart { process })?;
+        self.executor.driver.check()?;
+        require(self.sim().is_up(process), "a node that can start from its disk")?;
         self.members.push(process);
         Ok(())
     }
 
     /// Counts a check of the property of `facts`, and fails the run with them unless it `holds`.
     pub(super) fn demand(&mut self, holds: bool, node: ProcessId, facts: Facts) -> Result<(), Abort> {
-        self.run.direct(Directive::Checked(facts.rule_id().property()));
-        if holds { Ok(()) } else { Err(self.run.failed(Some(node), facts).into()) }
+        self.executor.driver.direct(Directive::Checked(facts.rule_id().property()));
+        if holds { Ok(()) } else { Err(self.executor.driver.failed(Some(node), facts).into()) }
     }
 
     /// Waits for a goal, and returns whether it was reached in time. The leader must stay meanwhile.
     pub(super) fn wait(&mut self, within: Span, goal: impl Fn(&Cluster<'_>) -> bool) -> Result<bool, Abort> {
         let Self { leader, term, .. } = *self;
         let leads = |sim: &Cluster<'_>| state_of(sim, leader).leads() && state_of(sim, leader).term == term;
-        if !goal(&self.run.sim) {
-            self.run.run_to(self.run.sim.now().after(within), |sim| goal(sim) || !leads(sim))?;
+        if !goal(self.sim()) {
+            self.executor.driver.run_to(self.sim().now().after(within), |sim| goal(sim) || !leads(sim))?;
         }
-        self.demand(leads(&self.run.sim), leader, Facts::LeaderDeposed { term })?;
-        Ok(goal(&self.run.sim))
+        self.demand(leads(self.sim()), leader, Facts::LeaderDeposed { term })?;
+        Ok(goal(self.sim()))
     }
 
     /// Lets time pass, in which the leader must stay.
@@ -213,7 +219,8 @@ impl<'r, 's> Calm<'r, 's> {
     pub(super) fn lag(&self) -> u64 {
         let applied = self.members.iter().map(|node| self.state(*node).applied).min().unwrap_or(0);
         let log = &self.state(self.leader).log;
-        log.last_index().saturating_sub(applied.max(log.base().saturating_sub(1))) + self.run.snapshot_parts()
+        log.last_index().saturating_sub(applied.max(log.base().saturating_sub(1)))
+            + snapshot_parts(&self.executor.driver)
     }
 
     /// Returns the time in which a member must catch up, even under load.

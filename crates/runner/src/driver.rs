@@ -1,0 +1,251 @@
+//! Drives a simulated cluster: injects faults, sends requests, advances time and stops at the first violation.
+//!
+//! Owns the state that steps, the liveness check and drills share. Must not depend on any of them.
+
+use crate::adapter::{ELECTION, HEARTBEAT, Request};
+use crate::build::clients::Clients;
+use crate::damage::Damages;
+use crate::kind::Kinds;
+use crate::open_calls::OpenCalls;
+use crate::operated::Operated;
+use crate::predicates::Memo;
+use crate::run_stats::LinkTraffic;
+use crate::schedule::Log;
+use crate::step_path::StepPath;
+use crate::{Cluster, Evaluator, Inspector, Limits, Reseed, build};
+use core::fmt;
+use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::record::{Directive, Hash64};
+use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_scenario::{Key, Name, Scenario};
+use sim_core::{Digest, Fault, ProcessId, RandomStream, Stamp, TimerId, Traffic, VirtualTime};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+/// The Raft timers, which steps can hold and fire.
+const TIMERS: [TimerId; 2] = [ELECTION, HEARTBEAT];
+
+/// Returns the hash of the text of a step, by which its draws are counted.
+pub(crate) fn hash_of(step: &impl serde::Serialize) -> u64 {
+    let text = serde_json::to_string(step).expect("a step can be written as JSON");
+    let mut digest = Digest::new();
+    digest.text(&text);
+    digest.value()
+}
+
+/// Returns every node of the cluster in order, without the clients.
+pub(crate) fn all_nodes(sim: &Cluster<'_>) -> impl Iterator<Item = ProcessId> + Clone + use<> {
+    let count = sim.observer().judge.cluster().nodes.len();
+    ProcessId::all(u16::try_from(count).expect("a scenario has at most 255 nodes"))
+}
+
+/// Returns what the records say about a node.
+pub(crate) fn state_of<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> &'a NodeState {
+    &sim.observer().judge.cluster().nodes[node.index()]
+}
+
+/// The nodes that a name stands for.
+#[derive(Clone, Debug)]
+pub(crate) struct Bound {
+    pub(crate) nodes: Vec<ProcessId>,
+    /// The highest term of these nodes when the name was bound.
+    pub(crate) term: u64,
+}
+
+/// The state of the cluster when a mark was set.
+#[derive(Clone, Debug)]
+pub(crate) struct Marked {
+    pub(crate) at: VirtualTime,
+    /// Traffic by sender and kind.
+    pub(crate) traffic: Vec<Traffic>,
+    /// Traffic by link, if it is counted.
+    pub(crate) links: LinkTraffic,
+    /// The number of leaders elected so far.
+    pub(crate) elections: u64,
+    /// The highest term of any node.
+    pub(crate) term: u64,
+    /// The highest index of any node, for each kind in the order of [`seaworthy_scenario::Which`].
+    pub(crate) indexes: [u64; 5],
+    /// The number of marks set so far, with this one.
+    pub(crate) era: u32,
+}
+
+/// What steps remember for later steps.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Memory {
+    pub(crate) names: BTreeMap<Name, Bound>,
+    pub(crate) marks: BTreeMap<Name, Marked>,
+    /// Commands that were padded when they were proposed, and the hash of the padded command.
+    pub(crate) padded: BTreeMap<String, Hash64>,
+    /// The numbers of the keys that the scenario names.
+    pub(crate) keys: BTreeMap<Key, seaworthy_kv::Key>,
+    /// The clients of the scenario.
+    pub(crate) clients: Clients,
+    pub(crate) memo: Memo,
+}
+
+/// Why a run ends early.
+#[derive(Debug)]
+pub(crate) enum Halt {
+    /// A check found a violation.
+    Found,
+    /// An expectation of the scenario was not met.
+    Failed(Violation),
+    /// A step or an inspector ended the run.
+    Stopped,
+}
+
+/// A simulated cluster, and the faults that it has had.
+pub(crate) struct Driver<'s> {
+    /// The options of the run. Do not read its steps: a recorder adds more to its own copy.
+    pub(crate) scenario: Cow<'s, Scenario>,
+    pub(crate) seed: u64,
+    pub(crate) limits: Limits,
+    pub(crate) kinds: Kinds,
+    pub(crate) sim: Cluster<'s>,
+    pub(crate) memory: Memory,
+    /// Calls that no step waited for.
+    pub(crate) open_calls: OpenCalls,
+    /// Until when every node must notice that its clock was set back.
+    pub(crate) jumps_show_until: Option<VirtualTime>,
+    pub(crate) damages: Damages,
+    pub(crate) operated: Operated,
+    /// How often each step has drawn, by the hash of its text.
+    pub(crate) drawn: BTreeMap<u64, u64>,
+    /// The path of the current step in the scenario.
+    pub(crate) path: StepPath,
+    /// The executed steps, if the caller wants them.
+    pub(crate) log: Option<Log>,
+    /// When to switch to another seed.
+    pub(crate) reseed: Option<Reseed>,
+    pub(crate) inspector: Option<Inspector<'s>>,
+}
+
+impl<'s> Driver<'s> {
+    /// Creates a run that has not begun.
+    pub(crate) fn new(
+        scenario: Cow<'s, Scenario>,
+        seed: u64,
+        limits: Limits,
+        kinds: Kinds,
+        sim: Cluster<'s>,
+    ) -> Self {
+        let limits = limits.within(&scenario);
+        let keys = build::keys::numbers(&scenario);
+        let memory = Memory { keys, clients: Clients::of(&scenario), ..Memory::default() };
+
+        Self {
+            scenario,
+            seed,
+            limits,
+            kinds,
+            sim,
+            memory,
+            open_calls: OpenCalls::default(),
+            jumps_show_until: None,
+            damages: Damages::default(),
+            operated: Operated::default(),
+            drawn: BTreeMap::new(),
+            path: StepPath::default(),
+            log: None,
+            reseed: None,
+            inspector: None,
+        }
+    }
+
+    /// Starts the processes.
+    pub(crate) fn boot(&mut self) -> Result<(), Halt> {
+        self.waive_unlisted();
+        let down = self.scenario.down.clone();
+        let begins = |process: &ProcessId| !down.contains(&process.0);
+        if down.is_empty() {
+            self.sim.boot_all();
+        } else {
+            for process in ProcessId::all(self.sim.count()).filter(begins) {
+                self.inject(&Fault::Restart { process })?;
+            }
+        }
+        self.check()?;
+        self.waive_for_uneven_leases();
+        self.waive_for_initial_clocks();
+        Ok(())
+    }
+
+    /// Stops the run if a check found a violation or a call returned something unexpected.
+    pub(crate) fn check(&mut self) -> Result<(), Halt> {
+        self.inspect_if_due()?;
+        self.follow_disks();
+        if !self.sim.observer().judge.violations().is_empty() {
+            return Err(Halt::Found);
+        }
+        self.check_open_calls()
+    }
+
+    /// Tells the oracles something, as a record.
+    pub(crate) fn direct(&mut self, directive: Directive) {
+        self.sim.declare(directive.into());
+    }
+
+    pub(crate) fn now(&self) -> Stamp {
+        Stamp { number: self.sim.records(), at: self.sim.now() }
+    }
+
+    /// Returns a violation at the current step.
+    pub(crate) fn failed(&self, node: Option<ProcessId>, facts: Facts) -> Halt {
+        self.failed_at(&self.path.text(), node, facts)
+    }
+
+    /// Returns a violation at `path` in the scenario.
+    pub(crate) fn failed_at(&self, path: &str, node: Option<ProcessId>, facts: Facts) -> Halt {
+        Halt::Failed(Violation::of(facts, self.now(), node).in_step(path))
+    }
+
+    /// Returns the violation for a current step that cannot be executed.
+    pub(crate) fn impossible(&self, reason: impl Into<String>) -> Halt {
+        self.failed(None, Facts::StepImpossible { reason: reason.into() })
+    }
+
+    pub(crate) fn evaluator(&self) -> Evaluator<'_> {
+        Evaluator { sim: &self.sim, kinds: &self.kinds, memory: &self.memory }
+    }
+
+    /// Returns the random draws of a step. They depend on the seed, on the text of the step and on how often it was reached,
+    /// so that they stay the same when another step is removed from the scenario.
+    pub(crate) fn draws(&mut self, step: &impl serde::Serialize) -> RandomStream {
+        let which = hash_of(step);
+        let times = self.drawn.entry(which).or_default();
+        *times += 1;
+        RandomStream::new(self.seed ^ times.rotate_left(32), "steps", which)
+    }
+
+    /// Adds a mark to the record, for its readers. Most runs have none, so pass a text that is not formatted yet.
+    pub(crate) fn annotate(&mut self, text: impl fmt::Display) {
+        self.sim.caption(text);
+    }
+
+    /// Injects a fault. A restart first waives the properties that depend on lost data.
+    pub(crate) fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
+        if let Fault::Restart { process } = *fault
+            && process.0 < self.scenario.nodes
+            && !self.sim.is_up(process)
+        {
+            self.waive_for_restart(process);
+        }
+        self.sim.inject(fault).map_err(|why| self.impossible(why.to_string()))
+    }
+
+    /// Sends a request to a process. Returns false if the process is down.
+    pub(crate) fn request(&mut self, process: ProcessId, request: Request) -> bool {
+        self.sim.request(process, request)
+    }
+
+    /// Keeps the timers of a node from firing.
+    pub(crate) fn hold_timers(&mut self, node: ProcessId) {
+        TIMERS.into_iter().for_each(|timer| self.sim.timer(node, timer).hold());
+    }
+
+    /// Lets the timers of a node run again.
+    pub(crate) fn release_timers(&mut self, node: ProcessId) {
+        TIMERS.into_iter().for_each(|timer| self.sim.timer(node, timer).release());
+    }
+}

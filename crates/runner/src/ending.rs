@@ -1,0 +1,146 @@
+//! Ends a run after its steps: checks liveness, runs the drills, waits for open calls and makes the outcome.
+
+use crate::drills::Drills;
+use crate::liveness::{Caveats, Liveness};
+use crate::step_path::StepPath;
+use crate::{Done, Driver, Executor, Halt, Observers, Outcome, Verdict, all_nodes};
+use seaworthy_checker::record::Directive;
+use seaworthy_scenario::{End, Expect, Live};
+use sim_core::Stamp;
+
+/// Ends a run whose steps had the result `played`. Returns the outcome, and the log of steps if there is one.
+pub(crate) fn finish(
+    mut executor: Executor<'_>,
+    end: &End,
+    played: Result<(), Halt>,
+) -> (Outcome, Vec<Done>) {
+    let mut ending = Ending::default();
+    let ended = ending.run(&mut executor, end, played);
+
+    let driver = &mut executor.driver;
+    let failure = match driver.tolerate(ended) {
+        // This happened before any waiver.
+        Ok(()) => driver.sim.observer().judge.invalid_snapshot(),
+        Err(Halt::Failed(violation)) => Some(violation),
+        Err(Halt::Found | Halt::Stopped) => None,
+    };
+    if let Some(violation) = &failure {
+        driver.annotate(format_args!("{}: {}", violation.property, violation.what));
+        driver.show_threads();
+    }
+
+    driver.waive_for_missing_entries();
+    driver.direct(Directive::End { failure });
+
+    let done = driver.log.take().map(|log| log.done).unwrap_or_default();
+    (ending.outcome(executor.driver), done)
+}
+
+/// What the end of a run adds to its outcome.
+#[derive(Default)]
+struct Ending {
+    /// When the steps were done and the liveness check began.
+    began: Option<Stamp>,
+    caveats: Caveats,
+    drills: Drills,
+}
+
+impl Ending {
+    fn run(&mut self, executor: &mut Executor<'_>, end: &End, played: Result<(), Halt>) -> Result<(), Halt> {
+        match (played, end) {
+            (Ok(()), End::Live(live)) => {
+                self.begin(executor)?;
+                let checked = self.check_liveness_and_service(executor, live);
+                executor.driver.tolerate(checked)?;
+            }
+            (Ok(()), End::Stop(_)) => note_steps_done(&mut executor.driver),
+            (Err(Halt::Stopped), _) => {}
+            (Err(halt), _) => return Err(halt),
+        }
+
+        let driver = &mut executor.driver;
+        if let End::Live(live) = end {
+            let why = "it needs the liveness check, and disks that kept their data";
+            self.drills.skip_rest(driver, &live.drills, why);
+        }
+
+        driver.path = StepPath::named("end");
+        driver.finish_calls()
+    }
+
+    /// Notes that the liveness check begins, and releases the state machines that steps hold.
+    fn begin(&mut self, executor: &mut Executor<'_>) -> Result<(), Halt> {
+        self.began = Some(executor.driver.now());
+        if let Some(inspector) = &mut executor.driver.inspector {
+            inspector.is_ending = true;
+        }
+
+        executor.release_applies()?;
+        note_steps_done(&mut executor.driver);
+        Ok(())
+    }
+
+    fn check_liveness_and_service(&mut self, executor: &mut Executor<'_>, live: &Live) -> Result<(), Halt> {
+        let mut liveness = Liveness::new(&mut executor.driver, live);
+        let checked = liveness.check();
+        self.caveats = liveness.caveats;
+
+        let Some(core) = checked? else { return Ok(()) };
+        self.drills.run(executor, &live.drills, &core)
+    }
+
+    fn outcome(self, driver: Driver<'_>) -> Outcome {
+        let Driver { scenario, seed, kinds, sim, .. } = driver;
+        let (records, at, digest) = (sim.records(), sim.now(), sim.digest());
+        let program_caveats = crate::programs::caveats(&sim);
+        let (checkpoints, stats) = (sim.checkpoints().to_vec(), sim.stats().clone());
+        let files =
+            all_nodes(&sim).flat_map(|node| kinds[node].files().iter().map(move |file| (node, *file)));
+        let misdirected = files.map(|(node, file)| sim.misdirected_appends(node, file)).sum();
+        let program = all_nodes(&sim).find_map(|node| kinds[node].declaration().program());
+
+        let Observers { judge, stats: collector, .. } = sim.into_observer();
+        let violations = judge.verdict();
+        let verdict = match scenario.expect {
+            Expect::Pass if violations.is_empty() => Verdict::Passed,
+            Expect::Violation(property) if violations.iter().any(|found| found.property == property) => {
+                Verdict::FailedAsExpected(property)
+            }
+            Expect::Violation(property) if violations.is_empty() => Verdict::FailedToFail(property),
+            Expect::Pass | Expect::Violation(_) => Verdict::Failed,
+        };
+
+        let happened = collector.conclude(&judge, misdirected, at);
+        Outcome {
+            seed,
+            verdict,
+            violations,
+            notes: judge.notes().to_vec(),
+            voided: judge.waivers().to_vec(),
+            causes: judge.causes().to_vec(),
+            recognition: None,
+            tolerated: judge.tolerated().to_vec(),
+            lost_entry: judge.lost_entry(),
+            refusals: judge.refusals().map(|(node, error)| (node, error.to_string())).collect(),
+            excused: self.caveats.excused,
+            healed_instead: self.caveats.healed_instead,
+            skipped_drills: self.drills.skipped,
+            program_caveats,
+            service_checks: judge.service_counts(),
+            happened,
+            ending: self.began,
+            at,
+            records,
+            digest,
+            checkpoints,
+            stats,
+        }
+        .with_recognition(program.map(|program| program.recognition.clone()))
+    }
+}
+
+/// Separates the statistics of the steps from those of the end.
+fn note_steps_done(driver: &mut Driver<'_>) {
+    let committed = driver.sim.observer().judge.committed_log().last_index();
+    driver.sim.observer_mut().stats.steps_done(committed);
+}

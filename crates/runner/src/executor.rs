@@ -1,0 +1,114 @@
+//! Executes lists of steps on a driver.
+//!
+//! Owns the state that only steps need. What each kind of step does is in `steps/`.
+
+use crate::explore::Begun;
+use crate::{Driver, Halt};
+use seaworthy_scenario::{If, Predicate, Step};
+use sim_core::ProcessId;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Executes steps.
+pub(crate) struct Executor<'s> {
+    pub(crate) driver: Driver<'s>,
+    /// The nodes whose state machines are held.
+    pub(crate) held_applies: BTreeSet<ProcessId>,
+    /// The number of calls that steps requested, by client.
+    pub(crate) calls_made: BTreeMap<ProcessId, u64>,
+    /// The number of commands that all `provoke` steps have proposed.
+    pub(crate) provoked_commands: u64,
+    /// The round of the innermost `repeat`, from 1; 0 outside.
+    round: u32,
+    /// The steps that have begun, if a search needs them to return to a moment of the run.
+    pub(crate) begun: Option<Vec<Begun>>,
+}
+
+impl<'s> Executor<'s> {
+    pub(crate) const fn new(driver: Driver<'s>) -> Self {
+        Self {
+            driver,
+            held_applies: BTreeSet::new(),
+            calls_made: BTreeMap::new(),
+            provoked_commands: 0,
+            round: 0,
+            begun: None,
+        }
+    }
+
+    /// Starts the processes, and executes the steps of a scenario.
+    pub(crate) fn start(&mut self, steps: &[Step]) -> Result<(), Halt> {
+        self.driver.boot()?;
+        self.all(steps, "steps")
+    }
+
+    /// Executes a list of steps.
+    pub(crate) fn all(&mut self, steps: &[Step], list: impl Into<Cow<'static, str>>) -> Result<(), Halt> {
+        let list = list.into();
+        for (index, step) in steps.iter().enumerate() {
+            self.step_at(list.clone(), index, step)?;
+        }
+        Ok(())
+    }
+
+    /// Executes the step at `index` of a list.
+    pub(crate) fn step_at(&mut self, list: Cow<'static, str>, index: usize, step: &Step) -> Result<(), Halt> {
+        self.as_step(list, index, |executor| {
+            let numbered = executor.in_this_round(step);
+            let step = numbered.as_ref().unwrap_or(step);
+            executor.note_begun(step);
+            executor.step(step)
+        })
+    }
+
+    /// Runs `action` as the step at `index` of a list, and checks the run after it.
+    pub(crate) fn as_step(
+        &mut self,
+        list: Cow<'static, str>,
+        index: usize,
+        action: impl FnOnce(&mut Self) -> Result<(), Halt>,
+    ) -> Result<(), Halt> {
+        self.driver.path.push(list, index);
+        self.driver.step_begins()?;
+
+        action(self)?;
+
+        self.driver.step_ends()?;
+        self.driver.check()?;
+        self.driver.path.pop();
+        Ok(())
+    }
+
+    /// Returns the step with `{round}` replaced by the number of the round, if it contains that.
+    fn in_this_round(&self, step: &Step) -> Option<Step> {
+        const STILL_VALID: &str = "a text with a number in it is still a text";
+        if self.round == 0 {
+            return None;
+        }
+        match step {
+            // Their inner steps get here one by one, and those of a `repeat` have rounds of their own.
+            Step::Repeat(_) | Step::Choose(_) => None,
+            Step::If(condition) => {
+                let that = Predicate::from_json(&self.numbered(&condition.that)?).expect(STILL_VALID);
+                Some(Step::If(If { that, ..condition.clone() }))
+            }
+            step => Some(Step::from_json(&self.numbered(step)?).expect(STILL_VALID)),
+        }
+    }
+
+    /// Returns the value as JSON with the number of the round, if it contains `{round}`.
+    fn numbered(&self, value: &impl serde::Serialize) -> Option<String> {
+        let text = serde_json::to_string(value).ok().filter(|text| text.contains("{round}"))?;
+        Some(text.replace("{round}", &self.round.to_string()))
+    }
+
+    pub(crate) fn repeat(&mut self, times: u32, steps: &[Step]) -> Result<(), Halt> {
+        let outer = self.round;
+        for round in 1..=times {
+            self.round = round;
+            self.all(steps, format!("repeat({round}).steps"))?;
+        }
+        self.round = outer;
+        Ok(())
+    }
+}
