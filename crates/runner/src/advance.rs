@@ -1,10 +1,19 @@
 //! Advances virtual time: for a span, until a predicate holds, or until the run must be inspected or reseeded.
 
 use crate::predicates::{Evaluator, reads_clock_or_traffic};
-use crate::{Cluster, Driver, Halt, Reseed};
+use crate::{Cluster, Driver, Halt, Limits, Reseed};
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::Predicate;
 use sim_core::{Span, VirtualTime};
+
+/// The shortest `sleep` that a scenario may have.
+pub(crate) const SLEEP_MIN: Span = Span::from_nanos(1);
+
+/// Returns whether a check has found a violation, or the run has used up its events.
+#[inline(always)]
+fn must_halt(sim: &Cluster<'_>, limits: Limits) -> bool {
+    !sim.observer().judge.violations().is_empty() || sim.stats().events >= limits.events_max
+}
 
 impl Driver<'_> {
     /// Advances time by `span`.
@@ -45,11 +54,51 @@ impl Driver<'_> {
     fn run_evaluating(
         &mut self,
         until: VirtualTime,
+        stop: impl FnMut(&Evaluator<'_>) -> bool,
+    ) -> Result<bool, Halt> {
+        self.waive_for_hidden_jumps(until);
+        let stopped = self.run_events(until, stop)?;
+        self.check_after_events(stopped)?;
+        Ok(stopped)
+    }
+
+    /// Advances time by at most `within`, and calls `stop` after the last event of each instant.
+    ///
+    /// Has the same effect as [`advance`](Self::advance) by the span that it leaves in `passed`, which is at least 1 ns. No
+    /// waiver for a hidden clock jump may become due on the way, because `advance` records that before its first event.
+    pub(crate) fn advance_by_instants(
+        &mut self,
+        within: Span,
+        passed: &mut Span,
+        stop: &mut dyn FnMut(&Evaluator<'_>) -> bool,
+    ) -> Result<(), Halt> {
+        let began = self.sim.now();
+        let deadline = began.after(within);
+
+        loop {
+            let has_event = self.run_events(deadline, |_| true)?;
+            *passed = if has_event { self.sim.now().since(began).max(SLEEP_MIN) } else { within };
+
+            if !must_halt(&self.sim, self.limits) {
+                self.run_events(began.after(*passed), |_| false)?;
+            }
+            if must_halt(&self.sim, self.limits) || stop(&self.evaluator()) || *passed == within {
+                return self.check_after_events(false);
+            }
+        }
+    }
+
+    /// Executes events until `until`, until the run must halt or until `stop` returns true. Returns whether `stop` did.
+    ///
+    /// This is the only loop over the events of a run.
+    fn run_events(
+        &mut self,
+        until: VirtualTime,
         mut stop: impl FnMut(&Evaluator<'_>) -> bool,
     ) -> Result<bool, Halt> {
-        let events_max = self.limits.events_max;
+        let limits = self.limits;
         let mut stopped = false;
-        self.waive_for_hidden_jumps(until);
+
         // What a step did before it lets time pass counts as an event, and so does a timer that it fired.
         self.reseed_if_due();
         self.inspect_if_due()?;
@@ -60,23 +109,27 @@ impl Driver<'_> {
             let Self { sim, kinds, memory, .. } = self;
             sim.run(until, |sim| {
                 stopped = stop(&Evaluator { sim, kinds, memory });
-                is_over = stopped
-                    || !sim.observer().judge.violations().is_empty()
-                    || sim.stats().events >= events_max;
+                is_over = stopped || must_halt(sim, limits);
                 is_over || sim.records() >= pauses_after
             });
             let has_paused = self.reseed_if_due() | self.inspect_if_due()?;
             if is_over || !has_paused {
-                break;
+                return Ok(stopped);
             }
         }
+    }
+
+    /// Checks the run after time has passed. The limit of events does not fail a wait that has reached its goal.
+    fn check_after_events(&mut self, has_reached_goal: bool) -> Result<(), Halt> {
         // No node starts while time passes, so this is early enough to notice lost and damaged data.
         self.check()?;
-        if !stopped && self.sim.stats().events >= events_max {
+
+        let events = self.limits.events_max;
+        if !has_reached_goal && self.sim.stats().events >= events {
             // Without the step: which one it is depends on the limit.
-            return Err(self.failed_at("", None, Facts::EventLimit { events: events_max }));
+            return Err(self.failed_at("", None, Facts::EventLimit { events }));
         }
-        Ok(stopped)
+        Ok(())
     }
 
     /// Switches to the next seed if the run has reached that point. Returns whether it has.

@@ -45,7 +45,7 @@ pub(crate) fn state_of<'a>(sim: &'a Cluster<'_>, node: ProcessId) -> &'a NodeSta
 }
 
 /// The nodes that a name stands for.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Bound {
     pub(crate) nodes: Vec<ProcessId>,
     /// The highest term of these nodes when the name was bound.

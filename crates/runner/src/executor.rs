@@ -4,6 +4,7 @@
 
 use crate::explore::Begun;
 use crate::{Driver, Halt};
+use seaworthy_checker::record;
 use seaworthy_scenario::{If, Predicate, Step};
 use sim_core::ProcessId;
 use std::borrow::Cow;
@@ -16,6 +17,8 @@ pub(crate) struct Executor<'s> {
     pub(crate) held_applies: BTreeSet<ProcessId>,
     /// The number of calls that steps requested, by client.
     pub(crate) calls_made: BTreeMap<ProcessId, u64>,
+    /// The result of the last `call` step that waited.
+    pub(crate) last_call: Option<record::Outcome>,
     /// The number of commands that all `provoke` steps have proposed.
     pub(crate) provoked_commands: u64,
     /// The round of the innermost `repeat`, from 1; 0 outside.
@@ -30,6 +33,7 @@ impl<'s> Executor<'s> {
             driver,
             held_applies: BTreeSet::new(),
             calls_made: BTreeMap::new(),
+            last_call: None,
             provoked_commands: 0,
             round: 0,
             begun: None,

@@ -56,6 +56,7 @@ mod outcome;
 mod predicates;
 mod programs;
 mod provoke;
+mod recorder;
 mod request_tracker;
 mod run;
 mod run_stats;
@@ -78,6 +79,7 @@ pub use {
     inspector::{Inspection, Inspector},
     observers::{Cluster, Observers},
     predicates::Evaluator,
+    recorder::{Ended, Recorder},
     request_tracker::RequestTracker,
     run_stats::{CallMeter, StatsCollector},
 };

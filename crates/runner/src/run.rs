@@ -1,10 +1,12 @@
 //! Configures and starts a run.
 
+use crate::build::Purpose;
 use crate::schedule::Log;
 use crate::{
     Done, Driver, DynObserver, Executor, Inspector, Limits, Manner, Outcome, Unavailable, build, ending,
 };
 use seaworthy_checker::record::{MessageFacts, Note};
+use seaworthy_checker::violation::Facts;
 use seaworthy_node::Implementation;
 use seaworthy_scenario::Scenario;
 use sim_core::Observer;
@@ -37,6 +39,7 @@ pub struct Run<'a> {
     steps: Option<&'a mut Vec<Done>>,
     reseed: Option<Reseed>,
     inspector: Option<Inspector<'a>>,
+    failure: Option<Facts>,
 }
 
 /// The point at which a run switches to another seed.
@@ -61,6 +64,7 @@ impl<'a> Run<'a> {
             steps: None,
             reseed: None,
             inspector: None,
+            failure: None,
         }
     }
 
@@ -116,6 +120,13 @@ impl<'a> Run<'a> {
         self
     }
 
+    /// Fails the run with `facts` after its last step, instead of running its end. Has no effect if the run ends earlier.
+    #[doc(hidden)]
+    pub fn failing_with(mut self, facts: Facts) -> Self {
+        self.failure = Some(facts);
+        self
+    }
+
     /// Runs the scenario to its end, to the first violation or to the limit of events.
     ///
     /// # Errors
@@ -123,10 +134,12 @@ impl<'a> Run<'a> {
     /// If the scenario names a node or an injected bug that this build does not have, if the node's program does not start,
     /// or if an [`implementation`](Self::implementation) does not fit the cluster.
     pub fn run(self) -> Result<Outcome, Unavailable> {
-        let Self { scenario, seed, limits, implementations, observer, manner, steps, reseed, inspector } =
-            self;
+        let Self {
+            scenario, seed, limits, implementations, observer, manner, steps, reseed, inspector, ..
+        } = self;
         let kinds = build::kinds(scenario, &implementations)?;
-        let sim = build::cluster(scenario, &kinds, seed, observer, inspector.is_some())?;
+        let purpose = if inspector.is_some() { Purpose::Inspection } else { Purpose::Run };
+        let sim = build::cluster(scenario, &kinds, seed, observer, purpose)?;
         let log = (steps.is_some() || manner != Manner::default()).then(|| Log::new(manner));
 
         let mut driver = Driver::new(Cow::Borrowed(scenario), seed, limits, kinds.clone(), sim);
@@ -135,7 +148,13 @@ impl<'a> Run<'a> {
         driver.inspector = inspector;
 
         let mut executor = Executor::new(driver);
-        let played = executor.start(&scenario.steps);
+        let mut played = executor.start(&scenario.steps);
+        if played.is_ok()
+            && let Some(facts) = self.failure
+        {
+            played = Err(executor.driver.failed(None, facts));
+        }
+
         let (outcome, done) = ending::finish(executor, &scenario.end, played);
 
         kinds.check_available()?;

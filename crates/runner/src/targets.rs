@@ -11,7 +11,7 @@ impl Evaluator<'_> {
     /// Returns the nodes that `target` means now, sorted and without duplicates.
     ///
     /// Random targets need `draws`, and fail without them.
-    pub(crate) fn resolve(
+    pub fn resolve(
         &self,
         target: &Target,
         draws: Option<&mut RandomStream>,
@@ -123,7 +123,7 @@ impl Evaluator<'_> {
     }
 
     /// Returns the leader of the highest term.
-    pub(crate) fn leader(&self) -> Option<ProcessId> {
+    pub fn leader(&self) -> Option<ProcessId> {
         let all = all_nodes(self.sim);
         let leaders = all.filter_map(|node| Some((self.node(node).leader_of?, node)));
         // Only a broken cluster has two in one term; the first one counts then.

@@ -12,18 +12,53 @@ const OWN_FIRST: u32 = 1_000_000;
 
 /// Returns the number of every key that the steps name.
 pub(crate) fn numbers(scenario: &Scenario) -> BTreeMap<Key, kv::Key> {
-    let mut keys = Vec::new();
-    of_steps(&scenario.steps, &mut keys);
-    let given: BTreeSet<u32> = keys.iter().filter_map(Key::number).collect();
     let mut numbers = BTreeMap::new();
-    let mut own = (OWN_FIRST..).filter(|number| !given.contains(number));
-    for key in &keys {
-        if !numbers.contains_key(key) {
-            let number = key.number().or_else(|| own.next()).expect("there are more numbers than names");
-            numbers.insert(key.clone(), kv::Key(number));
-        }
-    }
+    Numbering::default().extend(&mut numbers, &scenario.steps);
     numbers
+}
+
+/// The numbers that keys have taken so far.
+pub(crate) struct Numbering {
+    /// The numbers that names such as `k7` state.
+    given: BTreeSet<u32>,
+    /// The lowest number that the next other name may get.
+    next: u32,
+}
+
+impl Default for Numbering {
+    fn default() -> Self {
+        Self { given: BTreeSet::new(), next: OWN_FIRST }
+    }
+}
+
+impl Numbering {
+    /// Adds the keys of further steps to `numbers`. Returns false if one states the number that an earlier name got: all keys
+    /// must then be numbered again.
+    pub(crate) fn extend(&mut self, numbers: &mut BTreeMap<Key, kv::Key>, steps: &[Step]) -> bool {
+        let mut keys = Vec::new();
+        of_steps(steps, &mut keys);
+
+        for number in keys.iter().filter_map(Key::number) {
+            let is_new = self.given.insert(number);
+            if is_new && (OWN_FIRST..self.next).contains(&number) {
+                return false;
+            }
+        }
+
+        for key in keys {
+            numbers
+                .entry(key)
+                .or_insert_with_key(|key| kv::Key(key.number().unwrap_or_else(|| self.take_free())));
+        }
+        true
+    }
+
+    fn take_free(&mut self) -> u32 {
+        let free = (self.next..=u32::MAX).find(|number| !self.given.contains(number));
+        let number = free.expect("there are more numbers than names");
+        self.next = number + 1;
+        number
+    }
 }
 
 fn of_steps(steps: &[Step], keys: &mut Vec<Key>) {

@@ -145,13 +145,24 @@ pub(crate) fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) ->
     }
 }
 
+/// What a simulation is built for. This decides what it tracks, and changes no event.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// Executes only the steps of its scenario.
+    Run,
+    /// May be cloned, and asked for any predicate.
+    Inspection,
+    /// Executes steps that are not known yet.
+    Recording,
+}
+
 /// Returns the simulation of a scenario, before any process starts.
 pub(crate) fn cluster<'w>(
     scenario: &Scenario,
     kinds: &Kinds,
     seed: u64,
     observer: DynObserver<'w>,
-    may_be_cloned: bool,
+    purpose: Purpose,
 ) -> Result<Cluster<'w>, Unavailable> {
     let mutation = mutation(scenario)?;
     let founders = first_membership(scenario);
@@ -159,18 +170,19 @@ pub(crate) fn cluster<'w>(
         .map(|node| {
             let (kind, options) = (&kinds[node], scenario.options_of(node.0));
             let config = node_config(node, &founders, &options, mutation);
-            (kind.process(config, may_be_cloned), rules(kind, &options, scenario.strict))
+            (kind.process(config, purpose == Purpose::Inspection), rules(kind, &options, scenario.strict))
         })
         .unzip();
     let clients = Clients::of(scenario);
     let configs: Vec<_> = nodes.into_iter().chain(clients.configs(scenario)).collect();
     let bystanders = u16::try_from(configs.len()).unwrap_or(u16::MAX) - scenario.nodes;
     let settings = Settings { link: scenario.network.quality(), bystanders, ..Settings::default() };
-    let requests = RequestTracker::new(scenario.nodes, clients::binds_an_answering_node(&scenario.steps));
+    let tracks_servers = purpose == Purpose::Recording || clients::binds_an_answering_node(&scenario.steps);
+    let requests = RequestTracker::new(scenario.nodes, tracks_servers);
     let disks = (0..scenario.nodes).map(|node| scenario.storage.of(node));
     let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
-    // An inspector can ask for any predicate.
-    stats.links = (may_be_cloned || LinkTraffic::is_needed_by(&scenario.steps)).then(LinkTraffic::default);
+    stats.links =
+        (purpose != Purpose::Run || LinkTraffic::is_needed_by(&scenario.steps)).then(LinkTraffic::default);
     stats.bootstraps = kinds.any_differs(Difference::Bootstraps);
     if kinds.any_differs(Difference::ConfigurationOnApply) {
         stats.expect_configurations_on_apply();

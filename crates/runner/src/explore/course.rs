@@ -70,7 +70,8 @@ impl<'s> Course<'s> {
             );
             return Err(Unavailable { name: node.label(), message });
         }
-        let sim = build::cluster(scenario, &kinds, seed, DynObserver::new(&mut dangers), false)?;
+        let sim =
+            build::cluster(scenario, &kinds, seed, DynObserver::new(&mut dangers), build::Purpose::Run)?;
         let driver = Driver::new(Cow::Borrowed(scenario), seed, limits, kinds, sim);
         let mut executor = Executor::new(driver);
         executor.begun = Some(Vec::new());

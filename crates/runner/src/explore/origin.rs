@@ -64,7 +64,13 @@ impl Origin {
     /// Runs a scenario to the end of its steps, and holds everything there.
     pub(super) fn at_end_of(mut scenario: Scenario) -> Result<Self, Unavailable> {
         let kinds = build::kinds(&scenario, &BTreeMap::new())?;
-        let sim = build::cluster(&scenario, &kinds, scenario.seed.0, DynObserver::new(()), true)?;
+        let sim = build::cluster(
+            &scenario,
+            &kinds,
+            scenario.seed.0,
+            DynObserver::new(()),
+            build::Purpose::Inspection,
+        )?;
         let driver =
             Driver::new(Cow::Borrowed(&scenario), scenario.seed.0, Limits::of(&scenario), kinds, sim);
         let mut executor = Executor::new(driver);

@@ -63,7 +63,8 @@ fn run(steps: &str, end: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
         Scenario::parse("kinds.json", &text).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
     let kinds = Kinds(vec![Arc::new(InServer::Builtin), Arc::new(InServer::Builtin), Arc::new(OnlyLog)]);
     let mut records = Vec::new();
-    let sim = build::cluster(&scenario, &kinds, seed, DynObserver::new(&mut records), false).unwrap();
+    let sim =
+        build::cluster(&scenario, &kinds, seed, DynObserver::new(&mut records), build::Purpose::Run).unwrap();
     let driver = Driver::new(Cow::Borrowed(&scenario), seed, Limits::default(), kinds, sim);
     let mut executor = Executor::new(driver);
     let played = executor.start(&scenario.steps);

@@ -93,7 +93,7 @@ pub(crate) fn reads_clock_or_traffic(predicate: &Predicate) -> bool {
     }
 }
 
-impl Evaluator<'_> {
+impl<'a> Evaluator<'a> {
     /// Whether `predicate` holds.
     pub fn holds(&self, predicate: &Predicate) -> bool {
         self.ask(predicate, false).is_ok()
@@ -104,7 +104,8 @@ impl Evaluator<'_> {
         self.ask(predicate, true)
     }
 
-    pub(crate) fn node(&self, node: ProcessId) -> &NodeState {
+    /// Returns what the records say about a node.
+    pub fn node(&self, node: ProcessId) -> &'a NodeState {
         &self.sim.observer().judge.cluster().nodes[node.index()]
     }
 

@@ -85,6 +85,7 @@ impl Executor<'_> {
         self.driver.wait_for(&open, longest)?;
         let result = self.driver.checked_result(&open)?;
         self.driver.sim.observer_mut().requests.forget_call(open.client, open.number);
+        self.last_call = Some(result.outcome);
         self.bind_result(call.bind.as_ref(), result.by.into_iter().collect(), "no node answered the call")
     }
 

@@ -25,7 +25,7 @@ fn scenario() -> Scenario {
 /// Returns a run after its steps.
 fn played(scenario: &Scenario) -> Driver<'_> {
     let kinds = build::kinds(scenario, &Default::default()).unwrap();
-    let sim = build::cluster(scenario, &kinds, 1, DynObserver::new(()), true).unwrap();
+    let sim = build::cluster(scenario, &kinds, 1, DynObserver::new(()), build::Purpose::Inspection).unwrap();
     let mut executor = Executor::new(Driver::new(Cow::Borrowed(scenario), 1, Limits::default(), kinds, sim));
     executor.start(&scenario.steps).unwrap();
     executor.driver.path = StepPath::named("end");
