@@ -12,9 +12,9 @@ use sim_core::{Latency, RandomStream, Ratio};
 
 /// Draws the scenario of a seed.
 #[must_use]
-pub(super) fn draw(seed: u64) -> Scenario {
+pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let features = Features::draw(seed).without_faults();
-    let mut scenario = swarm::cluster(seed, features);
+    let mut scenario = swarm::cluster(seed, nodes, features);
     let mut stream = stream_for(seed, "aimed");
     let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
     let nodes = scenario.nodes;

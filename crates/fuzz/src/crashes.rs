@@ -11,6 +11,9 @@ use seaworthy_scenario::{
 };
 use sim_core::{InFlight, Latency, RandomStream};
 
+/// The number of nodes that the steps name, and the usual size of the cluster.
+pub(crate) const NODES_MIN: u16 = 3;
+
 /// The most storage operations of one sweep.
 const OPERATIONS_MAX: u64 = 64;
 
@@ -34,17 +37,18 @@ fn campaign(node: u16) -> Step {
 }
 
 /// Returns a step that runs unless a node is down. A node with a bug may have stopped early.
-fn if_all_up(step: Step) -> Step {
-    if_any(Target::Up, 3, vec![step])
+fn if_all_up(nodes: u16, step: Step) -> Step {
+    if_any(Target::Up, nodes.into(), vec![step])
 }
 
-fn compact(node: u16) -> [Step; 3] {
+fn compact(node: u16, nodes: u16) -> [Step; 3] {
     let compact = Step::Compact(Compact { nodes: Target::node(node), keep: 0 });
-    [if_all_up(Step::Snapshot(one(node))), sleep(5), if_all_up(compact)]
+    [if_all_up(nodes, Step::Snapshot(one(node))), sleep(5), if_all_up(nodes, compact)]
 }
 
-/// Draws a cluster of three without other faults, in which one node crashes at a random point of one operation.
-pub(super) fn draw(seed: u64) -> Scenario {
+/// Draws a cluster without other faults, in which one node crashes at a random point of one operation.
+pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
+    let nodes = nodes.unwrap_or(NODES_MIN);
     let stream = &mut stream_for(seed, "crashes");
     let features = Features {
         members: false,
@@ -54,7 +58,7 @@ pub(super) fn draw(seed: u64) -> Scenario {
         ..Features::draw(seed).without_faults()
     };
     let mut scenario =
-        Scenario { nodes: 3, network: NetworkOptions::default(), ..swarm::cluster(seed, features) };
+        Scenario { network: NetworkOptions::default(), ..swarm::cluster(seed, Some(nodes), features) };
     scenario.network.latency = Latency::Uniform(MS(1), MS(2));
     scenario.storage = StorageOptions::default();
     // Followers must vote although they have a leader.
@@ -64,12 +68,12 @@ pub(super) fn draw(seed: u64) -> Scenario {
     let mut steps = vec![campaign(0), sleep(20), write(stream, 0, "a"), sleep(20)];
     if stream.coin() {
         steps.extend([
-            if_all_up(Step::Snapshot(Nodes { nodes: Target::All })),
+            if_all_up(nodes, Step::Snapshot(Nodes { nodes: Target::All })),
             write(stream, 0, "b"),
             sleep(20),
         ]);
     }
-    let (victim, operation) = operation(stream, &mut steps);
+    let (victim, operation) = operation(stream, nodes, &mut steps);
     let when = *stream.pick(&[CrashPoint::Before, CrashPoint::Before, CrashPoint::Torn]);
     let keep = (when == CrashPoint::Before).then(|| positions(stream.below(16)));
     let coming = OperationRef::Coming(stream.between(1, 12));
@@ -91,14 +95,14 @@ pub(super) fn draw(seed: u64) -> Scenario {
 }
 
 /// Adds the steps that prepare an operation. Returns the node that writes, and the steps that start the operation.
-fn operation(stream: &mut RandomStream, steps: &mut Vec<Step>) -> (u16, Vec<Step>) {
+fn operation(stream: &mut RandomStream, nodes: u16, steps: &mut Vec<Step>) -> (u16, Vec<Step>) {
     let (any, in_flight) = (*stream.pick(&[0, 1]), InFlight::Drop);
     let isolate = |node| Step::Isolate(Isolate { nodes: Target::node(node), in_flight });
     match stream.weighted(&[2, 3, 3, 2, 2, 1]) {
         // It installs a snapshot.
         0 => {
             steps.extend([isolate(2), write(stream, 0, "c"), sleep(20)]);
-            steps.extend(compact(0));
+            steps.extend(compact(0, nodes));
             (2, vec![Step::Heal, write(stream, 0, "d")])
         }
         // It enters a new term, and replaces entries by others or by a snapshot.
@@ -111,12 +115,12 @@ fn operation(stream: &mut RandomStream, steps: &mut Vec<Step>) -> (u16, Vec<Step
                 write(stream, 1, "d"),
                 sleep(20),
             ]);
-            steps.extend(compact(1).into_iter().filter(|_| stream.below(4) > 0));
+            steps.extend(compact(1, nodes).into_iter().filter(|_| stream.below(4) > 0));
             (0, vec![Step::Heal, write(stream, 1, "e")])
         }
         // It takes a snapshot and compacts its log, while it appends.
         2 => {
-            let [snapshot, pause, compact] = compact(any);
+            let [snapshot, pause, compact] = compact(any, nodes);
             (any, vec![snapshot, write(stream, 0, "c"), pause, compact])
         }
         // It recovers from a torn write.
@@ -128,7 +132,7 @@ fn operation(stream: &mut RandomStream, steps: &mut Vec<Step>) -> (u16, Vec<Step
                 when: CrashPoint::Torn,
                 keep: None,
             }));
-            steps.extend([if_all_up(Step::Snapshot(one(any)))].into_iter().filter(|_| stream.coin()));
+            steps.extend([if_all_up(nodes, Step::Snapshot(one(any)))].into_iter().filter(|_| stream.coin()));
             steps.extend([write(stream, 0, "c"), sleep(10)]);
             (any, vec![Step::Restart(one(any)), write(stream, 0, "d")])
         }
@@ -203,7 +207,7 @@ mod tests {
     #[test]
     fn a_sweep_tries_each_operation_with_each_subset_and_a_torn_write() {
         let mut tried = Vec::new();
-        let found = sweep_with(&draw(1), |varied| {
+        let found = sweep_with(&draw(1, None), |varied| {
             let Some(Step::CrashAt(crash)) = varied.steps.iter().rfind(|step| step.verb() == "crash_at")
             else {
                 panic!()
@@ -223,7 +227,7 @@ mod tests {
     fn every_sweep_ends_after_a_few_operations_and_finds_nothing_in_the_correct_node() {
         for seed in 0..12 {
             let mut runs = 0;
-            let found = sweep_with(&draw(seed), |varied| {
+            let found = sweep_with(&draw(seed, None), |varied| {
                 runs += 1;
                 let outcome = Run::new(varied).seed(seed).run().unwrap();
                 (!outcome.verdict.as_expected(), outcome.stats.lost_at_crash_point)

@@ -11,8 +11,8 @@ const STATES: [u32; 2] = [25, 400];
 const SWEEP_RARITY: u64 = 20;
 
 /// Draws a short run with few messages in flight, so that a small budget covers several events.
-pub(super) fn draw(seed: u64) -> Scenario {
-    let mut scenario = Scenario { workload: None, ..reactive::draw(seed) };
+pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
+    let mut scenario = Scenario { workload: None, ..reactive::draw(seed, nodes) };
     scenario.steps.truncate(1);
     scenario
 }

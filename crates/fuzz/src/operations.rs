@@ -54,13 +54,13 @@ impl Kind {
 }
 
 /// Draws the scenario of a seed.
-pub(super) fn draw(seed: u64) -> Scenario {
+pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let stream = &mut stream_for(seed, "operations");
     let (kind, _) = Kind::WEIGHTS[stream.weighted(&Kind::WEIGHTS.map(|(_, weight)| weight))];
     let mut scenario = if kind.fits_random_faults() && stream.below(3) == 0 {
-        swarm::draw(seed)
+        swarm::draw(seed, nodes)
     } else {
-        reactive::draw(seed)
+        reactive::draw(seed, nodes)
     };
     let (node, nodes) = (random_node(stream, scenario.nodes), scenario.nodes);
     let groups = match kind {

@@ -127,19 +127,24 @@ pub fn draw(seed: u64) -> Scenario {
 /// Draws the scenario of a seed with one strategy. The scenario's name contains the name of the strategy.
 #[must_use]
 pub fn draw_by(strategy: Strategy, seed: u64) -> Scenario {
+    draw_sized(strategy, seed, None)
+}
+
+/// Draws like [`draw_by`], with this number of nodes if one is given.
+pub(crate) fn draw_sized(strategy: Strategy, seed: u64, nodes: Option<u16>) -> Scenario {
     let strategy = strategy.of(seed);
     let mut scenario = match strategy {
         Strategy::Portfolio => unreachable!("a seed picks one of the others"),
-        Strategy::Swarm => swarm::draw(seed),
-        Strategy::Priority => priority::draw(seed),
-        Strategy::Race => race::draw(seed),
-        Strategy::Aimed => aimed::draw(seed),
-        Strategy::Splice => splice::draw(seed),
-        Strategy::Reactive => reactive::draw(seed),
-        Strategy::Explore => explore::draw(seed),
-        Strategy::Sizes => sizes::draw(seed),
-        Strategy::Operations => operations::draw(seed),
-        Strategy::Crashes => crashes::draw(seed),
+        Strategy::Swarm => swarm::draw(seed, nodes),
+        Strategy::Priority => priority::draw(seed, nodes),
+        Strategy::Race => race::draw(seed, nodes),
+        Strategy::Aimed => aimed::draw(seed, nodes),
+        Strategy::Splice => splice::draw(seed, nodes),
+        Strategy::Reactive => reactive::draw(seed, nodes),
+        Strategy::Explore => explore::draw(seed, nodes),
+        Strategy::Sizes => sizes::draw(seed, nodes),
+        Strategy::Operations => operations::draw(seed, nodes),
+        Strategy::Crashes => crashes::draw(seed, nodes),
     };
     scenario.name = format!("fuzz_{strategy}");
     scenario
@@ -149,12 +154,22 @@ pub fn draw_by(strategy: Strategy, seed: u64) -> Scenario {
 /// its own. For a node with a previous version, three of four scenarios have a rolling upgrade or downgrade.
 #[must_use]
 pub fn draw_for(strategy: Strategy, seed: u64, node: &Declaration) -> Scenario {
+    draw_sized_for(strategy, seed, None, node)
+}
+
+/// Draws like [`draw_for`], with this number of nodes if one is given.
+pub(crate) fn draw_sized_for(
+    strategy: Strategy,
+    seed: u64,
+    nodes: Option<u16>,
+    node: &Declaration,
+) -> Scenario {
     let is_unwanted =
         matches!(strategy.of(seed), Strategy::Sizes | Strategy::Operations) && !node.has(Feature::Operations);
     let mut scenario = match node.program() {
-        Some(program) if strategy == Strategy::Portfolio => programs::draw(seed, node, program),
-        None if strategy == Strategy::Portfolio && is_unwanted => draw_by(Strategy::Swarm, seed),
-        _ => draw_by(strategy, seed),
+        Some(program) if strategy == Strategy::Portfolio => programs::draw(seed, nodes, node, program),
+        None if strategy == Strategy::Portfolio && is_unwanted => draw_sized(Strategy::Swarm, seed, nodes),
+        _ => draw_sized(strategy, seed, nodes),
     };
     if node.previous().is_some() && stream_for(seed, "versions").below(4) > 0 {
         operations::add_upgrade(seed, &mut scenario);

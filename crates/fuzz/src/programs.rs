@@ -72,9 +72,10 @@ struct Drawing {
 }
 
 /// Draws the scenario of a seed.
-pub(super) fn draw(seed: u64, node: &Declaration, program: &Program) -> Scenario {
+pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, program: &Program) -> Scenario {
     let mut stream = stream_for(seed, "program");
-    let mut scenario = Scenario::new("fuzz_portfolio", *stream.pick(&[3, 3, 5]));
+    let nodes = nodes.unwrap_or_else(|| *stream.pick(&[3, 3, 5]));
+    let mut scenario = Scenario::new("fuzz_portfolio", nodes);
     scenario.seed = Seed(seed);
     if let Some((heartbeat, timeout)) = program.timing {
         scenario.raft.heartbeat = Span::from_nanos(heartbeat);

@@ -10,12 +10,12 @@ use sim_core::{Latency, RandomStream, Ratio, Span};
 
 /// Draws the scenario of a seed.
 #[must_use]
-pub(super) fn draw(seed: u64) -> Scenario {
+pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for(seed, "race");
     let mut features = Features::draw(seed).without_faults();
     // A snapshot that is overtaken by entries is a race too.
     features.snapshots |= stream.coin();
-    let mut scenario = swarm::cluster(seed, features);
+    let mut scenario = swarm::cluster(seed, nodes, features);
     let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
     let percent = |stream: &mut RandomStream, least, most| {
         Ratio::from_percent(u32::try_from(stream.between(least, most)).unwrap_or(0))

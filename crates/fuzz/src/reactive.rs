@@ -11,11 +11,11 @@ use sim_core::{Latency, RandomStream, Ratio, Span};
 
 /// Draws the scenario of a seed.
 #[must_use]
-pub(super) fn draw(seed: u64) -> Scenario {
+pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for(seed, "reactive");
     let drawn = Features::draw(seed).without_faults();
     let features = Features { uneven: false, members: stream.coin(), clients: stream.below(3) == 0, ..drawn };
-    let mut scenario = swarm::cluster(seed, features);
+    let mut scenario = swarm::cluster(seed, nodes, features);
     // Fast links let more happen within a lease or a timeout. Drills are harder on slow ones.
     let has_drill = matches!(&scenario.end, End::Live(live) if !live.drills.is_empty());
     let latency = Latency::Uniform(MS(1), MS(if has_drill { 10 } else { *stream.pick(&[1, 2, 5]) }));

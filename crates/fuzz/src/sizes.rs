@@ -18,10 +18,10 @@ const BITS: [u32; 12] = [7, 8, 8, 14, 15, 16, 16, 24, 31, 32, 32, 48];
 const PARTS_MAX: u64 = 24;
 
 /// Draws the scenario of a seed.
-pub(super) fn draw(seed: u64) -> Scenario {
+pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let stream = &mut stream_for(seed, "sizes");
     let is_reactive = stream.below(3) > 0;
-    let mut scenario = if is_reactive { reactive::draw(seed) } else { swarm::draw(seed) };
+    let mut scenario = if is_reactive { reactive::draw(seed, nodes) } else { swarm::draw(seed, nodes) };
     scenario.storage.capacity = None;
     scenario.storage.nodes.values_mut().for_each(|disk| disk.capacity = None);
     if stream.below(4) > 0 {

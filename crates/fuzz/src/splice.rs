@@ -4,7 +4,7 @@
 //! This changes the scenario, not the random draws behind it, so the remaining steps keep their meaning. Steps that damage
 //! disks or break Raft's fault model are removed, because only their own strategy knows which of them may be combined.
 
-use crate::portfolio::{Strategy, draw_by};
+use crate::portfolio::{Strategy, draw_sized};
 use crate::swarm::MS;
 use crate::{random_node, stream_for};
 use seaworthy_scenario::{NodeKey, Predicate, Scenario, Sleep, Step, Target};
@@ -18,9 +18,9 @@ const PINS_MAX: usize = 100;
 
 /// Draws the scenario of a seed.
 #[must_use]
-pub(super) fn draw(seed: u64) -> Scenario {
+pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for(seed, "splice");
-    let mut parent = || draw_by(*stream.pick(&PARENTS), stream.bits());
+    let mut parent = || draw_sized(*stream.pick(&PARENTS), stream.bits(), nodes);
     let (one, other) = (parent(), parent());
     combine(seed, &mut stream, one, other)
 }
@@ -180,12 +180,12 @@ fn switch(stream: &mut RandomStream, scenario: &mut Scenario) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run_seed;
+    use crate::{draw_by, run_seed};
 
     /// Even after many combinations, a scenario stays valid and does not grow without limit.
     #[test]
     fn combined_scenarios_are_valid_reproducible_and_bounded() {
-        let mut scenario = draw(run_seed(3, 0));
+        let mut scenario = draw(run_seed(3, 0), None);
         for index in 1..400 {
             let seed = run_seed(3, index);
             let other = draw_by(Strategy::Aimed, seed);

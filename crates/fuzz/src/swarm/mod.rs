@@ -98,9 +98,9 @@ impl Features {
 }
 
 /// Draws a cluster with its options, links, disks, clocks, clients and configuration. Nothing happens in it yet.
-pub(crate) fn cluster(seed: u64, features: Features) -> Scenario {
+pub(crate) fn cluster(seed: u64, nodes: Option<u16>, features: Features) -> Scenario {
     let mut size = stream_for(seed, "size");
-    let nodes = [1, 2, 3, 4, 5, 7][size.weighted(&[1, 3, 54, 6, 33, 3])];
+    let nodes = nodes.unwrap_or_else(|| [1, 2, 3, 4, 5, 7][size.weighted(&[1, 3, 54, 6, 33, 3])]);
     let mut scenario = Scenario::new("fuzz", nodes);
     scenario.seed = seaworthy_scenario::Seed(seed);
     options::draw(&mut stream_for(seed, "options"), features, &mut scenario);
@@ -128,11 +128,11 @@ pub(crate) fn horizon(stream: &mut RandomStream, scenario: &Scenario, short: (u6
 
 /// Draws the scenario of a seed.
 #[must_use]
-pub(crate) fn draw(seed: u64) -> Scenario {
+pub(crate) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let features = Features::draw(seed);
     let stream_for = |name: &str| stream_for(seed, name);
     let mut stream = stream_for("swarm");
-    let mut scenario = cluster(seed, features);
+    let mut scenario = cluster(seed, nodes, features);
     let nodes = scenario.nodes;
     let horizon = horizon(&mut stream, &scenario, (500, 1_600));
     let mut timeline = Timeline::default();

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 /// The scenarios on which coverage is measured.
 fn four_hundred() -> impl Iterator<Item = Scenario> {
-    (0..400).map(|index| draw(run_seed(1, index)))
+    (0..400).map(|index| draw(run_seed(1, index), None))
 }
 
 fn each_step(steps: &[Step], see: &mut impl FnMut(&Step)) {
@@ -83,7 +83,8 @@ fn varied<T: Serialize + JsonSchema>(drawn: &[T], usual: &T) -> (BTreeSet<String
 #[test]
 fn every_option_is_drawn() {
     // Only `sizes` draws bandwidths.
-    let scenarios: Vec<Scenario> = four_hundred().chain((0..100).map(crate::sizes::draw)).collect();
+    let scenarios: Vec<Scenario> =
+        four_hundred().chain((0..100).map(|seed| crate::sizes::draw(seed, None))).collect();
     let each = || scenarios.iter();
     let own = |scenario: &Scenario, node| match scenario.node_options.get(&seaworthy_scenario::NodeKey(node))
     {
@@ -131,7 +132,7 @@ fn every_kind_of_core_is_drawn() {
 fn slow_disks_return_to_the_settings_of_the_scenario() {
     let (mut slowed, mut changed, mut as_others) = (0, 0, 0);
     // Few scenarios have both a disk with its own settings and a change of its crash mode.
-    for scenario in (0..2_000).map(|index| draw(run_seed(1, index))) {
+    for scenario in (0..2_000).map(|index| draw(run_seed(1, index), None)) {
         for node in 0..scenario.nodes {
             let own = scenario.storage.of(node);
             let process = ProcessId(node);
@@ -168,15 +169,15 @@ fn slow_disks_return_to_the_settings_of_the_scenario() {
 fn a_seed_draws_one_scenario() {
     for index in 0..200 {
         let seed = run_seed(7, index);
-        assert_eq!(draw(seed), draw(seed));
-        assert_ne!(draw(seed).steps, draw(seed + 1).steps);
+        assert_eq!(draw(seed, None), draw(seed, None));
+        assert_ne!(draw(seed, None).steps, draw(seed + 1, None).steps);
     }
 }
 
 #[test]
 fn a_drawn_scenario_can_be_saved_and_read() {
     for index in 0..400 {
-        let scenario = draw(run_seed(1, index));
+        let scenario = draw(run_seed(1, index), None);
         let text = serde_json::to_string_pretty(&scenario).unwrap();
         let read = Scenario::parse("drawn.json", &text)
             .unwrap_or_else(|error| panic!("{}\n{text}", error.render(false, 100)));
@@ -188,8 +189,8 @@ fn a_drawn_scenario_can_be_saved_and_read() {
 fn a_drawn_run_can_be_repeated() {
     for index in 0..100 {
         let seed = run_seed(2, index);
-        let one = Run::new(&draw(seed)).seed(seed).limits(LIMITS).run().unwrap();
-        assert_eq!(Run::new(&draw(seed)).seed(seed).limits(LIMITS).run().unwrap(), one);
+        let one = Run::new(&draw(seed, None)).seed(seed).limits(LIMITS).run().unwrap();
+        assert_eq!(Run::new(&draw(seed, None)).seed(seed).limits(LIMITS).run().unwrap(), one);
     }
 }
 
@@ -198,7 +199,7 @@ fn everything_happens_in_enough_runs() {
     let mut tally = Tally::default();
     for index in 0..600 {
         let seed = run_seed(3, index);
-        tally.add(&Run::new(&draw(seed)).seed(seed).limits(LIMITS).run().unwrap(), true);
+        tally.add(&Run::new(&draw(seed, None)).seed(seed).limits(LIMITS).run().unwrap(), true);
     }
     let text = tally.text();
     // Some scenarios end before a commit is possible.
