@@ -18,11 +18,13 @@
 //! ```
 //!
 //! [`draw`] mixes all strategies, and [`draw_by`] uses one [`Strategy`]. [`Tally`] counts what the runs have covered.
+//! A [`Scope`] narrows what is drawn.
 
 mod aimed;
 mod canary;
 mod coverage;
 mod crashes;
+mod duration;
 mod explore;
 mod insert;
 mod operations;
@@ -32,6 +34,7 @@ mod priority;
 mod programs;
 mod race;
 mod reactive;
+mod scope;
 mod sizes;
 mod splice;
 mod swarm;
@@ -44,6 +47,7 @@ pub use coverage::{Coverage, States};
 pub use explore::explored;
 pub use plan::step_of;
 pub use portfolio::{Strategy, draw, draw_by, draw_for};
+pub use scope::{FaultKind, OptionsChange, Scope, ScopeError};
 pub use splice::splice;
 pub use tally::Tally;
 #[doc(hidden)]

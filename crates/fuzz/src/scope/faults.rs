@@ -1,0 +1,107 @@
+//! Removes the excluded kinds of fault from a drawn scenario.
+
+use super::{FaultKind, kinds, retain_drills, retain_steps};
+use seaworthy_scenario::{Core, End, NetworkOptions, Reaction, Scenario, Step, Trigger};
+use sim_core::{Bandwidth, Latency, Span};
+
+/// A healthy link carries this many messages in a row within the shortest election timeout: 10ms each at the default.
+const MESSAGES_PER_TIMEOUT: u64 = 15;
+
+/// A healthy disk completes this many writes in a row within the shortest election timeout.
+const WRITES_PER_TIMEOUT: u64 = 100;
+
+/// Keeps only the faults of these kinds.
+pub(super) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
+    let allows = |needed: &[FaultKind]| needed.iter().all(|kind| allowed.contains(kind));
+
+    retain_steps(&mut scenario.steps, &mut |step| {
+        if let Step::Provoke(chain) = step {
+            retain_choices(&mut chain.on, Trigger::ALL, kinds::of_trigger, allows);
+            retain_choices(&mut chain.with, Reaction::ALL, kinds::of_reaction, allows);
+        }
+        allows(kinds::of_step(step))
+    });
+    scenario.pins.retain(|pin| allows(kinds::of_step(&Step::Pin(pin.clone()))));
+
+    if !allows(&[FaultKind::Messages]) {
+        repair_network(scenario);
+    }
+    if !allows(&[FaultKind::Disks]) {
+        speed_up_disks(scenario);
+    }
+    if !allows(&[FaultKind::Disks, FaultKind::Crashes]) {
+        remove_capacities(scenario);
+    }
+    if !allows(&[FaultKind::Crashes]) {
+        scenario.down.clear();
+    }
+    if !allows(&[FaultKind::Clocks]) {
+        scenario.clocks.clear();
+    }
+    if !allows(&[FaultKind::Membership]) {
+        scenario.members = None;
+    }
+
+    retain_drills(scenario, |drill| allows(kinds::of_drill(drill)));
+    if let End::Live(live) = &mut scenario.end
+        && !allows(kinds::OF_QUORUM_ENDING)
+    {
+        live.core = Core::All;
+    }
+}
+
+/// Keeps the allowed triggers or reactions of a chain. A list that loses all its faults gets all allowed choices instead.
+fn retain_choices<T: Copy>(
+    choices: &mut Vec<T>,
+    all: &[T],
+    kinds_of: fn(T) -> &'static [FaultKind],
+    allows: impl Fn(&[FaultKind]) -> bool,
+) {
+    let is_allowed = |choice: &T| allows(kinds_of(*choice));
+
+    // An empty list stands for all choices.
+    let drawn = if choices.is_empty() { all } else { &choices[..] };
+    if drawn.iter().all(is_allowed) {
+        return;
+    }
+
+    choices.retain(is_allowed);
+    if choices.iter().all(|choice| kinds_of(*choice).is_empty()) {
+        *choices = all.iter().copied().filter(is_allowed).collect();
+    }
+}
+
+fn repair_network(scenario: &mut Scenario) {
+    let timeout = scenario.raft.election_timeout.0;
+    let latency = healthy(scenario.network.latency, timeout, MESSAGES_PER_TIMEOUT);
+
+    scenario.network = NetworkOptions { latency, fifo: scenario.network.fifo, ..NetworkOptions::default() };
+}
+
+fn speed_up_disks(scenario: &mut Scenario) {
+    let timeout = scenario.raft.election_timeout.0;
+    let storage = &mut scenario.storage;
+
+    storage.write = healthy(storage.write, timeout, WRITES_PER_TIMEOUT);
+    storage.notice = healthy(storage.notice, timeout, WRITES_PER_TIMEOUT);
+    storage.bandwidth = Bandwidth::UNLIMITED;
+    storage.nodes.clear();
+}
+
+fn remove_capacities(scenario: &mut Scenario) {
+    scenario.storage.capacity = None;
+    scenario.storage.nodes.retain(|_, disk| {
+        disk.capacity = None;
+        !disk.is_empty()
+    });
+}
+
+/// Returns `latency` if it always fits `count` times into `timeout`, else a latency that does.
+fn healthy(latency: Latency, timeout: Span, count: u64) -> Latency {
+    let longest = timeout.nanos().div_ceil(count);
+    if latency.longest().nanos() <= longest {
+        return latency;
+    }
+
+    Latency::Uniform(Span::from_nanos(longest.div_ceil(10)), Span::from_nanos(longest))
+}

@@ -1,0 +1,220 @@
+//! Narrows the search to some cluster sizes, options, kinds of fault and sizes.
+//!
+//! The strategies know only the number of nodes. This module fits the scenario that they have drawn to the rest of the scope,
+//! and draws again if it cannot. So no strategy can override the scope, and a search without one pays nothing.
+
+mod error;
+mod faults;
+mod kinds;
+mod options;
+mod sizes;
+#[cfg(test)]
+mod tests;
+mod timing;
+
+pub use error::ScopeError;
+pub use kinds::FaultKind;
+
+use crate::portfolio::{draw_sized, draw_sized_for};
+use crate::{Strategy, crashes, duration, stream_for};
+use core::fmt;
+use seaworthy_node::Declaration;
+use seaworthy_scenario::{Drill, End, NODES_MAX, RaftOptions, Scenario, Seed, Step};
+use sim_core::Span;
+use std::sync::Arc;
+
+/// The most draws for one seed. If one draw in ten fits a scope, one seed in 10^11 finds none.
+const DRAWS_MAX: usize = 256;
+
+/// The number of draws that keep the strategy of the seed, so that conflicts do not change the shares of the portfolio.
+const DRAWS_OF_OWN_STRATEGY: usize = 32;
+
+/// A function that changes drawn options. It is called several times for a scenario, and must depend only on its argument.
+pub type OptionsChange = Arc<dyn Fn(&mut RaftOptions) + Send + Sync>;
+
+/// The scenarios that a search may draw. The default is all that `seaworthy fuzz` draws.
+#[derive(Clone, Default)]
+pub struct Scope {
+    /// How scenarios are drawn.
+    pub strategy: Strategy,
+    /// The cluster sizes, from 1 to 255. Each entry is equally likely.
+    pub nodes: Option<Vec<u16>>,
+    /// Changes the drawn options. What it sets holds on every node for the whole run.
+    ///
+    /// All drawn times, such as latencies and sleeps, change in proportion to the shortest election timeout.
+    pub options: Option<OptionsChange>,
+    /// The only kinds of fault that may occur. An empty list allows none.
+    pub faults: Option<Vec<FaultKind>>,
+    /// The most bytes that a command is padded to.
+    pub command_bytes_max: Option<u64>,
+    /// About how long the steps may last, in virtual time. The liveness check and its drills follow.
+    pub duration_max: Option<Span>,
+}
+
+impl Scope {
+    /// Draws the scenario of a seed, for the built-in node or for `node`.
+    ///
+    /// # Errors
+    ///
+    /// No scenario fits the scope.
+    pub fn draw(&self, seed: u64, node: Option<&Declaration>) -> Result<Scenario, ScopeError> {
+        self.check()?;
+
+        let nodes = self.draw_size(seed);
+        let mut conflict = None;
+        for candidate in self.candidates(seed, nodes) {
+            let mut scenario = match node {
+                Some(node) => draw_sized_for(self.strategy, candidate, nodes, node),
+                None => draw_sized(self.strategy, candidate, nodes),
+            };
+
+            match self.fit(&mut scenario, node) {
+                Ok(()) => return Ok(scenario.seeded(Seed(seed))),
+                Err(error) => conflict = Some(error),
+            }
+        }
+
+        Err(conflict.expect("there is at least one draw"))
+    }
+
+    /// Does the search of [`explored`](crate::explored) for the scenario of a seed, unless it needs an excluded kind of fault.
+    #[must_use]
+    pub fn explored(&self, seed: u64, scenario: Scenario) -> Scenario {
+        match self.check_strategy(self.strategy.of(seed), Some(scenario.nodes)) {
+            Ok(()) => crate::explored(self.strategy, seed, scenario),
+            Err(_) => scenario,
+        }
+    }
+
+    /// Finds the mistakes that need no draw.
+    fn check(&self) -> Result<(), ScopeError> {
+        if self.nodes.as_ref().is_some_and(Vec::is_empty) {
+            return Err(ScopeError::NoClusterSize);
+        }
+
+        let sizes = self.nodes.iter().flatten().copied();
+        if let Some(nodes) = sizes.clone().find(|nodes| !(1..=NODES_MAX).contains(nodes)) {
+            return Err(ScopeError::ClusterSize { nodes });
+        }
+
+        if self.allows(FaultKind::DataLoss) && !self.allows(FaultKind::Crashes) {
+            return Err(ScopeError::DataLossNeedsCrashes);
+        }
+
+        self.check_strategy(self.strategy, sizes.min())
+    }
+
+    /// Checks that a strategy has the faults and the nodes that it is about.
+    fn check_strategy(&self, strategy: Strategy, nodes: Option<u16>) -> Result<(), ScopeError> {
+        if let Some(&kind) = kinds::of_strategy(strategy).iter().find(|kind| !self.allows(**kind)) {
+            return Err(ScopeError::StrategyNeedsFault { strategy, kind });
+        }
+
+        let min = crashes::NODES_MIN;
+        if strategy == Strategy::Crashes && nodes.is_some_and(|nodes| nodes < min) {
+            return Err(ScopeError::StrategyNeedsNodes { strategy, min });
+        }
+
+        Ok(())
+    }
+
+    fn allows(&self, kind: FaultKind) -> bool {
+        self.faults.as_ref().is_none_or(|faults| faults.contains(&kind))
+    }
+
+    fn draw_size(&self, seed: u64) -> Option<u16> {
+        let sizes = self.nodes.as_ref()?;
+
+        Some(*stream_for(seed, "scope size").pick(sizes))
+    }
+
+    /// Returns the seeds to try, beginning with `seed` if its strategy suits the scope.
+    fn candidates(&self, seed: u64, nodes: Option<u16>) -> impl Iterator<Item = u64> {
+        let seeds = |name| {
+            let mut stream = stream_for(seed, name);
+            core::iter::repeat_with(move || stream.bits())
+        };
+
+        let own = self.strategy.of(seed);
+        let alike = seeds("scope alike").filter(move |other| self.strategy.of(*other) == own);
+        let preferred = core::iter::once(seed).chain(alike).take(DRAWS_OF_OWN_STRATEGY);
+
+        // This ends: `check` has accepted a single strategy, and most of the portfolio suits every scope.
+        let suits = move |other: &u64| self.check_strategy(self.strategy.of(*other), nodes).is_ok();
+        preferred.chain(seeds("scope any")).filter(suits).take(DRAWS_MAX)
+    }
+
+    /// Changes a drawn scenario so that it is within the scope.
+    fn fit(&self, scenario: &mut Scenario, node: Option<&Declaration>) -> Result<(), ScopeError> {
+        if let Some(change) = &self.options {
+            options::apply(scenario, change, node)?;
+        }
+
+        if let Some(kinds) = &self.faults {
+            faults::retain(scenario, kinds);
+        }
+
+        if let Some(max) = self.command_bytes_max {
+            sizes::limit_commands(scenario, max);
+        }
+
+        if let Some(duration) = self.duration_max {
+            let election_timeout = scenario.raft.election_timeout.0;
+            if duration < election_timeout {
+                return Err(ScopeError::ShortDuration { duration, election_timeout });
+            }
+            duration::limit(scenario, duration);
+        }
+
+        if self.options.is_some() || self.nodes.is_some() {
+            validate(scenario)?;
+        }
+
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Scope {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Scope")
+            .field("strategy", &self.strategy)
+            .field("nodes", &self.nodes)
+            .field("options", &self.options.as_ref().map(|_| format_args!("<function>")))
+            .field("faults", &self.faults)
+            .field("command_bytes_max", &self.command_bytes_max)
+            .field("duration_max", &self.duration_max)
+            .finish()
+    }
+}
+
+fn validate(scenario: &Scenario) -> Result<(), ScopeError> {
+    scenario.check().map_err(|problems| ScopeError::Invalid { problems })
+}
+
+/// Keeps the steps that `keep` accepts, also inside conditions. Strategies draw no other nested steps.
+fn retain_steps(steps: &mut Vec<Step>, keep: &mut dyn FnMut(&mut Step) -> bool) {
+    steps.retain_mut(|step| {
+        let Step::If(condition) = step else {
+            assert!(step.blocks().is_empty(), "strategies nest steps only in `if`");
+            return keep(step);
+        };
+
+        assert!(condition.otherwise.is_empty(), "a drawn `if` has one branch");
+        retain_steps(&mut condition.then, keep);
+        !condition.then.is_empty()
+    });
+}
+
+/// Visits all steps, also inside conditions.
+fn for_each_step(steps: &mut Vec<Step>, mut visit: impl FnMut(&mut Step)) {
+    retain_steps(steps, &mut |step| {
+        visit(step);
+        true
+    });
+}
+
+fn retain_drills(scenario: &mut Scenario, keep: impl Fn(Drill) -> bool) {
+    if let End::Live(live) = &mut scenario.end {
+        live.drills.retain(|drill| keep(*drill));
+    }
+}
