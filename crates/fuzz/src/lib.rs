@@ -37,6 +37,7 @@ mod reactive;
 mod scope;
 mod sizes;
 mod splice;
+mod spread;
 mod swarm;
 mod tally;
 mod timeline;
@@ -49,6 +50,7 @@ pub use plan::step_of;
 pub use portfolio::{Strategy, draw, draw_by, draw_for};
 pub use scope::{FaultKind, OptionsChange, Scope, ScopeError};
 pub use splice::splice;
+pub use spread::spread;
 pub use tally::Tally;
 #[doc(hidden)]
 pub use timeline::Timeline;
