@@ -91,7 +91,7 @@ pub use {
 pub use {
     compat::*,
     digest::{Checkpoint, Checkpoints},
-    panics::catch,
+    panics::{catch, catch as catch_panic, take_last_panic},
     ratio::RatioError,
     time::SpanError,
 };

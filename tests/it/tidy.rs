@@ -142,10 +142,23 @@ fn dependencies_between_crates_point_one_way() {
     }
 }
 
+/// The file that names all our packages, to recognize them in the location of a panic.
+const PACKAGE_TABLE: &str = "sim-core/src/panics/location.rs";
+
+#[test]
+fn the_locations_of_panics_know_every_package() {
+    let table = std::fs::read_to_string(root().join(PACKAGE_TABLE)).expect("the file is there");
+
+    for (folder, _) in LAYERS {
+        let name = folder.replace("crates/", "seaworthy-");
+        assert!(table.contains(&format!(r#"("{name}", "{folder}/")"#)), "{PACKAGE_TABLE} lacks {name}");
+    }
+}
+
 #[test]
 fn only_the_adapter_uses_the_raft_node() {
     for (path, text) in texts(&[".rs"]) {
-        if path.starts_with("sim-core/src") {
+        if path.starts_with("sim-core/src") && path != PACKAGE_TABLE {
             assert!(!text.to_lowercase().contains("raft"), "{path} mentions Raft");
         }
         let uses_node =
