@@ -1,8 +1,9 @@
-//! Text for terminals: escapes untrusted text, measures and breaks lines, and shows errors in files.
+//! Text for terminals: escapes untrusted text, measures and breaks lines, reads files and shows errors in them.
 //!
 //! Must not depend on another crate of the workspace.
 
 pub mod diagnostics;
+pub mod file;
 
 use std::borrow::Cow;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
