@@ -56,6 +56,8 @@ pub mod report;
 pub mod score;
 #[doc(hidden)]
 pub mod shrink;
+#[doc(hidden)]
+pub mod stored;
 #[cfg(feature = "strategy")]
 pub mod strategy;
 

@@ -5,9 +5,11 @@
 //! longer gives the same run. A capsule still works, because it has the drawn events: each delivery is named by sender,
 //! receiver, kind, term and number.
 
+mod describe;
 mod keep;
 mod nearby;
 mod read;
+mod regress;
 mod replay;
 mod schedule;
 #[cfg(all(test, feature = "mutations"))]
@@ -20,8 +22,9 @@ pub(crate) use keep::write;
 pub use keep::{KeepError, keep};
 #[cfg(feature = "cli")]
 pub(crate) use keep::{replace, target};
-pub use nearby::Nearby;
+pub use nearby::{NEARBY_RUNS, Nearby, NearbySearch};
 pub use read::CapsuleError;
+pub use regress::{RegressError, Regression, Standing};
 pub use replay::{Answer, Replayed};
 pub use schedule::Schedule;
 

@@ -8,8 +8,15 @@ use crate::execute::build::is_program;
 use crate::execute::{Manner, Nearest, Outcome, Run, Unavailable};
 use crate::scenario::{DeliverOne, End, Expect, Scenario, Seed, Sleep, Step};
 use crate::shrink::as_it_ran;
+use crate::text::escaped;
 use crate::violation::Property;
+use core::fmt;
 use sim_core::{RandomStream, Span};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+/// The usual number of runs in a search near a capsule.
+pub const NEARBY_RUNS: u64 = 1_000;
 
 /// What a run near a capsule shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +29,74 @@ pub enum Nearby {
     FailsOtherwise(Property),
 }
 
+/// The result of a search near a capsule.
+#[derive(Clone, Debug, Default)]
+pub struct NearbySearch {
+    /// The number of runs.
+    pub runs: u64,
+    /// The run that has the failure.
+    pub found: Option<Outcome>,
+    /// Its scenario, if that also fails when it runs to the letter.
+    pub scenario: Option<Scenario>,
+    /// Its capsule, if one was written.
+    pub capsule: Option<PathBuf>,
+    /// The number of runs that fail in another way.
+    pub other_failures: u64,
+    /// What those runs violate.
+    pub other_properties: BTreeSet<Property>,
+}
+
+impl NearbySearch {
+    /// Adds the next run.
+    pub(crate) fn add(&mut self, run: Nearby) {
+        self.runs += 1;
+
+        match run {
+            Nearby::Passes => {}
+            Nearby::FailsOtherwise(property) => {
+                self.other_failures += 1;
+                self.other_properties.insert(property);
+            }
+            Nearby::StillFails(found) => {
+                let (outcome, scenario) = *found;
+                self.found = Some(outcome);
+                self.scenario = scenario;
+            }
+        }
+    }
+}
+
+impl fmt::Display for NearbySearch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.found.is_some() {
+            write!(f, "still there, in nearby run {}", self.runs)?;
+            let Some(path) = &self.capsule else { return Ok(()) };
+            return write!(f, "; new capsule: {}", escaped(&path.to_string_lossy()));
+        }
+
+        let plural = if self.runs == 1 { "" } else { "s" };
+        write!(f, "not found in {} nearby run{plural}", self.runs)?;
+        if self.other_failures == 0 {
+            return Ok(());
+        }
+
+        let names: Vec<&str> = self.other_properties.iter().map(|property| property.name()).collect();
+        let names = names.join(", ");
+        write!(f, "; another failure in {} of them ({names}), which `fuzz` can find", self.other_failures)
+    }
+}
+
 impl Capsule {
+    /// Makes at most `runs` runs near the capsule, until one has its failure.
+    pub(super) fn search_nearby(&self, runs: u64) -> Result<NearbySearch, Unavailable> {
+        let mut search = NearbySearch::default();
+        while search.runs < runs && search.found.is_none() {
+            search.add(self.run_nearby(search.runs)?);
+        }
+
+        Ok(search)
+    }
+
     /// Makes the run with this number near the capsule. The result depends only on the capsule, the program and the number.
     ///
     /// # Errors

@@ -1,6 +1,6 @@
 //! Reads and writes capsules, and describes the result of their replay.
 
-use crate::capsule::{self, Answer, Capsule, KeepError, MinimalReproduction};
+use crate::capsule::{self, Answer, Capsule, KeepError, MinimalReproduction, Standing};
 use crate::cli::file_kind::{FileKind, mismatch};
 use crate::cli::nodes::Nodes;
 use crate::cli::output::{Output, counted, shown};
@@ -110,57 +110,17 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
     })
 }
 
-pub(crate) fn was_edited(field: &str) -> String {
-    format!(
-        "the run is reproduced, but `{field}` in the capsule does not match it: the capsule was edited, or another build wrote it"
-    )
-}
-
 /// Returns the result of a replay in words, and its exit code.
 pub(crate) fn explained(answer: &Answer, capsule: &Capsule) -> (String, Exit) {
-    match answer {
-        Answer::Reproduced => {
-            ("reproduced: the digest is the same as in the capsule".to_string(), Exit::Violation)
-        }
-        Answer::StillFails => ("still fails in the same way, by nearest match".to_string(), Exit::Violation),
-        Answer::FailsOtherwise { violation } => {
-            let what = escaped(&violation.first_line());
-            let text = format!("fails in another way: {}: {what}", violation.property);
-            (text, Exit::Violation)
-        }
-        Answer::Fixed => {
-            ("fixed: every recorded event could be repeated, and nothing fails".to_string(), Exit::Clean)
-        }
-        Answer::NotPossible { event, what } => {
-            let text = format!("event {event} of the schedule can no longer be repeated: {}", escaped(what));
-            (text, Exit::NotReproduced)
-        }
-        Answer::OtherViolation => {
-            let text = "the run is reproduced, but it or its minimal reproduction violates something other than the capsule says";
-            (text.to_string(), Exit::NotReproduced)
-        }
-        Answer::Edited { field } => (was_edited(field), Exit::NotReproduced),
-        Answer::StoryDiffers { divergence } => (
-            format!("the run is reproduced, but its minimal reproduction is not: {divergence}"),
-            Exit::NotReproduced,
-        ),
-        Answer::Differs { divergence, event } => {
-            let mut lines = vec![format!("not reproduced: {divergence}")];
-            match event {
-                Some((number, there, here)) => {
-                    lines.push(format!("event {number} is the first that differs"));
-                    lines.push(format!("  in the capsule: {}", escaped(there)));
-                    lines.push(format!("  in this run:    {}", escaped(here)));
-                }
-                None if capsule.has_no_schedule() => {
-                    lines.push(
-                        "the capsule has no schedule to compare, because the run was too long".to_string(),
-                    );
-                }
-                None => lines.push("the events are the same, but the nodes reacted differently".to_string()),
-            }
-            (lines.join("\n  "), Exit::NotReproduced)
-        }
+    (answer.describe(capsule), exit_of(Standing::of(answer, false)))
+}
+
+/// Returns the exit code for the result of a replay.
+pub(crate) const fn exit_of(standing: Standing) -> Exit {
+    match standing {
+        Standing::AsExpected => Exit::Clean,
+        Standing::Unexpected => Exit::Violation,
+        Standing::NotReproduced => Exit::NotReproduced,
     }
 }
 

@@ -5,16 +5,13 @@ use crate::cli::args::{Check, Schema, SchemaFormat};
 use crate::cli::file_kind::{FileKind, mismatch};
 use crate::cli::output::{Output, shown};
 use crate::cli::run::program;
-use crate::cli::{Exit, Failure, embedded, text_file};
-use crate::execute::unknown_name;
+use crate::cli::{Exit, Failure, embedded};
 use crate::report::quoted;
 use crate::scenario::{self, LibraryFile, Scenario, ScenarioError, Spelling, Step};
+use crate::stored;
 use crate::text::{escaped, short};
 use crate::violation::Violation;
 use std::path::{Path, PathBuf};
-
-/// The maximum size of a capsule in bytes.
-pub(crate) const CAPSULE_MAX: u64 = 64 << 20;
 
 /// Returns the scenario files: a directory stands for all files in it and below it, sorted by name.
 pub(crate) fn find(files: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
@@ -33,7 +30,7 @@ fn find_any(what: &str, files: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
         if !examples.is_empty() {
             found.extend(examples);
         } else if file.is_dir() {
-            collect(file, &mut found);
+            found.extend(stored::files_in(file));
         } else {
             found.push(file.clone());
         }
@@ -46,34 +43,12 @@ fn find_any(what: &str, files: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
     Ok(found)
 }
 
-/// Adds the files below a directory. One that cannot be read is added itself: reading it then reports the error.
-fn collect(folder: &Path, found: &mut Vec<PathBuf>) {
-    let entries: std::io::Result<Vec<_>> = std::fs::read_dir(folder).and_then(Iterator::collect);
-    let Ok(entries) = entries else { return found.push(folder.to_path_buf()) };
-    let mut paths: Vec<PathBuf> = entries.into_iter().map(|entry| entry.path()).collect();
-    paths.sort();
-    for path in paths {
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        if path.is_symlink() && path.is_dir() {
-            // Links to directories may form a loop.
-            continue;
-        }
-        if path.is_dir() {
-            collect(&path, found);
-        } else if path.metadata().is_ok_and(|there| !there.is_file()) {
-            // Reading a pipe could block forever. A broken link is added, so that reading it reports the error.
-        } else if (name.ends_with(".json") && !name.ends_with(".schema.json")) || name.ends_with(".jsonc") {
-            found.push(path);
-        }
-    }
-}
-
 /// Reads the text of a scenario or a capsule, from a file or from the examples.
 pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
     if let Some(example) = embedded::example(path) {
         return example.map_err(|why| Failure::file(path, why));
     }
-    text_file::read_text(path, CAPSULE_MAX).map_err(|error| {
+    stored::read_text(path).map_err(|error| {
         let program = quoted(&program());
         // The manual names the examples by their paths in the repository.
         let advice = match path.strip_prefix("scenarios").map(Path::to_string_lossy) {
@@ -141,7 +116,7 @@ fn read_with_text(path: &Path, output: &Output) -> Result<(Scenario, String), Fa
 
 /// Reads a scenario from a text, which came from `path`.
 pub(crate) fn parse(path: &Path, text: &str, output: &Output) -> Result<Scenario, Failure> {
-    Scenario::of_bytes(path, text.as_bytes(), unknown_name).map_err(|error| invalid(path, &error, output))
+    stored::parse_scenario(path, text).map_err(|error| invalid(path, &error, output))
 }
 
 fn invalid(path: &Path, error: &ScenarioError, output: &Output) -> Failure {

@@ -1,6 +1,5 @@
 //! The limits of each command, for the page docs/performance.md.
 
-use super::files::CAPSULE_MAX;
 use super::play::KEPT_MAX;
 use super::{results, show};
 use crate::campaign_results::{CHUNK, CHUNKS_MAX};
@@ -10,6 +9,7 @@ use crate::external;
 use crate::kv::Workload;
 use crate::linear;
 use crate::scenario::{NODES_MAX, SIZE_MAX, STEPS_MAX};
+use crate::stored::CAPSULE_MAX;
 use sim_core::ProcessId;
 
 /// Returns the limits: the commands, and what they refuse more of.

@@ -8,10 +8,11 @@ pub(crate) use connection::{connection, disconnect, print_json, run_in_order, wa
 use crate::cli::output::{Output, shown};
 use crate::cli::project::{Accepted, NamedNode, Project, Source};
 use crate::cli::{Exit, Failure, go};
-use crate::execute::{adapt_written, build, skip_reason};
+use crate::execute::build;
 use crate::node::{BUILTIN, Declaration, Implementation};
 use crate::report::{argument, quoted};
-use crate::scenario::{Expect, Scenario};
+use crate::scenario::Scenario;
+use crate::stored::{self, Fitted};
 use crate::text::diagnostics::did_you_mean;
 use crate::text::escaped;
 use clap::{Args, ValueEnum};
@@ -314,28 +315,12 @@ impl Nodes {
         if self.chosen.is_none() {
             self.check_started(path, scenario.implementation.as_deref())?;
         }
-        let own = scenario.implementation.as_deref().map(build::named_implementation).transpose();
-        let node = match &self.chosen {
-            Some(chosen) => chosen,
-            None => own.as_ref().map_err(|error| Failure::file(path, error))?.as_ref().unwrap_or(&self.usual),
-        };
-        let node = node.declaration();
-        if mutation.is_some() {
-            scenario.mutation = None;
+
+        match stored::fit(scenario, self.chosen.as_ref(), &self.usual, mutation.map(String::as_str)) {
+            Ok(Fitted::Ready) => Ok(None),
+            Ok(Fitted::Skipped(reason)) => Ok(Some(reason)),
+            Err(error) => Err(Failure::file(path, error)),
         }
-        // A reproduction on this node runs strictly: shrinking may have added steps that the node ignores.
-        if scenario.expect != Expect::Pass && matches!(&own, Ok(Some(own)) if own.declaration() == node) {
-            scenario.implementation = node.label_in_files();
-        } else if let Some(reason) = skip_reason(scenario, node) {
-            return Ok(Some(reason));
-        } else {
-            adapt_written(scenario, node);
-        }
-        if mutation.is_some() {
-            scenario.mutation = mutation.cloned();
-        }
-        build::mutation(scenario).map_err(|error| Failure::file(path, error))?;
-        Ok(None)
     }
 
     /// Does the same for a command with a single scenario, which has nothing to do if that is skipped.

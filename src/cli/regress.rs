@@ -1,18 +1,15 @@
 //! Replays capsules as a regression suite: fixed bugs must stay fixed, and injected bugs must still fail.
 
-use crate::capsule::{Answer, Capsule, Replayed};
+use crate::capsule::{Answer, Capsule, Regression, Replayed};
 use crate::cli::args::{Format, NearbyOptions, Regress};
-use crate::cli::capsules::{about, explained, read, word};
+use crate::cli::capsules::{about, exit_of, read, word};
 use crate::cli::junit::{self, Finding, Package};
-use crate::cli::nearby::Search;
 use crate::cli::nodes::{self, NodeArgs, Nodes};
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::progress::Watch;
 use crate::cli::subject::replay_of;
-use crate::cli::{Exit, Failure, files};
-use crate::execute::build::is_program;
+use crate::cli::{Exit, Failure, files, nearby};
 use crate::report::Replay;
-use crate::text::escaped;
 use quick_junit::TestCase;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -112,76 +109,15 @@ struct Checked {
 fn check(
     path: &Path,
     nodes: &Nodes,
-    (nearby, written): (&NearbyOptions, &mut BTreeSet<PathBuf>),
+    (options, written): (&NearbyOptions, &mut BTreeSet<PathBuf>),
     output: &mut Output,
 ) -> Result<Checked, Failure> {
     let capsule = read(path, nodes)?;
-    let property = capsule.violation.property;
-    let node = capsule.scenario.implementation.as_deref().and_then(crate::node::find);
-    if node.is_some_and(|node| node.declaration().program().is_some_and(|program| !program.checks(property)))
-    {
-        return Err(Failure::file(
-            path,
-            format!("{property} is no longer checked for this program; `nodes` says why"),
-        ));
-    }
-    let mut replayed = capsule.replay().map_err(|error| Failure::file(path, error))?;
-    // An injected bug must still fail; every other bug was fixed.
-    let is_injected = capsule.scenario.mutation.is_some();
-    let is_program = is_program(&capsule.scenario);
-    // An edit of a program also moves the lines in its capsule.
-    let is_edited =
-        matches!(replayed.answer, Answer::StoryDiffers { .. } | Answer::Edited { .. }) && is_program;
-    if is_edited || (matches!(replayed.answer, Answer::Differs { .. }) && (is_program || !is_injected)) {
-        // After a fix the same seed gives another run, so follow the recorded schedule instead.
-        let approximate = capsule.replay_approximately().map_err(|error| Failure::file(path, error))?;
-        if is_program || !matches!(approximate.answer, Answer::NotPossible { .. }) {
-            replayed = approximate;
-        }
-    }
-    let may_search = is_program && !matches!(replayed.answer, Answer::Reproduced | Answer::OtherViolation);
-    let search = may_search.then(|| Search::near(&capsule, nearby, written, output)).transpose();
-    let search = search.map_err(|error| Failure::file(path, error))?;
-    match search.as_ref().map(|search| &search.found) {
-        Some(Some(outcome)) => replayed = Replayed { answer: Answer::StillFails, outcome: outcome.clone() },
-        // A fix is likely to make the schedule impossible.
-        Some(None) if matches!(replayed.answer, Answer::NotPossible { .. }) => {
-            replayed.answer = Answer::Fixed
-        }
-        _ => {}
-    }
-    let exit = match (&replayed.answer, is_injected) {
-        (Answer::Reproduced | Answer::StillFails, true) | (Answer::Fixed, false) => Exit::Clean,
-        (Answer::Reproduced | Answer::StillFails, false)
-        | (Answer::Fixed, true)
-        | (Answer::FailsOtherwise { .. }, _) => Exit::Violation,
-        (
-            Answer::Differs { .. }
-            | Answer::StoryDiffers { .. }
-            | Answer::OtherViolation
-            | Answer::Edited { .. }
-            | Answer::NotPossible { .. },
-            _,
-        ) => Exit::NotReproduced,
-    };
-    let note = capsule.version_note();
-    let mut result = match (&replayed.answer, is_injected) {
-        (Answer::Reproduced | Answer::StillFails, true) => "its injected bug is still found".to_string(),
-        (Answer::Fixed, true) => "its injected bug is no longer found".to_string(),
-        (Answer::Fixed, false) => "fixed".to_string(),
-        (answer, _) => explained(answer, &capsule).0,
-    };
-    result = match (&search, &replayed.answer) {
-        (Some(search), Answer::FailsOtherwise { .. }) => format!("{}; its schedule {result}", search.text()),
-        (Some(search), Answer::StillFails) if search.found.is_none() => format!("still there: {result}"),
-        (Some(search), _) if is_injected => format!("{result}: {}", search.text()),
-        (Some(search), _) => search.text(),
-        (None, Answer::Reproduced) if is_program => format!("still there; {result}"),
-        (None, _) => result,
-    };
-    if let Some(note) = note.as_ref().filter(|_| exit != Exit::Clean) {
-        result = format!("{result} ({})", escaped(note));
-    }
+    let regression = capsule.regress_with(|| nearby::search(&capsule, options, written, output));
+    let Regression { standing, reason: result, replayed, search } =
+        regression.map_err(|error| Failure::file(path, error))?;
+    let exit = exit_of(standing);
+
     let node = nodes.arguments(capsule.scenario.implementation.as_deref());
     let newest = search.as_ref().and_then(|search| search.capsule.as_deref()).unwrap_or(path);
     let replay = Replay { node, ..replay_of(newest) };
@@ -190,8 +126,8 @@ fn check(
         "answer": word(&replayed.answer),
         "as_it_should": exit == Exit::Clean,
     });
-    search.iter().for_each(|search| row["nearby"] = search.json());
-    let name = property.name();
+    search.iter().for_each(|search| row["nearby"] = nearby::json(search));
+    let name = capsule.violation.property.name();
     let test = if exit == Exit::Clean {
         junit::passed(name, &result)
     } else {
@@ -200,7 +136,7 @@ fn check(
     };
     let next = (exit == Exit::Violation && replayed.answer != Answer::Fixed)
         .then(|| replay.command("explain", None));
-    Ok(Checked { exit, result, row, test, is_of_other_version: note.is_some(), next })
+    Ok(Checked { exit, result, row, test, is_of_other_version: capsule.version_note().is_some(), next })
 }
 
 /// Describes an unexpected result for the JUnit report.

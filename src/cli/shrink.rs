@@ -2,7 +2,7 @@
 
 use crate::capsule::{self, Answer, Capsule, MinimalReproduction};
 use crate::cli::args::Shrink;
-use crate::cli::capsules::{length, was_edited, write_page};
+use crate::cli::capsules::{length, write_page};
 use crate::cli::nodes::connection;
 use crate::cli::output::{Output, counted, shown};
 use crate::cli::run::program;
@@ -28,7 +28,7 @@ pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure
         match capsule.replay().map_err(|error| Failure::file(path, error))?.answer {
             // Shrinking replaces a reproduction that does not match.
             Answer::Edited { field } if !field.starts_with("story.") => {
-                let message = format!("{}: {}", shown(path), was_edited(field));
+                let message = format!("{}: {}", shown(path), Answer::Edited { field }.describe(&capsule));
                 return Err(Failure::new(Exit::NotReproduced, message));
             }
             Answer::Differs { .. } => {

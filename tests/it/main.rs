@@ -59,6 +59,7 @@ mod show_invalid_traces;
 mod shrinking;
 mod steps;
 mod storage_faults;
+mod stored;
 mod strategy;
 mod support;
 mod terminal;

@@ -1,6 +1,7 @@
 //! The options of the commands that make many runs: `run`, `fuzz`, `merge` and `regress`.
 
 use super::{Format, Jobs, Overrides, SeedRange, VIEWS, View};
+use crate::capsule::NEARBY_RUNS;
 use crate::cli::nodes::NodeArgs;
 use crate::fuzz::Strategy;
 use crate::scenario::Seed;
@@ -162,13 +163,12 @@ pub(crate) struct Regress {
 }
 
 const CAPSULES: &str = ".seaworthy";
-const NEARBY: u64 = 1_000;
 
 /// How to search near the capsule of a program that was edited.
 #[derive(Args, Debug)]
 pub(crate) struct NearbyOptions {
     /// Number of similar runs in which to look for a failure after a Go package was edited
-    #[arg(long, value_name = "N", default_value_t = NEARBY, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N", default_value_t = NEARBY_RUNS, value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) nearby: u64,
     /// Directory for the new capsule if a failure is still there
     #[arg(long, value_name = "DIR", default_value = CAPSULES)]
@@ -179,7 +179,7 @@ pub(crate) struct NearbyOptions {
 
 impl Default for NearbyOptions {
     fn default() -> Self {
-        Self { nearby: NEARBY, capsules: CAPSULES.into(), jobs: Jobs::default() }
+        Self { nearby: NEARBY_RUNS, capsules: CAPSULES.into(), jobs: Jobs::default() }
     }
 }
 
