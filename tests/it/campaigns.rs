@@ -333,8 +333,7 @@ fn ctrl_c_ends_a_campaign_cleanly() {
     let has_chunk = |_| std::fs::read_to_string(&path).is_ok_and(|results| results.lines().count() > 2);
     let pause = core::time::Duration::from_millis(10);
     let has_begun = (0..12_000).inspect(|_| std::thread::sleep(pause)).any(has_chunk);
-    let sent = std::process::Command::new("kill").args(["-INT", &child.id().to_string()]).status();
-    assert!(sent.expect("there is `kill`").success());
+    assert!(crate::support::kill("INT", child.id()));
     let output = child.wait_with_output().expect("it ends");
     assert!(has_begun, "there are no results after two minutes");
     assert_eq!(output.status.code(), Some(130), "{}", String::from_utf8_lossy(&output.stderr));

@@ -1,7 +1,7 @@
 //! Sets up CI and a nightly campaign with the commands of `docs/ci.md`, and runs the shards of `docs/clusters.md`. Only the
 //! lengths of campaigns are changed. `cargo xtask install slurm` runs the commands that need Cargo or Slurm.
 
-use crate::support::{program, rest_after, root, text};
+use crate::support::{lacks, program, rest_after, root, text};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -66,6 +66,10 @@ impl Project {
 
 #[test]
 fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
+    if lacks("bash") {
+        return;
+    }
+
     let (project, [_, scenarios, regressions, campaign]) = (Project::new("green"), steps());
     let night = |build: u64| {
         project.run(&scenarios, 0);
@@ -84,6 +88,10 @@ fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
 /// GitHub gives such a build no secrets, no repository variables and a read-only token.
 #[test]
 fn the_workflow_installs_the_program_for_a_pull_request_from_a_fork() {
+    if lacks("bash") {
+        return;
+    }
+
     let workflow = block("ci.md", "GitHub Actions", "yaml");
     assert!(
         workflow.contains("\n  pull_request:\n")
@@ -108,6 +116,10 @@ fn the_workflow_installs_the_program_for_a_pull_request_from_a_fork() {
 
 #[test]
 fn a_red_night_leaves_an_annotation_a_capsule_and_a_replay_line_that_works() {
+    if lacks("bash") {
+        return;
+    }
+
     let (project, [_, scenarios, _, campaign]) = (Project::new("red"), steps());
     project.run(&scenarios, 0);
     let campaign = changed(&campaign, "60min", "1min --mutation vote_not_persisted");
@@ -120,6 +132,10 @@ fn a_red_night_leaves_an_annotation_a_capsule_and_a_replay_line_that_works() {
 
 #[test]
 fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
+    if lacks("bash") {
+        return;
+    }
+
     let (project, [_, scenarios, regressions, _]) = (Project::new("rehearsal"), steps());
     for example in block("ci.md", "A new campaign every night", "console").split("$ ").skip(1) {
         let (command, lines) = example.split_once('\n').expect("a line ends");
@@ -137,6 +153,10 @@ fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
 
 #[test]
 fn the_shards_for_kubernetes_and_ssh_give_the_same_results() {
+    if lacks("bash") {
+        return;
+    }
+
     let project = Project::new("shards");
     let recipe = |heading| changed(&block("clusters.md", heading, "sh"), "10000000", "260");
     let pod = changed(&recipe("Kubernetes"), "\"/results/", "\"pod");

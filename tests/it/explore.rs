@@ -116,9 +116,10 @@ fn a_moment_that_the_run_does_not_reach_is_refused() {
 #[cfg(unix)]
 #[test]
 fn a_node_that_cannot_be_copied_or_hashed_is_searched_too() {
-    if std::process::Command::new("python3").arg("--version").output().is_err() {
-        return crate::support::skipped("there is no python3");
+    if crate::support::lacks("python3") {
+        return;
     }
+
     let here = directory("python");
     let mut command = program();
     command.arg("explore").arg(here.join("small.json")).arg("--output").arg(here.join("found.json"));

@@ -1,7 +1,7 @@
 //! Campaigns that are killed, run out of space or lose their files end with the same report as undisturbed ones, or say at once
 //! what is wrong. `SEAWORTHY_KILLS` is the number of kills (default 4), `SEAWORTHY_KILL_SEED` decides their moments.
 
-use crate::support::{bulk, interruptible_program, program, skipped, text};
+use crate::support::{bulk, interruptible_program, kill, program, skipped, text};
 use core::time::Duration;
 use serde_json::Value;
 use std::fs;
@@ -65,8 +65,7 @@ fn sleep(time: Duration) {
 
 #[track_caller]
 fn send(signal: &str, child: &Child) {
-    let sent = Command::new("kill").args(["-s", signal, &child.id().to_string()]).status();
-    assert!(sent.expect("there is `kill`").success());
+    assert!(kill(signal, child.id()));
 }
 
 /// Returns the number of lines in the results file.

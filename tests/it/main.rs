@@ -65,6 +65,8 @@ mod support;
 mod terminal;
 mod text_files;
 mod tidy;
+#[cfg(unix)]
+mod tools;
 mod trace_verdicts;
 #[cfg(all(unix, feature = "mutations"))]
 mod tutorial;

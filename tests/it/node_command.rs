@@ -1,6 +1,6 @@
 //! `--node-command`, with nodes that are shell scripts. `examples/python` and `examples/etcd` check real ones.
 
-use crate::support::{interruptible_program, root, text};
+use crate::support::{interruptible_program, kill, root, text};
 use core::time::Duration;
 use serde_json::Value;
 use std::fs;
@@ -72,11 +72,6 @@ fn streams(output: std::io::Result<Output>, code: i32) -> (String, String) {
     assert_eq!(output.status.code(), Some(code), "{out}{errors}");
     assert!(!format!("{out}{errors}").contains(|c: char| c.is_control() && c != '\n'), "{out:?}{errors:?}");
     (out, errors)
-}
-
-fn kill(signal: &str, target: &str) -> bool {
-    let output = Command::new("sh").args(["-c", &format!("kill -s {signal} -- {target}")]).output();
-    output.expect("there is a shell").status.success()
 }
 
 #[track_caller]
@@ -305,7 +300,7 @@ fn ctrl_c_is_no_finding_and_no_signal_leaves_a_process() {
         let child = command.process_group(0).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         wait_until(|| mock.0.join("ready").exists());
         // A terminal signals the whole process group.
-        assert!(kill(signal, &format!("-{}", child.id())));
+        assert!(kill(signal, format!("-{}", child.id())));
         let output = child.wait_with_output().unwrap();
         assert_eq!(output.status.code(), code);
         assert!(!text(&output.stderr).contains("the program"), "{}", text(&output.stderr));
@@ -327,7 +322,7 @@ fn sigterm_ends_a_campaign_within_five_seconds_although_a_node_hangs() {
         let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         wait_until(|| mock.0.join("ready").exists());
         let began = std::time::Instant::now();
-        assert!(kill("TERM", &child.id().to_string()));
+        assert!(kill("TERM", child.id()));
         let (out, errors) = streams(child.wait_with_output(), code);
         assert!(began.elapsed() < Duration::from_secs(5), "{script}: {:?}", began.elapsed());
         let report: Value = serde_json::from_str(&out).unwrap();

@@ -1,5 +1,8 @@
 //! Helpers for several tests.
 
+#[cfg(unix)]
+pub(crate) use crate::tools::{lacks, skipped, succeeds};
+
 use seaworthy::execute::{Limits, Outcome, Verdict, run};
 use seaworthy::scenario::Scenario;
 use std::path::{Path, PathBuf};
@@ -91,11 +94,15 @@ pub(crate) fn program() -> Command {
 /// Returns the program, to be ended by signals. Tests that run in the background of a script ignore some, which programs inherit.
 #[cfg(unix)]
 pub(crate) fn interruptible_program() -> Command {
-    if !cfg!(target_os = "linux") {
+    const RESET: &str = "--default-signal=INT,HUP,TERM";
+
+    // Only GNU's `env` has this option, from version 8.31 on.
+    if !succeeds(Command::new("env").args([RESET, "true"])) {
         return program();
     }
+
     let mut command = Command::new("env");
-    command.args(["--default-signal=INT,HUP,TERM", env!("CARGO_BIN_EXE_seaworthy")]);
+    command.args([RESET, env!("CARGO_BIN_EXE_seaworthy")]);
     cleaned(command)
 }
 
@@ -153,13 +160,10 @@ pub(crate) fn rest_after<'a>(mut rest: &'a str, line: &str) -> Option<&'a str> {
     Some(rest)
 }
 
-/// Says that this machine cannot do a part of a test. `cargo xtask` lists these lines in its summary.
+/// Sends a signal to a process or a group, and returns whether it exists. Small systems have `kill` only in the shell.
 #[cfg(unix)]
-#[track_caller]
-pub(crate) fn skipped(reason: &str) {
-    // The test harness would hide the output of `eprintln!`, because the test passes.
-    let line = format!("SKIPPED: {}: {}\n", std::panic::Location::caller(), reason.trim());
-    std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes()).expect("the standard error is open");
+pub(crate) fn kill(signal: &str, target: impl std::fmt::Display) -> bool {
+    succeeds(Command::new("sh").args(["-c", &format!("kill -s {signal} -- {target}")]))
 }
 
 /// Returns the size of a bulk test: `full` if `SEAWORTHY_FULL_TESTS` is set, as it is every night, and `short` otherwise.

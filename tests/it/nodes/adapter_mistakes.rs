@@ -1,6 +1,6 @@
 //! `check-node` passes correct nodes, and names the typical mistakes in an adapter. The nodes are what `init` writes for Python.
 
-use crate::support::{directory_with, printed, program, text};
+use crate::support::{directory_with, lacks, printed, program, text};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -77,6 +77,10 @@ fn names(group: &str, mistakes: &[(&[Edits], &str, &str)]) {
 
 #[test]
 fn what_init_writes_passes_the_check_and_a_search() {
+    if lacks("python3") {
+        return;
+    }
+
     let directory = edited("unchanged", &[]);
     let checked = printed(&directory, "check-node --node my-raft", 0);
     assert!(checked.starts_with("PASS start ") && checked.contains("\nPASS blocking_storage "), "{checked}");
@@ -90,6 +94,10 @@ fn what_init_writes_passes_the_check_and_a_search() {
 
 #[test]
 fn a_node_with_timers_and_an_empty_entry_passes() {
+    if lacks("python3") {
+        return;
+    }
+
     assert_eq!(last_step(&edited("timers", &[TIMERS, &[EMPTY_ENTRY]].concat()))["verdict"], "PASS");
 }
 
@@ -112,6 +120,11 @@ fn a_missing_convention_is_named() {
     ];
     const PLACEHOLDER: Edits =
         &[("for entry in start[\"entries\"]]", "for entry in start[\"entries\"]] or [raft.Entry(0, None)]")];
+
+    if lacks("python3") {
+        return;
+    }
+
     names(
         "conventions",
         &[
@@ -136,6 +149,10 @@ fn a_missing_convention_is_named() {
 
 #[test]
 fn mistakes_with_time_are_named() {
+    if lacks("python3") {
+        return;
+    }
+
     names(
         "time",
         &[
@@ -173,6 +190,11 @@ fn mistakes_with_the_disk_are_named() {
                 self.host.persist(**self.__dict__.pop('late'))",
         ),
     ];
+
+    if lacks("python3") {
+        return;
+    }
+
     names(
         "disk",
         &[
@@ -201,6 +223,11 @@ fn mistakes_in_reports_are_named() {
         (SEND, "self.host.send(to, {**message, 'entries': 0, 'own': message.get('entries')})"),
         ("request[\"entries\"]", "request[\"own\"]"),
     ];
+
+    if lacks("python3") {
+        return;
+    }
+
     names(
         "reports",
         &[
@@ -246,6 +273,11 @@ fn nodes_that_are_not_deterministic_are_named() {
             "    def handle(self, event):\n        self.raft.log = Adapter.log",
         ),
     ];
+
+    if lacks("python3") {
+        return;
+    }
+
     names(
         "determinism",
         &[
@@ -262,6 +294,10 @@ fn nodes_that_are_not_deterministic_are_named() {
 
 #[test]
 fn a_failure_has_a_command_that_shows_its_run_and_can_be_skipped() {
+    if lacks("python3") {
+        return;
+    }
+
     let directory = edited("shown", &[("start[\"vote\"]", "None")]);
     let checked = printed(&directory, "check-node --node my-raft", 1);
     let (_, command) = checked.trim_end().rsplit_once("\nsee the run: ").unwrap();
@@ -281,6 +317,10 @@ fn a_failure_has_a_command_that_shows_its_run_and_can_be_skipped() {
 
 #[test]
 fn an_invalid_action_points_to_the_check() {
+    if lacks("python3") {
+        return;
+    }
+
     let directory = edited("invalid", &[("host.send(to,", "host.send(7,")]);
     for command in ["run example:check-node/election", "fuzz --seed 1 --runs 5 --no-capsule"] {
         assert!(

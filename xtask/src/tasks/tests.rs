@@ -7,7 +7,10 @@ use crate::tools;
 use anyhow::Result;
 
 pub(crate) fn run(job: &Job) -> Result<()> {
+    // Tests skip themselves without these.
     tools::program(job, "python3", "python3")?;
+    tools::program(job, "bash", "bash")?;
+
     // Other tasks wait for this build, but not for the tests.
     builds::debug(job)?;
     let mut command = job.command("cargo", &builds::test_arguments()?);
