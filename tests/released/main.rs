@@ -1,5 +1,5 @@
-//! What worked with earlier versions must keep working. `second/` has what the second version added. The rest is of the first
-//! (commit 499fc97, `sim_version` 7):
+//! What worked with earlier versions must keep working. `second/` and `third/` have what those versions added. The rest is of
+//! the first (commit 499fc97, `sim_version` 7):
 //!
 //! - `api/`: every public item, checked by the compiler.
 //! - `examples/`: the programs of its documentation.
@@ -16,3 +16,7 @@ mod examples;
 mod files;
 mod program;
 mod second;
+mod third;
+#[cfg(all(unix, feature = "mutations"))]
+#[path = "../it/tools.rs"]
+mod tools;

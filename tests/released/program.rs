@@ -70,6 +70,7 @@ pub(crate) fn matches(template: &Value, found: &Value, templates: &Value, place:
 pub(crate) enum Version {
     First,
     Second,
+    Third,
 }
 
 impl Version {
@@ -77,6 +78,7 @@ impl Version {
         Path::new(env!("CARGO_MANIFEST_DIR")).join(match self {
             Self::First => "tests/released/files",
             Self::Second => "tests/released/second/files",
+            Self::Third => "tests/released/third/files",
         })
     }
 

@@ -23,11 +23,7 @@ fn command_lines_work() {
 #[cfg(all(unix, feature = "mutations"))]
 #[test]
 fn a_program_for_node_protocol_1_works() {
-    let python = std::process::Command::new("python3").arg("--version").output();
-    if !python.is_ok_and(|output| output.status.success()) {
-        // The test harness would hide the output of `eprintln!`, because the test passes.
-        let line = b"SKIPPED: the released program for node protocol 1 needs python3\n";
-        std::io::Write::write_all(&mut std::io::stderr(), line).expect("the standard error is open");
+    if crate::tools::lacks("python3") {
         return;
     }
     assert_work(Version::Second, include_str!("python_commands.txt"), "{}");

@@ -6,6 +6,7 @@ mod hashicorp;
 mod labs;
 mod messages;
 mod package;
+mod released;
 mod schedule;
 mod support;
 mod threaded;

@@ -1,0 +1,32 @@
+//! The Go programs of released versions. If a test fails, the programs of users break: fix the product, not the test.
+
+use crate::support::{Package, Ran, go, root};
+use std::process::Command;
+
+const MODULE: &str = "tests/released/third/go";
+
+#[test]
+fn an_adapter_runs_by_its_name_in_a_project_file() {
+    go(MODULE, "run scenarios --node threaded").ends(0, &["3 scenarios passed"]);
+
+    go(MODULE, "run scenarios/racing_appliers.json --node threaded --mutation racing_appliers")
+        .ends(1, &["state_machine_safety"]);
+}
+
+#[test]
+fn the_go_packages_keep_their_names_and_types() {
+    let workspace = Package::new(&[]);
+    let tool = |arguments: &str| {
+        let mut command = Command::new("go");
+        command.args(arguments.split(' ')).current_dir(root().join(MODULE));
+        command.env("GOWORK", workspace.path().join("go.work")).env("CGO_ENABLED", "0");
+        command
+    };
+
+    // The example chooses the version of hashicorp/raft.
+    let modules = [MODULE, "go", "examples/hashicorp"].map(|module| root().join(module));
+    Ran::of(tool("work init").args(modules)).ends(0, &[]);
+
+    Ran::of(tool("build -tags seaworthy ./api").env("GOOS", "wasip1").env("GOARCH", "wasm")).ends(0, &[]);
+    Ran::of(&mut tool("test ./node")).ends(0, &[]);
+}
