@@ -88,7 +88,7 @@ impl fmt::Display for NearbySearch {
 
 impl Capsule {
     /// Makes at most `runs` runs near the capsule, until one has its failure.
-    pub(super) fn search_nearby(&self, runs: u64) -> Result<NearbySearch, Unavailable> {
+    pub(crate) fn search_nearby(&self, runs: u64) -> Result<NearbySearch, Unavailable> {
         let mut search = NearbySearch::default();
         while search.runs < runs && search.found.is_none() {
             search.add(self.run_nearby(search.runs)?);
@@ -104,7 +104,8 @@ impl Capsule {
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn run_nearby(&self, number: u64) -> Result<Nearby, Unavailable> {
         let (scenario, limits) = (self.nearby(number), self.limits());
-        let outcome = Run::new(&scenario).limits(limits).manner(Manner::AsNear(Nearest::Oldest)).run()?;
+        let outcome =
+            Run::unchecked(&scenario).limits(limits).manner(Manner::AsNear(Nearest::Oldest)).run()?;
         if !self.breaks(&outcome) {
             // The expectations of a file need not hold in a varied run.
             let other =
@@ -113,7 +114,7 @@ impl Capsule {
         }
         // A capsule needs a scenario that fails when it runs to the letter.
         for scenario in [Some(scenario.clone()), as_it_ran(&scenario, limits)?].into_iter().flatten() {
-            let outcome = Run::new(&scenario).limits(limits).run()?;
+            let outcome = Run::unchecked(&scenario).limits(limits).run()?;
             if self.breaks(&outcome) {
                 return Ok(Nearby::StillFails(Box::new((outcome, Some(scenario)))));
             }
@@ -125,7 +126,7 @@ impl Capsule {
         let scheduled = || self.schedule.scenario(&self.scenario, &self.violation);
         let shortest = || self.patient_story().unwrap_or_else(scheduled);
         // What a file expects may depend on its times.
-        let is_fixed = self.violation.property == Property::Expectation;
+        let is_fixed = self.violation.is_failed_step();
         let draws = &mut RandomStream::new(self.seed.0, "nearby", number);
         let is_whole = number == 2
             || (number > 2 && (is_fixed || draws.below(if self.story.is_some() { 4 } else { 2 }) == 0));
@@ -155,7 +156,7 @@ impl Capsule {
 
     /// Changes some times and stalls of a short run, and gives it more time at the end.
     fn vary(&self, scenario: &mut Scenario, draws: &mut RandomStream) {
-        let node = scenario.implementation.as_deref().and_then(crate::node::find);
+        let node = crate::execute::build::node_of(scenario);
         let keeps_timers =
             node.is_some_and(|node| node.declaration().program().is_some_and(|it| it.has_course_faults));
         let (rarity, forces_elections) = (*draws.pick(&[2, 6, 100]), draws.coin() && !keeps_timers);

@@ -169,16 +169,16 @@ impl Capsule {
         }
         // Liveness violations and failed expectations may depend on more than the schedule.
         let scenario = self.expecting_nothing(&self.scenario);
-        let whole = Run::new(&scenario).seed(self.seed.0).limits(self.limits()).run()?;
+        let whole = Run::unchecked(&scenario).seed(self.seed.0).limits(self.limits()).run()?;
         if self.breaks(&whole) {
             return Ok(Replayed { answer: Answer::StillFails, outcome: whole });
         }
         let (events, events_max) = (whole.stats.events, bound(&self.scenario));
         others.push((whole, events_max));
         // Expectations of a file depend on the run that it was written for, so they count only if one of them was the failure.
-        let demands = self.violation.property == Property::Expectation;
+        let demands = self.violation.is_failed_step();
         let fails_otherwise = |(outcome, events_max): &(Outcome, u64)| {
-            let counts = |found: &Violation| demands || found.property != Property::Expectation;
+            let counts = |found: &Violation| demands || !found.is_failed_step();
             outcome.stats.events < *events_max && outcome.violation().is_some_and(counts)
         };
         if let Some(index) = others.iter().position(fails_otherwise) {
@@ -210,7 +210,7 @@ impl Capsule {
         let scenario = self.expecting_nothing(scenario);
         let manner = Manner::AsNear(Nearest::Oldest);
         let (mut done, mut stalls) = (Vec::new(), Stalls::default());
-        let outcome = Run::new(&scenario)
+        let outcome = Run::unchecked(&scenario)
             .limits(self.limits())
             .manner(manner)
             .log(&mut done)
@@ -247,7 +247,7 @@ impl Capsule {
 
     /// Returns the name and the version that the capsule's node has in this program.
     pub(super) fn running_label(&self) -> Option<String> {
-        Some(crate::node::find(self.scenario.implementation.as_deref()?)?.declaration().label())
+        Some(crate::execute::build::node_of(&self.scenario)?.declaration().label())
     }
 
     /// Returns whether the run was too long to keep its schedule.

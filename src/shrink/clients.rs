@@ -178,6 +178,8 @@ fn operation(call: &record::Call) -> Option<Operation> {
         }),
         Action::Append(value) => Operation::Append(KeyValue { key: key()?, value: text(value) }),
         Action::Delete => Operation::Delete(Keyed { key: key()? }),
+        Action::Execute(command) => Operation::Execute(command.to_string()),
+        Action::Query(query) => Operation::Query(query.to_string()),
     })
 }
 

@@ -27,6 +27,7 @@ mod programs;
 mod recorded;
 mod reducer;
 mod resample;
+mod sequential;
 mod small_clusters;
 mod stalls;
 mod times;
@@ -229,7 +230,7 @@ impl Original {
         if reducer.is_endless == Some(true) {
             whole.over = whole.over.max(plan::twice(self.ended));
         }
-        let outcome = Run::new(&whole.scenario()).limits(self.limits).run()?;
+        let outcome = Run::unchecked(&whole.scenario()).limits(self.limits).run()?;
         self.replays += 1;
         Ok(reducer.found(&outcome).is_some())
     }

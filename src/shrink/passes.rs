@@ -3,10 +3,10 @@
 use super::budget::{EVENTS_MAX, SHARE};
 use super::plan::{self, Form, Plan};
 use super::reducer::{End, Reducer, SEEDS};
-use super::{LIVELOCK_EVENTS, Recorded, Size, disks, programs, resample, small_clusters};
+use super::{LIVELOCK_EVENTS, Recorded, Size, disks, programs, resample, sequential, small_clusters};
 use crate::execute::{Limits, Nearest, Outcome};
 use crate::scenario::Scenario;
-use crate::violation::Property;
+use crate::violation::{Property, Violation};
 use sim_core::Span;
 
 type Pass = fn(&mut Search<'_>);
@@ -43,6 +43,16 @@ const GOOD_ENOUGH: u64 = 2;
 pub(super) fn reproductions(reducer: &mut Reducer, scenario: Scenario, run: Recorded) -> Vec<Reproduction> {
     let passes = if reducer.is_program() { &PASSES_OF_PROGRAMS[..] } else { &PASSES[..] };
     let mut search = Search { reducer, scenario, run, found: Vec::new(), results: Vec::new() };
+    if search.scenario.test_code.machine {
+        search.reducer.budget.allow(EVENTS_MAX / 2);
+        shrink_sequence_of_calls(&mut search);
+        if !search.results.is_empty() {
+            return search.results;
+        }
+        search.reducer.budget.allow(SHARE);
+        remove_calls(&mut search);
+    }
+
     for (pass, events) in passes {
         search.reducer.budget.allow(*events);
         pass(&mut search);
@@ -68,6 +78,29 @@ struct Search<'a> {
     /// Failing runs that wait to be shrunk, the shortest first, each in all its forms.
     found: Vec<Vec<Plan>>,
     results: Vec<Reproduction>,
+}
+
+/// Shrinks a failure of a test's state machine to a sequence of calls, if it needs no fault.
+fn shrink_sequence_of_calls(search: &mut Search<'_>) {
+    if search.run.outcome.violation().is_some_and(Violation::may_come_from_test_machine)
+        && let Some(plan) = sequential::plan(search.reducer, &search.scenario)
+    {
+        search.shrink(vec![plan], &ORDERS[..1]);
+    }
+}
+
+/// Removes steps as they are written, before the messages of hundreds of calls become steps too.
+fn remove_calls(search: &mut Search<'_>) {
+    let mut plan = plan::written(&search.scenario);
+    search.reducer.minimise(&mut plan);
+
+    let scenario = plan.scenario();
+    if let Ok(run) = Recorded::run(&scenario, scenario.seed.0, search.reducer.limits)
+        && search.reducer.found(&run.outcome).is_some()
+    {
+        search.scenario = scenario;
+        search.run = run;
+    }
 }
 
 /// Moves the liveness check to an earlier time at which the cluster is already stuck.
@@ -96,7 +129,7 @@ fn start_from_final_disks(search: &mut Search<'_>) {
 /// Looks for shorter runs with other seeds, fewer nodes and fewer steps, unless a few entries on the disks cause the failure.
 fn find_other_runs(search: &mut Search<'_>) {
     // An expectation of the file, a livelock, or the harm of a broken rule depends on the whole run.
-    let needs_whole_run = search.reducer.property == Property::Expectation
+    let needs_whole_run = search.run.outcome.violation().is_some_and(Violation::is_failed_step)
         || search.scenario.events_max.is_some()
         || search.reducer.lead_up.is_some();
     if !needs_whole_run && !search.has_at_most(8) {
@@ -237,7 +270,7 @@ impl Search<'_> {
 fn forms(scenario: &Scenario, run: &Recorded) -> Vec<Plan> {
     let Some(violation) = run.outcome.violation() else { return Vec::new() };
     let failed = run.failed_run(violation);
-    if violation.property == Property::Expectation {
+    if violation.is_failed_step() {
         return vec![plan::written(scenario)];
     }
     let is_endless = run.is_endless();

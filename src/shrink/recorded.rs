@@ -45,7 +45,7 @@ impl Recorded {
 
     fn run_in(manner: Manner, scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         let (mut recorder, mut done) = (Recorder::of(scenario), Vec::new());
-        let run = Run::new(scenario).seed(seed).limits(limits).manner(manner);
+        let run = Run::unchecked(scenario).seed(seed).limits(limits).manner(manner);
         let outcome = run.log(&mut done).observer(&mut recorder).run()?;
         let begins_with = disks::size(scenario);
         Ok(Self { outcome, recorder, done, begins_with })

@@ -6,12 +6,12 @@ use super::lead_up::LeadUp;
 use super::plan::{Form, Plan, since_begin};
 use super::programs::Floor;
 use super::{Progress, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
-use crate::execute::build::is_program;
+use crate::execute::build::{is_program, node_of};
 use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run, adapt_written};
-use crate::node::{Declaration, find};
+use crate::node::Declaration;
 use crate::record::{MessageFacts, Note};
-use crate::scenario::{self, Expect, Scenario, Seed};
-use crate::violation::{Property, Signature, Violation};
+use crate::scenario::{self, Expect, RaftOptions, Scenario, Seed};
+use crate::violation::{Property, RuleId, Signature, Violation};
 use sim_core::{Digest, Observer, RandomStream, Span, Stamp};
 use std::collections::BTreeSet;
 
@@ -63,6 +63,8 @@ pub(super) struct Reducer {
     pub(super) patience: Option<Span>,
     /// The node that every candidate must fit: see [`Reducer::may_run`].
     node: Option<Declaration>,
+    /// For a broken invariant: the number of nodes and the options. It may well be false with others.
+    cluster: Option<(u16, RaftOptions)>,
     /// For a whole program: what every candidate must keep.
     floor: Option<Floor>,
     /// For a whole program: how long a timed candidate runs after its end, because the violation may come later.
@@ -84,7 +86,7 @@ pub(super) struct Reducer {
 impl Reducer {
     /// Returns a reducer with a full budget that looks for this violation.
     pub(super) fn new(scenario: &Scenario, violation: &Violation, limits: Limits) -> Self {
-        let node = scenario.implementation.as_deref().and_then(find);
+        let node = node_of(scenario);
         let floor = is_program(scenario).then(|| Floor::of(scenario));
         Self {
             limits,
@@ -97,6 +99,8 @@ impl Reducer {
             patience: None,
             // If the caller has not fitted the original run to its node, no candidate would fit either.
             node: node.map(|node| node.declaration().clone()).filter(|node| fits(scenario, node)),
+            cluster: (violation.rule_id() == Some(RuleId::InvariantBroken))
+                .then(|| (scenario.nodes, scenario.raft.clone())),
             floor,
             slack: floor.map_or(Span::ZERO, |_| scenario.raft.election_timeout.1),
             passed: BTreeSet::new(),
@@ -117,6 +121,10 @@ impl Reducer {
     /// Returns whether a candidate is a valid file, and uses only features that its node declares.
     pub(super) fn may_run(&self, scenario: &Scenario) -> bool {
         self.floor.is_none_or(|floor| floor.is_kept_by(scenario))
+            && self
+                .cluster
+                .as_ref()
+                .is_none_or(|(nodes, raft)| *nodes == scenario.nodes && *raft == scenario.raft)
             && scenario.check().is_ok()
             && self.node.as_ref().is_none_or(|node| fits(scenario, node))
     }
@@ -227,8 +235,13 @@ impl Reducer {
             live.within = live.within.or(self.patience);
         }
         let mut done = Vec::new();
-        let outcome =
-            Run::new(&scenario).limits(limits).manner(manner).log(&mut done).observer(observer).run().ok()?;
+        let outcome = Run::unchecked(&scenario)
+            .limits(limits)
+            .manner(manner)
+            .log(&mut done)
+            .observer(observer)
+            .run()
+            .ok()?;
         self.budget.pay(&outcome);
         self.progress.candidates += 1;
         (self.observer)(self.progress);
@@ -246,7 +259,7 @@ impl Reducer {
         scenario: &Scenario,
         mut observer: W,
     ) -> Option<W> {
-        let outcome = Run::new(scenario).limits(self.limits).observer(&mut observer).run().ok()?;
+        let outcome = Run::unchecked(scenario).limits(self.limits).observer(&mut observer).run().ok()?;
         self.budget.pay(&outcome);
         Some(observer)
     }
@@ -396,10 +409,14 @@ impl Reducer {
         let read = Scenario::parse("the minimal reproduction", &reproduction.to_json())
             .ok()
             .filter(|read| *read == reproduction)?;
+        let read = Scenario { attachments: reproduction.attachments, ..read };
         let once = Recorded::run(&read, read.seed.0, self.limits).ok()?;
-        let again = Run::new(&read).limits(self.limits).run().ok()?;
+        let again = Run::unchecked(&read).limits(self.limits).run().ok()?;
         self.budget.runs += 2;
-        let same = once.outcome == again && self.found(&again).is_some();
+        // The bug in the state machine of a test is often that it is not deterministic.
+        let is_repeated =
+            once.outcome == again || (!read.test_code.is_empty() && self.found(&once.outcome).is_some());
+        let same = is_repeated && self.found(&again).is_some();
         if same && self.needs_bug {
             self.budget.runs += 1;
             if fails_without_bug(&read, self.limits, |outcome| self.found(outcome).is_some())? {
@@ -427,66 +444,9 @@ pub(super) fn fails_without_bug(
     fails: impl FnOnce(&Outcome) -> bool,
 ) -> Option<bool> {
     let correct = Scenario { mutation: None, expect: Expect::Pass, ..scenario.clone() };
-    let outcome = Run::new(&correct).limits(limits).run().ok()?;
+    let outcome = Run::unchecked(&correct).limits(limits).run().ok()?;
     Some(fails(&outcome))
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::shrink::{EVENTS_MAX, REPLAYS_MAX, plan};
-
-    /// The first candidate is the run itself, so it may exceed the rest of the budget.
-    #[test]
-    fn only_explicit_limits_can_exceed_the_rest_of_the_budget() {
-        let text =
-            r#"{ "name": "asks", "nodes": 3, "steps": [{ "sleep": "9s" }, { "assert": { "up": 2 } }] }"#;
-        let scenario = Scenario::parse("asks", text).unwrap_or_else(|error| panic!("{error:?}"));
-        let limits = Limits::default();
-        let run = Recorded::run(&scenario, 1, limits).expect("no bug is named");
-        let violation = run.outcome.violation().expect("three are up");
-        let mut reducer = Reducer::new(&scenario, violation, limits);
-        let plan = plan::written(&scenario);
-        let half = run.outcome.stats.events / 2;
-        reducer.budget.allow(half);
-        assert_eq!(reducer.fails(&plan), None, "the budget stops it");
-        reducer.budget.allow(half);
-        assert!(reducer.fails_within(&plan, limits).is_some());
-        assert_eq!(reducer.budget.runs, 2);
-        reducer.budget.allow(EVENTS_MAX);
-        assert!(reducer.fails(&plan).is_some(), "the rest of the budget is enough");
-        reducer.budget.runs = REPLAYS_MAX;
-        assert_eq!(
-            (reducer.fails_within(&plan, limits), reducer.budget.runs),
-            (None, REPLAYS_MAX),
-            "the budget is spent"
-        );
-    }
-
-    /// With many seeds, a correct cluster takes longer than this file allows.
-    #[test]
-    fn other_seeds_are_not_tried_if_the_file_limits_the_time_of_the_liveness_check() {
-        let text = r#"{ "name": "slow", "nodes": 3, "end": { "live": { "within": "250ms" } } }"#;
-        let scenario = Scenario::parse("slow", text).unwrap_or_else(|error| panic!("{error:?}"));
-        let limits = Limits::default();
-        let fails = |seed: u64| {
-            let run = Recorded::run(&scenario, seed, limits).expect("no bug is named");
-            run.outcome.violation().cloned()
-        };
-        let violation = (0..100).find_map(fails).expect("some are slow");
-        let signature = violation.signature();
-        let is_it = |seed: u64| fails(seed).is_some_and(|found| found.signature() == signature);
-        let luck = |seed: u64, number: u64| RandomStream::new(seed, "luck", number).bits();
-        let others_fail = |seed: &u64| (1..=SEEDS).any(|number| is_it(luck(*seed, number)));
-        let seed =
-            (0..100).find(|seed| !is_it(*seed) && others_fail(seed)).expect("some runs are fast enough");
-        let mut reducer = Reducer { is_endless: Some(false), ..Reducer::new(&scenario, &violation, limits) };
-        let plan = plan::written(&Scenario { seed: Seed(seed), ..scenario.clone() });
-        assert_eq!((reducer.fails_with_some_seed(&plan, limits, SEEDS), reducer.budget.runs), (None, 1));
-        let slow = (0..100).find(|seed| is_it(*seed)).map(Seed).expect("one run is too slow");
-        let plan = plan::written(&Scenario { seed: slow, ..scenario.clone() });
-        assert!(
-            reducer.fails_with_some_seed(&plan, limits, SEEDS).is_some_and(|done| done.header.seed == slow)
-        );
-    }
-}
+mod tests;

@@ -27,7 +27,10 @@ pub fn fit(
     usual: &Implementation,
     mutation: Option<&str>,
 ) -> Result<Fitted, Unavailable> {
-    let own = scenario.implementation.as_deref().map(build::named_implementation);
+    let own = scenario
+        .implementation
+        .as_deref()
+        .map(|label| build::node_of(scenario).map_or_else(|| build::named_implementation(label), Ok));
     let node = match (chosen, &own) {
         (Some(node), _) | (None, Some(Ok(node))) => node.declaration(),
         (None, Some(Err(error))) => return Err(error.clone()),

@@ -23,7 +23,7 @@ pub fn canary(strategy: Strategy) -> Option<u64> {
         let seed = run_seed(SEED, *index);
         let mut scenario = draw_by(strategy, seed);
         scenario.mutation = Some(CANARY.to_string());
-        Run::new(&scenario)
+        Run::unchecked(&scenario)
             .seed(seed)
             .limits(LIMITS)
             .run()

@@ -195,7 +195,9 @@ fn sweep_with(
 pub(super) fn sweep(scenario: &Scenario, seed: u64) -> Option<Scenario> {
     sweep_with(scenario, |varied| {
         // The run itself reports a node that is not available.
-        let Ok(outcome) = Run::new(varied).seed(seed).limits(LIMITS).run() else { return (false, None) };
+        let Ok(outcome) = Run::unchecked(varied).seed(seed).limits(LIMITS).run() else {
+            return (false, None);
+        };
         (!outcome.verdict.as_expected(), outcome.stats.lost_at_crash_point)
     })
 }

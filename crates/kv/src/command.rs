@@ -74,14 +74,30 @@ pub enum Operation {
         /// The key.
         key: Key,
     },
+    /// Executes a command of the host's application. The store adds only the session.
+    Execute {
+        /// The command, in the application's encoding.
+        command: Value,
+    },
+    /// Answers a query of the host's application.
+    Query {
+        /// The query, in the application's encoding.
+        query: Value,
+    },
 }
 
 impl Operation {
+    /// Returns whether a client can be asked for the operation. It opens and closes its sessions by itself.
+    #[must_use]
+    pub const fn is_call(&self) -> bool {
+        !matches!(self, Self::OpenSession | Self::CloseSession)
+    }
+
     /// Returns the key, if the operation has one.
     #[must_use]
     pub const fn key(&self) -> Option<Key> {
         match self {
-            Self::OpenSession | Self::CloseSession => None,
+            Self::OpenSession | Self::CloseSession | Self::Execute { .. } | Self::Query { .. } => None,
             Self::Get { key }
             | Self::Put { key, .. }
             | Self::Cas { key, .. }
@@ -134,7 +150,10 @@ impl Command {
                 }
                 out.extend_from_slice(value.as_slice());
             }
-            Operation::Put { value, .. } | Operation::Append { value, .. } => {
+            Operation::Put { value, .. }
+            | Operation::Append { value, .. }
+            | Operation::Execute { command: value }
+            | Operation::Query { query: value } => {
                 out.extend_from_slice(value.as_slice());
             }
             Operation::OpenSession
@@ -155,6 +174,8 @@ impl Command {
             Operation::Cas { expected: Some(_), .. } => 5,
             Operation::Append { .. } => 6,
             Operation::Delete { .. } => 7,
+            Operation::Execute { .. } => 16,
+            Operation::Query { .. } => 17,
         }
     }
 
@@ -181,6 +202,8 @@ impl Command {
             }
             6 => Operation::Append { key: key()?, value: Value::new(reader.rest()) },
             7 => Operation::Delete { key: key()? },
+            16 => Operation::Execute { command: Value::new(reader.rest()) },
+            17 => Operation::Query { query: Value::new(reader.rest()) },
             _ => return None,
         };
         let named = if operation == Operation::OpenSession {
@@ -203,6 +226,8 @@ impl fmt::Display for Operation {
             Self::Cas { key, expected: Some(expected), value } => write!(f, "cas {key} {expected}->{value}"),
             Self::Append { key, value } => write!(f, "append {key}+={value}"),
             Self::Delete { key } => write!(f, "delete {key}"),
+            Self::Execute { command } => write!(f, "execute {command}"),
+            Self::Query { query } => write!(f, "query {query}"),
         }
     }
 }
@@ -240,6 +265,8 @@ mod tests {
         let mut samples: Vec<Command> = operations.map(command).into();
         let open = |number| Command { session: SessionId::NONE, number, operation: Operation::OpenSession };
         samples.extend([open(0), open(u64::MAX)]);
+        samples.push(command(Operation::Execute { command: Value::from("\"Pop\"") }));
+        samples.push(command(Operation::Query { query: Value::from("null") }));
         samples
     }
 

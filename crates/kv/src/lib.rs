@@ -60,7 +60,7 @@ pub use client::Client;
 pub use command::{Command, Key, Operation, SessionId};
 pub use draws::{Decision, Draws, Purpose};
 pub use effect::{Applied, Effect};
-pub use machine::{Config, ConfigError, Machine, SESSIONS_MAX_DEFAULT, SESSIONS_MAX_LIMIT};
+pub use machine::{Application, Config, ConfigError, Machine, SESSIONS_MAX_DEFAULT, SESSIONS_MAX_LIMIT};
 #[doc(hidden)]
 pub use model::{Mismatch, Model};
 #[cfg(feature = "mutations")]

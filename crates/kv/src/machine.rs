@@ -16,6 +16,9 @@ pub const SESSIONS_MAX_DEFAULT: u32 = 256;
 /// The upper limit for the maximum number of open sessions. Opening a session beyond the maximum scans all sessions.
 pub const SESSIONS_MAX_LIMIT: u32 = 65_536;
 
+/// Answers the operations of a state machine that the host runs beside the store.
+pub type Application<'a> = &'a mut dyn FnMut(&Operation) -> Option<Value>;
+
 /// Settings that all machines of a cluster must share. They are part of the state, so snapshots contain them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
@@ -145,11 +148,18 @@ impl Machine {
     /// Bytes that are not a [`Command`] are opaque: they change [`Self::applied`] and [`Self::hash`], and nothing else.
     #[inline]
     pub fn apply(&mut self, index: u64, bytes: &[u8]) -> Applied {
+        self.apply_with(index, bytes, &mut |_| None)
+    }
+
+    /// Applies an entry as [`Self::apply`] does. `application` answers an [`Operation::Execute`] or [`Operation::Query`]. It is
+    /// not called for a retry, which gets the first answer again.
+    #[inline]
+    pub fn apply_with(&mut self, index: u64, bytes: &[u8], application: Application<'_>) -> Applied {
         self.applied = index;
         if Command::may_be(bytes)
             && let Some(command) = Command::decode(bytes)
         {
-            return self.command(index, command);
+            return self.command(index, command, application);
         }
         let mut digest = Digest::new();
         digest.pair(self.carried, index);
@@ -158,7 +168,7 @@ impl Machine {
         Applied { effect: Effect::Opaque, response: Response::Opaque }
     }
 
-    fn command(&mut self, index: u64, command: Command) -> Applied {
+    fn command(&mut self, index: u64, command: Command, application: Application<'_>) -> Applied {
         let Command { session: id, number, operation } = command;
         if operation == Operation::OpenSession {
             return self.open(SessionId(index));
@@ -167,7 +177,7 @@ impl Machine {
             #[cfg(feature = "mutations")]
             if self.reopens {
                 self.open(id);
-                return self.command(index, Command { session: id, number, operation });
+                return self.command(index, Command { session: id, number, operation }, application);
             }
             let effect = Effect::Expired { session: id, number };
             return Applied { effect, response: Response::SessionExpired };
@@ -180,7 +190,7 @@ impl Machine {
         let applied = match session.freshness(number) {
             Freshness::Next => {
                 let closes = operation == Operation::CloseSession;
-                let response = self.execute(operation);
+                let response = self.execute(operation, application);
                 let effect = Effect::Executed { session: id, number };
                 if closes {
                     return Applied { effect, response };
@@ -199,7 +209,7 @@ impl Machine {
             #[cfg(feature = "mutations")]
             Freshness::Stale if self.executes_stale => Applied {
                 effect: Effect::Executed { session: id, number },
-                response: self.execute(operation),
+                response: self.execute(operation, application),
             },
             Freshness::Stale => {
                 Applied { effect: Effect::Stale { session: id, number }, response: Response::Stale }
@@ -220,7 +230,7 @@ impl Machine {
         Applied { effect: Effect::Opened { session, expired }, response: Response::Opened { session } }
     }
 
-    fn execute(&mut self, operation: Operation) -> Response {
+    fn execute(&mut self, operation: Operation, application: Application<'_>) -> Response {
         match operation {
             Operation::OpenSession => unreachable!("sessions are opened before an operation is executed"),
             Operation::CloseSession => Response::Closed,
@@ -241,6 +251,7 @@ impl Machine {
             }
             Operation::Append { key, value } => Response::Length(self.store.append(key, value)),
             Operation::Delete { key } => Response::Deleted { existed: self.store.remove(key) },
+            Operation::Execute { .. } | Operation::Query { .. } => Response::Value(application(&operation)),
         }
     }
 

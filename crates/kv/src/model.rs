@@ -58,7 +58,7 @@ impl Model {
     ///
     /// If the model has another result, or another number of keys or sessions.
     pub fn follow(&mut self, bytes: &[u8], result: &Applied, machine: &Machine) -> Result<(), Mismatch> {
-        let Applied { effect, response } = self.apply(machine.applied(), bytes);
+        let Applied { effect, response } = self.apply_with(machine.applied(), bytes, &result.response);
         same(effect == result.effect, true, || {
             format!("its result is \"{}\", not \"{effect}\"", result.effect)
         })?;
@@ -97,7 +97,13 @@ impl Model {
         })
     }
 
+    #[cfg(test)]
     pub(crate) fn apply(&mut self, index: u64, bytes: &[u8]) -> Applied {
+        self.apply_with(index, bytes, &Response::Value(None))
+    }
+
+    /// Applies an entry. An operation of the host's application gets the response `given`: that has a model of its own.
+    fn apply_with(&mut self, index: u64, bytes: &[u8], given: &Response) -> Applied {
         let Some(Command { session, number, operation }) = Command::decode(bytes) else {
             return Applied { effect: Effect::Opaque, response: Response::Opaque };
         };
@@ -131,7 +137,7 @@ impl Model {
                 (executed, Response::Closed)
             }
             _ => {
-                let response = execute(&mut self.values, operation);
+                let response = execute(&mut self.values, operation, given);
                 remembered.last = Some((number, response.clone()));
                 (executed, response)
             }
@@ -140,7 +146,7 @@ impl Model {
     }
 }
 
-fn execute(values: &mut BTreeMap<Key, Vec<u8>>, operation: Operation) -> Response {
+fn execute(values: &mut BTreeMap<Key, Vec<u8>>, operation: Operation, given: &Response) -> Response {
     let read = |key| values.get(&key).map(|bytes| Value::new(bytes));
     match operation {
         Operation::OpenSession | Operation::CloseSession => unreachable!("`apply` handles sessions"),
@@ -160,5 +166,6 @@ fn execute(values: &mut BTreeMap<Key, Vec<u8>>, operation: Operation) -> Respons
             Response::Length(bytes.len() as u64)
         }
         Operation::Delete { key } => Response::Deleted { existed: values.remove(&key).is_some() },
+        Operation::Execute { .. } | Operation::Query { .. } => given.clone(),
     }
 }

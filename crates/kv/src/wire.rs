@@ -44,14 +44,29 @@ pub enum Asked {
         /// How it is performed.
         by: ReadKind,
     },
-    /// A put, compare-and-set, append or delete.
+    /// A put, compare-and-set, append or delete, or what the host's application gets through the log.
     Write(Operation),
+    /// A query of the host's application outside the log.
+    Query {
+        /// The query, in the application's encoding.
+        query: Value,
+        /// How to read; never [`ReadKind::Log`].
+        by: ReadKind,
+    },
 }
 
 impl Asked {
+    /// Returns how the operation is served.
+    pub(crate) const fn by(&self) -> ReadKind {
+        match self {
+            Self::Read { by, .. } | Self::Query { by, .. } => *by,
+            Self::Write(_) => ReadKind::Log,
+        }
+    }
+
     /// Returns whether the operation goes through the log, and so needs a session.
     pub(crate) const fn is_logged(&self) -> bool {
-        matches!(self, Self::Write(_) | Self::Read { by: ReadKind::Log, .. })
+        matches!(self.by(), ReadKind::Log)
     }
 }
 
@@ -82,6 +97,13 @@ pub enum Body {
     Read {
         /// The key.
         key: Key,
+        /// How to read; never [`ReadKind::Log`].
+        by: ReadKind,
+    },
+    /// Ask the host's application outside the log: [`Answer::Read`].
+    Query {
+        /// The query, in the application's encoding.
+        query: Value,
         /// How to read; never [`ReadKind::Log`].
         by: ReadKind,
     },

@@ -104,7 +104,7 @@ impl Driver<'_> {
         self.inspect_if_due()?;
         loop {
             let reseeds_after = self.reseed.map_or(u64::MAX, |reseed| reseed.after);
-            let pauses_after = reseeds_after.min(self.inspects_after());
+            let pauses_after = reseeds_after.min(self.inspects_after()).min(self.invariants.due);
             let mut is_over = false;
             let Self { sim, kinds, memory, .. } = self;
             sim.run(until, |sim| {
@@ -112,8 +112,8 @@ impl Driver<'_> {
                 is_over = stopped || must_halt(sim, limits);
                 is_over || sim.records() >= pauses_after
             });
-            let has_paused = self.reseed_if_due() | self.inspect_if_due()?;
-            if is_over || !has_paused {
+            let has_paused = self.check_invariants_if_due() | self.reseed_if_due() | self.inspect_if_due()?;
+            if is_over || !has_paused || must_halt(&self.sim, limits) {
                 return Ok(stopped);
             }
         }

@@ -25,7 +25,7 @@ pub(crate) mod root {
         limits: Limits,
         mut watcher: T,
     ) -> Result<(Outcome, T), Unavailable> {
-        let outcome = Run::new(scenario).seed(seed).limits(limits).observer(&mut watcher).run()?;
+        let outcome = Run::unchecked(scenario).seed(seed).limits(limits).observer(&mut watcher).run()?;
         Ok((outcome, watcher))
     }
 
@@ -40,7 +40,7 @@ pub(crate) mod root {
         limits: Limits,
         turn: Reseed,
     ) -> Result<Outcome, Unavailable> {
-        Run::new(scenario).seed(seed).limits(limits).reseed(turn).run()
+        Run::unchecked(scenario).seed(seed).limits(limits).reseed(turn).run()
     }
 
     /// Use [`Run::log`] and [`Run::manner`].
@@ -56,7 +56,7 @@ pub(crate) mod root {
         manner: Manner,
     ) -> Result<(Outcome, T, Vec<Done>), Unavailable> {
         let mut steps = Vec::new();
-        let run = Run::new(scenario).seed(seed).limits(limits).manner(manner);
+        let run = Run::unchecked(scenario).seed(seed).limits(limits).manner(manner);
         let outcome = run.log(&mut steps).observer(&mut watcher).run()?;
         Ok((outcome, watcher, steps))
     }
@@ -73,7 +73,7 @@ pub(crate) mod root {
         watcher: impl Observer<MessageFacts, Note> + 'w,
         looking: Inspector<'w>,
     ) -> Result<Outcome, Unavailable> {
-        Run::new(scenario).seed(seed).limits(limits).observer(watcher).inspector(looking).run()
+        Run::unchecked(scenario).seed(seed).limits(limits).observer(watcher).inspector(looking).run()
     }
 }
 

@@ -167,7 +167,7 @@ mod tests {
         );
         let scenario = Scenario::parse("damaged.json", &text)
             .unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
-        let outcome = Run::new(&scenario).seed(1).run().expect("this build has the bug");
+        let outcome = Run::unchecked(&scenario).seed(1).run().expect("this build has the bug");
         outcome.violations.iter().map(|violation| violation.property).collect()
     }
 

@@ -12,6 +12,7 @@ use crate::predicates::Memo;
 use crate::run_stats::LinkTraffic;
 use crate::schedule::Log;
 use crate::step_path::StepPath;
+use crate::user_code::Invariants;
 use crate::{Cluster, Evaluator, Inspector, Limits, Reseed, build};
 use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
@@ -119,6 +120,7 @@ pub(crate) struct Driver<'s> {
     /// When to switch to another seed.
     pub(crate) reseed: Option<Reseed>,
     pub(crate) inspector: Option<Inspector<'s>>,
+    pub(crate) invariants: Invariants,
 }
 
 impl<'s> Driver<'s> {
@@ -135,6 +137,7 @@ impl<'s> Driver<'s> {
         let memory = Memory { keys, clients: Clients::of(&scenario), ..Memory::default() };
 
         Self {
+            invariants: Invariants::of(&scenario),
             scenario,
             seed,
             limits,
@@ -175,6 +178,7 @@ impl<'s> Driver<'s> {
     pub(crate) fn check(&mut self) -> Result<(), Halt> {
         self.inspect_if_due()?;
         self.follow_disks();
+        self.check_invariants_if_due();
         if !self.sim.observer().judge.violations().is_empty() {
             return Err(Halt::Found);
         }

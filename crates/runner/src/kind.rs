@@ -4,7 +4,7 @@
 //! [`RunningNode`] what records do not show, and act through a [`Request`](crate::adapter::Request). They know neither our server
 //! nor our log format, which a whole program does not use.
 
-use crate::adapter::{Durable, Heard, NodeConfig, ProcessConfig};
+use crate::adapter::{Durable, Entry, Heard, NodeConfig, ProcessConfig, Replicas};
 use crate::{Cluster, Unavailable};
 use core::ops::Index;
 use seaworthy_checker::cluster_state::NodeState;
@@ -61,7 +61,13 @@ pub(crate) trait NodeKind: Send + Sync {
 
     /// Returns the state with which a node founds a new cluster alone: a snapshot of all that is in these files. `None` if they
     /// cannot be read. `empty` is the state machine before the first entry.
-    fn founding_state(&self, _: Files<'_>, _node: ProcessId, _empty: Machine) -> Option<Durable> {
+    fn founding_state(
+        &self,
+        _: Files<'_>,
+        _node: ProcessId,
+        _empty: Machine,
+        _: Option<&mut dyn Replicas>,
+    ) -> Option<Durable> {
         None
     }
 }
@@ -116,6 +122,11 @@ pub(crate) trait RunningNode {
 
     /// Returns what it has heard from other nodes.
     fn heard(&self) -> Option<&Heard> {
+        None
+    }
+
+    /// Returns the entry at an index of its log, if that is known.
+    fn entry(&self, _index: u64) -> Option<&Entry> {
         None
     }
 

@@ -64,6 +64,7 @@ mod schedule;
 mod step_path;
 mod steps;
 mod targets;
+mod user_code;
 
 pub use build::{Unavailable, resolved, unknown_name};
 pub use fit::{adapt, adapt_written, skip_reason};
@@ -76,12 +77,14 @@ pub use schedule::{Done, How, Manner, Nearest};
 #[doc(hidden)]
 pub use {
     dyn_observer::DynObserver,
+    fit::step_skip_reason,
     inspector::{Inspection, Inspector},
     observers::{Cluster, Observers},
     predicates::Evaluator,
     recorder::{Ended, Recorder},
     request_tracker::RequestTracker,
     run_stats::{CallMeter, StatsCollector},
+    user_code::{Invariant, UserCode},
 };
 
 #[doc(hidden)]

@@ -113,10 +113,11 @@ fn is_met(expected: &CallAnswer, result: &CallResult, to_one: bool) -> bool {
         CallAnswer::Ok => result.counts_as() == Some(CallOutcome::Ok),
         CallAnswer::Mismatch => result.counts_as() == Some(CallOutcome::Mismatch),
         CallAnswer::NotFound => result.counts_as() == Some(CallOutcome::NotFound),
-        CallAnswer::Value(text) => matches!(
-            &result.outcome,
-            Outcome::Read(Some(found)) | Outcome::Mismatch(Some(found)) if *found.0 == *text.as_bytes()
-        ),
+        CallAnswer::Value(text) => match &result.outcome {
+            Outcome::Read(Some(found)) | Outcome::Mismatch(Some(found)) => *found.0 == *text.as_bytes(),
+            Outcome::Answer { answer, .. } => **answer == **text,
+            _ => false,
+        },
     }
 }
 
@@ -129,6 +130,7 @@ fn words(result: &CallResult) -> String {
     match &result.outcome {
         Outcome::Read(Some(found)) => value(&Some(found.clone())),
         Outcome::Read(None) => "not_found".to_string(),
+        Outcome::Answer { answer, .. } => format!("{answer:?}"),
         Outcome::Done => "ok".to_string(),
         Outcome::Length(length) => format!("ok, {length} bytes"),
         Outcome::Deleted(true) => "ok, deleted".to_string(),

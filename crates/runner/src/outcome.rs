@@ -1,10 +1,11 @@
 //! The result of a run, and its limits.
 
 use crate::RunStats;
+use core::fmt;
 use seaworthy_checker::oracles::LostEntry;
 use seaworthy_checker::record::{Cause, Recognition};
 use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{Scenario, Seed};
 use sim_core::{Checkpoint, ProcessId, Stamp, Stats, VirtualTime};
 
 /// Limits on a run. They count events and not wall time, so that a run ends at the same point on every machine.
@@ -160,5 +161,17 @@ impl Outcome {
             .chain(self.program_caveats.clone())
             .chain(scenario.unused())
             .collect()
+    }
+}
+
+impl fmt::Display for Outcome {
+    /// Writes the verdict and the seed, and below them each violation.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let end = seaworthy_text::time(self.at.nanos());
+        write!(f, "{}  seed {}  ended at {end}", self.verdict.word(), Seed(self.seed))?;
+        if let Verdict::FailedToFail(property) = self.verdict {
+            write!(f, "\n  the scenario demands a violation of {property}, but there was none")?;
+        }
+        self.violations.iter().try_for_each(|violation| write!(f, "\n  {violation}"))
     }
 }

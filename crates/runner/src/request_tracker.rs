@@ -82,9 +82,11 @@ impl CallResult {
     /// not it had sent anything.
     pub(crate) const fn counts_as(&self) -> Option<CallOutcome> {
         match &self.outcome {
-            Outcome::Read(Some(_)) | Outcome::Done | Outcome::Length(_) | Outcome::Deleted(true) => {
-                Some(CallOutcome::Ok)
-            }
+            Outcome::Read(Some(_))
+            | Outcome::Done
+            | Outcome::Length(_)
+            | Outcome::Deleted(true)
+            | Outcome::Answer { .. } => Some(CallOutcome::Ok),
             Outcome::Read(None) | Outcome::Deleted(false) => Some(CallOutcome::NotFound),
             Outcome::Mismatch(_) => Some(CallOutcome::Mismatch),
             Outcome::Unknown => Some(CallOutcome::Unknown),
@@ -266,6 +268,8 @@ impl RequestTracker {
                     Action::Cas(..) => OperationKind::Cas,
                     Action::Append(_) => OperationKind::Append,
                     Action::Delete => OperationKind::Delete,
+                    Action::Execute(_) => OperationKind::Execute,
+                    Action::Query(_) => OperationKind::Query,
                 };
                 let outcome = Some(CallOutcome::Pending);
                 let group = CallGroup { era: self.era, client: process, kind, outcome };

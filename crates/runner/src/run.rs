@@ -8,7 +8,7 @@ use crate::{
 use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_checker::violation::Facts;
 use seaworthy_node::Implementation;
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{InvalidScenario, Scenario, Validator};
 use sim_core::Observer;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -40,6 +40,7 @@ pub struct Run<'a> {
     reseed: Option<Reseed>,
     inspector: Option<Inspector<'a>>,
     failure: Option<Facts>,
+    invalid: Option<InvalidScenario>,
 }
 
 /// The point at which a run switches to another seed.
@@ -53,7 +54,14 @@ pub struct Reseed {
 
 impl<'a> Run<'a> {
     /// Creates a run with the seed and the limits of the scenario.
+    #[track_caller]
     pub fn new(scenario: &'a Scenario) -> Self {
+        Self { invalid: Validator::of(scenario).err(), ..Self::unchecked(scenario) }
+    }
+
+    /// Creates a run without validating the scenario: it was read from a file, or Seaworthy has made it.
+    #[doc(hidden)]
+    pub fn unchecked(scenario: &'a Scenario) -> Self {
         Self {
             scenario,
             seed: scenario.seed.0,
@@ -65,6 +73,7 @@ impl<'a> Run<'a> {
             reseed: None,
             inspector: None,
             failure: None,
+            invalid: None,
         }
     }
 
@@ -131,9 +140,15 @@ impl<'a> Run<'a> {
     ///
     /// # Errors
     ///
+    /// If the scenario would be refused as a file; the error names the line of [`Run::new`].
+    ///
     /// If the scenario names a node or an injected bug that this build does not have, if the node's program does not start,
     /// or if an [`implementation`](Self::implementation) does not fit the cluster.
     pub fn run(self) -> Result<Outcome, Unavailable> {
+        if let Some(error) = self.invalid {
+            return Err(Unavailable { name: self.scenario.name.clone(), message: error.to_string() });
+        }
+
         let Self {
             scenario, seed, limits, implementations, observer, manner, steps, reseed, inspector, ..
         } = self;

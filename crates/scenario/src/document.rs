@@ -13,14 +13,17 @@ use crate::round::InRounds;
 use crate::seed::Seed;
 use crate::steps::{Pin, Step};
 use crate::storage::StorageOptions;
+use crate::test_code::{Attachments, Summarized, TestCode};
+use core::fmt;
 use schemars::JsonSchema;
 use seaworthy_checker::violation::Property;
 use seaworthy_kv::Workload;
 use serde::{Deserialize, Serialize};
+use sim_core::Span;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A scenario for a Raft cluster: its nodes, what happens to them, and what must hold.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(title = "Seaworthy scenario")]
 pub struct Scenario {
@@ -76,6 +79,10 @@ pub struct Scenario {
     /// Clients of the key-value store that run during the steps. Absent: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub workload: Option<Workload>,
+    /// How long the client of a `call` step waits for an answer before it asks again. Default 200ms.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["1s"]))]
+    pub retry_after: Option<Span>,
     /// Random draws with a fixed result.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pins: Vec<Pin>,
@@ -130,6 +137,23 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 200), extend("examples" = ["it counts messages"]))]
     pub builtin_only: Option<String>,
+    /// The code of a Rust test that the scenario needs. Only a test with that code can run it. Default: none.
+    #[serde(default, skip_serializing_if = "TestCode::is_empty")]
+    #[schemars(extend("examples" = [{"machine": true}]))]
+    pub test_code: TestCode,
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub attachments: Attachments,
+}
+
+impl fmt::Debug for Scenario {
+    /// Writes the scenario as a file. proptest prints its failing input with `{:#?}`, which is one line for a drawn scenario.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if f.alternate() && self.attachments.get::<Summarized>().is_some() {
+            return write!(f, "Scenario {{ seed: {}, nodes: {}, .. }}", self.seed, self.nodes);
+        }
+        f.write_str(self.to_text().trim_end())
+    }
 }
 
 impl Scenario {
@@ -153,6 +177,7 @@ impl Scenario {
             storage: StorageOptions::default(),
             clocks: BTreeMap::new(),
             workload: None,
+            retry_after: None,
             pins: Vec::new(),
             steps: Vec::new(),
             end: End::default(),
@@ -166,6 +191,8 @@ impl Scenario {
             not_for: Vec::new(),
             needs: Vec::new(),
             builtin_only: None,
+            test_code: TestCode::default(),
+            attachments: Attachments::default(),
         }
     }
 
@@ -226,7 +253,7 @@ impl Scenario {
 }
 
 #[inline]
-fn callers(steps: &[Step], names: &mut Vec<Name>) {
+pub(crate) fn callers(steps: &[Step], names: &mut Vec<Name>) {
     for step in steps {
         if let Step::Call(call) = step {
             names.push(call.client.clone());
@@ -252,7 +279,7 @@ fn node_count<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<u16, 
     impl serde::de::Visitor<'_> for CountVisitor {
         type Value = u16;
 
-        fn expecting(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
             f.write_str("the number of nodes, 1 to 255")
         }
 

@@ -55,14 +55,15 @@ mod signed;
 mod steps;
 mod storage;
 mod target;
+mod test_code;
 mod unused;
 mod write;
 
 pub use answer::Answer;
 pub use bounds::{Count, IndexRef, TermRef};
-pub use check::SPAN_MAX;
+pub use check::{InvalidScenario, SPAN_MAX};
 #[doc(hidden)]
-pub use check::STEPS_MAX;
+pub use check::{STEPS_MAX, Validator};
 pub use clocks::{ClockOptions, Periodic, SetClock};
 pub use document::{EVENTS_MAX, Expect, NODES_MAX, Scenario};
 pub use drill::Drill;
@@ -95,3 +96,6 @@ pub use signed::{Drift, Jump};
 pub use steps::*;
 pub use storage::{DiskOptions, Keep, StorageOptions};
 pub use target::{Client, Target};
+pub use test_code::TestCode;
+#[doc(hidden)]
+pub use test_code::{Attachments, Summarized};

@@ -7,12 +7,13 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 27] = [
+pub(super) const ORDER: [&str; 29] = [
     "name",
     "shows",
     "nodes",
     "seed",
     "implementation",
+    "test_code",
     "not_for",
     "needs",
     "builtin_only",
@@ -31,6 +32,7 @@ pub(super) const ORDER: [&str; 27] = [
     "storage",
     "clocks",
     "workload",
+    "retry_after",
     "pins",
     "steps",
     "end",

@@ -64,6 +64,16 @@ impl Records<'_> {
         events + &finding
     }
 
+    /// Returns at most `count` numbered events that lead to a violation: the decisive ones first, and of those the latest.
+    #[must_use]
+    pub fn decisive_events(self, violation: &Violation, count: usize) -> Vec<String> {
+        let mut events = Account::of(self, Some(violation), ExplainOptions::default()).events;
+        events.sort_by_key(|event| core::cmp::Reverse((event.weight, event.number)));
+        events.truncate(count);
+        events.sort_by_key(|event| event.number);
+        listing::lines(&events)
+    }
+
     /// Returns the parts of a [`narrative`].
     #[must_use]
     pub fn explanation(self, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Explanation {

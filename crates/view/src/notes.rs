@@ -93,6 +93,7 @@ impl Words {
             }
             Note::ReadReady { read, index } => format!("serves read {read} at index {index}"),
             Note::ReadRefused { read } => format!("refuses read {read}"),
+            Note::MachineFailed(_) => "has a wrong result of its state machine".to_string(),
             Note::DiffersFromModel { how, .. } => {
                 format!("differs from the model: {}", inert(how, self.ascii))
             }
@@ -192,6 +193,7 @@ fn describe(directive: &Directive) -> String {
         Directive::Tolerated(violation) => format!("{} is broken, but waived", violation.property),
         Directive::RepeatAllowed { follower } => format!("data may be sent to node {follower} again"),
         Directive::Checked(property) => format!("{property} is checked"),
+        Directive::Found(violation) => violation.first_line(),
         Directive::Noted(note) => format!("note: {}", note.first_line()),
         Directive::End { .. } => "the checks end".to_string(),
     }

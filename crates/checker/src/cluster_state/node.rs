@@ -213,6 +213,7 @@ impl NodeState {
             | Note::StorageFailed { .. }
             | Note::InvalidSnapshot { .. }
             | Note::DiffersFromModel { .. }
+            | Note::MachineFailed(_)
             | Note::Directive(_)
             | Note::StorageCorrupt { .. }
             | Note::AwaitsSession { .. }

@@ -241,6 +241,10 @@ impl Judge {
                     self.invalid_snapshot.get_or_insert((stamp, process));
                 }
             }
+            // Replicas are compared only after the same commands, so no fault excuses a difference.
+            Note::MachineFailed(broken) => {
+                self.violations.push_despite_waiver(Violation::of((*broken.0).clone(), stamp, Some(process)))
+            }
             Note::DiffersFromModel { index, is_of_sessions, how } => {
                 self.differs_from_model(stamp, process, *index, *is_of_sessions, how);
             }

@@ -15,6 +15,7 @@
 //! Cost: one lookup per applied client command, and O(n log n) in the number of calls at the end.
 
 use super::Violations;
+use super::call_order::CallOrder;
 use crate::linear::{self, BUDGET_DEFAULT, History, Model, Verdict, check_with_certificate};
 use crate::record::{Action, Bytes, Effect, Hash64, Note, Outcome, ReadKind, Record};
 use crate::violation::{Facts, Property};
@@ -35,6 +36,8 @@ pub struct Linearizability {
     local_readers: BTreeSet<u64>,
     /// Why the calls and returns form no valid history. The simulator's own clients never cause this.
     invalid_history: Option<String>,
+    /// The calls to the state machine of a Rust test, which are not in `history`.
+    order: CallOrder,
 }
 
 fn value(bytes: &Bytes) -> linear::Value {
@@ -54,6 +57,7 @@ fn action(action: &Action) -> linear::Action {
         }
         Action::Append(more) => linear::Action::Append(value(more)),
         Action::Delete => linear::Action::Delete,
+        Action::Execute(_) | Action::Query(_) => unreachable!("`CallOrder` takes these calls"),
     }
 }
 
@@ -63,15 +67,15 @@ fn outcome(outcome: &Outcome) -> linear::Outcome {
         Outcome::Done | Outcome::Length(_) | Outcome::Deleted(_) => linear::Outcome::Done,
         Outcome::Mismatch(saw) => linear::Outcome::Mismatch(maybe(saw.as_ref())),
         Outcome::Refused => linear::Outcome::Failed,
-        Outcome::Unknown => linear::Outcome::Unknown,
+        Outcome::Unknown | Outcome::Answer { .. } => linear::Outcome::Unknown,
     }
 }
 
 /// Hashes which calls follow each return, and not their record numbers, which depend on unrelated events.
 impl Hash for Linearizability {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { history, positions, commands, local_readers, invalid_history } = self;
-        (positions, commands, local_readers, invalid_history).hash(state);
+        let Self { history, positions, commands, local_readers, invalid_history, order } = self;
+        (positions, commands, local_readers, invalid_history, order).hash(state);
         let operations = history.operations();
         for linear::Operation { process, key, action, call: _, end, outcome } in operations {
             let calls_before =
@@ -88,12 +92,19 @@ impl Linearizability {
         &self.history
     }
 
+    /// Returns the number of calls that the check covers.
+    #[must_use]
+    pub fn calls(&self) -> u64 {
+        self.history.operations().len() as u64 + self.order.answers()
+    }
+
     /// Remembers the calls, returns and applied commands.
     #[inline]
     pub fn observe(&mut self, stamp: Stamp, record: &Record) {
         let Record::Noted { note, .. } = record else { return };
         match note {
             Note::Apply { index, command, effect: Effect::Done, .. } => {
+                self.order.apply(*command);
                 if let Some(operation) = self.commands.remove(command) {
                     self.positions[operation] = Some(*index);
                 }
@@ -102,6 +113,10 @@ impl Linearizability {
                 self.local_readers.insert(call.client);
             }
             Note::Return(back) if self.local_readers.remove(&back.client) => {}
+            Note::Call(call) if matches!(call.action, Action::Execute(_) | Action::Query(_)) => {
+                self.order.call(stamp.number, call)
+            }
+            Note::Return(back) if self.order.end(back) => {}
             Note::Call(call) => {
                 let key = linear::Value::from(call.key_text().as_bytes());
                 self.history.number_next(stamp.number);
@@ -111,6 +126,7 @@ impl Linearizability {
                 }
             }
             Note::Submitted { client, command, .. } => {
+                self.order.submit(*client, *command);
                 if let Some((operation, _)) = self.history.open_call(*client) {
                     self.commands.insert(*command, operation.0);
                 }
@@ -143,6 +159,9 @@ impl Linearizability {
     pub fn conclude(&mut self, stamp: Stamp, violations: &mut Violations) {
         if let Some(error) = self.invalid_history.take() {
             violations.add(Property::Linearizability, stamp, None, || Facts::InvalidHistory { error });
+        }
+        if let Some(facts) = self.order.violation() {
+            violations.add(Property::Linearizability, stamp, None, || facts);
         }
         if self.history.operations().is_empty() || violations.is_closed(Property::Linearizability) {
             return;

@@ -30,6 +30,7 @@
 
 #[cfg(test)]
 mod agreement;
+mod call_order;
 mod candidate_is_voter;
 mod commit_legality;
 mod commit_monotonic;

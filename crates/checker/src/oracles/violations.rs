@@ -249,6 +249,14 @@ impl Violations {
         if self.is_waived(property) { &mut self.tolerated } else { &mut self.violations }.push(violation);
     }
 
+    /// Reports a violation that no waiver covers, unless its property has failed the run already.
+    pub(super) fn push_despite_waiver(&mut self, violation: Violation) {
+        if self.violations.iter().all(|earlier| earlier.property != violation.property) {
+            self.closed |= Self::bit(violation.property);
+            self.violations.push(violation);
+        }
+    }
+
     const fn bit(property: Property) -> u64 {
         const { assert!(Property::ALL.len() <= 64, "a bit for each property") };
         1 << property as u32

@@ -58,7 +58,7 @@ impl<'de> Deserialize<'de> for Bytes {
     }
 }
 
-/// What a client does to a key.
+/// What a client does to a key, or to the state machine of a Rust test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Action {
@@ -72,6 +72,10 @@ pub enum Action {
     Append(Bytes),
     /// Removes the key.
     Delete,
+    /// Executes this command, in JSON, on the test's state machine.
+    Execute(Box<str>),
+    /// Asks the test's state machine this query, in JSON.
+    Query(Box<str>),
 }
 
 /// How a read is served.
@@ -155,6 +159,13 @@ pub enum Outcome {
     Refused,
     /// The client gave up. The call may have taken effect, may do so later, or never.
     Unknown,
+    /// The test's state machine has answered.
+    Answer {
+        /// The answer, in JSON.
+        answer: Box<str>,
+        /// The number of commands that the machine had executed, including this call if it is one.
+        commands: u64,
+    },
 }
 
 fn value(bytes: Option<&Bytes>, digest: &mut Digest) {
@@ -182,6 +193,14 @@ impl Encode for Call {
                 digest.bytes(&more.0);
             }
             Action::Delete => digest.word(4),
+            Action::Execute(command) => {
+                digest.word(5);
+                digest.text(command);
+            }
+            Action::Query(query) => {
+                digest.word(6);
+                digest.text(query);
+            }
         }
     }
 }
@@ -204,6 +223,10 @@ impl Encode for Return {
             Outcome::Length(length) => digest.pair(4, *length),
             Outcome::Deleted(existed) => digest.pair(5, u64::from(*existed)),
             Outcome::Refused => digest.word(6),
+            Outcome::Answer { answer, commands } => {
+                digest.pair(7, *commands);
+                digest.text(answer);
+            }
         }
     }
 }

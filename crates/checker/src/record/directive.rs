@@ -66,6 +66,8 @@ pub enum Directive {
         /// The first committed index that the new cluster lacks, if it lacks any.
         lost: Option<u64>,
     },
+    /// An invariant of a Rust test does not hold after the last event.
+    Found(Violation),
     /// The runner has found a violation of a waived property.
     Tolerated(Violation),
     /// The runner has found a breach of a rule that is harmless, and that the rules for the node allow.
@@ -236,6 +238,7 @@ impl Encode for Directive {
             }
             Self::Replaced { node } => digest.pair(9, node.0.into()),
             Self::Tolerated(violation) => digest.pair(10, violation.property as u64),
+            Self::Found(violation) => digest.pair(14, violation.property as u64),
             Self::Noted(note) => digest.pair(12, note.property as u64),
             Self::Damage { node, damage } => {
                 let (level, waives) = match damage {

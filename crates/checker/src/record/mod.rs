@@ -37,8 +37,9 @@ pub type Record = sim_core::Record<MessageFacts, Note>;
 /// # Errors
 ///
 /// If the text is no such line.
-// Neither generic nor inlined, so that the parser is compiled in this crate: a release build does not optimise the command line.
-#[inline(never)]
+// For the command line, which a release build does not optimise, the parser is compiled in this crate.
+#[cfg_attr(feature = "precompiled-readers", inline(never))]
+#[cfg_attr(not(feature = "precompiled-readers"), inline)]
 pub fn parse_line(text: &[u8]) -> serde_json::Result<sim_core::trace::Line<Record>> {
     serde_json::from_slice(text)
 }

@@ -1,6 +1,7 @@
 //! What a process notes about itself, when it happens.
 
 use crate::record::{Call, Directive, Hash64, Members, ProgramNote, ReadKind, Return, Role};
+use crate::violation::BrokenRule;
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId, WriteId};
 
@@ -213,6 +214,8 @@ pub enum Note {
         /// The difference, in a clause.
         how: Box<str>,
     },
+    /// The state machine of a Rust test has broken a rule on this node.
+    MachineFailed(BrokenRule),
     /// The node has stopped, because it received a snapshot that no state machine wrote.
     InvalidSnapshot {
         /// What is wrong with the snapshot, in a sentence.
@@ -345,6 +348,7 @@ impl Encode for Note {
             | Self::RecoveredBase { .. }
             | Self::InvalidSnapshot { .. }
             | Self::DiffersFromModel { .. }
+            | Self::MachineFailed(_)
             | Self::Directive(_)
             | Self::Program(_)
             | Self::Return(_) => self.encode_rare(digest),
@@ -432,6 +436,10 @@ impl Note {
             Self::AwaitsSession { waits } => digest.pair(28, u64::from(*waits)),
             Self::RecoveredBase { base } => digest.pair(29, *base),
             Self::InvalidSnapshot { what: _ } => digest.word(30),
+            Self::MachineFailed(broken) => {
+                digest.word(41);
+                digest.text(broken.0.rule_id().name());
+            }
             Self::DiffersFromModel { index, is_of_sessions, how: _ } => {
                 digest.pair(40 | u64::from(*is_of_sessions) << 8, *index)
             }

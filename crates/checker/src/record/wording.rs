@@ -2,7 +2,7 @@
 
 use crate::record::{Action, Bytes, Call, MESSAGE_KINDS, MessageFacts, Outcome, ReadKind, Reply};
 use crate::violation::node_list;
-use seaworthy_text::quoted;
+use seaworthy_text::{inert, quoted, short};
 use sim_core::ProcessId;
 
 /// The most items that a list spells out.
@@ -249,17 +249,17 @@ impl Call {
     #[must_use]
     pub fn describe(&self, ascii: bool) -> String {
         let key = quoted(&self.key_text(), ascii);
+        let how = match self.read {
+            ReadKind::Log => "",
+            ReadKind::ReadIndex => " by ReadIndex",
+            ReadKind::Lease => " by lease",
+            ReadKind::Follower => " from a follower",
+            ReadKind::Local => " locally",
+        };
         match &self.action {
-            Action::Get => {
-                let how = match self.read {
-                    ReadKind::Log => "",
-                    ReadKind::ReadIndex => " by ReadIndex",
-                    ReadKind::Lease => " by lease",
-                    ReadKind::Follower => " from a follower",
-                    ReadKind::Local => " locally",
-                };
-                format!("get {key}{how}")
-            }
+            Action::Get => format!("get {key}{how}"),
+            Action::Execute(command) => format!("execute {}", inert(&short(command), ascii)),
+            Action::Query(query) => format!("query {}{how}", inert(&short(query), ascii)),
             Action::Put(new) => format!("put {key} = {}", value(Some(new), ascii)),
             Action::Cas(old, new) => {
                 format!("cas {key} from {} to {}", value(old.as_ref(), ascii), value(Some(new), ascii))
@@ -282,6 +282,7 @@ impl Outcome {
             Self::Mismatch(saw) => format!("fails and finds {}", value(saw.as_ref(), ascii)),
             Self::Refused => "is refused".to_string(),
             Self::Unknown => "gets no answer".to_string(),
+            Self::Answer { answer, .. } => format!("returns {}", inert(&short(answer), ascii)),
         }
     }
 }

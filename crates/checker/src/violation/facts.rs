@@ -123,6 +123,14 @@ rules! {
     StateMachineSafety {
         /// After `index`, the keys of the node differ from those of an independent model. `how` says in what.
         KeysDifferFromModel "keys_differ_from_model" Safety { index: u64, how: String }
+        /// After the `command` at `index`, the test's state machine is in this `state`, but in `other_state` on the node `other`.
+        ReplicasDiffer "replicas_differ" Safety {
+            index: u64, command: String, state: String, other: ProcessId, other_state: String
+        }
+        /// At `index`, the test's state machine gives this `answer` to a `call`, but `other_answer` on the node `other`.
+        AnswersDiffer "answers_differ" Safety { index: u64, call: String, answer: String, other: ProcessId, other_answer: String }
+        /// At `index`, the test's state machine gives this `answer` to a `call` in this `state`. Its model has `expected`.
+        WrongAnswer "wrong_answer" Safety { index: u64, call: String, answer: String, expected: String, state: String }
         /// The node applied `index` in place of `next`.
         AppliedOutOfOrder "applied_out_of_order" Safety { index: u64, next: u64 }
         /// The node applied `index`, above its `commit` index.
@@ -201,6 +209,10 @@ rules! {
         ActedWithOldConfig "acted_with_old_config" ACTED { action: NodeAction, index: u64, later: usize }
     }
     SnapshotConsistency {
+        /// The test's state machine is in this `state` at `index`, but another one is `restored` from its snapshot.
+        RestoredOtherState "restored_other_state" Safety { index: u64, state: String, restored: String }
+        /// The test's state machine refuses its own snapshot of `index` with this `error`.
+        RestoreFailed "restore_failed" Safety { index: u64, error: String }
         /// The node has a snapshot at `index`, but less is `committed`.
         SnapshotUncommitted "snapshot_uncommitted" Safety { source: SnapshotSource, index: u64, committed: u64 }
         /// The node has a snapshot of `term` at `index`, where an entry of `committed_term` is committed.
@@ -292,6 +304,10 @@ rules! {
         UnexpectedResponse "unexpected_response" Requested { request: String, response: Response }
         /// The step cannot be executed in the current state.
         StepImpossible "step_impossible" Requested { reason: String }
+        /// The invariant of a Rust test with this `name` does not hold. If it panicked, `panic` has the message and location.
+        InvariantBroken "invariant_broken" Requested { name: String, panic: Option<(String, String)> }
+        /// The Rust test that drives the cluster has failed with this `message`.
+        TestFailed "test_failed" Requested { message: String }
     }
     CandidateIsVoter {
         /// The node campaigns in `term`, but is no voter in its committed configuration at `index`.
@@ -408,16 +424,33 @@ impl FromStr for RuleId {
     }
 }
 
+/// The facts of a violation, inside a record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BrokenRule(pub Box<Facts>);
+
+impl Serialize for BrokenRule {
+    fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        as_value::to_value(Some(&self.0)).serialize(to)
+    }
+}
+
+impl<'de> Deserialize<'de> for BrokenRule {
+    fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        as_value::deserialize(from)?.map(Self).ok_or_else(|| serde::de::Error::missing_field("rule"))
+    }
+}
+
 /// Reads and writes facts through a JSON value, so that the code for all rules is compiled once, not for every format.
 pub(super) mod as_value {
     use super::{Facts, RuleId};
     use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
     use serde_json::Value;
 
-    fn to_value(facts: Option<&Facts>) -> Value {
+    pub(super) fn to_value(facts: Option<&Facts>) -> Value {
         serde_json::to_value(facts).expect("text, numbers, lists and objects only")
     }
 
+    #[cfg_attr(not(feature = "precompiled-readers"), inline)]
     fn from_value(value: Value) -> serde_json::Result<Option<Box<Facts>>> {
         // The usual error would list every rule.
         if let Some(rule) =

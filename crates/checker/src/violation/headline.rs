@@ -43,7 +43,13 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         AppliedUncommitted => ("applied an entry beyond its commit index",
             "A node applies an entry only when it knows that it is committed (Raft §5.3)."),
         AppliedOtherCommand => ("applied a command that differs from the committed one", ""),
-        StatesDiffer => ("reached a different state with the same commands",
+        WrongAnswer => ("gave an answer that the model does not give",
+            "A client gets the answer that the sequential model gives after the same commands (Herlihy and Wing 1990)."),
+        AnswersDiffer => ("gave a different answer after the same commands",
+            "State machines are deterministic: the same commands lead to the same answers (Raft §2)."),
+        RestoredOtherState | RestoreFailed => ("has a snapshot that does not restore its state machine",
+            "A snapshot holds the whole state of the state machine (Raft §7)."),
+        StatesDiffer | ReplicasDiffer => ("reached a different state with the same commands",
             "State machines are deterministic: the same commands lead to the same state (Raft §2)."),
 
         CommitBeyondLog => ("committed beyond the end of its log",
@@ -137,6 +143,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         UntilTimedOut => ("The scenario waited for something that did not happen", ""),
         AssertFailed | AlwaysFailed | ClientsNotDone | CallNotReturned | UnexpectedCallResult | UnexpectedReadResult
         | UnexpectedResponse | StepImpossible => ("A step of the scenario failed", ""),
+        InvariantBroken => ("An invariant of the test does not hold", "The invariants of the test hold after every event."),
+        TestFailed => ("The test failed", "The assertions of the test hold."),
 
         CandidateNotVoter | CandidateNotVoterSinceCommit => ("started an election although it is not a voter", ""),
 

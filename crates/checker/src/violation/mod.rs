@@ -42,7 +42,7 @@ mod signature;
 #[cfg(test)]
 mod tests;
 
-pub use facts::{Facts, RuleId};
+pub use facts::{BrokenRule, Facts, RuleId};
 pub use necessity::Necessity;
 pub use parts::{
     Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Quorum, Response,
@@ -124,6 +124,31 @@ impl Violation {
         self.kind().map_or_else(|| Signature::new(old_texts::signature(self)), |kind| kind.signature())
     }
 
+    /// Returns whether a step did not get what it expects. Such a failure depends on the steps as they are written.
+    #[must_use]
+    pub fn is_failed_step(&self) -> bool {
+        self.property == Property::Expectation
+            && !matches!(self.own_facts(), Some(Facts::InvariantBroken { .. }))
+    }
+
+    /// Returns whether the commands that a test's state machine got can be the whole cause.
+    #[must_use]
+    pub fn may_come_from_test_machine(&self) -> bool {
+        use RuleId::*;
+        matches!(
+            self.rule_id(),
+            Some(
+                ReplicasDiffer
+                    | AnswersDiffer
+                    | WrongAnswer
+                    | RestoredOtherState
+                    | RestoreFailed
+                    | InvariantBroken
+                    | Panicked
+            )
+        )
+    }
+
     /// Returns whether the same step found both violations: a step at the same path, or one that asks for the same.
     #[must_use]
     pub fn has_same_step(&self, other: &Self) -> bool {
@@ -177,6 +202,16 @@ impl Violation {
         }
     }
 }
+
+impl core::fmt::Display for Violation {
+    /// Writes the property, the time and what is wrong.
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        let lines: Vec<String> = self.what.lines().map(seaworthy_text::escaped).collect();
+        write!(f, "{} at {}: {}", self.property, seaworthy_text::time(self.at.nanos()), lines.join("\n"))
+    }
+}
+
+impl core::error::Error for Violation {}
 
 fn first_line(text: &str) -> String {
     let line = text.lines().next().unwrap_or_default();

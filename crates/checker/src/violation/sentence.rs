@@ -188,6 +188,22 @@ impl Facts {
                 format!("{node} executed the command at index {index}, which had already taken effect at index {first}"),
             KeysDifferFromModel { index, how } | SessionsDifferFromModel { index, how } =>
                 format!("after index {index}, the state machine of {node} differs from the model: {how}"),
+            ReplicasDiffer { index, command, state, other, other_state } => format!(
+                "two replicas differ after the command {command} at index {index}:\n{node}: {state}\n\
+                 node {other}, earlier: {other_state}"),
+            AnswersDiffer { index, call, answer, other, other_answer } => format!(
+                "two replicas differ in their answer to {call} at index {index}:\n{node}: {answer}\n\
+                 node {other}, earlier: {other_answer}"),
+            WrongAnswer { index, call, answer, expected, state } => format!(
+                "the answer to {call} at index {index} is wrong:\n{node}: {answer}\nthe model: {expected}\n\
+                 the state before: {state}"),
+            RestoredOtherState { index, state, restored } => format!(
+                "the snapshot of {node} at index {index} restores another state:\ntaken: {state}\nrestored: {restored}"),
+            RestoreFailed { index, error } => format!("{node} cannot restore the snapshot at index {index}: {error}"),
+            InvariantBroken { name, panic: None } => format!("the invariant \"{name}\" is false"),
+            InvariantBroken { name, panic: Some((message, location)) } =>
+                format!("the invariant \"{name}\" panicked: {message} ({location})"),
+            TestFailed { message } => message.clone(),
             EffectsDiffer { command: _, index, effect, first } => format!(
                 "{node} treated the command at index {index} as {}, but it was {} when it was first applied",
                 treated(*effect), treated(*first)),

@@ -144,6 +144,10 @@ fn words(facts: &Facts) -> Vec<String> {
         Facts::TooFewVotes { votes: quorum, .. } | Facts::CommitWithoutQuorum { disks: quorum, .. } => {
             Vec::from_iter(flag(quorum.joint, "joint"))
         }
+        // An invariant may have several assertions, whose messages hold any data.
+        Facts::InvariantBroken { name, panic } => {
+            [name].into_iter().chain(panic.as_ref().map(|(_, location)| location)).cloned().collect()
+        }
         Facts::VoteNotDurable { disk, .. } => vec![word(disk)],
         Facts::LeaderDroppedEntries { change, .. } => vec![word(change)],
         Facts::SenderNotLeader { message, .. } => vec![message.clone()],

@@ -249,7 +249,10 @@ fn options_hold_on_every_node_and_after_every_restart() {
 
 #[test]
 fn nodes_ask_for_pre_votes_only_if_the_scope_lets_them() {
-    let is_pre_vote = |(_, record): &(Stamp, Record)| matches!(record, Record::Sent { id, .. } if MESSAGE_KINDS.get(usize::from(id.kind)) == Some(&"PreVote"));
+    let is_pre_vote = |(_, record): &(Stamp, Record)| match record {
+        Record::Sent { id, .. } => MESSAGE_KINDS.get(usize::from(id.kind)) == Some(&"PreVote"),
+        _ => false,
+    };
     let runs_with_pre_votes = |scope: Scope| {
         // A removed node asks for pre-votes whatever its options are.
         let faults = Some(vec![FaultKind::Partitions, FaultKind::Crashes, FaultKind::Operations]);

@@ -28,7 +28,13 @@ impl LastSeen {
                 | Operation::Cas { key, value, .. }
                 | Operation::Append { key, value },
             ) => (*key, Some(value)),
-            Asked::Write(Operation::OpenSession | Operation::CloseSession) => return,
+            Asked::Write(
+                Operation::OpenSession
+                | Operation::CloseSession
+                | Operation::Execute { .. }
+                | Operation::Query { .. },
+            )
+            | Asked::Query { .. } => return,
         };
         let now = match response {
             Response::Value(value) | Response::Unswapped(value) => value.clone(),

@@ -254,7 +254,7 @@ impl Client {
             self.servers
         );
         if let Asked::Write(operation) = &script.asked {
-            assert!(operation.key().is_some(), "a script writes to a key: {script:?}");
+            assert!(operation.is_call(), "a script writes to a key: {script:?}");
         }
         queue.push_back(script);
         if self.phase == Phase::Idle {

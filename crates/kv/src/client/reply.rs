@@ -7,7 +7,7 @@ use crate::client::{Client, HINTS_MAX, Source};
 use crate::draws::Draws;
 use crate::response::Response;
 use crate::script::{Finished, Outcome, Script};
-use crate::wire::{Answer, Asked, ClientTimer, Output, ReadKind, RequestId, Returned};
+use crate::wire::{Answer, Asked, ClientTimer, Output, RequestId, Returned};
 use sim_core::Span;
 
 impl Client {
@@ -46,11 +46,10 @@ impl Client {
                 self.done(response, draws, out);
             }
             Answer::Read { value, index } => {
-                if let Phase::Asking { script: Script { asked: Asked::Read { by, .. }, .. }, .. } =
-                    &self.phase
-                    && *by != ReadKind::Log
+                if let Phase::Asking { script, .. } = &self.phase
+                    && !script.asked.is_logged()
                 {
-                    if is_last && !by.is_by_any_server() {
+                    if is_last && !script.asked.by().is_by_any_server() {
                         self.leader = Some(exchange.server);
                     }
                     self.complete(Response::Value(value), Some(index), draws, out);

@@ -35,7 +35,7 @@ impl Client {
     }
 
     pub(super) fn send_operation(&mut self, script: Script, draws: &mut impl Draws, out: &mut Vec<Output>) {
-        let anywhere = matches!(script.asked, Asked::Read { by, .. } if by.is_by_any_server());
+        let anywhere = script.asked.by().is_by_any_server();
         let known = script.to.or_else(|| self.leader.filter(|_| !anywhere));
         let exchange = self.first_attempt(known, Purpose::Server, draws);
         self.phase = Phase::Asking { script, exchange };
@@ -83,6 +83,7 @@ impl Client {
         let operation = match asked {
             Asked::Read { key, by: ReadKind::Log } => Operation::Get { key: *key },
             Asked::Read { key, by } => return Body::Read { key: *key, by: *by },
+            Asked::Query { query, by } => return Body::Query { query: query.clone(), by: *by },
             Asked::Write(operation) => operation.clone(),
         };
         let session = self.session.expect("commands are sent only within a session");

@@ -298,6 +298,7 @@ impl Channel {
                         Answer::Done(response)
                     }
                 }
+                Body::Query { .. } => unreachable!("a workload has no queries"),
                 Body::Read { key, .. } => {
                     Answer::Read { value: self.machine.read(*key).cloned(), index: self.machine.applied() }
                 }

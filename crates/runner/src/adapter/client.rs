@@ -1,6 +1,6 @@
 //! A client as a process of the simulator.
 
-use super::{Answered, AnyProcess, GIVE_UP, Message, Request, THINK, TIMEOUT, notes};
+use super::{Answered, AnyProcess, GIVE_UP, Handle, Message, Request, SharedModel, THINK, TIMEOUT, notes};
 use seaworthy_checker::record::{Action, Bytes, Call, Hash64, Note, Outcome, ReadKind, Return};
 use seaworthy_kv::{
     Asked, Body, Client, ClientTimer, Decision, Draws, Input, Operation, Output, Response, Returned, Script,
@@ -41,6 +41,8 @@ pub struct ClientProcess {
     outputs: Vec<Output>,
     /// The open call whose command is not recorded yet: process and number.
     unrecorded: Option<(u32, u64)>,
+    /// Whether the open call is for the state machine of a test.
+    calls_replica: bool,
     /// The names that scripts gave their keys.
     key_names: BTreeMap<u64, Box<str>>,
 }
@@ -78,7 +80,13 @@ impl ClientProcess {
                 (Client::scripted(*id, *servers, *options), false)
             }
         };
-        let mut booted = Self { client, outputs: Vec::new(), unrecorded: None, key_names: BTreeMap::new() };
+        let mut booted = Self {
+            client,
+            outputs: Vec::new(),
+            unrecorded: None,
+            calls_replica: false,
+            key_names: BTreeMap::new(),
+        };
         if starts {
             booted.step(Input::Start, fx);
         }
@@ -103,7 +111,7 @@ impl ClientProcess {
         match output {
             Output::Send { server, request } => {
                 if let (Body::Log(command), Some((client, number))) = (&request.body, self.unrecorded)
-                    && command.operation.key().is_some()
+                    && command.operation.is_call()
                 {
                     let command = Hash64::of_command(&command.encode());
                     notes::rare(fx, Note::Submitted { client: u64::from(client), number, command });
@@ -118,12 +126,16 @@ impl ClientProcess {
             Output::Call { process, number, asked } => {
                 self.unrecorded = Some((process, number));
                 let call = call(process, number, asked);
+                self.calls_replica = matches!(call.action, Action::Execute(_) | Action::Query(_));
                 let key_name = self.key_names.get(&call.key).cloned();
                 notes::rare(fx, Note::Call(Box::new(Call { key_name, ..call })));
             }
             Output::Return { process, number, returned } => {
                 self.unrecorded = None;
-                notes::rare(fx, Note::Return(Box::new(returned_of(process, number, returned))));
+                let of_replica = self.answer_of_replica(&returned.response, fx);
+                let back = returned_of(process, number, returned);
+                let outcome = of_replica.unwrap_or(back.outcome);
+                notes::rare(fx, Note::Return(Box::new(Return { outcome, ..back })));
             }
             Output::Unknown { process, number } => {
                 self.unrecorded = None;
@@ -136,6 +148,16 @@ impl ClientProcess {
                 notes::rare(fx, Note::Return(Box::new(Return { client, number, outcome, index: None })));
             }
             Output::Done => {}
+        }
+    }
+
+    /// Looks up the answer that a response stands for, if the open call is for the state machine of a test.
+    fn answer_of_replica(&self, response: &Response, fx: &mut Effects<'_, AnyProcess>) -> Option<Outcome> {
+        match response {
+            Response::Value(Some(value)) if self.calls_replica => {
+                fx.notebook::<SharedModel>().replicas.as_mut()?.receive(Handle::of(value)?)
+            }
+            _ => None,
         }
     }
 
@@ -191,10 +213,15 @@ fn bytes(value: &Value) -> Bytes {
     Bytes(value.as_slice().into())
 }
 
+fn text(json: &Value) -> Box<str> {
+    String::from_utf8_lossy(json.as_slice()).into()
+}
+
 fn call(process: u32, number: u64, asked: Asked) -> Call {
     let (client, log) = (u64::from(process), ReadKind::Log);
     let (key, action, read) = match asked {
         Asked::Read { key, by } => (key.0, Action::Get, notes::read_kind(by)),
+        Asked::Query { query, by } => (0, Action::Query(text(&query)), notes::read_kind(by)),
         Asked::Write(operation) => match operation {
             Operation::Put { key, value } => (key.0, Action::Put(bytes(&value)), log),
             Operation::Cas { key, expected, value } => {
@@ -203,6 +230,8 @@ fn call(process: u32, number: u64, asked: Asked) -> Call {
             Operation::Append { key, value } => (key.0, Action::Append(bytes(&value)), log),
             Operation::Delete { key } => (key.0, Action::Delete, log),
             Operation::Get { key } => (key.0, Action::Get, log),
+            Operation::Execute { command } => (0, Action::Execute(text(&command)), log),
+            Operation::Query { query } => (0, Action::Query(text(&query)), log),
             Operation::OpenSession | Operation::CloseSession => {
                 unreachable!("sessions are not part of the client history")
             }

@@ -57,6 +57,7 @@ fn rare_label(message: &Message) -> Label {
             let bytes = match &request.body {
                 Body::Log(command) => u32::try_from(command.encode().len()).unwrap_or(u32::MAX),
                 Body::Read { .. } => 5,
+                Body::Query { query, .. } => u32::try_from(query.len()).unwrap_or(u32::MAX),
             };
             Label { kind: 12, epoch: request.id.request, bytes: bytes.saturating_add(CLIENT_OVERHEAD_BYTES) }
         }
@@ -79,7 +80,7 @@ fn rare_facts(message: &Message) -> MessageFacts {
         Message::Program(packet) => packet.facts(),
         Message::Asked(request) => MessageFacts::ClientRequest {
             number: request.id.request,
-            read: matches!(request.body, Body::Read { .. }),
+            read: matches!(request.body, Body::Read { .. } | Body::Query { .. }),
         },
         Message::Answered(answered) => {
             let Answered { id, answer, index } = &**answered;

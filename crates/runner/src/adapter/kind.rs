@@ -3,7 +3,7 @@
 use super::recovered::{contents, recover_configurations, recover_state};
 use super::{
     Configuration, Durable, Entry, EntryKind, HardState, Heard, LOG, LogIndex, NodeConfig, NodeProcess,
-    ProcessConfig, SNAPSHOT, Snapshot, TAIL, node_id, service,
+    ProcessConfig, Replicas, SNAPSHOT, Snapshot, TAIL, node_id, service,
 };
 use crate::Unavailable;
 use crate::build::alone;
@@ -109,10 +109,17 @@ impl NodeKind for InServer {
     }
 
     /// Does what `RecoverCluster` of hashicorp/raft does.
-    fn founding_state(&self, files: Files<'_>, node: ProcessId, empty: Machine) -> Option<Durable> {
+    fn founding_state(
+        &self,
+        files: Files<'_>,
+        node: ProcessId,
+        empty: Machine,
+        replicas: Option<&mut dyn Replicas>,
+    ) -> Option<Durable> {
         let old = Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0).ok()?.durable;
         let (index, term) = (old.last_index(), old.log.last().map_or(old.base.1, |entry| entry.term));
-        let (membership, data) = (Arc::new(alone(node_id(node))), service::replayed(&old, empty)?);
+        let membership = Arc::new(alone(node_id(node)));
+        let data = service::replayed(&old, node, empty, replicas)?;
         let snapshot = (index > LogIndex::ZERO).then(|| Arc::new(Snapshot { index, term, membership, data }));
         let hard = HardState { term: old.hard.term.max(term), vote: None };
         Some(Durable { hard, snapshot, base: (index, term), log: Vec::new() })
@@ -202,6 +209,10 @@ impl<N: Inspected> RunningNode for NodeProcess<N> {
 
     fn heard(&self) -> Option<&Heard> {
         Some(&self.server.heard)
+    }
+
+    fn entry(&self, index: u64) -> Option<&Entry> {
+        self.node.entry_at(index)
     }
 
     fn entry_bytes(&self, index: u64) -> u64 {

@@ -19,6 +19,7 @@ mod notes;
 #[doc(hidden)]
 pub mod program;
 mod recovered;
+mod replicas;
 mod request;
 mod server;
 mod service;
@@ -35,6 +36,8 @@ pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
 pub(crate) use recovered::contents;
 pub use recovered::{RecoveredState, recover_state};
+#[doc(hidden)]
+pub use replicas::{AppliedAt, Handle, Replicas};
 pub use request::{Reading, Request};
 pub use service::{ServiceOptions, bytes as snapshot_bytes, facts as snapshot_facts};
 pub use store::{LOG, SNAPSHOT, TAIL, files};

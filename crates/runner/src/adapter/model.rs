@@ -2,7 +2,7 @@
 //!
 //! The model follows whichever node applies a command first. The oracles compare the other nodes with that one.
 
-use super::{AnyProcess, notes};
+use super::{AnyProcess, Replicas, notes, replicas};
 use seaworthy_checker::record::Note;
 use seaworthy_kv::{Applied, Machine, Mismatch, Model};
 use sim_core::Effects;
@@ -14,6 +14,15 @@ pub(crate) struct SharedModel {
     model: Option<Model>,
     /// The index of the last command. After a mismatch it is the highest one, so that nothing more is compared.
     index: u64,
+    /// The replicas of a test's state machine, if the run has one.
+    pub(crate) replicas: Option<Box<dyn Replicas>>,
+}
+
+impl SharedModel {
+    /// Returns a model that begins with the next command.
+    pub(crate) fn with(replicas: Option<Box<dyn Replicas>>) -> Self {
+        Self { replicas, ..Self::default() }
+    }
 }
 
 /// Applies a command to a machine, and to the model unless another node has applied it before.
@@ -27,12 +36,20 @@ pub(super) fn apply(
         return (machine.apply(index, bytes), None);
     }
     let shared = fx.notebook::<SharedModel>();
-    if index <= shared.index {
-        return (machine.apply(index, bytes), None);
+    let is_first = index > shared.index;
+    if is_first {
+        shared.model.get_or_insert_with(|| Model::like(machine));
+        shared.index = index;
     }
-    let model = shared.model.get_or_insert_with(|| Model::like(machine));
-    let applied = machine.apply(index, bytes);
-    shared.index = index;
+
+    let applied = machine.apply_with(index, bytes, &mut |operation| {
+        replicas::with(index, fx, |replicas, at| replicas.answer(at, operation))?
+    });
+    if !is_first {
+        return (applied, None);
+    }
+
+    let model = fx.notebook::<SharedModel>().model.as_mut().expect("it was created above");
     let mismatch = model.follow(bytes, &applied, machine).err();
     (applied, mismatch)
 }

@@ -1,6 +1,7 @@
 //! A server with its Raft node, as a process of the simulator: turns what happens to the process into events of the node.
 
 use super::notes::{self, node_id};
+use super::replicas;
 use super::server::{Server, ServerHost, refused};
 use super::service::{Reader, ServiceOptions, answer_to};
 use super::{APPLY, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Reading, Request, model};
@@ -163,6 +164,10 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
     #[inline(never)]
     fn pass_on_snapshot(&mut self, index: LogIndex, data: Arc<[u8]>, fx: &mut Effects<'_, AnyProcess>) {
         model::compare(self.server.machine(), fx);
+        let data = match replicas::with(index.0, fx, |replicas, at| replicas.snapshot(at)) {
+            Some(part) => replicas::join(&data, part).into(),
+            None => data,
+        };
         self.step_rarely(Event::SnapshotTaken { index, data }, fx);
     }
 
@@ -230,15 +235,28 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
                     Some(reason) => self.answer(from, id, refused(reason), fx),
                 }
             }
-            Body::Read { key, by } => {
-                let kind = notes::read_kind(by);
-                if !self.may_serve(kind) {
-                    let hint = self.node.leader().map(|node| node.0);
-                    return self.answer(from, id, Answer::NotLeader { hint }, fx);
-                }
-                self.read(Reader { client: Some((from, id)), key: Some(key) }, kind, fx);
+            Body::Read { key, by } => self.read_for((from, id), Some(key), by, fx),
+            Body::Query { query, by } => {
+                self.server.service.set_query(from, query);
+                self.read_for((from, id), None, by, fx);
             }
         }
+    }
+
+    /// Starts a read for a client, or sends the client to the leader.
+    fn read_for(
+        &mut self,
+        (client, id): (ProcessId, kv::RequestId),
+        key: Option<kv::Key>,
+        by: kv::ReadKind,
+        fx: &mut Effects<'_, AnyProcess>,
+    ) {
+        let kind = notes::read_kind(by);
+        if !self.may_serve(kind) {
+            let hint = self.node.leader().map(|node| node.0);
+            return self.answer(client, id, Answer::NotLeader { hint }, fx);
+        }
+        self.read(Reader { client: Some((client, id)), key }, kind, fx);
     }
 
     /// Proposes a command. Returns the reason if the node refuses it.

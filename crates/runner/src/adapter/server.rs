@@ -5,7 +5,7 @@ use super::HostMutation;
 use super::notes::{self, command_hash, process};
 use super::service::{self, Reader, Service, ServiceOptions, answer_to};
 use super::store::{LOG, SNAPSHOT, Store, TAIL};
-use super::{Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Heard, Message};
+use super::{Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Heard, Message, replicas};
 use seaworthy_checker::record::{Hash64, Note};
 use seaworthy_kv::{Answer, Machine};
 use seaworthy_node::{
@@ -109,6 +109,7 @@ impl Server {
             },
         );
         let mut service = Service::new(options);
+        replicas::with(0, fx, |replicas, at| replicas.start(at.node));
         if let Some(contents) = contents {
             service.install(contents, fx);
         }

@@ -6,12 +6,12 @@
 #[cfg(feature = "mutations")]
 use super::HostMutation;
 use super::notes::{command_hash, effect, members};
-use super::{APPLY, Answered, AnyProcess, Message, model};
+use super::{APPLY, Answered, AnyProcess, AppliedAt, Handle, Message, Replicas, model, replicas};
 use raft_node::{Durable, Entry, LogIndex, Snapshot};
 use seaworthy_checker::record::{Hash64, Note, SnapshotFacts};
 #[cfg(feature = "mutations")]
 use seaworthy_kv::MachineBug;
-use seaworthy_kv::{Answer, Applied, Command, Key, Machine, Mismatch, RequestId};
+use seaworthy_kv::{Answer, Applied, Command, Key, Machine, Mismatch, Operation, RequestId, Value};
 use sim_core::{Effects, Latency, ProcessId};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -88,6 +88,8 @@ pub(super) struct Service {
     waiting: Vec<Waiting>,
     /// Pending reads whose index is not applied yet.
     ready: Vec<(u64, Reader)>,
+    /// The last query of each client for the state machine of a test. Its [`Reader`] has no key.
+    queries: Vec<(ProcessId, Operation)>,
     /// The index of the command that the node accepted last. Only for an injected bug.
     #[cfg(feature = "mutations")]
     accepted: Option<LogIndex>,
@@ -107,6 +109,7 @@ impl Service {
             snapshot: 0,
             waiting: Vec::new(),
             ready: Vec::new(),
+            queries: Vec::new(),
             #[cfg(feature = "mutations")]
             accepted: None,
         }
@@ -283,10 +286,25 @@ impl Service {
         let index = self.machine.applied();
         if index < due {
             self.ready.push((due, reader));
-        } else if let (Some((client, id)), Some(key)) = (reader.client, reader.key) {
-            let answer = Answer::Read { value: self.machine.read(key).cloned(), index };
+        } else if let Some((client, id)) = reader.client {
+            let value = match reader.key {
+                Some(key) => self.machine.read(key).cloned(),
+                None => self.answer_query(client, fx),
+            };
+            let answer = Answer::Read { value, index };
             answer_to(client, Answered { id, answer, index }, fx);
         }
+    }
+
+    /// Remembers the query that the next read of a client is for.
+    pub(super) fn set_query(&mut self, client: ProcessId, query: Value) {
+        self.queries.retain(|(other, _)| *other != client);
+        self.queries.push((client, Operation::Query { query }));
+    }
+
+    fn answer_query(&self, client: ProcessId, fx: &mut Effects<'_, AnyProcess>) -> Option<Value> {
+        let (_, query) = self.queries.iter().find(|(other, _)| *other == client)?;
+        replicas::with(self.machine.applied(), fx, |replicas, at| replicas.answer(at, query))?
     }
 
     /// Takes a snapshot if one is due, or with `now` if anything is new. Returns its index and bytes.
@@ -306,7 +324,8 @@ impl Service {
 
     /// Replaces the state machine by the one in a snapshot.
     pub(super) fn install(&mut self, contents: Contents, fx: &mut Effects<'_, AnyProcess>) {
-        let Contents { index, log, machine } = contents;
+        let Contents { index, log, machine, replica } = contents;
+        replicas::with(index.0, fx, |replicas, at| replicas.install(at, replica));
         #[cfg(feature = "mutations")]
         let machine = match self.options.mutation {
             Some(HostMutation::InstallMergesKeys) => machine.with_keys_of(&self.machine),
@@ -330,6 +349,8 @@ pub(super) struct Contents {
     index: LogIndex,
     log: Hash64,
     machine: Machine,
+    /// The part for the state machine of a test.
+    replica: Option<Handle>,
 }
 
 /// Sets the timer after which the entry at `index` is applied.
@@ -347,15 +368,33 @@ pub fn bytes(log: Hash64, machine: &Machine) -> Arc<[u8]> {
 }
 
 /// Returns the bytes of a snapshot of everything on a disk, as if its whole log were committed.
-pub(super) fn replayed(disk: &Durable, empty: Machine) -> Option<Arc<[u8]>> {
-    let contents = disk.snapshot.as_deref().map(read).transpose().ok()?;
-    let (covered, mut log, mut machine) =
-        contents.map_or_else(|| (0, Hash64::default(), empty), |(_, it)| (it.index.0, it.log, it.machine));
-    for (index, entry) in (disk.base.0.0 + 1..).zip(&disk.log).filter(|(index, _)| *index > covered) {
-        log = log.then(entry.term.0, command_hash(entry));
-        machine.apply(index, entry.payload());
+pub(super) fn replayed(
+    disk: &Durable,
+    node: ProcessId,
+    empty: Machine,
+    mut replicas: Option<&mut dyn Replicas>,
+) -> Option<Arc<[u8]>> {
+    let Contents { index: covered, mut log, mut machine, replica } = match &disk.snapshot {
+        Some(snapshot) => read(snapshot).ok()?.1,
+        None => Contents { index: LogIndex::ZERO, log: Hash64::default(), machine: empty, replica: None },
+    };
+    let at = |index| AppliedAt { node, index };
+    if let Some(replicas) = &mut replicas {
+        replicas.install(at(covered.0), replica);
     }
-    Some(bytes(log, &machine))
+
+    for (index, entry) in (disk.base.0.0 + 1..).zip(&disk.log).filter(|(index, _)| *index > covered.0) {
+        log = log.then(entry.term.0, command_hash(entry));
+        machine.apply_with(index, entry.payload(), &mut |operation| {
+            replicas.as_mut()?.answer(at(index), operation)
+        });
+    }
+
+    let store = bytes(log, &machine);
+    Some(match replicas {
+        Some(replicas) => replicas::join(&store, replicas.snapshot(at(machine.applied()))).into(),
+        None => store,
+    })
 }
 
 pub(super) fn answer_to(client: ProcessId, answered: Answered, fx: &mut Effects<'_, AnyProcess>) {
@@ -369,12 +408,16 @@ pub(super) fn answer_to(client: ProcessId, answered: Answered, fx: &mut Effects<
 /// If no state machine wrote these bytes.
 pub(super) fn read(snapshot: &Snapshot) -> Result<(SnapshotFacts, Contents), String> {
     let Snapshot { index, term, membership, data } = snapshot;
+    let (data, replica) = match replicas::split(data) {
+        Some((store, replica)) => (store, Some(replica)),
+        None => (&data[..], None),
+    };
     let (log, machine) = data.split_first_chunk().ok_or("the snapshot is too short for its header")?;
     let log = Hash64(u64::from_le_bytes(*log));
     let machine = Machine::restore(machine).map_err(|error| error.to_string())?;
     let state = Hash64(machine.hash());
     let facts = SnapshotFacts { index: index.0, term: term.0, log, state, members: members(membership) };
-    Ok((facts, Contents { index: *index, log, machine }))
+    Ok((facts, Contents { index: *index, log, machine, replica }))
 }
 
 /// Reads the facts of a snapshot.

@@ -6,7 +6,7 @@ use seaworthy_scenario::{Client, Name, Scenario, Step, Target};
 use sim_core::{ProcessId, Ratio, Span};
 use std::collections::BTreeMap;
 
-/// How long a client of a `call` step waits for an answer before it retries.
+/// How long a client of a `call` step waits for an answer before it retries, by default.
 const CALL_TIMEOUT: Span = Span::from_millis(200);
 
 /// The processes that are clients. Computed once, because a predicate may need it at every event.
@@ -86,8 +86,9 @@ impl Clients {
         // Clients must expect duplicates if the network can make them.
         let doubles = scenario.network.duplicate > Ratio::ZERO
             || scenario.network.links.iter().any(|rule| rule.duplicate.is_some());
+        let timeout = scenario.retry_after.unwrap_or(CALL_TIMEOUT);
         let caller = move |id| {
-            let options = ScriptOptions { clients, timeout: CALL_TIMEOUT, doubles };
+            let options = ScriptOptions { clients, timeout, doubles };
             ClientConfig::Scripted { id, servers, options }
         };
         let configs = (0..workers).filter_map(worker).chain((workers..clients).map(caller));

@@ -4,7 +4,7 @@
 //! the range of the workload.
 
 use seaworthy_kv as kv;
-use seaworthy_scenario::{InRounds, Key, Operation, Predicate, Scenario, Step};
+use seaworthy_scenario::{InRounds, Key, Predicate, Scenario, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The first number for keys that the workload does not use.
@@ -64,11 +64,7 @@ impl Numbering {
 fn of_steps(steps: &[Step], keys: &mut Vec<Key>) {
     for step in steps {
         match step {
-            Step::Call(call) => keys.push(match &call.op {
-                Operation::Get(keyed) | Operation::Delete(keyed) => keyed.key.clone(),
-                Operation::Put(written) | Operation::Append(written) => written.key.clone(),
-                Operation::Cas(cas) => cas.key.clone(),
-            }),
+            Step::Call(call) => keys.extend(call.op.key().cloned()),
             Step::Read(read) => keys.extend(read.key.clone()),
             Step::Until(until) => of_predicate(&until.that, keys),
             Step::Assert(assert) => of_predicate(&assert.that, keys),

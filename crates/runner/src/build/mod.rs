@@ -13,12 +13,13 @@ mod resolved;
 pub use crate::compat::build::*;
 pub(crate) use kinds::kinds;
 pub use names::{
-    Unavailable, implementation, injected_bug, is_program, mutation, named_implementation, unknown_name,
+    Unavailable, implementation, injected_bug, is_program, mutation, named_implementation, node_of,
+    unknown_name,
 };
 pub use resolved::resolved;
 
 use crate::adapter::{
-    Config, Configuration, ELECTION, NodeConfig, NodeId, NodeOptions, ServiceOptions, node_id,
+    Config, Configuration, ELECTION, NodeConfig, NodeId, NodeOptions, ServiceOptions, SharedModel, node_id,
 };
 use crate::kind::{Kinds, NodeKind};
 use crate::run_stats::LinkTraffic;
@@ -189,6 +190,9 @@ pub(crate) fn cluster<'w>(
     }
     let observer = Observers { judge: Judge::new(scenario.nodes), requests, stats, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);
+    if let Some(replicas) = crate::user_code::replicas(scenario)? {
+        *sim.notebook_mut() = SharedModel::with(Some(replicas));
+    }
     sim.declare(Directive::Rules(node_rules).into());
     let initial = disks::initial(scenario);
     for node in ProcessId::all(scenario.nodes) {

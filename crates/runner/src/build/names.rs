@@ -1,13 +1,14 @@
 //! Looks up what a scenario names: its implementation of Raft and its injected bug.
 
+use crate::UserCode;
 use core::fmt;
 use seaworthy_node::{BUILTIN, Convention, Declaration, Difference, Feature, Implementation, Tampering};
 use seaworthy_scenario::Scenario;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 
-/// The scenario names a node or an injected bug that this program does not have, or a bug that its node cannot have.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A scenario cannot run: it is invalid, or it needs a node, an injected bug or code of a test that this program does not have.
+#[derive(Clone, PartialEq, Eq)]
 pub struct Unavailable {
     /// The name.
     pub name: String,
@@ -16,6 +17,13 @@ pub struct Unavailable {
 }
 
 impl fmt::Display for Unavailable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl fmt::Debug for Unavailable {
+    /// Writes the same as `Display`, because `unwrap` prints this form.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)
     }
@@ -108,17 +116,26 @@ pub fn named_implementation(label: &str) -> Result<Implementation, Unavailable> 
     })
 }
 
+/// Returns the implementation that a scenario names, if its test has attached it or this program has registered it.
+#[must_use]
+pub fn node_of(scenario: &Scenario) -> Option<Implementation> {
+    let label = scenario.implementation.as_deref()?;
+    let attached = scenario.attachments.get::<UserCode>().and_then(|code| code.node.as_ref());
+    let is_named = |node: &&Implementation| label.split('@').next() == Some(node.declaration().name());
+    attached.filter(is_named).cloned().or_else(|| seaworthy_node::find(label))
+}
+
 /// Returns the implementation that a scenario names, unless it is the built-in one.
 pub fn implementation(scenario: &Scenario) -> Result<Option<Implementation>, Unavailable> {
-    let named = scenario.implementation.as_deref().map(named_implementation).transpose()?;
+    let look_up = |label| node_of(scenario).map_or_else(|| named_implementation(label), Ok);
+    let named = scenario.implementation.as_deref().map(look_up).transpose()?;
     Ok(named.filter(|named| named.declaration().name() != BUILTIN))
 }
 
 /// Returns whether the nodes of a scenario are whole programs.
 #[must_use]
 pub fn is_program(scenario: &Scenario) -> bool {
-    let node = scenario.implementation.as_deref().and_then(seaworthy_node::find);
-    node.is_some_and(|node| node.declaration().program().is_some())
+    node_of(scenario).is_some_and(|node| node.declaration().program().is_some())
 }
 
 /// Returns a field and an error message if the scenario names an injected bug, a difference or a feature that does not exist.

@@ -136,12 +136,12 @@ impl Origin {
                 }
             }
         }
-        let outcome = Run::new(&scenario).run()?;
+        let outcome = Run::unchecked(&scenario).run()?;
         let mut finding = Finding { start, events, violation, scenario, outcome };
         if !finding.is_reproduced() {
             // Only now, because the draws of a step depend on its text.
             drop_expectations(&mut finding.scenario.steps);
-            finding.outcome = Run::new(&finding.scenario).run()?;
+            finding.outcome = Run::unchecked(&finding.scenario).run()?;
         }
         Ok(finding)
     }

@@ -9,9 +9,11 @@ mod tests;
 
 pub(crate) use steps::lacking as lacking_for;
 
+use crate::adapter::InServer;
+use crate::kind::NodeKind;
 use crate::{Run, build};
-use seaworthy_node::{BUILTIN, Convention, Declaration, Difference, Feature};
-use seaworthy_scenario::{End, Expect, Scenario};
+use seaworthy_node::{BUILTIN, Convention, Declaration, Difference, Feature, Implementation};
+use seaworthy_scenario::{End, Expect, Scenario, Step};
 use seaworthy_text::escaped;
 use steps::Lack;
 
@@ -102,6 +104,13 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
         .map(|(difference, _)| format!("{name} {difference}"))
 }
 
+/// Returns why a node cannot execute a step. `None` stands for the built-in node.
+#[must_use]
+pub fn step_skip_reason(step: &Step, node: Option<&Implementation>) -> Option<String> {
+    let node = node.map_or_else(|| InServer::Builtin.declaration(), Implementation::declaration);
+    steps::first_lacking(core::slice::from_ref(step), node).map(|lack| in_words(lack, node))
+}
+
 /// Returns why a node cannot follow an option that a scenario on the built-in node needs.
 fn lacking_option(with: &Scenario, node: &Declaration) -> Option<Lack> {
     // The options that need no trial come first.
@@ -177,7 +186,7 @@ fn on_builtin(scenario: &Scenario) -> Scenario {
 }
 
 fn holds(scenario: &Scenario, seed: u64) -> bool {
-    Run::new(scenario).seed(seed).run().is_ok_and(|run| run.verdict.as_expected())
+    Run::unchecked(scenario).seed(seed).run().is_ok_and(|run| run.verdict.as_expected())
 }
 
 /// Whether a change of its settings spoils a scenario on the built-in node. Any change does, except one that `is_tuning`: that is

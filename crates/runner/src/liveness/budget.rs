@@ -19,6 +19,8 @@ impl Liveness<'_, '_> {
     /// - twenty heartbeats, which pass on what a leader learns late;
     /// - the time to apply each entry, if applying takes time;
     /// - for clients, the time until they give up, and the timeouts of four more requests.
+    ///
+    /// If the calls that wait at one client can take more than half of that, the limit grows by the rest.
     pub(super) fn budget(&self) -> Span {
         let longest = |span: fn(&RaftOptions) -> Span| {
             let spans = all_nodes(&self.driver.sim).map(|node| span(&self.driver.options_of(node.0)));
@@ -58,7 +60,11 @@ impl Liveness<'_, '_> {
         let elections = longest(|raft| raft.election_timeout.1).plus(round_trip).times(400);
         let passing_on = longest(|raft| raft.heartbeat).times(20);
         let replication = round_trip.times(batches + snapshot_parts(self.driver));
-        elections.plus(replication).plus(passing_on).plus(applying.times(entries)).plus(clients)
+        let usual = elections.plus(replication).plus(passing_on).plus(applying.times(entries)).plus(clients);
+
+        let queued =
+            self.driver.memory.clients.all().map(|client| self.driver.open_calls.longest(client)).max();
+        usual.max(Span::from_nanos(usual.nanos() / 2).plus(queued.unwrap_or_default()))
     }
 
     /// Returns how long a leader must keep its leadership.

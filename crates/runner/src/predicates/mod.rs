@@ -22,6 +22,7 @@ use seaworthy_scenario::{Count, CountOf, Predicate, Target};
 use sim_core::ProcessId;
 
 /// Evaluates predicates on a cluster.
+#[derive(Clone, Copy)]
 pub struct Evaluator<'a> {
     /// The simulation.
     pub sim: &'a Cluster<'a>,

@@ -13,7 +13,7 @@ use core::{fmt, slice};
 use past::Past;
 use seaworthy_checker::record;
 use seaworthy_scenario::{If, Name, Predicate, Scenario, Sleep, Step};
-use sim_core::{ProcessId, Span, VirtualTime};
+use sim_core::{Span, VirtualTime};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::panic::{self, AssertUnwindSafe};
@@ -38,6 +38,8 @@ pub struct Recorder {
     past: Past,
     /// Why the run has ended.
     halt: Option<Halt>,
+    /// Whether it has ended with a step that could not be recorded.
+    has_refused: bool,
 }
 
 impl Recorder {
@@ -63,14 +65,15 @@ impl Recorder {
 
         let halt = driver.boot().err();
         let executor = Executor::new(driver);
-        let mut recorder = Self { scenario, executor, numbering, past: Past::default(), halt };
+        let mut recorder =
+            Self { scenario, executor, numbering, past: Past::default(), halt, has_refused: false };
         for index in 0..count {
             if recorder.execute(index).is_err() {
                 break;
             }
         }
 
-        recorder.check_available()?;
+        recorder.executor.driver.kinds.check_available()?;
         Ok(recorder)
     }
 
@@ -79,7 +82,7 @@ impl Recorder {
     /// # Errors
     ///
     /// If the run has ended, before this step or in it. A step that would change the past ends the run too, and is not
-    /// recorded: [`Run::failing_with`](crate::Run::failing_with) reproduces that failure.
+    /// recorded: see [`Self::refusal`].
     pub fn step(&mut self, step: Step) -> Result<(), Ended> {
         self.check_running()?;
 
@@ -92,6 +95,7 @@ impl Recorder {
         {
             self.scenario.steps.pop();
             self.halt = Some(halt);
+            self.has_refused = true;
         }
         self.execute(index)
     }
@@ -239,31 +243,27 @@ impl Recorder {
         self.executor.driver.evaluator()
     }
 
-    /// Returns the nodes that a step has bound to `name`.
-    #[must_use]
-    pub fn bound(&self, name: &Name) -> Option<&[ProcessId]> {
-        self.executor.driver.memory.names.get(name).map(|bound| bound.nodes.as_slice())
-    }
-
     /// Returns the result of the last `call` step that waited.
     #[must_use]
     pub fn last_call(&self) -> Option<record::Outcome> {
         self.executor.last_call.clone()
     }
 
+    /// Returns why the last step could not be recorded, if that has ended the run.
+    #[must_use]
+    pub fn refusal(&self) -> Option<String> {
+        match &self.halt {
+            Some(Halt::Failed(violation)) if self.has_refused => {
+                Some(violation.what_without_step().to_string())
+            }
+            _ => None,
+        }
+    }
+
     /// Returns whether the run takes no more steps.
     #[must_use]
     pub const fn has_ended(&self) -> bool {
         self.halt.is_some()
-    }
-
-    /// Checks that the programs of all nodes could be started so far.
-    ///
-    /// # Errors
-    ///
-    /// If one could not. The outcome then says nothing about that node.
-    pub fn check_available(&self) -> Result<(), Unavailable> {
-        self.executor.driver.kinds.check_available()
     }
 
     /// Runs the end of the scenario, unless the run has ended. Returns the recorded scenario and its outcome.

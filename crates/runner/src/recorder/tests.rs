@@ -30,7 +30,13 @@ fn elect(recorder: &mut Recorder) {
 /// Finishes a run, and checks that its scenario has the same outcome.
 fn finish(recorder: Recorder) -> Outcome {
     let (scenario, outcome) = recorder.finish();
-    assert!(Run::new(&scenario).run().unwrap() == outcome, "{}: {:?}", scenario.name, outcome.violation());
+    // Some tests give a step that names a client too early.
+    assert!(
+        Run::unchecked(&scenario).run().unwrap() == outcome,
+        "{}: {:?}",
+        scenario.name,
+        outcome.violation()
+    );
     outcome
 }
 

@@ -128,7 +128,7 @@ impl StatsCollector {
             *total = count;
         }
         if !judge.is_waived(Property::Linearizability) {
-            stats.operations_judged = judge.clients().history().operations().len() as u64;
+            stats.operations_judged = judge.clients().calls();
         }
         stats
     }
@@ -202,6 +202,7 @@ impl StatsCollector {
             | Note::StorageFailed { .. }
             | Note::InvalidSnapshot { .. }
             | Note::DiffersFromModel { .. }
+            | Note::MachineFailed(_)
             | Note::Directive(_)
             | Note::Program(_)
             | Note::StorageCorrupt { .. }

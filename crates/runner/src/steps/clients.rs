@@ -7,8 +7,7 @@ use seaworthy_checker::violation::Facts;
 use seaworthy_kv as kv;
 use seaworthy_kv::{Asked, Script, Value};
 use seaworthy_scenario::{
-    AwaitClients, Call, ClientSet, ClientsDone, CompareAndSwap, KeyValue, Keyed, Operation, Predicate,
-    ReadKind, Step, Target,
+    AwaitClients, Call, ClientSet, ClientsDone, Operation, Predicate, ReadKind, Step, Target,
 };
 use sim_core::ProcessId;
 
@@ -59,12 +58,7 @@ impl Executor<'_> {
             path: self.driver.path.text(),
         };
         self.driver.sim.observer_mut().requests.expect_call(client, open.number, call.within);
-        let (Operation::Get(Keyed { key })
-        | Operation::Delete(Keyed { key })
-        | Operation::Put(KeyValue { key, .. })
-        | Operation::Append(KeyValue { key, .. })
-        | Operation::Cas(CompareAndSwap { key, .. })) = &call.op;
-        let key_name = Some(key.as_str().into());
+        let key_name = call.op.key().map(|key| key.as_str().into());
         let script = Script { asked: self.asked(call), to: to.map(|to| to.0), within: call.within, key_name };
         // Views know a client only by its number.
         let number = client.0 - self.driver.scenario.nodes;
@@ -92,16 +86,20 @@ impl Executor<'_> {
     fn asked(&self, call: &Call) -> Asked {
         let number = |key| *self.driver.memory.keys.get(key).expect("every key of the scenario has a number");
         let value = |text: &String| Value::new(text.as_bytes());
+        let by = call.kind.map_or(kv::ReadKind::Log, |kind| match kind {
+            ReadKind::ReadIndex => kv::ReadKind::ReadIndex,
+            ReadKind::Lease => kv::ReadKind::Lease,
+            ReadKind::Follower => kv::ReadKind::Follower,
+            ReadKind::Local => kv::ReadKind::Local,
+        });
+
         Asked::Write(match &call.op {
-            Operation::Get(keyed) => {
-                let by = call.kind.map_or(kv::ReadKind::Log, |kind| match kind {
-                    ReadKind::ReadIndex => kv::ReadKind::ReadIndex,
-                    ReadKind::Lease => kv::ReadKind::Lease,
-                    ReadKind::Follower => kv::ReadKind::Follower,
-                    ReadKind::Local => kv::ReadKind::Local,
-                });
-                return Asked::Read { key: number(&keyed.key), by };
+            Operation::Get(keyed) => return Asked::Read { key: number(&keyed.key), by },
+            Operation::Query(query) if by != kv::ReadKind::Log => {
+                return Asked::Query { query: value(query), by };
             }
+            Operation::Query(query) => kv::Operation::Query { query: value(query) },
+            Operation::Execute(command) => kv::Operation::Execute { command: value(command) },
             Operation::Put(put) => kv::Operation::Put { key: number(&put.key), value: value(&put.value) },
             Operation::Cas(cas) => kv::Operation::Cas {
                 key: number(&cas.key),

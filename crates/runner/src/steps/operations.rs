@@ -1,6 +1,6 @@
 //! Steps that an operator takes on stopped nodes, and redirects.
 
-use crate::adapter::{SharedModel, contents};
+use crate::adapter::{Replicas, SharedModel, contents};
 use crate::build::{disks, machine_options};
 use crate::damage::Damages;
 use crate::operated::Backup;
@@ -91,9 +91,16 @@ impl Executor<'_> {
         self.driver.run_to(self.driver.sim.now(), |_| false)?;
         self.driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
         self.driver.check()?;
+        let mut replicas = self.driver.evaluator().replicas().map(Replicas::duplicate);
         let (kind, files) = (&self.driver.kinds[node], &|file| self.driver.sim.file(node, file));
         let empty = Machine::new(machine_options(&self.driver.scenario.raft));
-        let Some((old, new)) = kind.contents(files).zip(kind.founding_state(files, node, empty)) else {
+        // The state machine of a test runs here, outside its node.
+        let founded =
+            sim_core::catch_panic(|| kind.founding_state(files, node, empty, replicas.as_deref_mut()));
+        let founded = founded.map_err(|panic| {
+            self.driver.failed(Some(node), Facts::Panicked { message: panic.message, location: panic.place })
+        })?;
+        let Some((old, new)) = kind.contents(files).zip(founded) else {
             return Err(self
                 .driver
                 .impossible(format!("the disk of node {node} cannot be read: choose another node")));
@@ -121,7 +128,7 @@ impl Executor<'_> {
             .try_for_each(|process| self.driver.inject(&Fault::WipeDisk { process }))?;
         disks::put(&mut self.driver.sim, node, &self.driver.kinds[node], &new, self.driver.seed);
         self.driver.damages = Damages::default();
-        *self.driver.sim.notebook_mut() = SharedModel::default();
+        *self.driver.sim.notebook_mut() = SharedModel::with(replicas);
         // A backup of the old cluster would bring back its members.
         self.driver.operated.backups.clear();
         self.driver.operated.founder = Some(node);

@@ -11,6 +11,9 @@ use sim_core::ProcessId;
 /// The longest value that a call may write, in bytes.
 const VALUE_MAX: usize = 1_000;
 
+/// The longest command or query for the state machine of a test, in bytes.
+const JSON_MAX: usize = 1 << 16;
+
 impl Checker {
     pub(crate) fn workload(&mut self, workload: &Workload) {
         for wrong in workload.check() {
@@ -131,9 +134,10 @@ impl Checker {
         self.under("within", |c| c.time(call.within));
         let kind = call.op.kind();
         self.under("kind", |c| {
-            c.wrong_if(call.kind.is_some() && kind != OperationKind::Get, || {
-                "only a `get` has a `kind`: expected none".to_owned()
-            });
+            c.wrong_if(
+                call.kind.is_some() && !matches!(kind, OperationKind::Get | OperationKind::Query),
+                || "only a `get` or `query` has a `kind`: expected none".to_owned(),
+            );
         });
         if let Some(answer) = &call.expect {
             self.under("expect", |c| c.call_answer(answer, call, kind));
@@ -154,6 +158,8 @@ impl Checker {
     fn operation(&mut self, operation: &Operation) {
         match operation {
             Operation::Get(_) | Operation::Delete(_) => {}
+            Operation::Execute(json) => self.under("execute", |c| c.for_machine(json)),
+            Operation::Query(json) => self.under("query", |c| c.for_machine(json)),
             Operation::Put(written) => self.under("put", |c| c.under("value", |c| c.value(&written.value))),
             Operation::Append(written) => {
                 self.under("append", |c| c.under("value", |c| c.value(&written.value)));
@@ -165,6 +171,16 @@ impl Checker {
                 c.under("value", |c| c.value(&cas.value));
             }),
         }
+    }
+
+    /// Checks a command or a query for the state machine of a test.
+    fn for_machine(&mut self, json: &str) {
+        self.wrong_if(!self.has_machine, || {
+            "only the state machine of a Rust test takes this call: expected `test_code` with `machine`"
+                .to_owned()
+        });
+        let length = json.len();
+        self.wrong_if(length > JSON_MAX, || format!("{length} bytes of JSON: expected at most {JSON_MAX}"));
     }
 
     pub(crate) fn value(&mut self, value: &str) {
@@ -186,7 +202,10 @@ impl Checker {
             }
             CallAnswer::Value(value) => {
                 self.under("value", |c| c.value(value));
-                matches!(kind, OperationKind::Get | OperationKind::Cas)
+                matches!(
+                    kind,
+                    OperationKind::Get | OperationKind::Cas | OperationKind::Execute | OperationKind::Query
+                )
             }
             CallAnswer::Mismatch => kind == OperationKind::Cas,
             CallAnswer::NotFound => matches!(kind, OperationKind::Get | OperationKind::Delete),

@@ -29,7 +29,13 @@ impl Checker {
 
     pub(crate) fn all_steps(&mut self, steps: &[Step]) {
         self.steps(steps);
-        let total = expanded(steps);
+        self.count_steps(steps);
+    }
+
+    /// Adds steps to those that were counted, and checks the total.
+    pub(super) fn count_steps(&mut self, steps: &[Step]) {
+        self.step_count = self.step_count.saturating_add(expanded(steps));
+        let total = self.step_count;
         self.wrong_if(total > STEPS_MAX, || {
             format!("{total} steps with every repetition: expected at most {STEPS_MAX}")
         });
@@ -42,12 +48,14 @@ impl Checker {
     }
 
     fn steps(&mut self, steps: &[Step]) {
-        self.each(steps, |c, step| {
-            step.check(c);
-            if let Step::ForceNewCluster(founder) = step {
-                c.under("force_new_cluster", |c| c.only_one(&founder.nodes));
-            }
-        });
+        self.each(steps, Self::step);
+    }
+
+    pub(super) fn step(&mut self, step: &Step) {
+        step.check(self);
+        if let Step::ForceNewCluster(founder) = step {
+            self.under("force_new_cluster", |c| c.only_one(&founder.nodes));
+        }
     }
 
     pub(crate) fn repeat(&mut self, repeat: &Repeat) {

@@ -1,5 +1,6 @@
 //! Checks what the types of a scenario cannot express, and collects all findings.
 
+mod built;
 mod clients;
 mod ending;
 mod flow;
@@ -10,6 +11,7 @@ mod predicates;
 mod raft;
 mod targets;
 
+pub use built::{InvalidScenario, Validator};
 pub use flow::STEPS_MAX;
 
 use crate::document::{EVENTS_MAX, NODES_MAX, Scenario, nodes_message};
@@ -82,6 +84,8 @@ pub(crate) struct Checker {
     clients: u16,
     /// Whether there is a workload.
     has_workload: bool,
+    /// Whether the nodes run the state machine of a Rust test.
+    has_machine: bool,
     /// The options of each node at the beginning, if they are valid.
     pub(crate) options: Vec<RaftOptions>,
     /// The clients that make calls.
@@ -93,6 +97,8 @@ pub(crate) struct Checker {
     known: BTreeSet<Known>,
     /// The same names in the order of their first binding, so that a branch can be undone.
     given: Vec<Known>,
+    /// The number of steps so far, with every repetition.
+    step_count: u64,
     findings: Vec<Finding>,
     /// The number of findings beyond [`SHOWN_MAX`].
     omitted: usize,
@@ -100,15 +106,25 @@ pub(crate) struct Checker {
 
 /// Returns the problems of `scenario`, and the number of further ones that are not reported.
 pub(crate) fn check(scenario: &Scenario) -> (Vec<Finding>, usize) {
-    let callers = scenario.callers().into_iter().collect();
-    let has_workload = scenario.workload.is_some();
-    let clients = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
-    let mut checker = Checker { nodes: scenario.nodes, clients, has_workload, callers, ..Checker::default() };
-    checker.document(scenario);
+    let checker = Checker::after(scenario);
     (checker.findings, checker.omitted)
 }
 
 impl Checker {
+    /// Returns a checker that has seen the whole scenario.
+    fn after(scenario: &Scenario) -> Self {
+        let mut checker = Self {
+            nodes: scenario.nodes,
+            clients: scenario.workload.as_ref().map_or(0, |workload| workload.clients),
+            has_workload: scenario.workload.is_some(),
+            has_machine: scenario.test_code.machine,
+            callers: scenario.callers().into_iter().collect(),
+            ..Self::default()
+        };
+        checker.document(scenario);
+        checker
+    }
+
     /// Checks what stands under `key`.
     pub(crate) fn under(&mut self, key: &str, check: impl FnOnce(&mut Self)) {
         self.path.0.push(Segment::Key(key.to_owned()));
@@ -214,6 +230,7 @@ impl Checker {
         });
         self.beginning(scenario);
         self.options(scenario);
+        self.under("retry_after", |c| c.some_time(scenario.retry_after));
         self.under("steps", |c| {
             c.room_for_callers();
             c.all_steps(&scenario.steps);

@@ -85,9 +85,24 @@ pub enum Operation {
     Append(KeyValue),
     /// Deletes the value.
     Delete(Keyed),
+    /// Executes a command on the state machine of a Rust test. The text is the command in JSON, at most 65536 bytes.
+    Execute(String),
+    /// Reads from the state machine of a Rust test. The text is the query in JSON, at most 65536 bytes.
+    Query(String),
 }
 
 impl Operation {
+    /// Returns the key, unless the operation is for the state machine of a Rust test.
+    #[must_use]
+    pub const fn key(&self) -> Option<&Key> {
+        match self {
+            Self::Get(keyed) | Self::Delete(keyed) => Some(&keyed.key),
+            Self::Put(written) | Self::Append(written) => Some(&written.key),
+            Self::Cas(cas) => Some(&cas.key),
+            Self::Execute(_) | Self::Query(_) => None,
+        }
+    }
+
     /// Returns the kind of the operation.
     #[must_use]
     pub const fn kind(&self) -> OperationKind {
@@ -97,6 +112,8 @@ impl Operation {
             Self::Cas(_) => OperationKind::Cas,
             Self::Append(_) => OperationKind::Append,
             Self::Delete(_) => OperationKind::Delete,
+            Self::Execute(_) => OperationKind::Execute,
+            Self::Query(_) => OperationKind::Query,
         }
     }
 }
@@ -115,6 +132,10 @@ pub enum OperationKind {
     Append,
     /// A delete.
     Delete,
+    /// A command for the state machine of a Rust test.
+    Execute,
+    /// A query for the state machine of a Rust test.
+    Query,
 }
 
 /// A key: as text, or an object with `key`.
@@ -165,7 +186,8 @@ pub struct CompareAndSwap {
 pub enum CallAnswer {
     /// The operation was done; for a read, there is a value.
     Ok,
-    /// The value read, or the one that a `cas` found instead of the expected one.
+    /// The value read, or the one that a `cas` found instead of the expected one. For `execute` and `query`, the answer in
+    /// JSON, with sorted keys and without spaces.
     Value(String),
     /// A `cas` did nothing, because the value was not the expected one.
     Mismatch,
@@ -213,7 +235,7 @@ pub struct Call {
     pub to: Option<Target>,
     /// The operation.
     pub op: Operation,
-    /// How a `get` is served. Absent: through the log.
+    /// How a `get` or `query` is served. Absent: through the log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<ReadKind>,
     /// The answer that it must get. Absent: any. Without `wait` it is checked when the answer arrives, and at the latest by

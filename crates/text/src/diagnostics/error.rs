@@ -6,7 +6,7 @@ use annotate_snippets::{Level, Renderer};
 use core::fmt;
 
 /// The errors in a file: at least one problem, in the order of the file.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct FileError {
     problems: Vec<Problem>,
     omitted: usize,
@@ -115,6 +115,13 @@ impl fmt::Display for FileError {
             write!(f, "{newline}{}: {problem}", problem.excerpt.place())?;
         }
         Ok(())
+    }
+}
+
+impl fmt::Debug for FileError {
+    /// Writes the source lines and the advice too, because `unwrap` and `?` in a test print this form.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "\n{}", self.render(false, 100).trim_end())
     }
 }
 

@@ -9,7 +9,7 @@ use super::{Evidence, ExplainOptions};
 use crate::likelihood::{PointOfNoReturn, course};
 use crate::records::Records;
 use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_checker::violation::Violation;
 use seaworthy_text::{escaped, time};
 
 /// The rows of 80 columns that an explanation fills: a screen of 60, without a heading and a next command.
@@ -65,8 +65,7 @@ impl Account {
         });
         sentences.retain(Sentence::is_shown);
 
-        let waited =
-            violation.filter(|it| it.property.needs_live_end() || it.property == Property::Expectation);
+        let waited = violation.filter(|it| it.property.needs_live_end() || it.is_failed_step());
         let repeated = waited.and_then(|violation| Loop::find(&sentences, violation.at));
         let since = repeated.as_ref().map(|repeated| repeated.second_half);
         let wait = waited.map(|violation| Wait::of(run, violation, since)).unwrap_or_default();

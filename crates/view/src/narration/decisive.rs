@@ -5,11 +5,14 @@ use crate::marks::{END, is_check};
 use crate::records::Records;
 use core::cmp::Reverse;
 use seaworthy_checker::record::wording::{Fields, joined};
-use seaworthy_checker::record::{BEGINNINGS, MessageFacts, Note, Record, Role};
+use seaworthy_checker::record::{Action, BEGINNINGS, MessageFacts, Note, Record, Role};
 use seaworthy_checker::violation::{Facts, Property, Violation};
 use serde_json::Value;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// How many of the last calls explain a failure of the state machine of a test.
+const MACHINE_CALLS_MAX: usize = 12;
 
 /// The nodes, terms, indexes and reads that the facts of a violation name.
 struct Named {
@@ -51,6 +54,7 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
     let is_about_votes = matches!(violation.property, Property::ElectionSafety | Property::DurableVote);
     let is_named = |process: ProcessId| named.nodes.contains(&process.0.into());
     let mut found = BTreeSet::new();
+    let mut machine_calls = Vec::new();
     // The first and the last record of each kind, by a name and two numbers.
     let (mut first, mut last) = (BTreeMap::new(), BTreeMap::new());
     let (mut open_calls, mut cause) = (BTreeSet::new(), None);
@@ -106,6 +110,9 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
                     found.insert(*number);
                     open_calls.insert(call.client);
                 }
+                Note::Call(call) if matches!(call.action, Action::Execute(_) | Action::Query(_)) => {
+                    machine_calls.push(*number)
+                }
                 Note::Return(back) if open_calls.remove(&back.client) => _ = found.insert(*number),
                 _ if !is_named(*process) => {}
                 Note::Truncate { .. } => keep_last(("truncate", node, 0)),
@@ -120,8 +127,11 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
             _ => {}
         }
     }
+    if violation.may_come_from_test_machine() {
+        found.extend(machine_calls.iter().rev().take(MACHINE_CALLS_MAX));
+    }
     // These properties are found after the event that breaks them.
-    let is_late = matches!(violation.property, Property::Linearizability | Property::Expectation);
+    let is_late = violation.property == Property::Linearizability || violation.is_failed_step();
     let mut messages = BTreeSet::new();
     if !is_late && !violation.property.needs_live_end() {
         found.insert(violation.record);

@@ -49,6 +49,7 @@ impl Judge {
                     self.violations.push(violation.property, violation.clone());
                 }
             }
+            Directive::Found(violation) => self.violations.push_despite_waiver(violation.clone()),
             Directive::Noted(note) => self.violations.push_note(note),
             Directive::RepeatAllowed { follower } => self.allow_repeat(*follower),
             Directive::Checked(property) => self.count_check(*property),

@@ -227,6 +227,7 @@ impl Node {
             | Note::StorageFailed { .. }
             | Note::InvalidSnapshot { .. }
             | Note::DiffersFromModel { .. }
+            | Note::MachineFailed(_)
             | Note::Directive(_)
             | Note::Program(_)
             | Note::StorageCorrupt { .. }

@@ -77,6 +77,9 @@ impl ProgramProcess {
                 self.machine.wait(from, request.id, Hash64::of_command(&bytes));
                 self.propose(&bytes, Some(command.to_string().into()), fx);
             }
+            Body::Query { .. } => {
+                unreachable!("a run refuses the state machine of a test for a whole program")
+            }
             Body::Read { key, by } => {
                 self.read(Reader { client: Some((from, request.id)), key: Some(*key) }, read_kind(*by), fx);
             }

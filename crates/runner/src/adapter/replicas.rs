@@ -1,0 +1,146 @@
+//! Runs the state machine of a Rust test inside our server, beside the key-value store, which keeps the sessions of its clients.
+//!
+//! The replicas of all nodes are in the notebook of the run, so that they can be compared. Must not know their types.
+//!
+//! Their snapshots and answers stay there too, and files and messages hold only a [`Handle`]. The search draws chunks of a few
+//! bytes and slow links for our small store, and a large state would make a correct cluster miss its time limits.
+
+use super::{AnyProcess, SharedModel, notes};
+use core::any::Any;
+use core::fmt;
+use seaworthy_checker::record::{Note, Outcome};
+use seaworthy_checker::violation::{BrokenRule, Facts};
+use seaworthy_kv::{Operation, Value};
+use sim_core::{Effects, ProcessId};
+
+/// A node, and the last index that it has applied.
+#[derive(Clone, Copy, Debug)]
+pub struct AppliedAt {
+    /// The node.
+    pub node: ProcessId,
+    /// The index.
+    pub index: u64,
+}
+
+/// Stands for an answer or a snapshot that the replicas keep.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Handle(pub u64);
+
+impl Handle {
+    /// Reads the handle in the response to a call.
+    pub(super) fn of(response: &Value) -> Option<Self> {
+        response.as_slice().try_into().ok().map(u64::from_le_bytes).map(Self)
+    }
+}
+
+/// The replicas of a test's state machine on all nodes. Commands and queries are JSON.
+pub trait Replicas: Any + Send + Sync {
+    /// Gives a node a new replica in the initial state.
+    fn start(&mut self, node: ProcessId);
+
+    /// Executes a command.
+    fn execute(&mut self, at: AppliedAt, command: &[u8]) -> Handle;
+
+    /// Answers a query.
+    fn query(&mut self, at: AppliedAt, query: &[u8]) -> Handle;
+
+    /// Returns an answer that has reached its client, as the client records it.
+    fn receive(&mut self, answer: Handle) -> Option<Outcome>;
+
+    /// Returns a snapshot of a replica.
+    fn snapshot(&mut self, at: AppliedAt) -> Handle;
+
+    /// Replaces a replica by the one in a snapshot.
+    fn restore(&mut self, at: AppliedAt, snapshot: Handle);
+
+    /// Returns the first rule that a replica has broken since the last call.
+    fn take_failure(&mut self) -> Option<Facts>;
+
+    /// Returns a copy of all replicas.
+    fn duplicate(&self) -> Box<dyn Replicas>;
+}
+
+impl Clone for Box<dyn Replicas> {
+    fn clone(&self) -> Self {
+        self.duplicate()
+    }
+}
+
+impl fmt::Debug for dyn Replicas {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Replicas")
+    }
+}
+
+impl dyn Replicas {
+    /// Answers an operation that is for the test's machine, with the handle of the answer.
+    pub(super) fn answer(&mut self, at: AppliedAt, operation: &Operation) -> Option<Value> {
+        let answer = match operation {
+            Operation::Execute { command } => self.execute(at, command.as_slice()),
+            Operation::Query { query } => self.query(at, query.as_slice()),
+            _ => return None,
+        };
+        Some(Value::new(&answer.0.to_le_bytes()))
+    }
+
+    /// Restores a replica. A snapshot from before the run has no part for it, and stands for the initial state.
+    pub(super) fn install(&mut self, at: AppliedAt, part: Option<Handle>) {
+        match part {
+            Some(snapshot) => self.restore(at, snapshot),
+            None => self.start(at.node),
+        }
+    }
+}
+
+/// Calls `action` with the replicas, and reports a rule that they break. Does nothing if the run has none, or the node has
+/// stopped.
+#[cold]
+pub(super) fn with<T>(
+    index: u64,
+    fx: &mut Effects<'_, AnyProcess>,
+    action: impl FnOnce(&mut dyn Replicas, AppliedAt) -> T,
+) -> Option<T> {
+    if fx.has_stopped() {
+        return None;
+    }
+    let at = AppliedAt { node: fx.id(), index };
+    let replicas = fx.notebook::<SharedModel>().replicas.as_deref_mut()?;
+    let result = action(replicas, at);
+    if let Some(facts) = replicas.take_failure() {
+        notes::rare(fx, Note::MachineFailed(BrokenRule(Box::new(facts))));
+    }
+    Some(result)
+}
+
+/// The last bytes of a snapshot that has a part for a replica.
+const MARK: &[u8] = b"\xff\xfereplica";
+
+/// Appends the part for a replica to a snapshot. The handle stands twice, so that damage shows.
+pub(super) fn join(snapshot: &[u8], Handle(handle): Handle) -> Vec<u8> {
+    [snapshot, &handle.to_le_bytes(), &(!handle).to_le_bytes(), MARK].concat()
+}
+
+/// Undoes [`join`]. Returns `None` if the snapshot has no intact part for a replica.
+pub(super) fn split(snapshot: &[u8]) -> Option<(&[u8], Handle)> {
+    let (rest, inverse) = snapshot.strip_suffix(MARK)?.split_last_chunk()?;
+    let (rest, handle) = rest.split_last_chunk()?;
+    let handle = u64::from_le_bytes(*handle);
+    (!handle == u64::from_le_bytes(*inverse)).then_some((rest, Handle(handle)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Handle, join, split};
+
+    #[test]
+    fn the_part_for_a_replica_is_found_only_if_it_is_intact() {
+        let whole = join(b"store", Handle(7));
+        assert_eq!(split(&whole), Some((&b"store"[..], Handle(7))));
+        assert_eq!(split(b"store"), None);
+        for index in b"store".len()..whole.len() {
+            let mut damaged = whole.clone();
+            damaged[index] ^= 1;
+            assert_eq!(split(&damaged), None, "byte {index}");
+        }
+    }
+}

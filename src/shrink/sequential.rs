@@ -1,0 +1,121 @@
+//! Reproduces a failure of a test's state machine with one client that waits for each answer, on a cluster without faults.
+//!
+//! Most such failures depend only on the sequence of commands. Other passes must remove a call and its messages together.
+
+use super::plan::{self, Plan};
+use super::reducer::Reducer;
+use crate::record::{Action, Effect, Hash64, MessageFacts, Note, Outcome, Record};
+use crate::scenario::{Call, Nodes, Operation, Scenario, Sleep, Step, Target, WITHIN_DEFAULT};
+use sim_core::{Interest, Observer, RecordKind, Stamp};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How many of the calls without an effect are tried as the one that fails.
+const SUSPECTS_MAX: usize = 8;
+
+/// The calls that a test's state machine got in a run.
+#[derive(Default)]
+struct CallLog {
+    /// The commands that took effect, in the order of the log.
+    executed: Vec<Operation>,
+    /// The calls that have neither taken effect nor returned an answer, by their record. The one that panics is among them.
+    pending: BTreeMap<u64, Operation>,
+    /// The record of each client's open call.
+    open: BTreeMap<u64, u64>,
+    /// The record of the call behind each command.
+    submitted: BTreeMap<Hash64, u64>,
+}
+
+impl Observer<MessageFacts, Note> for CallLog {
+    fn interest(&self) -> Interest {
+        Interest::of(&[RecordKind::Noted])
+    }
+
+    fn observe(&mut self, stamp: Stamp, record: &Record) {
+        let Record::Noted { note, .. } = record else { return };
+        match note {
+            Note::Call(call) => {
+                let operation = match &call.action {
+                    Action::Execute(command) => Operation::Execute(command.to_string()),
+                    Action::Query(query) => Operation::Query(query.to_string()),
+                    _ => return,
+                };
+                self.open.insert(call.client, stamp.number);
+                self.pending.insert(stamp.number, operation);
+            }
+            Note::Submitted { client, command, .. } => {
+                let is_command = |call: &&u64| matches!(self.pending.get(call), Some(Operation::Execute(_)));
+                self.submitted.extend(self.open.get(client).filter(is_command).map(|call| (*command, *call)));
+            }
+            Note::Apply { command, effect: Effect::Done, .. } => {
+                self.executed
+                    .extend(self.submitted.remove(command).and_then(|call| self.pending.remove(&call)));
+            }
+            Note::Return(back) => {
+                if let Some(call) = self.open.remove(&back.client)
+                    && matches!(back.outcome, Outcome::Answer { .. })
+                {
+                    self.pending.remove(&call);
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl CallLog {
+    /// Returns the sequences to try: the commands alone, and with each suspect. A query may have seen any of their states.
+    fn sequences(&self) -> Vec<Vec<&Operation>> {
+        let mut sequences = vec![self.executed.iter().collect()];
+        for suspect in self.pending.values().rev().take(SUSPECTS_MAX) {
+            let between = matches!(suspect, Operation::Query(_)).then_some(suspect);
+            let commands = self.executed.iter().flat_map(|command| between.into_iter().chain([command]));
+            sequences.push(commands.chain([suspect]).collect());
+        }
+        sequences
+    }
+}
+
+/// Returns a sequential plan that fails in the same way as the scenario, if there is one.
+pub(super) fn plan(reducer: &mut Reducer, scenario: &Scenario) -> Option<Plan> {
+    let log = reducer.observe_run(scenario, CallLog::default())?;
+    let wait = Step::Sleep(Sleep::For(scenario.raft.election_timeout.1));
+    let first = || Nodes { nodes: Target::node(0) };
+    let restore = [Step::Snapshot(first()), wait.clone(), Step::Reboot(first())];
+
+    for after_each in [&[][..], &restore] {
+        for nodes in BTreeSet::from([1, scenario.nodes.min(2), scenario.nodes]) {
+            for sequence in log.sequences() {
+                let mut candidate = without_faults(scenario, nodes);
+                for operation in sequence {
+                    let within = WITHIN_DEFAULT.max(scenario.raft.election_timeout.1.times(10));
+                    candidate.steps.push(Step::Call(Call { within, ..Call::of(operation.clone()) }));
+                    candidate.steps.extend_from_slice(after_each);
+                }
+                // Followers apply the last command after its answer.
+                candidate.steps.push(wait.clone());
+
+                if let Some(plan) = reducer.fails(&plan::written(&candidate)) {
+                    return Some(plan);
+                }
+            }
+        }
+    }
+    None
+}
+
+/// Returns a scenario without steps that has only the code and the options of another one.
+fn without_faults(scenario: &Scenario, nodes: u16) -> Scenario {
+    let Scenario { name, seed, raft, implementation, mutation, test_code, attachments, .. } =
+        scenario.clone();
+    Scenario {
+        seed,
+        raft,
+        implementation,
+        mutation,
+        test_code,
+        attachments,
+        retry_after: scenario.retry_after,
+        end: plan::over(),
+        ..Scenario::new(name, nodes)
+    }
+}
