@@ -43,7 +43,7 @@ fn first_failure(bug: Mutation, campaign: u64) -> Option<Capsule> {
         let seed = run_seed(campaign, index);
         let drawn = Scenario { mutation: Some(bug.name().to_string()), ..draw(seed).seeded(Seed(seed)) };
         let scenario = explored(Strategy::Portfolio, seed, drawn);
-        let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().expect(HAS_BUG);
+        let outcome = Run::unchecked(&scenario).seed(seed).limits(LIMITS).run().expect(HAS_BUG);
         Capsule::with_reproduction(&scenario, &outcome, LIMITS).expect(HAS_BUG)
     })
 }

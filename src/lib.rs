@@ -5,25 +5,23 @@
 //! same run.
 //!
 //! ```
-//! use seaworthy::{Run, Scenario};
+//! use seaworthy::prelude::*;
 //!
-//! let text = r#"{ "name": "lost_leader", "nodes": 3, "steps": [
-//!     { "until": { "that": "single_leader", "bind": "old" } },
-//!     { "isolate": "old" },
-//!     { "until": { "that": { "single_leader": { "not": "old" } } } }
-//! ] }"#;
-//! let scenario = Scenario::parse("lost_leader.json", text).expect("the scenario is valid");
-//! for seed in 0..20 {
-//!     let outcome = Run::new(&scenario).seed(seed).run().expect("the scenario names no injected bug");
-//!     assert!(outcome.verdict.as_expected(), "seed {seed}: {:?}", outcome.violation());
-//! }
+//! Cluster::builder().nodes(5).run_seeds(0..20, |cluster| {
+//!     let old = cluster.wait_for_leader();
+//!     cluster.isolate(old);
+//!     assert_ne!(cluster.wait_for_leader(), old);
+//! });
 //! ```
 //!
 //! | to | use |
 //! |---|---|
-//! | run a scenario | [`Scenario`], [`Run`], [`Outcome`] |
-//! | run your own Raft implementation | [`node`], then `main` for the command line, or [`adapt`] and [`Run`] |
-//! | test your state machine, node or protocol with proptest | [`strategy`] |
+//! | drive a cluster from a test, with your state machine, Raft or invariants | [`prelude`], [`testing`] |
+//! | search for failures with proptest | [`strategy`] |
+//! | run a scenario, and observe its records | [`Scenario`], [`Run`], [`Outcome`] |
+//! | connect your own Raft implementation | [`node`], then `main` for the command line |
+//! | repeat a run of `seaworthy fuzz`, shrink it, and keep it | [`fuzz`], [`shrink`], [`capsule`] |
+//! | check the notes of a node on `sim-core` | [`oracles`] |
 //! | check a history of client calls | [`linear`] |
 //! | check what another Raft implementation did | [`external`] |
 //! | simulate a protocol without Raft | the crate [`sim-core`](sim_core) |
@@ -32,7 +30,6 @@
 
 #[doc(hidden)]
 pub mod campaign_results;
-#[doc(hidden)]
 pub mod capsule;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
@@ -50,32 +47,32 @@ pub mod harm;
 pub mod parallel;
 #[doc(hidden)]
 pub mod point_of_no_return;
+pub mod prelude;
 #[doc(hidden)]
 pub mod report;
 #[doc(hidden)]
 pub mod score;
-#[doc(hidden)]
 pub mod shrink;
 #[doc(hidden)]
 pub mod stored;
 #[cfg(feature = "strategy")]
 pub mod strategy;
+pub mod testing;
 
 #[cfg(feature = "cli")]
 #[doc(inline)]
 pub use cli::main_with as main;
-pub use seaworthy_checker::{external, linear, record, violation};
+pub use seaworthy_checker::{external, linear, oracles, record, violation};
+pub use seaworthy_fuzz as fuzz;
+pub use seaworthy_kv as kv;
 pub use seaworthy_node as node;
-pub use seaworthy_runner::{Limits, Outcome, Run, Verdict, adapt, skip_reason};
+pub use seaworthy_runner::{Limits, Outcome, Run, Unavailable, Verdict, adapt, skip_reason};
 pub use seaworthy_scenario::{self as scenario, Scenario};
+pub use sim_core;
 
 // For the program, and for programs that build their own simulation or views.
 #[doc(hidden)]
-pub use seaworthy_checker::{cluster_state, oracles};
-#[doc(hidden)]
-pub use seaworthy_fuzz as fuzz;
-#[doc(hidden)]
-pub use seaworthy_kv as kv;
+pub use seaworthy_checker::cluster_state;
 #[doc(hidden)]
 pub use seaworthy_runner::{self as execute, adapter};
 #[doc(hidden)]

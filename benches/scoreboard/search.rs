@@ -90,7 +90,7 @@ impl Field {
             scenario = explored(self.strategy, seed, scenario);
             let outcome = if let Some(guide) = &mut guide {
                 let mut coverage = Coverage::new(scenario.nodes);
-                let outcome = Run::new(&scenario)
+                let outcome = Run::unchecked(&scenario)
                     .seed(seed)
                     .limits(LIMITS)
                     .observer(&mut coverage)
@@ -99,7 +99,7 @@ impl Field {
                 guide.learn(&scenario, &coverage.states());
                 outcome
             } else {
-                Run::new(&scenario).seed(seed).limits(LIMITS).run().expect("the build has the bug")
+                Run::unchecked(&scenario).seed(seed).limits(LIMITS).run().expect("the build has the bug")
             };
             if !outcome.verdict.as_expected() {
                 return Some(Found { run: done, scenario });

@@ -17,11 +17,10 @@ mod tests;
 
 #[doc(hidden)]
 pub use crate::compat::in_capsule::*;
-#[cfg(any(feature = "strategy", feature = "cli"))]
-pub(crate) use keep::write;
-pub use keep::{KeepError, keep};
 #[cfg(feature = "cli")]
-pub(crate) use keep::{replace, target};
+pub(crate) use keep::target;
+pub use keep::{KeepError, keep};
+pub(crate) use keep::{replace, write};
 pub use nearby::{NEARBY_RUNS, Nearby, NearbySearch};
 pub use read::CapsuleError;
 pub use regress::{RegressError, Regression, Standing};

@@ -4,7 +4,7 @@ use crate::capsule::Capsule;
 use crate::cli::args::Explain;
 use crate::cli::capsules::is_reproduced;
 use crate::cli::output::{Output, counted, shown};
-use crate::cli::play::{print_result, record};
+use crate::cli::play::print_result;
 use crate::cli::subject::{Subject, no_violation, seed_in};
 use crate::cli::{Exit, Failure, files, harm, shrink};
 use crate::execute::{Outcome, Unavailable};
@@ -12,6 +12,7 @@ use crate::fuzz::some_names;
 use crate::point_of_no_return::{
     PointOfNoReturn, is_by_hand, point_of_no_return, point_of_no_return_by_hand, quick_point_of_no_return,
 };
+use crate::report::page::record;
 use crate::report::{Replay, title};
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;

@@ -124,7 +124,7 @@ fn save<'a>(
     let text = scenario.to_text();
     let problem = match Scenario::parse("the scenario", &text) {
         Err(error) => Some(format!("is not valid:\n{}", error.render(false, output.width))),
-        Ok(read) if crate::Run::new(&read).run()? != *outcome => {
+        Ok(read) if crate::Run::unchecked(&read).run()? != *outcome => {
             Some("gives another run each time".to_string())
         }
         Ok(_) if finding.is_reproduced() => None,

@@ -119,8 +119,11 @@ impl Plan<'_> {
         let Some(node) = &self.campaign.implementation else { return Ok(()) };
         for seed in (0..self.bound.unwrap_or(u64::MAX).min(RUNS_TWICE)).map(|run| self.seed_of(run)) {
             let (scenario, limits) = scenario_of(&self.campaign, self.args.strategy, seed);
-            let run =
-                || interrupt::unless_abandoned(execute::Run::new(&scenario).seed(seed).limits(limits).run());
+            let run = || {
+                interrupt::unless_abandoned(
+                    execute::Run::unchecked(&scenario).seed(seed).limits(limits).run(),
+                )
+            };
             let Some(first) = run()? else { break };
             // A new failure is replayed anyway, before it is reported.
             let is_new = !first.verdict.as_expected()
@@ -168,7 +171,7 @@ impl Plan<'_> {
     fn run(&self, run: u64) -> Result<Ran, Unavailable> {
         let seed = self.seed_of(run);
         let (scenario, limits) = scenario_of(&self.campaign, self.args.strategy, seed);
-        let plain = execute::Run::new(&scenario).seed(seed).limits(limits);
+        let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits);
         let (outcome, states) = if self.args.coverage {
             let mut coverage = Coverage::new(scenario.nodes);
             (plain.observer(&mut coverage).run()?, Some(coverage.states()))

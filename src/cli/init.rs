@@ -100,9 +100,8 @@ seaworthy = {{ {source}, default-features = false, features = {features} }}
 
 /// Returns the names and the texts of the files of a property test. The manifest is the first.
 fn property_test() -> Vec<(&'static str, String)> {
-    let package =
-        package("raft-tests", "[dev-dependencies]\nproptest = \"1\"", r#"["strategy", "mutations"]"#);
-    let profile = "# The simulator is many times faster when it is optimized.\n[profile.dev.package.\"*\"]\nopt-level = 1\n";
+    let package = package("raft-tests", "[dev-dependencies]", r#"["strategy", "mutations"]"#);
+    let profile = template!("test_profile.toml");
     vec![("Cargo.toml", format!("{package}\n{profile}")), ("tests/first.rs", template!("first_test.rs"))]
 }
 

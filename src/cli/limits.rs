@@ -1,6 +1,5 @@
 //! The limits of each command, for the page docs/performance.md.
 
-use super::play::KEPT_MAX;
 use super::{results, show};
 use crate::campaign_results::{CHUNK, CHUNKS_MAX};
 use crate::debug::RECORDS_MAX;
@@ -8,6 +7,7 @@ use crate::execute::Limits;
 use crate::external;
 use crate::kv::Workload;
 use crate::linear;
+use crate::report::page::KEPT_MAX;
 use crate::scenario::{NODES_MAX, SIZE_MAX, STEPS_MAX};
 use crate::stored::CAPSULE_MAX;
 use sim_core::ProcessId;

@@ -1,21 +1,19 @@
 //! HTML reports of runs, traces and capsules.
 
-use crate::capsule::{self, Capsule};
-use crate::cli::Failure;
-use crate::cli::play::{record, warnings};
+use crate::capsule::{Capsule, KeepError};
 use crate::cli::subject::replay_of;
+use crate::cli::{Failure, nodes};
 use crate::cluster_state::DiskState;
-use crate::execute::Unavailable;
 use crate::execute::build::disks::beginnings;
-use crate::report::{self, Likelihood};
-use crate::scenario::{Expect, Scenario};
+use crate::report;
+use crate::scenario::Scenario;
 use crate::view::{About, Records};
 use crate::violation::Violation;
 use serde_json::Value;
 use sim_core::ProcessId;
 use sim_core::trace::{End, Header};
 use std::fs::File;
-use std::io::{self, BufWriter, Read, Write};
+use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 /// Returns the heading of a report from a trace. What the trace lacks stays empty.
@@ -78,57 +76,9 @@ pub(crate) fn write(path: &Path, records: Records<'_>, about: &About) -> io::Res
     out.flush()
 }
 
-/// A capsule whose run has more events than this gets no report.
-const EVENTS_MAX: u64 = 100_000;
-
-/// Writes the report of a capsule next to it, and returns its path; none if the run is too long to look at. It shows the minimal
-/// reproduction, or the whole run if there is none.
+/// Writes the report of a capsule next to it, and returns its path; none if the run is too long to look at.
 pub(crate) fn next_to(path: &Path, capsule: &Capsule) -> Result<Option<PathBuf>, Failure> {
-    let page_path = path.with_extension("html");
-    let bad = |error: &dyn core::fmt::Display| Failure::file(&page_path, error);
-    let (shown, size) = match &capsule.story {
-        Some(reproduction) => (&reproduction.scenario, reproduction.size),
-        None => (&capsule.scenario, capsule.size),
-    };
-    if size.events() > EVENTS_MAX || page_path == path {
-        return Ok(None);
-    }
-    if !is_ours(&page_path) {
-        return Err(bad(
-            &"this file is not a report of seaworthy, so the capsule's report does not replace it",
-        ));
-    }
-    // A minimal reproduction demands its violation, and would pass.
-    let shown = &Scenario { expect: Expect::Pass, ..shown.clone() };
-    let (seed, limits) =
-        (if capsule.story.is_some() { shown.seed.0 } else { capsule.seed.0 }, capsule.limits());
-    let unknown = |error: Unavailable| bad(&error);
-    let (outcome, kept) = record(shown, seed, limits).map_err(unknown)?;
-    // A campaign writes many reports, so it does not wait for the branches of a whole run.
-    let likelihood = Likelihood::of_steps(shown, &outcome, limits).map_err(unknown)?;
-    let about = About {
-        warnings: warnings(&outcome),
-        is_minimal: capsule.story.is_some(),
-        ..likelihood.about(shown, &outcome, replay_of(path).command("replay", None))
-    };
-    let mut text = Vec::new();
-    kept.records().page(&about, &mut text).map_err(|error| bad(&error))?;
-    let text = String::from_utf8(text).map_err(|error| bad(&error))?;
-    capsule::replace(&page_path, &text).map_err(|error| bad(&error))?;
-    Ok(Some(page_path))
+    let written =
+        report::page::next_to(path, capsule, replay_of(path).command("replay", None), nodes::warning());
+    written.map_err(|KeepError { path, error }| Failure::file(&path, error))
 }
-
-/// Returns whether a file is a report of ours, or does not exist yet.
-fn is_ours(path: &Path) -> bool {
-    let mut begin = Vec::new();
-    match File::open(path) {
-        Ok(file) => {
-            let read = file.take(1_000).read_to_end(&mut begin);
-            read.is_ok() && String::from_utf8_lossy(&begin).contains(MARK)
-        }
-        Err(_) => true,
-    }
-}
-
-/// What every report has near its beginning.
-const MARK: &str = r#"<meta name="generator" content="seaworthy">"#;

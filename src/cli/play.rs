@@ -4,11 +4,11 @@ use crate::cli::args::{Format, View};
 use crate::cli::output::Output;
 use crate::cli::subject::Subject;
 use crate::cli::{Failure, files, nodes, pages};
-use crate::execute::build::disks::beginnings;
-use crate::execute::{self, Limits, Outcome, Unavailable, resolved};
+use crate::execute::{self, Outcome, resolved};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::Warnings;
 use crate::record::{MessageFacts, Note, Record};
+use crate::report::page::keeper;
 use crate::report::{self, Likelihood};
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
@@ -38,9 +38,6 @@ pub(crate) struct Played {
     kept: Kept,
 }
 
-/// At most this many records are kept for drawing, to bound memory: the last ones, which lead up to a failure.
-pub(crate) const KEPT_MAX: usize = 1_000_000;
-
 /// A failed run with more records than this is drawn only around its violation.
 const DRAWN_MAX: u64 = 20_000;
 
@@ -57,18 +54,6 @@ const OVERVIEW_LINES: RangeInclusive<usize> = 12..=44;
 struct Recorder {
     keeper: Option<Keeper>,
     trace: Option<TraceWriter<BufWriter<File>>>,
-}
-
-/// Returns an observer that keeps the records of a scenario.
-pub(crate) fn keeper(scenario: &Scenario) -> Keeper {
-    Keeper::new(scenario.nodes, &beginnings(scenario).collect::<Vec<_>>(), KEPT_MAX)
-}
-
-/// Runs a scenario and keeps its records.
-pub(crate) fn record(scenario: &Scenario, seed: u64, limits: Limits) -> Result<(Outcome, Kept), Unavailable> {
-    let mut keeper = keeper(scenario);
-    let outcome = execute::Run::new(scenario).seed(seed).limits(limits).observer(&mut keeper).run()?;
-    Ok((outcome, keeper.finish()))
 }
 
 impl Observer<MessageFacts, Note> for Recorder {
@@ -203,7 +188,7 @@ impl Play<'_> {
         let keeps = self.draws(output) || self.html.is_some();
         let mut recorder = Recorder { keeper: keeps.then(|| keeper(scenario)), trace };
         let outcome =
-            execute::Run::new(scenario).seed(*seed).limits(*limits).observer(&mut recorder).run()?;
+            execute::Run::unchecked(scenario).seed(*seed).limits(*limits).observer(&mut recorder).run()?;
         let kept = recorder.keeper.unwrap_or_else(|| keeper(scenario)).finish();
         let likelihood = match self.html.or(self.trace) {
             Some(_) => Likelihood::of(scenario, &outcome, *limits)?,

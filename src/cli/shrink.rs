@@ -53,7 +53,7 @@ pub(crate) fn shrink(args: &Shrink, output: &mut Output) -> Result<Exit, Failure
         return written.map(|()| Exit::Clean);
     }
     let unknown = |error: Unavailable| Failure::file(path, error);
-    let outcome = execute::Run::new(&scenario).seed(seed).limits(limits).run().map_err(unknown)?;
+    let outcome = execute::Run::unchecked(&scenario).seed(seed).limits(limits).run().map_err(unknown)?;
     let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
         return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
     };

@@ -201,7 +201,7 @@ impl Subject {
 
     /// Makes the run.
     pub(crate) fn run(&self) -> Result<Outcome, Unavailable> {
-        execute::Run::new(&self.scenario).seed(self.seed).limits(self.limits).run()
+        execute::Run::unchecked(&self.scenario).seed(self.seed).limits(self.limits).run()
     }
 
     /// Checks a capsule, and makes its violation a failure. A minimal reproduction expects it, and would pass.

@@ -126,7 +126,7 @@ impl<'a> Sweep<'a> {
     pub(crate) fn run(&mut self, seeds: Range<u64>, jobs: usize, output: &mut Output) -> Result<(), Failure> {
         let scenario = &self.subject.scenario;
         announce(scenario, &format!("seeds {}..{}", seeds.start, seeds.end), output);
-        let work = |index: u64| Some(execute::Run::new(scenario).seed(seeds.start + index).run());
+        let work = |index: u64| Some(execute::Run::unchecked(scenario).seed(seeds.start + index).run());
         let mut result = Ok(());
         in_order(seeds.end - seeds.start, jobs, work, |_, run| {
             result = run.and_then(|outcome| self.add(outcome));

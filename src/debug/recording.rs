@@ -186,8 +186,12 @@ impl Recording {
         let mut keeper = part.keeper(&scenario, most);
         let mut course = Course { part, most, events: VecDeque::new(), active_steps: Vec::new() };
         let inspector = Inspector::after(0, |inspection| Some(course.see(inspection)));
-        let outcome =
-            Run::new(&scenario).seed(seed).limits(limits).observer(&mut keeper).inspector(inspector).run()?;
+        let outcome = Run::unchecked(&scenario)
+            .seed(seed)
+            .limits(limits)
+            .observer(&mut keeper)
+            .inspector(inspector)
+            .run()?;
         let kept = keeper.finish();
         let Course { mut events, active_steps, .. } = course;
         let dropped = usize::try_from(kept.past.last().number).unwrap_or(usize::MAX);
@@ -238,7 +242,7 @@ impl Recording {
             found = sim.records();
             Some(found + 1)
         };
-        Run::new(&self.scenario)
+        Run::unchecked(&self.scenario)
             .seed(self.seed)
             .limits(self.limits)
             .inspector(Inspector::after(0, look))

@@ -61,7 +61,7 @@ fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
         (next <= last).then(|| recording.seen(next))
     };
     let inspector = Inspector::after(recording.seen(first), look);
-    Run::new(&recording.scenario)
+    Run::unchecked(&recording.scenario)
         .seed(recording.seed)
         .limits(recording.limits)
         .inspector(inspector)

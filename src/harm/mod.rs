@@ -122,6 +122,6 @@ pub fn search(capsule: &Capsule, events: u64) -> Result<Searched, Unavailable> {
 /// When the scenario names a node or an injected bug that this build does not have.
 pub fn shown_by(capsule: &Capsule) -> Result<Option<Harm>, Unavailable> {
     let scenario = capsule.story.as_ref().map_or(&capsule.scenario, |reproduction| &reproduction.scenario);
-    let outcome = crate::Run::new(scenario).limits(capsule.limits()).run()?;
+    let outcome = crate::Run::unchecked(scenario).limits(capsule.limits()).run()?;
     Ok(outcome.violation().and_then(|violation| Harm::of(violation, &outcome)))
 }

@@ -154,7 +154,7 @@ impl<'a> Search<'a> {
     }
 
     fn play(&mut self, scenario: &Scenario, manner: Manner) -> Result<Outcome, Unavailable> {
-        let outcome = Run::new(scenario).limits(LIMITS).manner(manner).run()?;
+        let outcome = Run::unchecked(scenario).limits(LIMITS).manner(manner).run()?;
         self.pay(&outcome);
         Ok(outcome)
     }

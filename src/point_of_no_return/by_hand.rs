@@ -74,7 +74,7 @@ fn search(scenario: &Scenario, limits: Limits) -> Result<Option<PointOfNoReturn>
     if !is_by_hand(scenario) || scenario.steps.len() > STEPS_MAX {
         return Ok(None);
     }
-    let whole = Run::new(scenario).limits(limits).run()?;
+    let whole = Run::unchecked(scenario).limits(limits).run()?;
     let Some(violation) = whole.violation().filter(|found| counts(found)) else { return Ok(None) };
     let mut stream = RandomStream::new(scenario.seed.0, "futures", 0);
     let seeds = (0..BRANCHES_PROOF).map(|_| stream.bits()).collect();
@@ -142,7 +142,7 @@ impl Branches<'_> {
     fn up_to(&self, step: usize, records: u64) -> Result<(Outcome, Option<Stamp>), Unavailable> {
         let cut = self.cut(step, Vec::new());
         let mut first = FirstAfter { records, event: None, any: None };
-        let outcome = Run::new(&cut).limits(self.limits).observer(&mut first).run()?;
+        let outcome = Run::unchecked(&cut).limits(self.limits).observer(&mut first).run()?;
         Ok((outcome, first.event.or(first.any)))
     }
 
@@ -154,7 +154,7 @@ impl Branches<'_> {
         let mut failed = 0;
         for next in self.seeds.iter().take(of as usize) {
             let reseed = Reseed { after: place.records, next: *next };
-            let outcome = Run::new(&cut).limits(self.limits).reseed(reseed).run()?;
+            let outcome = Run::unchecked(&cut).limits(self.limits).reseed(reseed).run()?;
             self.budget.pay(&outcome)?;
             failed += u32::from(outcome.violations.iter().any(counts));
         }

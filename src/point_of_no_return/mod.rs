@@ -114,9 +114,9 @@ impl Branches<'_> {
     fn fails(&mut self, after: Stamp, which: usize) -> Result<bool, Stop> {
         let next = self.seeds[which];
         let outcome = if after.number == 0 {
-            Run::new(self.scenario).seed(next).limits(self.limits).run()?
+            Run::unchecked(self.scenario).seed(next).limits(self.limits).run()?
         } else {
-            Run::new(self.scenario)
+            Run::unchecked(self.scenario)
                 .seed(self.seed)
                 .limits(self.limits)
                 .reseed(Reseed { after: after.number, next })
@@ -188,7 +188,7 @@ fn search(
     cost_max: u64,
 ) -> Result<Option<PointOfNoReturn>, Stop> {
     let mut beginnings = Beginnings::default();
-    let outcome = Run::new(scenario).seed(seed).limits(limits).observer(&mut beginnings).run()?;
+    let outcome = Run::unchecked(scenario).seed(seed).limits(limits).observer(&mut beginnings).run()?;
     let Some((violation, moments)) = moments(&outcome, beginnings.0) else { return Ok(None) };
     let in_all = u64::from(BRANCHES) * MOMENTS_IN_ALL;
     let events_max = if is_program(scenario) { PROGRAM_EVENTS_MAX } else { EVENTS_MAX };

@@ -94,7 +94,7 @@ impl Likelihood {
         };
         let Some(found) = found else { return Ok(Self::default()) };
         let mut lines = Vec::new();
-        Run::new(scenario).seed(outcome.seed).limits(limits).observer(&mut lines).run()?;
+        Run::unchecked(scenario).seed(outcome.seed).limits(limits).observer(&mut lines).run()?;
         Ok(Self { point_of_no_return: since(scenario.nodes, &lines, &found), curve: curve(&found) })
     }
 

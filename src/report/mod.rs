@@ -4,6 +4,7 @@ mod about;
 mod command;
 mod json;
 mod options;
+pub(crate) mod page;
 mod text;
 
 #[doc(hidden)]
@@ -11,14 +12,14 @@ pub use crate::compat::in_report::*;
 pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
 pub use command::Replay;
-#[cfg(feature = "cli")]
 pub(crate) use command::{argument, quoted};
 #[cfg(feature = "cli")]
 pub(crate) use json::with_recognition;
 pub use json::{SCHEMA_VERSION, document, run_json};
 pub use text::text;
+pub(crate) use text::{clipped, finding, verdict_lines};
 #[cfg(feature = "cli")]
-pub(crate) use text::{finding, note, recognition, verdict_lines};
+pub(crate) use text::{note, recognition};
 
 use crate::scenario::Scenario;
 

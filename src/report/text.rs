@@ -130,7 +130,7 @@ pub(crate) fn finding(violation: &Violation) -> Vec<String> {
 }
 
 /// Returns a text as one line of at most 400 characters that is safe to print.
-fn clipped(text: &str) -> String {
+pub(crate) fn clipped(text: &str) -> String {
     let clean = escaped(text.trim_end());
     match clean.char_indices().nth(400) {
         Some((end, _)) => format!("{}…", &clean[..end]),

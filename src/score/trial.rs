@@ -45,7 +45,7 @@ impl Trial {
             return Ok(Err(Score::Skipped { reason: reason.clone() }));
         }
         let mut meter = Meter::new(self.scenario.nodes);
-        let outcome = Run::new(&self.scenario).seed(seed).observer(&mut meter).run()?;
+        let outcome = Run::unchecked(&self.scenario).seed(seed).observer(&mut meter).run()?;
         let mut sample = meter.finish(outcome.at);
         // The calls of a program are in our encoding, not in its own.
         sample.has_sizes &= outcome.recognition.is_none();

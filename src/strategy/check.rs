@@ -1,23 +1,25 @@
 //! The check at the end of a property test of a cluster.
 
-use crate::capsule::{Capsule, KeepError, keep};
-use crate::execute::{Limits, Outcome, Run};
-use crate::fingerprint::Fingerprint;
-use crate::report::{Replay, text};
-use crate::scenario::Scenario;
+use super::seeds::DrawnFrom;
+use crate::execute::{Limits, Run};
+use crate::fuzz::{FaultKind, Scope};
+use crate::scenario::{Expect, Scenario, Validator};
+use crate::stored::{Fitted, Stored};
+use crate::testing::failure::{Failure, Source, command_of, needs_test};
+use crate::testing::{FOLDER, environment, folder, warnings};
+use core::fmt::Display;
+use core::panic::Location;
 use proptest::test_runner::TestCaseError;
-use sim_core::Digest;
-use std::path::{Path, PathBuf};
-
-/// The directory for failures, relative to the working directory: for `cargo test` that is the package's directory.
-pub const FOLDER: &str = ".seaworthy";
+use std::path::Path;
 
 /// Runs `scenario` with its own seed. All safety properties must hold, and the cluster must converge after healing, unless the
 /// scenario expects something else.
 ///
 /// # Errors
 ///
-/// If a check fails. Writes a capsule with a minimal reproduction to [`FOLDER`]. The last line of the message replays it.
+/// If the scenario is invalid, or a check fails. The failure is shrunk, and its capsule and its report are written to [`FOLDER`].
+/// The last line of the message replays it.
+#[track_caller]
 pub fn check(scenario: &Scenario) -> Result<(), TestCaseError> {
     check_in(scenario, Path::new(FOLDER))
 }
@@ -27,77 +29,77 @@ pub fn check(scenario: &Scenario) -> Result<(), TestCaseError> {
 /// # Errors
 ///
 /// See [`check`].
+#[track_caller]
 pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError> {
-    let limits = Limits::of(scenario);
-    let outcome =
-        Run::new(scenario).limits(limits).run().map_err(|error| TestCaseError::fail(error.to_string()))?;
+    let (mut scenario, mut source) = to_run(scenario)?;
+    let scope = scenario.attachments.get::<Scope>().cloned();
+    match (&scope, source) {
+        (Some(scope), Source::Seed(seed)) => scenario = explored(scope, seed, scenario),
+        // A test that draws its scenario in another way has the line `seaworthy replay`, where that works.
+        (None, _) if !needs_test(&scenario) => source = Source::File,
+        _ => {}
+    }
+
+    let outcome = Run::unchecked(&scenario).run().map_err(failed)?;
     if outcome.verdict.as_expected() {
+        // A search leaves Raft's fault model in a few runs. That is news only to a user who has asked for it.
+        if source == Source::File
+            || scope.and_then(|scope| scope.faults).is_some_and(|kinds| kinds.contains(&FaultKind::DataLoss))
+        {
+            warnings::print(format_args!("seed {}", scenario.seed), &outcome);
+        }
         return Ok(());
     }
-    let capsule = Capsule::with_reproduction(scenario, &outcome, limits)
-        .map_err(|error| TestCaseError::fail(error.to_string()))?;
-    let message = match capsule {
-        Some(capsule) => failure(scenario, &outcome, folder, &capsule),
-        // An expected violation did not occur, so there is nothing to shrink.
-        None => replay_of_scenario(scenario, &outcome, folder),
+
+    let failure = Failure {
+        scenario: &scenario,
+        limits: Limits::of(&scenario),
+        source,
+        folder,
+        caller: Location::caller(),
     };
-    // proptest appends a full stop, which must not become part of the command to paste.
-    Err(TestCaseError::fail(message + "\n"))
+    Err(failed(failure.of_outcome(&outcome)))
 }
 
-fn failure(scenario: &Scenario, outcome: &Outcome, folder: &Path, capsule: &Capsule) -> String {
-    let path = match keep(folder, capsule) {
-        Ok(path) => path,
-        Err(error) => {
-            // Without a file, the message is the only place for the scenario.
-            let scenario_text =
-                capsule.story.as_ref().map_or(scenario, |reproduction| &reproduction.scenario).to_text();
-            return format!(
-                "{:?}; could not write the capsule: {error}\n{scenario_text}",
-                outcome.violations
-            );
+/// Searches around the run of a drawn scenario for a failing branch, where `fuzz` does. That search cannot evaluate invariants.
+fn explored(scope: &Scope, seed: u64, mut scenario: Scenario) -> Scenario {
+    let invariants = core::mem::take(&mut scenario.test_code.invariants);
+    let mut found = scope.explored(seed, scenario);
+    found.test_code.invariants = invariants;
+    found
+}
+
+/// Returns the scenario in a file, with the code of the scenario `test`.
+fn of_file(path: &Path, test: &Scenario) -> Result<Scenario, TestCaseError> {
+    let mut scenario = match Stored::load(path).map_err(failed)? {
+        Stored::Scenario(scenario) => *scenario,
+        Stored::Capsule(capsule) => {
+            Scenario { events_max: Some(capsule.events_max), expect: Expect::Pass, ..capsule.scenario }
         }
     };
-    // A test runs in the directory of its package, and the user may be in another one.
-    let path = std::path::absolute(&path).unwrap_or(path);
-    let replay =
-        Replay { program: program(scenario).to_string(), capsule: Some(path.clone()), ..Replay::default() };
-    let path = path.display();
-    let summary = capsule.story.as_ref().map_or_else(
-        || format!("capsule: {path}"),
-        |reproduction| {
-            format!(
-                "capsule: {path} (shrunk to {} of {} events)",
-                reproduction.size.events(),
-                capsule.size.events()
-            )
-        },
-    );
-    format!("{}\n{summary}", text(scenario, outcome, &replay.command("replay", None)))
-}
 
-/// Returns the program that can replay a scenario. Another node exists only in a program that passes it to `seaworthy::main`.
-const fn program(scenario: &Scenario) -> &'static str {
-    if scenario.implementation.is_some() { "YOUR_PROGRAM" } else { "seaworthy" }
-}
-
-fn replay_of_scenario(scenario: &Scenario, outcome: &Outcome, folder: &Path) -> String {
-    match write(scenario, folder) {
-        Ok(path) => {
-            let program = program(scenario).to_string();
-            let replay = Replay { program, scenario: Some(path), ..Replay::default() };
-            text(scenario, outcome, &replay.line(outcome.seed, &Fingerprint::of(outcome)))
-        }
-        Err(error) => {
-            format!("expected a violation, but none occurred; could not write the scenario: {error}")
-        }
+    match folder::prepare(&mut scenario, test).map_err(failed)? {
+        Fitted::Ready => Ok(scenario),
+        Fitted::Skipped(reason) => Err(failed(format!("the file of SEAWORTHY_FILE cannot run: {reason}"))),
     }
 }
 
-/// Writes a scenario to a file whose name contains a digest of its text.
-fn write(scenario: &Scenario, folder: &Path) -> Result<PathBuf, KeepError> {
-    let text = scenario.to_json();
-    let mut digest = Digest::new();
-    digest.text(&text);
-    crate::capsule::write(folder, &format!("{}-{:016x}.json", scenario.name, digest.value()), &text)
+/// Returns the valid scenario that a check runs, and what replays it: the given one, or that of `SEAWORTHY_FILE`.
+#[track_caller]
+pub(super) fn to_run(given: &Scenario) -> Result<(Scenario, Source), TestCaseError> {
+    if let Some(path) = environment::file() {
+        return Ok((of_file(&path, given)?, Source::File));
+    }
+
+    let seed = given.attachments.get().map(|DrawnFrom(seed)| *seed);
+    if let Err(error) = Validator::of(given) {
+        let replay = seed.map(|seed| format!("\nreplay: {}", command_of(given).with_seed(seed)));
+        return Err(failed(format!("{error}{}", replay.unwrap_or_default())));
+    }
+    Ok((given.clone().with_valid_labels(), seed.map_or(Source::File, Source::Seed)))
+}
+
+/// Returns the error of a case. proptest appends a full stop, which must not become part of the command to paste.
+pub(super) fn failed(message: impl Display) -> TestCaseError {
+    TestCaseError::fail(format!("{message}\n"))
 }

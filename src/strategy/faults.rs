@@ -109,3 +109,6 @@ pub fn play<P: Process, O: Observer<P::Facts, P::Note>>(
     }
     world.run_until(VirtualTime::ZERO.after(until));
 }
+
+/// The usual length of a plan of faults.
+pub const HORIZON: Span = Span::from_secs(2);

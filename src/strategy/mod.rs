@@ -1,37 +1,38 @@
-//! Strategies for your own property tests with proptest, and the checks that end them.
-//!
-//! proptest draws the input, and the simulator runs it. If a cluster fails, the simulator shrinks the run itself, because
-//! proptest does not know how events depend on each other. It writes a capsule, and the error message contains the command that
-//! replays it.
+//! Property tests with proptest: the search of `seaworthy fuzz` as a strategy, and the check that runs its scenarios.
 //!
 //! ```no_run
-//! use proptest::prelude::*;
-//! use seaworthy::strategy::{check, scenario};
+//! use seaworthy::prelude::*;
 //!
 //! proptest! {
 //!     #[test]
-//!     fn my_cluster_is_seaworthy(scenario in scenario()) {
+//!     fn raft_survives_random_faults(scenario in search()) {
 //!         check(&scenario)?;
 //!     }
 //! }
 //! ```
 //!
+//! The simulator shrinks a failure itself, because proptest does not know how events depend on each other.
+//!
 //! | to test | draw | end with |
 //! |---|---|---|
-//! | a cluster of this crate's nodes | [`scenario`], [`drawn`], or your own scenario with drawn parts | [`check`] |
-//! | parts of a scenario | [`fault_plan`], [`proposals`], [`workload`], [`raft_options`] | [`scenario_of`] |
-//! | your own state machine | [`shrinking_scenario`] with its commands | [`check_machine`] |
-//! | your own node or protocol | [`fault_plan`] | [`play`] and your own assertions |
+//! | the built-in node with your options | [`search()`] | [`check()`] |
+//! | your state machine, Raft or invariants | [`Builder::search`](crate::testing::Builder::search) | [`check()`] |
+//! | a [`Cluster`](crate::testing::Cluster) that you drive | [`seeds()`], then your own strategies | your assertions |
+//! | a protocol of yours on [`sim_core`] | [`fault_plan`] | [`play`] and your assertions |
 
+mod calls;
 mod check;
+mod compat;
 mod faults;
-mod machine;
-mod scenarios;
+mod search;
+mod seeds;
 
-pub use check::{FOLDER, check, check_in};
-pub use faults::{Disturbance, LASTING_MIN, disturbance, fault_plan, play};
-pub use machine::{StateMachine, check_machine};
-pub use scenarios::{
-    HORIZON, Proposal, drawn, proposals, proposals_of, raft_options, scenario, scenario_of,
-    shrinking_scenario, workload,
-};
+#[doc(inline)]
+pub use crate::fuzz::FaultKind;
+pub use crate::testing::FOLDER;
+pub use check::{check, check_in};
+#[doc(hidden)]
+pub use compat::*;
+pub use faults::{Disturbance, HORIZON, LASTING_MIN, disturbance, fault_plan, play};
+pub use search::{Search, search};
+pub use seeds::seeds;

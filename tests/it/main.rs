@@ -64,6 +64,8 @@ mod strategy;
 mod support;
 mod terminal;
 mod text_files;
+#[cfg(feature = "strategy")]
+mod text_machine;
 mod tidy;
 #[cfg(unix)]
 mod tools;

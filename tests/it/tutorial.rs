@@ -126,7 +126,6 @@ fn the_first_screen_of_the_readme_has_the_whole_output_of_its_first_command() {
 }
 
 /// The test that `init --proptest` writes.
-#[expect(clippy::disallowed_methods, reason = "a user's test may read the environment")]
 #[path = "../../templates/first_test.rs"]
 mod first_test;
 

@@ -105,7 +105,7 @@ pub extern "C" fn take_over() -> usize {
 #[unsafe(no_mangle)]
 pub extern "C" fn digest_of_file(seed: u64) -> u64 {
     let Ok(scenario) = Scenario::parse("scenario", &question_text()) else { return 0 };
-    Run::new(&scenario).seed(seed).limits(Limits::default()).run().map_or(0, |outcome| outcome.digest)
+    Run::unchecked(&scenario).seed(seed).limits(Limits::default()).run().map_or(0, |outcome| outcome.digest)
 }
 
 /// Returns whether the failure of the capsule that is the question is reproduced: exactly, or by nearest match if another version
@@ -119,5 +119,5 @@ pub extern "C" fn reproduces() -> bool {
 /// Returns the digest of the run that `fuzz` draws from `seed`.
 #[unsafe(no_mangle)]
 pub extern "C" fn digest_of_seed(seed: u64) -> u64 {
-    Run::new(&fuzz::draw(seed)).seed(seed).limits(fuzz::LIMITS).run().map_or(0, |outcome| outcome.digest)
+    Run::unchecked(&fuzz::draw(seed)).seed(seed).limits(fuzz::LIMITS).run().map_or(0, |outcome| outcome.digest)
 }

@@ -76,7 +76,7 @@ pub(crate) fn play(question: &str) -> String {
 
 fn run_and_answer(input: &Question, scenario: &Scenario, seed: u64) -> Result<String, Unavailable> {
     let limits = Limits::of(scenario);
-    let outcome = Run::new(scenario).seed(seed).observer(KeepRecords).run()?;
+    let outcome = Run::unchecked(scenario).seed(seed).observer(KeepRecords).run()?;
     let kept = locked(&RECORDS);
     let likelihood = Likelihood::of_steps(scenario, &outcome, limits)?;
     let replay = Replay {
@@ -125,7 +125,7 @@ pub(crate) fn expects_panic(question: &str) -> bool {
 /// Returns whether a run fails. False if the text is not a scenario: see [`wrong`].
 pub(crate) fn fails(question: &str, seed: u64) -> bool {
     let Ok((scenario, _)) = Question::read(question).scenario() else { return false };
-    Run::new(&scenario).seed(seed).run().is_ok_and(|outcome| !outcome.verdict.as_expected())
+    Run::unchecked(&scenario).seed(seed).run().is_ok_and(|outcome| !outcome.verdict.as_expected())
 }
 
 /// A buffer that refuses to grow beyond [`PAGE_MAX`].

@@ -70,7 +70,7 @@ fn with_step(scenario: &Scenario, record: u64, at: VirtualTime, click: Step) -> 
         expect: Expect::Pass,
         ..scenario.clone()
     };
-    let run = |steps: &[Step]| Run::new(&with(steps)).run().ok();
+    let run = |steps: &[Step]| Run::unchecked(&with(steps)).run().ok();
     // The last record of a run is its end.
     let is_done = |outcome: Outcome| outcome.records <= record + 1 && outcome.at <= at;
     let lengths: Vec<usize> = (1..=scenario.steps.len()).collect();
@@ -79,9 +79,9 @@ fn with_step(scenario: &Scenario, record: u64, at: VirtualTime, click: Step) -> 
     let left = at.nanos().saturating_sub(run(&steps)?.at.nanos());
     steps.extend((left > 0).then(|| sleep(left)));
     let mut before = Actions { last: record, most: usize::MAX, all: Vec::new() };
-    Run::new(scenario).observer(&mut before).run().ok()?;
+    Run::unchecked(scenario).observer(&mut before).run().ok()?;
     let mut after = Actions { last: u64::MAX, most: before.all.len(), all: Vec::new() };
-    Run::new(&with(&steps)).observer(&mut after).run().ok()?;
+    Run::unchecked(&with(&steps)).observer(&mut after).run().ok()?;
     let is_exact = before.all == after.all;
     let is_late = !is_exact && done < scenario.steps.len();
     if is_late {

@@ -51,7 +51,7 @@ impl Replayed {
             return false;
         }
         let plain = Scenario { mutation: None, ..self.scenario.clone() };
-        match execute::Run::new(&plain).seed(self.outcome.seed).limits(self.limits).run() {
+        match execute::Run::unchecked(&plain).seed(self.outcome.seed).limits(self.limits).run() {
             Ok(outcome) if signature(&outcome) == signature(&self.outcome) => {
                 (self.scenario, self.outcome) = (plain, outcome);
                 true
@@ -189,7 +189,7 @@ pub(super) fn replay<'a>(
         return Ok(Kind::recorded(group, &replay, context.accepted));
     }
     let (scenario, limits) = scenario_of(campaign, context.strategy, found.seed.0);
-    let outcome = execute::Run::new(&scenario).seed(found.seed.0).limits(limits).run();
+    let outcome = execute::Run::unchecked(&scenario).seed(found.seed.0).limits(limits).run();
     let Some(outcome) = interrupt::unless_abandoned(outcome)? else {
         return Ok(Kind::recorded(group, &replay, context.accepted));
     };
@@ -246,7 +246,7 @@ pub(super) fn find_harm(
 
 /// Prints the stalls that a minimal reproduction needs.
 fn print_stalls(scenario: &Scenario, limits: Limits, output: &mut Output) -> Result<(), Failure> {
-    let outcome = execute::Run::new(scenario).limits(limits).run()?;
+    let outcome = execute::Run::unchecked(scenario).limits(limits).run()?;
     let Some(violation) = outcome.violation() else { return Ok(()) };
     let records = Records::whole(scenario.nodes, &outcome.happened.evidence);
     for line in records.last_stalls(violation, outcome.happened.stalls) {

@@ -34,7 +34,7 @@ pub(super) struct Evidence {
 impl Evidence {
     pub(super) fn gather(scenario: &Scenario, implementation: &Implementation) -> Result<Self, Unavailable> {
         let (transcript, mut records) = (Transcript::default(), Vec::new());
-        let run = (0..scenario.nodes).fold(Run::new(scenario).observer(&mut records), |run, node| {
+        let run = (0..scenario.nodes).fold(Run::unchecked(scenario).observer(&mut records), |run, node| {
             run.implementation(node, transcript.watch(implementation, node))
         });
         let outcome = run.run()?;

@@ -103,7 +103,7 @@ pub(crate) fn failed_run(
         |outcome: &Outcome| outcome.violations.iter().map(Violation::signature).collect::<Vec<_>>();
     let fails_without_bug = has_bug && {
         let plain = Scenario { mutation: None, ..scenario.clone() };
-        let plain = Run::new(&plain).seed(outcome.seed).limits(limits).run()?;
+        let plain = Run::unchecked(&plain).seed(outcome.seed).limits(limits).run()?;
         plain.verdict == outcome.verdict && signatures(&plain) == signatures(outcome)
     };
     let (violation, mut signatures) = (outcome.violation(), signatures(outcome).into_iter());

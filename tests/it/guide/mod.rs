@@ -1,8 +1,6 @@
-//! The programs in `docs/testing-your-code.md`, with tests that they find bugs.
+//! The programs in `docs/other-protocols.md`, with tests that they find bugs.
 
-mod cluster;
 mod lock;
-mod machine;
 mod voter;
 
 use std::fs;
@@ -13,10 +11,13 @@ use std::path::Path;
 fn code_in_the_guides_is_tested() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let read = |path: &str| fs::read_to_string(root.join(path)).expect(path);
-    let here = ["cluster", "lock", "machine", "voter"].map(|name| read(&format!("tests/it/guide/{name}.rs")));
+    let here = ["library/readme", "library/bank", "it/guide/lock", "it/guide/voter"]
+        .map(|name| read(&format!("tests/{name}.rs")));
     let small = ["templates/rust/main.rs", "templates/rust/adapter.rs", "tests/it/nodes/search.rs"];
     for (page, programs, count) in [
-        ("docs/testing-your-code.md", here.join("\n"), 5),
+        ("README.md", here.join("\n"), 1),
+        ("docs/testing-your-code.md", here.join("\n"), 7),
+        ("docs/other-protocols.md", here.join("\n"), 3),
         ("docs/your-raft.md", small.map(read).join("\n"), 5),
     ] {
         let guide = read(page);

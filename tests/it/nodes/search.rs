@@ -1,12 +1,12 @@
 //! The search, capsules and property tests with other nodes.
 
 use super::{on, raft};
-use proptest::prelude::*;
 use seaworthy::capsule::{Answer, Capsule};
 use seaworthy::fuzz::{LIMITS, draw, run_seed};
 use seaworthy::node::register;
+use seaworthy::prelude::*;
 use seaworthy::violation::Property;
-use seaworthy::{Outcome, Run, Scenario};
+use seaworthy::{Outcome, Run};
 
 fn run(scenario: &Scenario) -> Outcome {
     Run::new(scenario).limits(LIMITS).run().expect("the node is registered")
@@ -18,15 +18,16 @@ fn drawn(node: &str, runs: u64) -> impl Iterator<Item = Scenario> {
         .map(|seed| on(node, draw(seed).seeded(seaworthy::scenario::Seed(seed))))
 }
 
+fn my_raft() -> seaworthy::node::Implementation {
+    raft::implementation("mine", "1", false)
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 50, rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..Default::default() })]
 
     #[test]
-    fn my_raft_survives_random_faults(mut scenario in seaworthy::strategy::scenario()) {
-        let [mine, _] = raft::implementations();
-        seaworthy::adapt(&mut scenario, mine.declaration());
-        register(mine);
-        seaworthy::strategy::check(&scenario)?;
+    fn my_raft_survives_random_faults(scenario in Cluster::builder().raft(my_raft()).search()) {
+        check(&scenario)?;
     }
 }
 

@@ -80,15 +80,17 @@ impl<const BUG: u8> StateMachine for BuggyBank<BUG> {
 
     fn snapshot(&self) -> Vec<u8> {
         let refused = if BUG == INCOMPLETE_SNAPSHOT { 0 } else { self.refused };
-        serde_json::to_vec(&(&self.bank.balances, refused)).expect("names and numbers are JSON")
+        serde_json::to_vec(&(&self.bank.balances, refused, self.instance))
+            .expect("names and numbers are JSON")
     }
 
     fn restore(snapshot: &[u8]) -> Result<Self, String> {
         if BUG == UNREADABLE_SNAPSHOT {
             return Err("cannot read it".to_string());
         }
-        let (balances, refused) = serde_json::from_slice(snapshot).map_err(|error| error.to_string())?;
-        Ok(Self { bank: Bank { balances }, refused, instance: 0 })
+        let (balances, refused, instance) =
+            serde_json::from_slice(snapshot).map_err(|error| error.to_string())?;
+        Ok(Self { bank: Bank { balances }, refused, instance })
     }
 }
 
@@ -141,5 +143,35 @@ proptest! {
     #[test]
     fn state_machines_receive_only_proposed_commands(scenario in shrinking_scenario("mine [a-c]")) {
         check_machine::<Strict>(&scenario)?;
+    }
+}
+
+/// Its snapshot loses all commands after the eighth.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Forgetful(usize);
+
+impl StateMachine for Forgetful {
+    fn apply(&mut self, _: &str) -> String {
+        self.0 += 1;
+        String::new()
+    }
+
+    fn snapshot(&self) -> Vec<u8> {
+        vec![0; self.0.min(8)]
+    }
+
+    fn restore(snapshot: &[u8]) -> Result<Self, String> {
+        Ok(Self(snapshot.len()))
+    }
+}
+
+#[test]
+fn the_ninth_command_is_reached_and_its_failure_has_a_report_and_a_replay_line() {
+    let mut runner = TestRunner::new(crate::strategy::fixed(100));
+    let result =
+        runner.run(&shrinking_scenario("x").no_shrink(), |scenario| check_machine::<Forgetful>(&scenario));
+    let Err(TestError::Fail(message, _)) = result else { panic!("no bug was found") };
+    for part in ["restored: Forgetful(8)", "\nreport: ", "\nreplay: SEAWORTHY_SEED=0x"] {
+        assert!(message.message().contains(part), "{message}");
     }
 }

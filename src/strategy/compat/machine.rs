@@ -1,13 +1,20 @@
-//! Checks your own state machine in a simulated Raft cluster.
+//! Checks a state machine whose commands are texts. It need not be `Send` or `'static`, so it follows the records of a run from
+//! outside, unlike a [`Machine`](crate::testing::Machine).
 
-use crate::execute::Run;
+use crate::execute::{Limits, Outcome, Run, Verdict};
 use crate::record::{Hash64, MessageFacts, Note, Record};
+use crate::report::page;
 use crate::scenario::{Scenario, Step};
-use crate::violation::Property;
+use crate::strategy::check::{check, failed, to_run};
+use crate::testing::FOLDER;
+use crate::testing::failure::Failure;
+use crate::violation::{Facts, Property, Violation};
 use core::fmt::Debug;
+use core::panic::Location;
 use proptest::test_runner::TestCaseError;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeMap;
+use std::path::Path;
 
 /// A state machine that Raft can replicate (Raft §2, Figure 1). Its behaviour must depend on the applied commands only.
 pub trait StateMachine: Clone + Debug + Default + PartialEq {
@@ -34,19 +41,30 @@ pub trait StateMachine: Clone + Debug + Default + PartialEq {
 ///
 /// If two copies differ after the same commands, or answer differently. If a machine cannot restore its own snapshot, or has
 /// another state afterwards. If the run itself fails.
+#[track_caller]
 pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCaseError> {
+    let (ref scenario, source) = to_run(scenario)?;
     let mut replicas = Replicas::<M>::of(scenario);
-    let outcome = Run::new(scenario)
-        .observer(&mut replicas)
-        .run()
-        .map_err(|error| TestCaseError::fail(error.to_string()))?;
+    let outcome = Run::unchecked(scenario).observer(&mut replicas).run().map_err(failed)?;
+
     // If the cluster fails, the state machine is not at fault: report the cluster's failure.
     if !outcome.verdict.as_expected() {
-        return super::check(scenario);
+        return check(scenario);
     }
     // If a disk lost synced data, the state machine is not at fault.
     let is_excused = outcome.voided.iter().any(|(property, _)| *property == Property::StateMachineSafety);
-    replicas.wrong.filter(|_| !is_excused).map_or(Ok(()), |wrong| Err(TestCaseError::fail(wrong)))
+    let Some(wrong) = replicas.wrong.filter(|_| !is_excused) else { return Ok(()) };
+
+    let failure = Failure {
+        scenario,
+        limits: Limits::of(scenario),
+        source,
+        folder: Path::new(FOLDER),
+        caller: Location::caller(),
+    };
+    let (_, kept) = page::record(scenario, outcome.seed, failure.limits).map_err(failed)?;
+    let outcome = Outcome { verdict: Verdict::Failed, violations: vec![wrong.clone()], ..outcome };
+    Err(failed(failure.write_whole_run(&outcome, &wrong, &kept)))
 }
 
 /// A copy of the state machine at each node.
@@ -61,7 +79,7 @@ struct Replicas<M> {
     first: BTreeMap<u64, First<M>>,
     /// The snapshots by index. All snapshots of an index are equal, so it does not matter which node took one.
     snapshots: BTreeMap<u64, Vec<u8>>,
-    wrong: Option<String>,
+    wrong: Option<Violation>,
 }
 
 impl<M> Replicas<M> {
@@ -131,7 +149,9 @@ impl<M: StateMachine> Observer<MessageFacts, Note> for Replicas<M> {
         let Record::Noted { process, note } = record else { return };
         // Later differences follow from the first one.
         if self.wrong.is_none() {
-            self.wrong = self.noted(*process, note).err().map(|wrong| format!("at {}, {wrong}", stamp.at));
+            let message = self.noted(*process, note).err().map(|wrong| format!("at {}, {wrong}", stamp.at));
+            self.wrong =
+                message.map(|message| Violation::of(Facts::TestFailed { message }, stamp, Some(*process)));
         }
     }
 }

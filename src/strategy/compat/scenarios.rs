@@ -1,12 +1,15 @@
 //! Draws whole scenarios and their parts for property tests.
 
-use super::faults::{Disturbance, fault_plan};
 use crate::fuzz::{Strategy as Drawing, Timeline, draw_by, step_of};
 use crate::kv::{Mix, ReadMix, Workload};
-use crate::scenario::{CountOf, If, Predicate, Propose, RaftOptions, Scenario, Seed, Step, Target};
+use crate::scenario::{
+    CountOf, If, Predicate, Propose, RaftOptions, Scenario, Seed, Step, Summarized, Target,
+};
+use crate::strategy::seeds::DrawnFrom;
+use crate::strategy::{Disturbance, HORIZON, fault_plan, seeds};
 use proptest::collection::vec;
 use proptest::prelude::*;
-use sim_core::Span;
+use sim_core::{Digest, Span};
 
 /// A command, its time and its receiver.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,8 +36,17 @@ pub fn proposals_of(
     nodes: u16,
     horizon: Span,
 ) -> impl Strategy<Value = Vec<Proposal>> {
+    proposals_up_to(8, commands, nodes, horizon)
+}
+
+fn proposals_up_to(
+    count: usize,
+    commands: impl Strategy<Value = String>,
+    nodes: u16,
+    horizon: Span,
+) -> impl Strategy<Value = Vec<Proposal>> {
     let one = (0..=horizon.nanos() / 1_000_000, prop::option::weighted(0.25, 0..nodes), commands);
-    vec(one.prop_map(|(at, to, command)| Proposal { at: Span::from_millis(at), to, command }), 0..=8)
+    vec(one.prop_map(|(at, to, command)| Proposal { at: Span::from_millis(at), to, command }), 0..=count)
 }
 
 /// Draws one to four clients with up to twelve operations each on up to three keys. All reads are linearizable.
@@ -78,7 +90,8 @@ pub fn raft_options() -> impl Strategy<Value = RaftOptions> {
     )
 }
 
-/// Returns a scenario with these disturbances and proposals, which ends with a liveness check.
+/// Returns a scenario with these disturbances and proposals, which ends with a liveness check. Its seed is a digest of
+/// them, so that each case has other timeouts and latencies.
 #[must_use]
 pub fn scenario_of(
     nodes: u16,
@@ -103,24 +116,33 @@ pub fn scenario_of(
     }
     let mut scenario = Scenario::new("property", nodes);
     scenario.steps = timeline.steps(horizon);
+
+    let mut digest = Digest::new();
+    digest.text(&serde_json::to_string(&scenario.steps).expect("steps are JSON"));
+    scenario.seeded(Seed(digest.value()))
+}
+
+/// Draws whole scenarios for `check`, with their seeds: three to five nodes with random options, two seconds of
+/// disturbances and proposals, perhaps clients, and a liveness check. proptest does not shrink them, because `check` does.
+pub fn scenario() -> impl Strategy<Value = Scenario> {
+    whole(|nodes| proposals(nodes, HORIZON)).prop_map(summarized).no_shrink()
+}
+
+fn summarized(mut scenario: Scenario) -> Scenario {
+    scenario.attachments.set(Summarized);
     scenario
 }
 
-/// How long a drawn scenario runs before its liveness check.
-pub const HORIZON: Span = Span::from_secs(2);
-
-/// Draws whole scenarios for [`super::check`], with their seeds: three to five nodes with random options, two seconds of
-/// disturbances and proposals, perhaps clients, and a liveness check. proptest does not shrink them, because `check` does.
-pub fn scenario() -> impl Strategy<Value = Scenario> {
-    whole(|nodes| proposals(nodes, HORIZON)).no_shrink()
-}
-
-/// Draws the same with your own commands, for tests of properties that the simulator does not know. proptest removes
+/// Draws the same with up to 100 commands of yours, for tests of properties that the simulator does not know. proptest removes
 /// disturbances, proposals and clients as long as your test fails.
 pub fn shrinking_scenario(
     commands: impl Strategy<Value = String> + Clone,
 ) -> impl Strategy<Value = Scenario> {
-    whole(move |nodes| proposals_of(commands.clone(), nodes, HORIZON))
+    let scenarios = whole(move |nodes| proposals_up_to(100, commands.clone(), nodes, HORIZON));
+    (seeds(), scenarios).prop_map(|(seed, mut scenario)| {
+        scenario.attachments.set(DrawnFrom(seed));
+        scenario
+    })
 }
 
 fn whole<P: Strategy<Value = Vec<Proposal>>>(
@@ -140,5 +162,5 @@ fn whole<P: Strategy<Value = Vec<Proposal>>>(
 /// Draws the scenarios of `seaworthy fuzz`, from the portfolio or from one strategy: all faults and options, with 1 to 7 nodes.
 /// proptest does not shrink them, because `check` does.
 pub fn drawn(by: Drawing) -> impl Strategy<Value = Scenario> {
-    any::<u64>().no_shrink().prop_map(move |seed| draw_by(by, seed).seeded(Seed(seed)))
+    any::<u64>().no_shrink().prop_map(move |seed| summarized(draw_by(by, seed).seeded(Seed(seed))))
 }

@@ -1,0 +1,12 @@
+//! All that the usual test needs: `use seaworthy::prelude::*`. With the feature `strategy`, it has the prelude of proptest too.
+
+pub use crate::record::Role;
+pub use crate::scenario::{RaftOptions, Scenario};
+#[cfg(feature = "strategy")]
+pub use crate::strategy::{FaultKind, Search, check, search, seeds};
+pub use crate::testing::{Builder, CallError, Cluster, Machine, Model, View, millis, secs};
+#[cfg(feature = "strategy")]
+#[doc(no_inline)]
+pub use proptest::prelude::*;
+#[doc(no_inline)]
+pub use serde_json::json;

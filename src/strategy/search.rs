@@ -1,0 +1,143 @@
+//! The search of `seaworthy fuzz` as a strategy for proptest.
+
+use super::calls::Calls;
+use super::seeds::{DrawnFrom, draw_seed};
+use crate::fuzz::{self, FaultKind, Scope};
+use crate::node::Implementation;
+use crate::scenario::{RaftOptions, Scenario, Summarized};
+use crate::testing::machine::to_json;
+use crate::testing::{Builder, Cluster, Machine, Store};
+use core::fmt;
+use core::ops::RangeInclusive;
+use core::panic::Location;
+use proptest::prelude::*;
+use proptest::strategy::NewTree;
+use proptest::test_runner::TestRunner;
+use sim_core::Span;
+
+/// Draws the scenarios of `seaworthy fuzz` for the built-in node. [`Builder::search`] does that for your code.
+#[track_caller]
+pub fn search() -> Search {
+    Cluster::builder().search()
+}
+
+/// A strategy that draws whole scenarios: cluster, options, clients, faults and seed. Run each with [`check`](super::check()).
+///
+/// Make it the first argument of a test: the printed seed then replays your other arguments too. proptest does not shrink the
+/// scenario, because `check` does.
+#[derive(Clone)]
+#[must_use = "strategies do nothing unless used"]
+pub struct Search<M = Store> {
+    builder: Builder<M>,
+    scope: Scope,
+    calls: Calls,
+    created_at: &'static Location<'static>,
+}
+
+impl<M> Builder<M> {
+    /// Returns a strategy that draws the scenarios of `seaworthy fuzz`, and keeps to what this builder sets.
+    ///
+    /// With a state machine or an invariant it leaves out [`FaultKind::DataLoss`], after which Raft promises nothing.
+    #[track_caller]
+    pub fn search(self) -> Search<M> {
+        let within_model =
+            || FaultKind::ALL.into_iter().filter(|kind| *kind != FaultKind::DataLoss).collect();
+        let scope = Scope {
+            nodes: self.settings.nodes.map(|count| vec![count]),
+            options: self.settings.options.clone(),
+            faults: (!self.settings.code.names().is_empty()).then(within_model),
+            ..Scope::default()
+        };
+        Search { builder: self, scope, calls: Calls::default(), created_at: Location::caller() }
+    }
+}
+
+impl<M> Search<M> {
+    /// Draws only clusters of these sizes, such as `[3, 5]`.
+    pub fn nodes(mut self, sizes: impl IntoIterator<Item = u16>) -> Self {
+        self.scope.nodes = Some(sizes.into_iter().collect());
+        self
+    }
+
+    /// Fixes Raft options, as [`Builder::options`] does. The search draws the others, and fits its times to your timeouts.
+    pub fn options(mut self, change: impl Fn(&mut RaftOptions) + Send + Sync + 'static) -> Self {
+        self.builder = self.builder.options(change);
+        self.scope.options.clone_from(&self.builder.settings.options);
+        self
+    }
+
+    /// Draws only these kinds of fault.
+    pub fn faults(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
+        self.scope.faults = Some(kinds.into_iter().collect());
+        self
+    }
+
+    /// Ends the faults after about this much virtual time. The liveness check follows.
+    pub const fn duration_max(mut self, span: Span) -> Self {
+        self.scope.duration_max = Some(span);
+        self
+    }
+
+    /// Pads the search's own commands to at most this size.
+    pub const fn command_bytes_max(mut self, bytes: u64) -> Self {
+        self.scope.command_bytes_max = Some(bytes);
+        self
+    }
+
+    /// Uses one strategy in place of the portfolio, as `fuzz --strategy` does. The branches that `Explore` and `Crashes` try
+    /// run without invariants.
+    pub const fn strategy(mut self, strategy: fuzz::Strategy) -> Self {
+        self.scope.strategy = strategy;
+        self
+    }
+}
+
+impl<M: Machine> Search<M> {
+    /// Draws the commands for your state machine. Up to four clients send them during the faults, and retry.
+    pub fn commands(mut self, commands: impl Strategy<Value = M::Command> + 'static) -> Self {
+        self.calls.commands = Some(commands.prop_map(|command| to_json(&command)).boxed());
+        self
+    }
+
+    /// Draws the queries, which are then a third of the calls. They use every linearizable kind of read that the nodes have.
+    pub fn queries(mut self, queries: impl Strategy<Value = M::Query> + 'static) -> Self {
+        self.calls.queries = Some(queries.prop_map(|query| to_json(&query)).boxed());
+        self
+    }
+
+    /// Sets the number of commands and queries in a run, at most 10,000. The default is `10..=300`.
+    pub const fn calls(mut self, count: RangeInclusive<u64>) -> Self {
+        self.calls.count = count;
+        self
+    }
+}
+
+impl<M> Strategy for Search<M> {
+    type Tree = Just<Scenario>;
+    type Value = Scenario;
+
+    fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
+        let located = |error: &dyn fmt::Display| format!("the search at {}: {error}", self.created_at);
+        let settings = &self.builder.settings;
+        let node = settings.code.node.as_ref().map(Implementation::declaration);
+
+        let seed = draw_seed(runner);
+        let mut scenario = self.scope.draw(seed, node).map_err(|error| located(&error))?;
+        scenario.events_max = Some(fuzz::LIMITS.events_max);
+        if settings.code.machine.is_some() {
+            self.calls.add_to(&mut scenario, node, runner).map_err(|error| located(&error))?;
+        }
+
+        settings.complete(&mut scenario);
+        scenario.attachments.set(DrawnFrom(seed));
+        scenario.attachments.set(Summarized);
+        scenario.attachments.set(self.scope.clone());
+        Ok(Just(scenario))
+    }
+}
+
+impl<M> fmt::Debug for Search<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Search").field("scope", &self.scope).finish_non_exhaustive()
+    }
+}

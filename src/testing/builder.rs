@@ -1,0 +1,238 @@
+//! Describes what a test runs: the cluster, and the code of the user in it.
+
+use super::cluster::Cluster;
+use super::environment::{self, TestCommand};
+use super::folder;
+use super::machine::{Machine, Model, Store};
+use super::replicas::ReplicasOf;
+use super::view::View;
+use crate::execute::{Invariant, UserCode, adapt_written, skip_reason};
+use crate::fuzz::OptionsChange;
+use crate::node::Implementation;
+use crate::scenario::{RaftOptions, Scenario, Seed, Validator};
+use core::fmt;
+use core::marker::PhantomData;
+use std::path::Path;
+use std::sync::Arc;
+
+type ScenarioChange = Arc<dyn Fn(&mut Scenario) + Send + Sync>;
+
+/// What a test runs. Create it with [`Cluster::builder`].
+///
+/// | end with | to |
+/// |---|---|
+/// | [`start`](Self::start) | drive one cluster |
+/// | [`run_seeds`](Self::run_seeds) | drive a cluster for each of many seeds |
+/// | `search` | let proptest draw the faults; needs the feature `strategy` |
+/// | [`check_folder`](Self::check_folder) | run scenario files and capsules |
+#[derive(Clone)]
+#[must_use = "a builder runs nothing by itself"]
+pub struct Builder<M = Store> {
+    pub(crate) settings: Settings,
+    machine: PhantomData<fn() -> M>,
+}
+
+/// The content of a builder, without the type of its state machine.
+#[derive(Clone, Default)]
+pub(crate) struct Settings {
+    pub(crate) nodes: Option<u16>,
+    pub(crate) options: Option<OptionsChange>,
+    pub(crate) code: UserCode,
+    seed: u64,
+    bug: Option<String>,
+    changes: Vec<ScenarioChange>,
+    command: TestCommand,
+}
+
+impl Settings {
+    /// Gives a scenario the injected bug, the code and the changes of the test.
+    pub(crate) fn complete(&self, scenario: &mut Scenario) {
+        scenario.mutation.clone_from(&self.bug);
+        for change in &self.changes {
+            change(scenario);
+        }
+        self.attach(scenario);
+    }
+
+    fn attach(&self, scenario: &mut Scenario) {
+        scenario.test_code = self.code.names();
+        scenario.attachments.set(self.code.clone());
+        scenario.attachments.set(self.command.clone());
+    }
+}
+
+impl Builder {
+    pub(super) fn new() -> Self {
+        Self { settings: Settings::default(), machine: PhantomData }
+    }
+
+    /// Replicates your state machine on every node.
+    pub fn machine<M: Machine>(mut self) -> Builder<M> {
+        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(None)));
+        Builder { settings: self.settings, machine: PhantomData }
+    }
+}
+
+impl<M: Machine> Builder<M> {
+    /// Checks that the answers of your state machine are linearizable for this model. Without one, replicas need only agree.
+    pub fn model<T: Model<M>>(mut self) -> Self {
+        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(Some(Box::new(T::default())))));
+        self.settings.code.has_model = true;
+        self
+    }
+}
+
+impl<M> Builder<M> {
+    /// Sets the number of nodes, 1 to 255. By default a cluster has three, and a search draws the number.
+    pub const fn nodes(mut self, count: u16) -> Self {
+        self.settings.nodes = Some(count);
+        self
+    }
+
+    /// Sets the seed of [`start`](Self::start), which is 0 by default. `SEAWORTHY_SEED` replaces it.
+    pub const fn seed(mut self, seed: u64) -> Self {
+        self.settings.seed = seed;
+        self
+    }
+
+    /// Changes the Raft options of all nodes. The others keep their defaults, and a search draws them.
+    ///
+    /// ```
+    /// # use seaworthy::prelude::*;
+    /// let one = Cluster::builder().options(|raft| raft.pre_vote = true);
+    /// let all = Cluster::builder().options(|raft| *raft = RaftOptions::production());
+    /// ```
+    pub fn options(mut self, change: impl Fn(&mut RaftOptions) + Send + Sync + 'static) -> Self {
+        let earlier = self.settings.options.take();
+        self.settings.options = Some(Arc::new(move |options| {
+            if let Some(earlier) = &earlier {
+                earlier(options);
+            }
+            change(options);
+        }));
+        self
+    }
+
+    /// Changes any other field that a scenario file has, such as its network, its workload or its end.
+    pub fn configure(mut self, change: impl Fn(&mut Scenario) + Send + Sync + 'static) -> Self {
+        self.settings.changes.push(Arc::new(change));
+        self
+    }
+
+    /// Runs your Raft on every node, in place of the built-in one. See [`node`](crate::node).
+    pub fn raft(mut self, implementation: Implementation) -> Self {
+        self.settings.code.node = Some(implementation);
+        self
+    }
+
+    /// Injects a bug from the list of `seaworthy mutations`. Needs the feature `mutations`.
+    pub fn bug(mut self, name: &str) -> Self {
+        self.settings.bug = Some(name.to_string());
+        self
+    }
+
+    /// Injects the bug that an environment variable names, if it is set. The replay line then sets it too.
+    pub fn bug_from_env(mut self, variable: &str) -> Self {
+        let Some(name) = environment::variable(variable) else { return self };
+        self.settings.command.set(variable, &name);
+        self.bug(&name)
+    }
+
+    /// Adds a condition that must hold after every event, also during the liveness check. It may return false or panic.
+    ///
+    /// Shrinking calls it for other runs too, so it must depend only on its argument. For a condition that holds only for a
+    /// while, use [`Cluster::assert_during`].
+    pub fn invariant(
+        mut self,
+        name: &str,
+        holds: impl Fn(&View<'_, M>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.settings.code.invariants.push(Invariant {
+            name: name.to_string(),
+            holds: Arc::new(move |cluster| holds(&View::new(cluster))),
+        });
+        self
+    }
+
+    /// Starts a cluster.
+    ///
+    /// # Panics
+    ///
+    /// If a scenario file with these settings would be refused.
+    #[must_use]
+    #[track_caller]
+    pub fn start(&self) -> Cluster<M> {
+        self.start_with(environment::seed().unwrap_or(self.settings.seed))
+    }
+
+    /// Runs a test on a new cluster for each seed, or only for `SEAWORTHY_SEED`.
+    ///
+    /// # Panics
+    ///
+    /// At the first seed that fails, and if there is no seed.
+    #[track_caller]
+    pub fn run_seeds(&self, seeds: impl IntoIterator<Item = u64>, mut test: impl FnMut(&mut Cluster<M>)) {
+        let chosen = environment::seed();
+        let others = chosen.is_none().then_some(seeds).into_iter().flatten();
+        let mut seeds = chosen.into_iter().chain(others).peekable();
+        assert!(seeds.peek().is_some(), "there is no seed, so the test would not run");
+
+        for seed in seeds {
+            let mut cluster = self.start_with(seed);
+            test(&mut cluster);
+            cluster.finish();
+        }
+    }
+
+    /// Runs every scenario file and capsule in a folder and below it, or only `SEAWORTHY_FILE`.
+    ///
+    /// A scenario must meet its expectation, and gets your Raft, state machine, invariants and injected bug. The failure of a
+    /// capsule must be gone, unless it has an injected bug. The files decide all else, such as the size and the options.
+    ///
+    /// # Panics
+    ///
+    /// After all files have run, if one is invalid or fails, or if none could run.
+    #[track_caller]
+    pub fn check_folder(&self, folder: impl AsRef<Path>) {
+        let mut test = Scenario { mutation: self.settings.bug.clone(), ..Scenario::new("folder", 1) };
+        self.settings.attach(&mut test);
+
+        let path = environment::file().unwrap_or_else(|| folder.as_ref().to_path_buf());
+        if let Some(message) = folder::failures(&path, &test) {
+            panic!("{message}");
+        }
+    }
+
+    #[track_caller]
+    fn start_with(&self, seed: u64) -> Cluster<M> {
+        let mut scenario = Scenario::new(environment::scenario_name(), self.settings.nodes.unwrap_or(3));
+        if let Some(change) = &self.settings.options {
+            change(&mut scenario.raft);
+        }
+        self.settings.complete(&mut scenario);
+        scenario.seed = Seed(seed);
+
+        let validator = match Validator::of(&scenario) {
+            Ok(validator) => validator,
+            Err(error) => panic!("{error}"),
+        };
+        if let Some(node) = &self.settings.code.node {
+            if let Some(reason) = skip_reason(&scenario, node.declaration()) {
+                panic!("this cluster cannot run: {reason}");
+            }
+            adapt_written(&mut scenario, node.declaration());
+        }
+        Cluster::start(scenario.with_valid_labels(), validator)
+    }
+}
+
+impl<M> fmt::Debug for Builder<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Settings { nodes, seed, bug, .. } = &self.settings;
+        f.debug_struct("Builder")
+            .field("nodes", nodes)
+            .field("seed", seed)
+            .field("bug", bug)
+            .finish_non_exhaustive()
+    }
+}

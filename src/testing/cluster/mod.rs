@@ -1,0 +1,289 @@
+//! A running cluster that a test drives. Each action becomes a step of a scenario, and runs as it would from a file.
+//!
+//! Owns the start and the end of the run. `faults.rs`, `waits.rs` and `calls.rs` have the short forms of the usual steps.
+
+mod calls;
+mod faults;
+mod waits;
+
+pub use calls::CallError;
+
+use super::arguments::{IntoNodes, IntoStep};
+use super::builder::Builder;
+use super::failure::{FOLDER, Failure, Source, command_of};
+use super::machine::Store;
+use super::view::{NodeView, View};
+use super::warnings;
+use crate::execute::{Limits, Outcome, Recorder, build, step_skip_reason};
+use crate::scenario::{Scenario, Target, Validator, WITHIN_DEFAULT};
+use core::fmt;
+use core::marker::PhantomData;
+use core::ops::Range;
+use core::panic::Location;
+use sim_core::{RandomStream, Span};
+use std::path::Path;
+
+/// A simulated cluster that a test drives. Virtual time passes only while the test waits for something.
+///
+/// ```
+/// use seaworthy::prelude::*;
+///
+/// let mut cluster = Cluster::new(5);
+/// let old = cluster.wait_for_leader();
+/// cluster.isolate(old);
+/// let new = cluster.wait_for_leader();
+/// assert!(cluster.node(new).term() > cluster.node(old).term());
+/// ```
+///
+/// All safety properties are checked after every event. When the cluster is dropped or [finished](Self::finish), it is healed and
+/// must make progress, and the calls of its clients must be linearizable.
+///
+/// # Panics
+///
+/// A method panics at the line of its caller if a check fails, if a wait times out, or if an argument is invalid. If the test
+/// itself panics, the cluster prints the events that led there. Each message ends with a line that replays the run.
+pub struct Cluster<M = Store> {
+    /// `None` once the run is over.
+    recorder: Option<Recorder>,
+    /// The result of a run that is over and has not failed.
+    finished: Option<Finished>,
+    validator: Validator,
+    draws: RandomStream,
+    timeout: Span,
+    started_at: &'static Location<'static>,
+    machine: PhantomData<fn() -> M>,
+}
+
+/// A run that has passed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Finished {
+    /// All that the test did. [`Run`](crate::Run) gives the same events for it, and [`Scenario::to_text`] a file.
+    pub scenario: Scenario,
+    /// The statistics, the waived properties and the digest of the run.
+    pub outcome: Outcome,
+}
+
+const IS_OVER: &str = "the run of this cluster is over: it has failed, or a step has ended it";
+
+impl Cluster {
+    /// Starts a cluster of built-in nodes with the default options and seed 0.
+    #[must_use]
+    #[track_caller]
+    pub fn new(nodes: u16) -> Self {
+        Self::builder().nodes(nodes).start()
+    }
+
+    /// Returns a builder for options, seeds, and code of yours.
+    pub fn builder() -> Builder {
+        Builder::new()
+    }
+}
+
+impl<M> Cluster<M> {
+    #[track_caller]
+    pub(super) fn start(scenario: Scenario, validator: Validator) -> Self {
+        // From now on, a panic of the test is remembered for the report.
+        sim_core::take_last_panic();
+
+        let draws = RandomStream::new(scenario.seed.0, "test", 0);
+        let recorder = match Recorder::start(scenario) {
+            Ok(recorder) => recorder,
+            Err(error) => panic!("{error}"),
+        };
+
+        let mut cluster = Self {
+            recorder: Some(recorder),
+            finished: None,
+            validator,
+            draws,
+            timeout: WITHIN_DEFAULT,
+            started_at: Location::caller(),
+            machine: PhantomData,
+        };
+        if cluster.recorder().has_ended() {
+            cluster.conclude();
+        }
+        cluster
+    }
+
+    /// Executes any step of the scenario reference.
+    ///
+    /// ```
+    /// # use seaworthy::prelude::*;
+    /// # let mut cluster = Cluster::new(3);
+    /// let leader = cluster.wait_for_leader();
+    /// cluster.step(json!({ "slow_disk": { "nodes": leader, "write": { "constant": "50ms" } } }));
+    /// ```
+    #[track_caller]
+    pub fn step(&mut self, step: impl IntoStep) {
+        let step = self.accept(step.into_step());
+        let validated = self.validator.step(&step);
+        self.accept(validated);
+
+        let node = build::node_of(self.recorder().scenario());
+        if let Some(reason) = step_skip_reason(&step, node.as_ref()) {
+            self.refuse(format_args!("`{}` cannot run: {reason}", step.verb()));
+        }
+
+        if self.recorder_mut().step(step).is_err() {
+            self.conclude();
+        }
+    }
+
+    /// Heals the cluster, checks liveness and linearizability, and returns the recorded run. Dropping it runs the same checks.
+    #[track_caller]
+    pub fn finish(mut self) -> Finished {
+        self.conclude();
+        self.finished.take().expect(IS_OVER)
+    }
+
+    /// Returns the state of all nodes.
+    #[must_use]
+    #[track_caller]
+    pub fn view(&self) -> View<'_, M> {
+        View::new(self.recorder().evaluator())
+    }
+
+    /// Returns the role, term, log and state machine of a node.
+    #[must_use]
+    #[track_caller]
+    pub fn node(&self, id: u16) -> NodeView<'_, M> {
+        self.view().node(id)
+    }
+
+    /// Returns the leader of the highest term, even if it is cut off.
+    #[must_use]
+    #[track_caller]
+    pub fn leader(&self) -> Option<u16> {
+        self.view().leader()
+    }
+
+    /// Returns the nodes that a target means now, such as `"followers"`. The seed decides `"random"` and `"minority"`.
+    #[track_caller]
+    pub fn select(&mut self, nodes: impl IntoNodes) -> Vec<u16> {
+        let target = self.target(nodes);
+        let cluster = self.recorder.as_ref().expect(IS_OVER).evaluator();
+        let resolved = cluster.resolve(&target, Some(&mut self.draws));
+        let nodes: Vec<u16> = self.accept(resolved).into_iter().map(|node| node.0).collect();
+
+        let count = self.recorder().scenario().nodes;
+        if let Some(node) = nodes.iter().find(|node| **node >= count) {
+            self.refuse(format_args!("there is no node {node}: expected less than {count}"));
+        }
+        nodes
+    }
+
+    /// Draws a number from the seed, so that a replay gets the same one.
+    #[track_caller]
+    pub fn random(&mut self, range: Range<u64>) -> u64 {
+        if range.is_empty() {
+            self.refuse(format_args!("the range {range:?} is empty"));
+        }
+        self.draws.between(range.start, range.end - 1)
+    }
+
+    #[track_caller]
+    const fn recorder(&self) -> &Recorder {
+        self.recorder.as_ref().expect(IS_OVER)
+    }
+
+    #[track_caller]
+    const fn recorder_mut(&mut self) -> &mut Recorder {
+        self.recorder.as_mut().expect(IS_OVER)
+    }
+
+    #[track_caller]
+    fn target(&mut self, nodes: impl IntoNodes) -> Target {
+        self.accept(nodes.into_target())
+    }
+
+    /// Returns a valid argument, and refuses an invalid one.
+    #[track_caller]
+    fn accept<T>(&mut self, argument: Result<T, impl fmt::Display>) -> T {
+        match argument {
+            Ok(argument) => argument,
+            Err(error) => self.refuse(error),
+        }
+    }
+
+    /// Ends the test for a mistake in it. No event explains that, but it may depend on the seed.
+    #[track_caller]
+    fn refuse(&mut self, mistake: impl fmt::Display) -> ! {
+        let recorder = self.recorder.take().expect(IS_OVER);
+        let scenario = recorder.scenario();
+        panic!("{mistake}\nreplay: {}", command_of(scenario).with_seed(scenario.seed.0));
+    }
+
+    /// Ends the test for a condition that only the test can evaluate.
+    #[track_caller]
+    fn fail(&mut self, reason: impl fmt::Display) -> ! {
+        let recorder = self.recorder.take().expect(IS_OVER);
+        let reason = format!("{reason} ({})", Location::caller());
+        panic!("{}", self.failure(recorder.scenario()).of_test(reason));
+    }
+
+    /// Runs the final checks, unless the run is over. Panics if the run has failed.
+    #[track_caller]
+    fn conclude(&mut self) {
+        if let Some(reason) = self.recorder.as_ref().and_then(Recorder::refusal) {
+            self.refuse(reason);
+        }
+
+        let Some(recorder) = self.recorder.take() else { return };
+        let (scenario, outcome) = recorder.finish();
+        if !outcome.verdict.as_expected() {
+            panic!("{}", self.failure(&scenario).of_outcome(&outcome));
+        }
+
+        warnings::print(format_args!("seed {}", scenario.seed), &outcome);
+        self.finished = Some(Finished { scenario, outcome });
+    }
+
+    fn failure<'a>(&self, scenario: &'a Scenario) -> Failure<'a> {
+        Failure {
+            scenario,
+            limits: Limits::of(scenario),
+            source: Source::Seed(scenario.seed.0),
+            folder: Path::new(FOLDER),
+            caller: self.started_at,
+        }
+    }
+
+    /// Prints the events before a panic of the test.
+    #[expect(
+        clippy::print_stderr,
+        reason = "the harness shows this with the panic, and hides it if the panic is expected"
+    )]
+    fn report_panic(&self, scenario: &Scenario) {
+        let reason = match sim_core::take_last_panic() {
+            Some(panic) => format!("it panicked at {}: {}", panic.place, panic.message),
+            None => "it panicked".to_string(),
+        };
+
+        // A second panic must not leave a destructor: that would abort all tests.
+        match sim_core::catch_panic(|| self.failure(scenario).of_test(reason)) {
+            Ok(message) => eprintln!("{message}"),
+            Err(_) => eprintln!("replay: {}", command_of(scenario).with_seed(scenario.seed.0)),
+        }
+    }
+}
+
+impl<M> Drop for Cluster<M> {
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            self.conclude();
+        } else if let Some(recorder) = &self.recorder {
+            self.report_panic(recorder.scenario());
+        }
+    }
+}
+
+impl<M> fmt::Debug for Cluster<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.recorder {
+            Some(_) => self.view().fmt(f),
+            None => f.write_str(IS_OVER),
+        }
+    }
+}

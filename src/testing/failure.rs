@@ -1,0 +1,249 @@
+//! The message of a failed test: the finding, the decisive events, the files that were written, and the line that replays it.
+
+use super::environment::{self, TestCommand};
+use crate::capsule::{self, Capsule};
+use crate::execute::{Limits, Outcome, Run, Unavailable};
+use crate::fingerprint::Fingerprint;
+use crate::report::{self, Replay, page};
+use crate::scenario::{Scenario, Seed};
+use crate::text::escaped;
+use crate::view::Kept;
+use crate::violation::{Facts, Property, Violation};
+use core::cell::Cell;
+use core::fmt::Display;
+use core::panic::Location;
+use std::path::{Path, PathBuf};
+
+/// The directory for failures, relative to the working directory: for `cargo test` that is the package's directory.
+pub const FOLDER: &str = ".seaworthy";
+
+/// The most events in a message. With the longest finding, the message then has less than 40 lines.
+const EVENTS_MAX: usize = 14;
+
+const NOT_DETERMINISTIC: &str = "warning: a second run with this seed differs, so the replay may differ too: look for hash maps, \
+    clocks, random numbers and global state in your code";
+
+/// What replays a failure.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Source {
+    /// The test makes the same run from this seed.
+    Seed(u64),
+    /// Only the file that is written holds the run.
+    #[cfg_attr(not(feature = "strategy"), expect(dead_code, reason = "only `check` takes any scenario"))]
+    File,
+}
+
+/// A run that has failed a test.
+pub(crate) struct Failure<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) limits: Limits,
+    pub(crate) source: Source,
+    pub(crate) folder: &'a Path,
+    /// The line of the test that has started the run.
+    pub(crate) caller: &'static Location<'static>,
+}
+
+/// What stays the same while proptest tries simpler inputs for one failure.
+#[derive(PartialEq, Eq)]
+struct Identity {
+    caller: &'static Location<'static>,
+    source: Source,
+    folder: PathBuf,
+    title: String,
+    bug: Option<String>,
+    property: Property,
+}
+
+/// A failure that was shrunk and written.
+struct Reported {
+    identity: Identity,
+    digest: u64,
+    capsule: PathBuf,
+    message: String,
+}
+
+thread_local! {
+    /// The failures of the running test. proptest calls a failing test many times, and each failure is shrunk only once.
+    static REPORTED: Cell<Vec<Reported>> = const { Cell::new(Vec::new()) };
+}
+
+impl Failure<'_> {
+    /// Shrinks a run that has not met its expectation, writes its capsule and its report, and returns the message.
+    pub(crate) fn of_outcome(&self, outcome: &Outcome) -> String {
+        let Some(violation) = outcome.violation() else { return self.of_missing_violation(outcome) };
+        let identity = Identity {
+            caller: self.caller,
+            source: self.source,
+            folder: self.folder.to_path_buf(),
+            title: report::title(self.scenario),
+            bug: self.scenario.mutation.clone(),
+            property: violation.property,
+        };
+
+        let mut reported = REPORTED.take();
+        let message =
+            match reported.iter().find(|earlier| earlier.identity == identity && earlier.capsule.exists()) {
+                Some(earlier) if earlier.digest == outcome.digest => earlier.message.clone(),
+                Some(earlier) => format!(
+                    "this case breaks {}, as an earlier one did:\n{}",
+                    violation.property, earlier.message
+                ),
+                None => match self.shrink_and_write(outcome, violation) {
+                    Ok((capsule, message)) => {
+                        reported.push(Reported {
+                            identity,
+                            digest: outcome.digest,
+                            capsule,
+                            message: message.clone(),
+                        });
+                        message
+                    }
+                    Err(error) => format!("FAIL {violation}\n{error}"),
+                },
+            };
+        REPORTED.set(reported);
+        message
+    }
+
+    /// Returns the path of the capsule and the message.
+    fn shrink_and_write(
+        &self,
+        outcome: &Outcome,
+        violation: &Violation,
+    ) -> Result<(PathBuf, String), Unavailable> {
+        let capsule = Capsule::with_reproduction(self.scenario, outcome, self.limits)?
+            .expect("the run has a violation");
+        let path = self.folder.join(capsule.file_name());
+        let replay =
+            self.replay(&path, |path| Replay { capsule: Some(path), ..program() }.command("replay", None));
+
+        let shown = page::shown_run(&capsule);
+        let (again, kept) = page::record(&shown, shown.seed.0, self.limits)?;
+        let mut lines = match again.violation().filter(|found| capsule.is_same_failure(found)) {
+            Some(found) if capsule.story.is_some() => {
+                [self.finding(found), events("the minimal reproduction", found, &kept)].concat()
+            }
+            Some(found) => [self.finding(found), events("the run", found, &kept)].concat(),
+            None => self.finding(violation),
+        };
+        if Run::unchecked(self.scenario).limits(self.limits).run()?.digest != outcome.digest {
+            lines.push(NOT_DETERMINISTIC.to_string());
+        }
+
+        let mut line = file_line("capsule", capsule::keep(self.folder, &capsule));
+        if let Some(reproduction) = &capsule.story {
+            line +=
+                &format!(" (shrunk to {} of {} events)", reproduction.size.events(), capsule.size.events());
+        }
+        lines.push(line);
+
+        let report = page::next_to(&path, &capsule, replay.clone(), None).transpose();
+        lines.extend(report.map(|written| file_line("report", written)));
+        lines.push(format!("replay: {replay}"));
+        Ok((path, lines.join("\n")))
+    }
+
+    /// Writes the scenario and the report of a run after which the test itself has failed, and returns the message.
+    ///
+    /// Nothing is shrunk: only the test knows whether a shorter run fails too. The next failure of the test replaces the files.
+    pub(crate) fn of_test(&self, message: String) -> String {
+        let mut keeper = page::keeper(self.scenario);
+        let run = Run::unchecked(self.scenario).limits(self.limits).observer(&mut keeper);
+        let outcome = match run.failing_with(Facts::TestFailed { message: message.clone() }).run() {
+            Ok(outcome) => outcome,
+            Err(error) => return format!("{message}\n{error}"),
+        };
+        let Some(violation) = outcome.violation() else { return message };
+        self.write_whole_run(&outcome, violation, &keeper.finish())
+    }
+
+    /// Writes the scenario and the report of a failed run that is not shrunk, and returns the message.
+    pub(crate) fn write_whole_run(&self, outcome: &Outcome, violation: &Violation, kept: &Kept) -> String {
+        let name = format!("{}.json", environment::scenario_name());
+        let path = self.folder.join(&name);
+        let replay = self.test_line(&path);
+        let about = report::about(self.scenario, outcome, replay.clone(), None);
+
+        let mut lines = [self.finding(violation), events("the run", violation, kept)].concat();
+        lines.push(file_line("scenario", capsule::write(self.folder, &name, &self.scenario.to_text())));
+        lines.push(file_line("report", page::write(path.with_extension("html"), kept, &about)));
+        lines.push(format!("replay: {replay}"));
+        lines.join("\n")
+    }
+
+    /// Writes a scenario whose expected violation did not occur, and returns the message.
+    fn of_missing_violation(&self, outcome: &Outcome) -> String {
+        let name = format!("{}-{:016x}.json", environment::scenario_name(), outcome.digest);
+        let replay = self.replay(&self.folder.join(&name), |path| {
+            Replay { scenario: Some(path), ..program() }.line(outcome.seed, &Fingerprint::of(outcome))
+        });
+
+        let mut lines = report::verdict_lines(self.scenario, outcome, None);
+        lines.push(file_line("scenario", capsule::write(self.folder, &name, &self.scenario.to_json())));
+        lines.push(format!("replay: {replay}"));
+        lines.join("\n")
+    }
+
+    /// Returns the line that replays the failure in a file. Without a seed and code of the user, that is the program's `command`.
+    fn replay(&self, file: &Path, command: impl FnOnce(PathBuf) -> String) -> String {
+        if self.source == Source::File && !needs_test(self.scenario) {
+            command(absolute(file))
+        } else {
+            self.test_line(file)
+        }
+    }
+
+    fn test_line(&self, file: &Path) -> String {
+        match self.source {
+            Source::Seed(seed) => command_of(self.scenario).with_seed(seed),
+            Source::File => command_of(self.scenario).with_file(file),
+        }
+    }
+
+    fn finding(&self, violation: &Violation) -> Vec<String> {
+        let property = report::on_node(violation.property.name(), self.scenario.implementation.as_deref());
+        let seed = match self.source {
+            Source::Seed(seed) => Seed(seed),
+            Source::File => self.scenario.seed,
+        };
+
+        let mut lines = vec![format!("FAIL {}  seed {seed}", escaped(&property))];
+        lines.extend(report::finding(violation));
+        lines.extend(violation.cause.iter().map(|cause| format!("  cause: {}", report::clipped(cause))));
+        lines
+    }
+}
+
+/// Returns whether a scenario runs code that the program `seaworthy` does not have.
+pub(crate) const fn needs_test(scenario: &Scenario) -> bool {
+    scenario.implementation.is_some() || !scenario.test_code.is_empty()
+}
+
+/// Returns the command that runs the test of a scenario.
+pub(crate) fn command_of(scenario: &Scenario) -> TestCommand {
+    scenario.attachments.get().cloned().unwrap_or_default()
+}
+
+fn program() -> Replay {
+    Replay { program: "seaworthy".to_string(), ..Replay::default() }
+}
+
+/// Returns the decisive events of a run, under a heading.
+pub(super) fn events(run: &str, violation: &Violation, kept: &Kept) -> Vec<String> {
+    let events = kept.records().decisive_events(violation, EVENTS_MAX);
+    let heading = (!events.is_empty()).then(|| format!("the decisive events of {run}:"));
+    heading.into_iter().chain(events.iter().map(|event| report::clipped(event))).collect()
+}
+
+/// Returns the line that names a file, or says why it is missing.
+pub(super) fn file_line(label: &str, written: Result<PathBuf, impl Display>) -> String {
+    escaped(&match written {
+        Ok(path) => format!("{label}: {}", absolute(&path).display()),
+        Err(error) => format!("could not write the {label}: {error}"),
+    })
+}
+
+/// A test runs in the directory of its package, and the user may be in another one.
+fn absolute(path: &Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_path_buf())
+}

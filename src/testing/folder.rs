@@ -1,0 +1,149 @@
+//! Runs scenario files and capsules with the code of a test.
+
+use super::failure::{FOLDER, command_of, events, file_line};
+use super::{environment, warnings};
+use crate::capsule::{Answer, Capsule, NEARBY_RUNS, Standing};
+use crate::execute::{Limits, Run, Unavailable, UserCode, build};
+use crate::node::Builtin;
+use crate::report::{self, page};
+use crate::scenario::{Scenario, Seed, line_of_step};
+use crate::stored::{self, Fitted, Stored};
+use crate::text::escaped;
+use core::error::Error;
+use std::path::Path;
+
+/// The most files that a message lists after the first, which it explains.
+const LISTED_MAX: usize = 4;
+
+enum FileResult {
+    Passed,
+    /// The node cannot run the scenario, for this reason.
+    Skipped(String),
+    /// These lines say what is wrong.
+    Failed(Vec<String>),
+}
+
+/// Runs the files at a path with the code and the injected bug of the scenario `test`. Returns the message if they fail.
+pub(super) fn failures(path: &Path, test: &Scenario) -> Option<String> {
+    let files = stored::files_in(path);
+    let mut passed = 0;
+    let mut failed = Vec::new();
+    for file in &files {
+        match check_file(file, test) {
+            Ok(FileResult::Passed) => passed += 1,
+            Ok(FileResult::Skipped(reason)) => {
+                environment::warn(&format!("skipped {}: {reason}", file.display()))
+            }
+            Ok(FileResult::Failed(lines)) => failed.push((file, lines)),
+            Err(error) => {
+                failed.push((file, error.to_string().lines().take(20).map(report::clipped).collect()))
+            }
+        }
+    }
+
+    let Some(((first, lines), others)) = failed.split_first() else {
+        return (passed == 0).then(|| format!("{}: no scenario file or capsule has run", shown(path)));
+    };
+    let mut message =
+        vec![format!("{} of {} files failed, first {}", failed.len(), files.len(), shown(first))];
+    message.extend(lines.iter().cloned());
+    message.extend(others.iter().take(LISTED_MAX).map(|(file, _)| format!("also failed: {}", shown(file))));
+
+    message.push(format!("replay: {}", command_of(test).with_file(first)));
+    Some(message.join("\n"))
+}
+
+fn shown(path: &Path) -> String {
+    escaped(&path.to_string_lossy())
+}
+
+fn check_file(path: &Path, test: &Scenario) -> Result<FileResult, Box<dyn Error>> {
+    match Stored::load(path)? {
+        Stored::Scenario(scenario) => Ok(check_scenario(path, *scenario, test)?),
+        Stored::Capsule(capsule) => check_capsule(path, *capsule, test),
+    }
+}
+
+/// Gives the scenario of a file the code, the node and the injected bug of the scenario `test`.
+pub(crate) fn prepare(scenario: &mut Scenario, test: &Scenario) -> Result<Fitted, Unavailable> {
+    scenario.attachments = test.attachments.clone();
+    scenario.test_code.include(&test.test_code);
+    scenario.seed = environment::seed().map_or(scenario.seed, Seed);
+
+    let attached = test.attachments.get::<UserCode>().and_then(|code| code.node.clone());
+    let node = attached.or_else(|| build::node_of(test));
+    stored::fit(scenario, node.as_ref(), &Builtin::implementation(), test.mutation.as_deref())
+}
+
+fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Result<FileResult, Unavailable> {
+    if let Fitted::Skipped(reason) = prepare(&mut scenario, test)? {
+        return Ok(FileResult::Skipped(reason));
+    }
+
+    let outcome = Run::unchecked(&scenario).run()?;
+    if outcome.verdict.as_expected() {
+        warnings::print(path.display(), &outcome);
+        return Ok(FileResult::Passed);
+    }
+
+    let step = outcome.violation().and_then(|violation| violation.step.as_deref());
+    let line = step.and_then(|step| line_of_step(&stored::read_text(path).ok()?, step));
+    let location = line.map(|line| format!("{}:{line}", shown(path)));
+    let mut lines = report::verdict_lines(&scenario, &outcome, location.as_deref());
+    lines.extend(explanation(path, &scenario, Limits::of(&scenario))?);
+    Ok(FileResult::Failed(lines))
+}
+
+fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<FileResult, Box<dyn Error>> {
+    capsule.scenario.attachments = test.attachments.clone();
+    if let Some(reproduction) = &mut capsule.story {
+        reproduction.scenario.attachments = test.attachments.clone();
+    }
+
+    let regression = capsule.regress()?;
+    if regression.standing == Standing::AsExpected {
+        return Ok(FileResult::Passed);
+    }
+    if regression.standing == Standing::NotReproduced && is_gone(&capsule)? {
+        let path = path.display();
+        environment::warn(&format!(
+            "{path}: its events can no longer happen, and {NEARBY_RUNS} similar runs do not find its failure"
+        ));
+        return Ok(FileResult::Passed);
+    }
+
+    let mut lines = vec![format!("FAIL {}", capsule.violation.property)];
+    lines.extend(regression.reason.lines().take(1).map(|line| format!("  {line}")));
+    lines.extend(explanation_with_finding(path, &capsule)?);
+    Ok(FileResult::Failed(lines))
+}
+
+/// Returns whether a change of the code has made the events of a capsule impossible, and its failure with them. Most fixes of a
+/// Raft do that.
+fn is_gone(capsule: &Capsule) -> Result<bool, Unavailable> {
+    Ok(capsule.scenario.mutation.is_none()
+        && matches!(capsule.replay_approximately()?.answer, Answer::NotPossible { .. })
+        && capsule.search_nearby(NEARBY_RUNS)?.found.is_none())
+}
+
+/// Explains the failure of a capsule, if its shortest run still has it.
+fn explanation_with_finding(path: &Path, capsule: &Capsule) -> Result<Vec<String>, Unavailable> {
+    let scenario = page::shown_run(capsule);
+    let outcome = Run::unchecked(&scenario).limits(capsule.limits()).run()?;
+    let Some(violation) = outcome.violation().filter(|found| capsule.is_same_failure(found)) else {
+        return Ok(Vec::new());
+    };
+    Ok([report::finding(violation), explanation(path, &scenario, capsule.limits())?].concat())
+}
+
+/// Writes the report of a failing run. Returns its decisive events and the path of the report.
+fn explanation(path: &Path, scenario: &Scenario, limits: Limits) -> Result<Vec<String>, Unavailable> {
+    let (outcome, kept) = page::record(scenario, scenario.seed.0, limits)?;
+    let mut lines =
+        outcome.violation().map(|violation| events("the run", violation, &kept)).unwrap_or_default();
+
+    let about = report::about(scenario, &outcome, command_of(scenario).with_file(path), None);
+    let name = format!("{}-{:016x}.html", scenario.name, outcome.digest);
+    lines.push(file_line("report", page::write(Path::new(FOLDER).join(name), &kept, &about)));
+    Ok(lines)
+}

@@ -1,0 +1,40 @@
+//! Tests under `cargo test`: a cluster that a test drives, with your state machine, your Raft and your invariants.
+//!
+//! ```
+//! use seaworthy::prelude::*;
+//!
+//! Cluster::builder().nodes(5).run_seeds(0..10, |cluster| {
+//!     let old = cluster.wait_for_leader();
+//!     cluster.put("x", "1").unwrap();
+//!     cluster.crash(old);
+//!     assert_eq!(cluster.get("x").unwrap().as_deref(), Some("1"));
+//! });
+//! ```
+//!
+//! A [`Builder`] describes what is tested. It then starts a [`Cluster`], runs a test with many seeds, checks a folder of files,
+//! or becomes a strategy for proptest. A failed test prints the finding, the decisive events, the path of a report, and a line
+//! that replays it:
+//!
+//! | variable | effect |
+//! |---|---|
+//! | `SEAWORTHY_SEED` | replaces the seed of every cluster and search |
+//! | `SEAWORTHY_FILE` | runs this scenario file or capsule in place of a folder or of a drawn scenario |
+
+mod arguments;
+mod builder;
+mod cluster;
+pub(crate) mod environment;
+pub(crate) mod failure;
+pub(crate) mod folder;
+pub(crate) mod machine;
+mod replicas;
+mod view;
+pub(crate) mod warnings;
+
+pub use arguments::{IntoNodes, IntoStep, ParseError, millis, secs};
+pub use builder::Builder;
+pub use cluster::{CallError, Cluster, Finished};
+pub use failure::FOLDER;
+pub use machine::{Machine, Model, Store};
+pub use sim_core::Span;
+pub use view::{LogEntry, NodeView, View};

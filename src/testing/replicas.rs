@@ -1,0 +1,334 @@
+//! Runs a user's state machine on every node, and compares each replica with the others and with the model.
+//!
+//! Replicas are compared only if they have executed the same commands. So a bug in Raft is never blamed on the machine.
+
+use super::machine::{Machine, Model, from_json, sorted_json};
+use crate::adapter::{AppliedAt, Handle, Replicas};
+use crate::execute::Evaluator;
+use crate::record::Outcome;
+use crate::violation::Facts;
+use core::any::Any;
+use core::fmt::Debug;
+use sim_core::{Digest, ProcessId};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The most states that are kept for replicas that lag. One that lags further is compared again once it is within this range.
+const RECENT_MAX: usize = 1_024;
+
+/// The most characters of a state or an answer in a violation.
+const SHOWN_MAX: usize = 300;
+
+/// A [`Model`] of any type.
+pub(super) trait AnyModel<M: Machine>: Send + Sync {
+    /// Returns the model after a command, and its answer.
+    fn after(&self, command: &M::Command) -> (Box<dyn AnyModel<M>>, M::Answer);
+
+    fn answer(&self, query: &M::Query) -> M::Answer;
+}
+
+impl<M: Machine, T: Model<M>> AnyModel<M> for T {
+    fn after(&self, command: &M::Command) -> (Box<dyn AnyModel<M>>, M::Answer) {
+        let mut model = self.clone();
+        let answer = model.apply(command);
+        (Box::new(model), answer)
+    }
+
+    fn answer(&self, query: &M::Query) -> M::Answer {
+        self.query(query)
+    }
+}
+
+/// Identifies a sequence of commands.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct History {
+    length: u64,
+    hash: u64,
+}
+
+impl History {
+    fn then(self, command: &[u8]) -> Self {
+        let mut digest = Digest::new();
+        digest.word(self.hash);
+        digest.bytes(command);
+        Self { length: self.length + 1, hash: digest.value() }
+    }
+}
+
+/// The result of a sequence of commands on the first node that executed it, and in the model.
+struct Reference<M: Machine> {
+    history: History,
+    node: ProcessId,
+    machine: M,
+    /// The answer to the last command.
+    answer: Option<M::Answer>,
+    model: Option<Box<dyn AnyModel<M>>>,
+}
+
+#[derive(Clone)]
+struct Replica<M: Machine> {
+    machine: M,
+    reference: Arc<Reference<M>>,
+}
+
+/// The replicas of all nodes.
+#[derive(Clone)]
+pub(super) struct ReplicasOf<M: Machine> {
+    replicas: BTreeMap<ProcessId, Replica<M>>,
+    initial: Arc<Reference<M>>,
+    recent: BTreeMap<History, Arc<Reference<M>>>,
+    /// The first snapshot after each sequence of commands. Its reference has the model, which cannot be restored from bytes.
+    snapshots: BTreeMap<Handle, (Vec<u8>, Arc<Reference<M>>)>,
+    /// The first answer to each call, with the number of commands up to it.
+    answers: BTreeMap<Handle, (u64, M::Answer)>,
+    /// The answer that a client has received last.
+    received: Option<Handle>,
+    failure: Option<Facts>,
+}
+
+impl<M: Machine> ReplicasOf<M> {
+    /// Returns the replicas of a cluster, if it runs the machine `M`.
+    pub(super) fn of(cluster: Evaluator<'_>) -> Option<&Self> {
+        (cluster.replicas()? as &dyn Any).downcast_ref()
+    }
+
+    pub(super) fn new(model: Option<Box<dyn AnyModel<M>>>) -> Self {
+        let initial = Reference {
+            history: History::default(),
+            node: ProcessId(0),
+            machine: M::default(),
+            answer: None,
+            model,
+        };
+        Self {
+            replicas: BTreeMap::new(),
+            initial: Arc::new(initial),
+            recent: BTreeMap::new(),
+            snapshots: BTreeMap::new(),
+            answers: BTreeMap::new(),
+            received: None,
+            failure: None,
+        }
+    }
+
+    /// Returns the machine of a node, as it was when the node last ran.
+    pub(super) fn machine(&self, node: ProcessId) -> Option<&M> {
+        self.replicas.get(&node).map(|replica| &replica.machine)
+    }
+
+    /// Returns the answer that a client has received last. Its JSON in the record may say less.
+    pub(super) fn last_answer(&self) -> Option<&M::Answer> {
+        self.answers.get(&self.received?).map(|(_, answer)| answer)
+    }
+
+    fn replica(&mut self, node: ProcessId) -> &mut Replica<M> {
+        self.replicas.get_mut(&node).expect("a node starts its replica before it uses it")
+    }
+
+    /// Keeps the answer to a query after these commands, or to the last of them. All nodes get the same handle.
+    fn keep_answer(&mut self, history: History, query: Option<&[u8]>, answer: &M::Answer) -> Handle {
+        let handle = Handle(query.map_or(history.hash, |query| !history.then(query).hash));
+        self.answers.entry(handle).or_insert_with(|| (history.length, answer.clone()));
+        handle
+    }
+
+    fn report(&mut self, failure: Option<Facts>) {
+        self.failure = self.failure.take().or(failure);
+    }
+
+    /// Checks the first replica that has executed a command against the model, and keeps it for the others.
+    fn add_reference(
+        &mut self,
+        at: AppliedAt,
+        history: History,
+        command: &M::Command,
+        answer: M::Answer,
+    ) -> Arc<Reference<M>> {
+        let Replica { machine, reference: before } = self.replica(at.node).clone();
+        let (model, expected) = before.model.as_ref().map(|model| model.after(command)).unzip();
+        self.report(before.wrong_answer(at, command, &answer, expected));
+
+        // A node can take a snapshot at any time, so every state must survive one.
+        self.restored(at, &machine.snapshot(), &machine);
+
+        let reference = Arc::new(Reference { history, node: at.node, machine, answer: Some(answer), model });
+        self.recent.insert(history, Arc::clone(&reference));
+        if self.recent.len() > RECENT_MAX {
+            self.recent.pop_first();
+        }
+        reference
+    }
+
+    /// Returns the machine in a snapshot of `taken`. Reports a failure unless the two are equal.
+    fn restored(&mut self, AppliedAt { index, .. }: AppliedAt, snapshot: &[u8], taken: &M) -> Option<M> {
+        let failure = match M::restore(snapshot) {
+            Ok(restored) if restored == *taken => return Some(restored),
+            Ok(restored) => {
+                let [state, restored] = contrasted(taken, &restored);
+                Facts::RestoredOtherState { index, state, restored }
+            }
+            Err(error) => Facts::RestoreFailed { index, error: excerpt(&error.to_string(), 0) },
+        };
+        self.report(Some(failure));
+        None
+    }
+}
+
+impl<M: Machine> Reference<M> {
+    /// Compares the answer to a call in this state with that of the model, if there is one.
+    fn wrong_answer(
+        &self,
+        at: AppliedAt,
+        call: &dyn Debug,
+        answer: &M::Answer,
+        expected: Option<M::Answer>,
+    ) -> Option<Facts> {
+        let expected = expected.filter(|expected| expected != answer)?;
+        let [answer, expected] = contrasted(answer, &expected);
+        Some(Facts::WrongAnswer {
+            index: at.index,
+            call: shown(call),
+            answer,
+            expected,
+            state: shown(&self.machine),
+        })
+    }
+
+    /// Compares the answer of another replica with the `own` one.
+    fn other_answer(
+        &self,
+        at: AppliedAt,
+        call: &dyn Debug,
+        answer: &M::Answer,
+        own: &M::Answer,
+    ) -> Option<Facts> {
+        let [answer, other_answer] = (answer != own).then(|| contrasted(answer, own))?;
+        Some(Facts::AnswersDiffer {
+            index: at.index,
+            call: shown(call),
+            answer,
+            other: self.node,
+            other_answer,
+        })
+    }
+
+    /// Compares the state of another replica with this one.
+    fn other_state(&self, at: AppliedAt, command: &M::Command, machine: &M) -> Option<Facts> {
+        let [state, other_state] = (*machine != self.machine).then(|| contrasted(machine, &self.machine))?;
+        Some(Facts::ReplicasDiffer {
+            index: at.index,
+            command: shown(command),
+            state,
+            other: self.node,
+            other_state,
+        })
+    }
+}
+
+impl<M: Machine> Replicas for ReplicasOf<M> {
+    fn start(&mut self, node: ProcessId) {
+        self.replicas.insert(node, Replica { machine: M::default(), reference: Arc::clone(&self.initial) });
+    }
+
+    fn execute(&mut self, at: AppliedAt, json: &[u8]) -> Handle {
+        let command = from_json(json);
+        let replica = self.replica(at.node);
+        let answer = replica.machine.apply(&command);
+        let history = replica.reference.history.then(json);
+        let handle = self.keep_answer(history, None, &answer);
+
+        let reference = match self.recent.get(&history).cloned() {
+            Some(first) => {
+                self.report(first.other_state(at, &command, &self.replicas[&at.node].machine));
+                self.report(
+                    first.answer.as_ref().and_then(|own| first.other_answer(at, &command, &answer, own)),
+                );
+                first
+            }
+            None => self.add_reference(at, history, &command, answer),
+        };
+
+        self.replica(at.node).reference = reference;
+        handle
+    }
+
+    fn query(&mut self, at: AppliedAt, json: &[u8]) -> Handle {
+        let query = from_json(json);
+        let replica = self.replica(at.node);
+        let answer = replica.machine.query(&query);
+        let reference = Arc::clone(&replica.reference);
+
+        let expected = reference.model.as_ref().map(|model| model.answer(&query));
+        self.report(reference.wrong_answer(at, &query, &answer, expected));
+        self.report(reference.other_answer(at, &query, &answer, &reference.machine.query(&query)));
+
+        self.keep_answer(reference.history, Some(json), &answer)
+    }
+
+    fn receive(&mut self, handle: Handle) -> Option<Outcome> {
+        let (commands, answer) = self.answers.get(&handle)?;
+        let text = sorted_json(answer).unwrap_or_else(|_| format!("{answer:?}"));
+        self.received = Some(handle);
+        Some(Outcome::Answer { answer: text.into(), commands: *commands })
+    }
+
+    fn snapshot(&mut self, at: AppliedAt) -> Handle {
+        let Replica { machine, reference } = &self.replicas[&at.node];
+        let handle = Handle(reference.history.hash);
+        self.snapshots.entry(handle).or_insert_with(|| (machine.snapshot(), Arc::clone(reference)));
+        handle
+    }
+
+    fn restore(&mut self, at: AppliedAt, snapshot: Handle) {
+        let (bytes, reference) = self.snapshots[&snapshot].clone();
+        let machine =
+            self.restored(at, &bytes, &reference.machine).unwrap_or_else(|| reference.machine.clone());
+        self.replicas.insert(at.node, Replica { machine, reference });
+    }
+
+    fn take_failure(&mut self) -> Option<Facts> {
+        self.failure.take()
+    }
+
+    fn duplicate(&self) -> Box<dyn Replicas> {
+        Box::new(self.clone())
+    }
+}
+
+fn shown(value: &dyn Debug) -> String {
+    excerpt(&format!("{value:?}"), 0)
+}
+
+/// Returns two values as texts. Of long ones, it returns the part around their first difference.
+fn contrasted(one: &dyn Debug, other: &dyn Debug) -> [String; 2] {
+    let texts = [format!("{one:?}"), format!("{other:?}")];
+    let common = texts[0].chars().zip(texts[1].chars()).take_while(|(one, other)| one == other).count();
+    let is_long = texts.iter().any(|text| text.chars().count() > SHOWN_MAX);
+    let start = if is_long { common.saturating_sub(SHOWN_MAX / 2) } else { 0 };
+    texts.map(|text| excerpt(&text, start))
+}
+
+/// Returns at most [`SHOWN_MAX`] characters from `start` on, in one line.
+fn excerpt(text: &str, start: usize) -> String {
+    let mut rest = text.chars().skip(start);
+    let middle: String = rest.by_ref().take(SHOWN_MAX).collect();
+    let ellipsis = |is_cut: bool| if is_cut { "…" } else { "" };
+    format!("{}{}{}", ellipsis(start > 0), middle.replace('\n', " "), ellipsis(rest.next().is_some()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{SHOWN_MAX, contrasted};
+
+    #[test]
+    fn long_states_are_shown_where_they_differ() {
+        let one = vec!["é"; 1_000];
+        let mut other = one.clone();
+        other[700] = "odd";
+
+        let [one, other] = contrasted(&one, &other);
+        assert!(other.contains("odd") && !one.contains("odd"));
+        assert_eq!(other.chars().count(), SHOWN_MAX + 2);
+        assert_eq!(contrasted(&[1, 2], &[1, 3]), ["[1, 2]", "[1, 3]"]);
+    }
+}

@@ -1,0 +1,20 @@
+//! Tests as users of the library write them, and tests of what they get when one fails.
+#![allow(clippy::unwrap_used, reason = "all of this is test code")]
+
+mod bank;
+mod driving;
+mod failing;
+mod folders;
+mod machines;
+mod mistakes;
+mod mit;
+mod queue;
+#[path = "../../examples/small-raft/src/raft.rs"]
+#[expect(dead_code, reason = "these tests choose the name and the bug themselves")]
+mod raft;
+mod readme;
+mod replaying;
+mod searching;
+mod support;
+mod transitions;
+mod unusual_machines;

@@ -1,0 +1,132 @@
+//! Runs the tests of `failing.rs` in a process of their own, and then their replay lines.
+
+use crate::support::{assert_has, folder, line};
+use std::path::Path;
+use std::process::Command;
+
+/// Runs this test program in a new folder as `cargo test` would for the line, and returns what the failed test prints.
+fn run(command: &str, directory: &str) -> String {
+    let (variables, arguments) = command.split_once("cargo test -p seaworthy ").unwrap();
+    let output = Command::new(std::env::current_exe().unwrap())
+        .current_dir(folder(directory))
+        .envs([
+            ("WITH_BUGS", "1"),
+            ("RUST_BACKTRACE", "0"),
+            ("RUST_TEST_NOCAPTURE", "0"),
+            ("CARGO_PKG_NAME", "seaworthy"),
+        ])
+        .envs(variables.split_whitespace().map(|variable| variable.split_once('=').unwrap()))
+        .args(arguments.split(' ').filter(|word| *word != "--"))
+        .output()
+        .unwrap();
+
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert_has(&printed, &["0 passed; 1 failed"]);
+    printed.split("failures:\n").nth(1).unwrap().trim().to_string()
+}
+
+/// Returns the part from the finding to the replay line.
+fn ours(printed: &str) -> &str {
+    &printed[printed.find("FAIL ").unwrap()..printed.find("replay: ").unwrap()]
+}
+
+#[track_caller]
+fn assert_replays(test: &str, parts: &[&str]) {
+    let first = run(
+        &format!("PROPTEST_RNG_SEED=1 cargo test -p seaworthy failing::{test} -- --exact"),
+        &format!("{test}/here"),
+    );
+    assert_has(&first, parts);
+    assert_has(&first, &["the decisive events", "replay: SEAWORTHY_SEED=0x"]);
+    assert!(first.lines().count() <= 40, "{first}");
+
+    let report = Path::new(line(&first, "report: "));
+    assert_has(&std::fs::read_to_string(report).unwrap(), &[line(&first, "replay: ")]);
+    assert_eq!(
+        report.parent().unwrap().read_dir().unwrap().count(),
+        2,
+        "one report, and one capsule or scenario"
+    );
+
+    let again = run(line(&first, "replay: "), &format!("{test}/elsewhere"));
+    assert_eq!(ours(&again).replace("elsewhere", "here"), ours(&first));
+}
+
+#[test]
+fn a_broken_invariant_replays() {
+    assert_replays("invariant", &["the invariant \"the queue is short\" is false", "(shrunk to "]);
+}
+
+#[test]
+fn a_failed_assertion_replays() {
+    assert_replays("assertion", &["it panicked at ", "failing.rs:", "scenario: "]);
+}
+
+#[test]
+fn a_panic_replays() {
+    assert_replays("panic", &["FAIL no_panic", "the queue is full", "queue.rs:", "(shrunk to "]);
+}
+
+#[test]
+fn a_wrong_answer_of_a_state_machine_replays() {
+    assert_replays("machine", &["the answer to Pop", "the model: Some(", "(shrunk to "]);
+}
+
+#[test]
+fn a_bug_in_a_raft_replays() {
+    assert_replays("raft", &["FAIL commit_legality on mine@1", "(shrunk to "]);
+}
+
+#[test]
+fn a_capsule_runs_with_the_code_of_its_test() {
+    let command = "cargo test -p seaworthy failing::machine -- --exact";
+    let first = run(&format!("PROPTEST_RNG_SEED=1 {command}"), "file/here");
+    let name = crate::support::capsule_path(&first).file_name().unwrap().to_str().unwrap();
+
+    let again = run(&format!("SEAWORTHY_FILE=../here/.seaworthy/{name} {command}"), "file/elsewhere");
+    assert_eq!(ours(&again).replace("elsewhere", "here"), ours(&first));
+}
+
+#[test]
+fn the_variable_replaces_the_seeds_of_a_test_and_must_be_a_seed() {
+    let printed =
+        run("SEAWORTHY_SEED=banana cargo test -p seaworthy failing::assertion -- --exact", "banana");
+    assert_has(&printed, &["SEAWORTHY_SEED=banana: "]);
+
+    let elects_4 = |seed: &u64| {
+        let mut cluster = seaworthy::testing::Cluster::builder().nodes(5).seed(*seed).start();
+        let old = cluster.wait_for_leader();
+        cluster.crash(old);
+        cluster.wait_for_leader() == 4
+    };
+    let seed = (1_000..1_100).find(elects_4).unwrap();
+    let printed = run(
+        &format!("SEAWORTHY_SEED={seed} cargo test -p seaworthy failing::assertion -- --exact"),
+        "other_seed",
+    );
+    assert_has(&printed, &[&format!("replay: SEAWORTHY_SEED={seed:#x} ")]);
+}
+
+#[test]
+fn a_scenario_file_gets_the_invariants_of_a_search() {
+    let push = serde_json::json!({ "call": { "op": { "execute": r#"{"Push":1}"# } } });
+    let file = serde_json::json!({ "name": "pushes", "nodes": 1, "test_code": { "machine": true }, "steps": [push, push, push] });
+    std::fs::write(folder("written").join("pushes.json"), file.to_string()).unwrap();
+
+    let printed = run(
+        "SEAWORTHY_FILE=../pushes.json cargo test -p seaworthy failing::invariant -- --exact",
+        "written/run",
+    );
+    assert_has(&printed, &["\"the queue is short\" is false"]);
+}
+
+#[test]
+fn a_test_that_passes_under_a_waiver_says_so() {
+    let output = Command::new(std::env::current_exe().unwrap())
+        .env("SEAWORTHY_FILE", "scenarios/clock/lease_beyond_bound.json")
+        .args(["readme::the_scenario_files_pass", "--exact"])
+        .output()
+        .unwrap();
+    assert!(output.status.success());
+    assert_has(&String::from_utf8(output.stderr).unwrap(), &["lease_beyond_bound.json: ", "read_safety"]);
+}

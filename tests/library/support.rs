@@ -1,0 +1,64 @@
+//! What the tests of failures share.
+
+use proptest::test_runner::{RngSeed, TestError, TestRunner};
+use seaworthy::capsule::Capsule;
+use seaworthy::prelude::*;
+use std::path::{Path, PathBuf};
+
+/// Runs a test that must panic, and returns its message.
+#[track_caller]
+pub(crate) fn failure(test: impl FnOnce()) -> String {
+    sim_core::catch_panic(test).expect_err("the test must fail").message
+}
+
+/// Returns a runner with a fixed seed, and without a regression file.
+pub(crate) fn runner(cases: u32) -> TestRunner {
+    TestRunner::new(ProptestConfig {
+        cases,
+        rng_seed: RngSeed::Fixed(1),
+        failure_persistence: None,
+        ..Default::default()
+    })
+}
+
+/// Runs a search that must fail, and returns its message.
+#[track_caller]
+pub(crate) fn found(search: impl Strategy<Value = Scenario>) -> String {
+    let (TestError::Fail(message, _) | TestError::Abort(message)) =
+        runner(256).run(&search, |scenario| check(&scenario)).expect_err("the search must fail");
+    message.to_string()
+}
+
+/// Returns the rest of the last line that begins with a label.
+#[track_caller]
+pub(crate) fn line<'a>(message: &'a str, label: &str) -> &'a str {
+    message
+        .lines()
+        .rev()
+        .find_map(|line| line.strip_prefix(label))
+        .unwrap_or_else(|| panic!("no `{label}` in {message}"))
+}
+
+/// Returns the path of the capsule that a message names.
+pub(crate) fn capsule_path(message: &str) -> &Path {
+    Path::new(line(message, "capsule: ").split(" (shrunk").next().unwrap())
+}
+
+pub(crate) fn capsule(message: &str) -> Capsule {
+    Capsule::parse(&std::fs::read_to_string(capsule_path(message)).unwrap()).unwrap()
+}
+
+/// Returns a new, empty folder.
+pub(crate) fn folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("library").join(name);
+    drop(std::fs::remove_dir_all(&folder));
+    std::fs::create_dir_all(&folder).unwrap();
+    folder
+}
+
+#[track_caller]
+pub(crate) fn assert_has(message: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(message.contains(part), "no `{part}` in:\n{message}");
+    }
+}
