@@ -1,4 +1,5 @@
 //! The package that `init --adapter rust` writes builds from the output of `cargo package` and from a git URL, and works.
+//! Failed tests in the package of `init --proptest` replay.
 
 use crate::builds;
 use crate::job::{Job, files, output, read, root, write};
@@ -23,7 +24,67 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     }
     build_and_run(job, "from-package", &format!("version = \"={version}\""), &patches)?;
     let (url, commit) = repository(job)?;
-    build_and_run(job, "from-git", &format!("git = {}, rev = \"{commit}\"", json!(url)), "")
+    let source = format!("git = {}, rev = \"{commit}\"", json!(url));
+    build_and_run(job, "from-git", &source, "")?;
+    replay_failed_tests(job, &source)
+}
+
+/// Lets each kind of test fail in one package, and pastes its replay line into a shell in a copy of that package.
+fn replay_failed_tests(job: &Job, source: &str) -> Result<()> {
+    write_failing_tests(job, "first", source)?;
+    write_failing_tests(job, "second", source)?;
+
+    for test in ["invariant", "assertion", "panic", "machine", "raft"] {
+        let message = failure_of(job, "first", &format!("cargo test failing::{test}"))?;
+        let count = message.lines().count();
+        ensure!(count <= 40, "the message has {count} lines:\n{message}");
+
+        let (_, replay) = message.rsplit_once("replay: ").context("the message has no replay line")?;
+        same(&message, &failure_of(job, "second", replay)?)?;
+        job.say(format!("{test}: {count} lines, replayed by {replay}"));
+    }
+    Ok(())
+}
+
+/// Writes the package of `init --proptest`, with the tests of `tests/library/failing.rs`.
+fn write_failing_tests(job: &Job, name: &str, source: &str) -> Result<()> {
+    let directory = job.temporary(name);
+    Program::new(job, &builds::sized(job)?.program).passes(&format!("init --proptest $TMP/{name}"))?;
+
+    let serde =
+        "[dev-dependencies]\nserde = { version = \"1\", features = [\"derive\"] }\nserde_json = \"1\"";
+    let manifest = read(directory.join("Cargo.toml"))?.replace(&format!("path = {}", json!(root())), source);
+    write(directory.join("Cargo.toml"), manifest.replace("[dev-dependencies]", serde))?;
+    write(directory.join("Cargo.lock"), read("Cargo.lock")?)?;
+
+    let tests = directory.join("tests/kinds");
+    std::fs::create_dir_all(&tests)?;
+    write(tests.join("main.rs"), "#![allow(dead_code)]\nmod failing;\nmod queue;\nmod raft;\n")?;
+    write(tests.join("failing.rs"), read("tests/library/failing.rs")?)?;
+    write(tests.join("queue.rs"), read("tests/library/queue.rs")?)?;
+    write(tests.join("small_adapter.rs"), read("templates/rust/adapter.rs")?)?;
+    write(tests.join("small_raft.rs"), read("templates/rust/raft.rs")?)?;
+    write(
+        tests.join("raft.rs"),
+        read("examples/small-raft/src/raft.rs")?.replace("../../../templates/rust/", "small_"),
+    )
+}
+
+/// Runs a command that must fail in a package. Returns our message up to the replay line, without the package's path.
+fn failure_of(job: &Job, package: &str, command: &str) -> Result<String> {
+    let directory = job.temporary(package);
+    let mut shell = job.command("sh", "-c");
+    shell.arg(command).current_dir(&directory);
+    shell.env("WITH_BUGS", "1").env("CARGO_TARGET_DIR", builds::side_target("outside-tests"));
+
+    let result = shell.output()?;
+    ensure!(!result.status.success(), "`{command}` has passed");
+    let printed = String::from_utf8(result.stdout)?.replace(&*directory.to_string_lossy(), "");
+
+    let message = printed.find("FAIL ").and_then(|start| printed[start..].split_once("replay: "));
+    let (before, after) =
+        message.with_context(|| format!("{printed}{}", String::from_utf8_lossy(&result.stderr)))?;
+    Ok(format!("{before}replay: {}", after.lines().next().unwrap_or_default()))
 }
 
 /// Builds the package with another `source` of Seaworthy than the checkout.
