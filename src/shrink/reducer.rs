@@ -10,7 +10,7 @@ use crate::execute::build::{is_program, node_of};
 use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run, adapt_written};
 use crate::node::Declaration;
 use crate::record::{MessageFacts, Note};
-use crate::scenario::{self, Expect, RaftOptions, Scenario, Seed};
+use crate::scenario::{self, Expect, InitialMembers, RaftOptions, Scenario, Seed};
 use crate::violation::{Property, RuleId, Signature, Violation};
 use sim_core::{Digest, Observer, RandomStream, Span, Stamp};
 use std::collections::BTreeSet;
@@ -45,6 +45,16 @@ const FINE: &[Simplify] = &[
     times::shorter,
 ];
 
+/// The nodes, the first configuration and the options of a cluster.
+#[derive(PartialEq, Eq)]
+struct Shape(u16, Option<InitialMembers>, RaftOptions);
+
+impl Shape {
+    fn of(scenario: &Scenario) -> Self {
+        Self(scenario.nodes, scenario.members.clone(), scenario.raft.clone())
+    }
+}
+
 /// Runs candidates within a budget.
 pub(super) struct Reducer {
     /// The limits of each run.
@@ -63,8 +73,8 @@ pub(super) struct Reducer {
     pub(super) patience: Option<Span>,
     /// The node that every candidate must fit: see [`Reducer::may_run`].
     node: Option<Declaration>,
-    /// For a broken invariant: the number of nodes and the options. It may well be false with others.
-    cluster: Option<(u16, RaftOptions)>,
+    /// For a broken invariant: the cluster that it was written for. It may well be false in another one.
+    cluster: Option<Shape>,
     /// For a whole program: what every candidate must keep.
     floor: Option<Floor>,
     /// For a whole program: how long a timed candidate runs after its end, because the violation may come later.
@@ -99,8 +109,7 @@ impl Reducer {
             patience: None,
             // If the caller has not fitted the original run to its node, no candidate would fit either.
             node: node.map(|node| node.declaration().clone()).filter(|node| fits(scenario, node)),
-            cluster: (violation.rule_id() == Some(RuleId::InvariantBroken))
-                .then(|| (scenario.nodes, scenario.raft.clone())),
+            cluster: (violation.rule_id() == Some(RuleId::InvariantBroken)).then(|| Shape::of(scenario)),
             floor,
             slack: floor.map_or(Span::ZERO, |_| scenario.raft.election_timeout.1),
             passed: BTreeSet::new(),
@@ -121,10 +130,7 @@ impl Reducer {
     /// Returns whether a candidate is a valid file, and uses only features that its node declares.
     pub(super) fn may_run(&self, scenario: &Scenario) -> bool {
         self.floor.is_none_or(|floor| floor.is_kept_by(scenario))
-            && self
-                .cluster
-                .as_ref()
-                .is_none_or(|(nodes, raft)| *nodes == scenario.nodes && *raft == scenario.raft)
+            && self.cluster.as_ref().is_none_or(|shape| *shape == Shape::of(scenario))
             && scenario.check().is_ok()
             && self.node.as_ref().is_none_or(|node| fits(scenario, node))
     }

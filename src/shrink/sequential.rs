@@ -114,6 +114,7 @@ fn without_faults(scenario: &Scenario, nodes: u16) -> Scenario {
         mutation,
         test_code,
         attachments,
+        members: scenario.members.clone().filter(|_| nodes == scenario.nodes),
         retry_after: scenario.retry_after,
         end: plan::over(),
         ..Scenario::new(name, nodes)

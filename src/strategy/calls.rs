@@ -3,6 +3,8 @@
 use crate::fuzz::spread;
 use crate::node::{Declaration, Feature};
 use crate::scenario::{Call, Operation, ReadKind, Scenario, Step};
+use crate::testing::environment;
+use core::cell::Cell;
 use core::ops::RangeInclusive;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
@@ -15,6 +17,11 @@ const CLIENTS_MAX: u64 = 4;
 
 /// The events that each call adds to the limit of a run, for each node.
 const EVENTS_PER_CALL: u64 = 500;
+
+thread_local! {
+    /// Whether the running test has said that it makes no query.
+    static HAS_WARNED: Cell<bool> = const { Cell::new(false) };
+}
 
 /// The calls to draw. Commands and queries are JSON.
 #[derive(Clone)]
@@ -42,6 +49,11 @@ impl Calls {
             .commands
             .as_ref()
             .ok_or("your state machine would get no command: add `.commands(STRATEGY)`")?;
+        if self.queries.is_none() && !HAS_WARNED.replace(true) {
+            environment::warn(
+                "the search makes no query, so `Machine::query` is not tested: add `.queries(STRATEGY)`",
+            );
+        }
         let (min, max) = self.count.clone().into_inner();
         if min > max || !(1..=CALLS_MAX).contains(&max) {
             return Err(format!(

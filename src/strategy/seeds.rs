@@ -1,6 +1,6 @@
 //! Draws the seed that replays a case.
 
-use crate::testing::environment;
+use crate::testing::{environment, used_seeds};
 use proptest::prelude::*;
 use proptest::strategy::NewTree;
 use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
@@ -28,6 +28,7 @@ impl Strategy for Seeds {
 /// Draws a seed, and restarts the generator of proptest from it.
 pub(super) fn draw_seed(runner: &mut TestRunner) -> u64 {
     let seed = environment::seed().unwrap_or_else(|| runner.rng().next_u64());
+    used_seeds::note_drawn(seed);
     *runner.rng() = TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4));
     seed
 }

@@ -2,10 +2,10 @@
 
 use super::cluster::Cluster;
 use super::environment::{self, TestCommand};
-use super::folder;
 use super::machine::{Machine, Model, Store};
 use super::replicas::ReplicasOf;
 use super::view::View;
+use super::{folder, used_seeds};
 use crate::execute::{Invariant, UserCode, adapt_written, skip_reason};
 use crate::fuzz::OptionsChange;
 use crate::node::Implementation;
@@ -68,7 +68,7 @@ impl Builder {
 
     /// Replicates your state machine on every node.
     pub fn machine<M: Machine>(mut self) -> Builder<M> {
-        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(None)));
+        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| None)));
         Builder { settings: self.settings, machine: PhantomData }
     }
 }
@@ -76,7 +76,7 @@ impl Builder {
 impl<M: Machine> Builder<M> {
     /// Checks that the answers of your state machine are linearizable for this model. Without one, replicas need only agree.
     pub fn model<T: Model<M>>(mut self) -> Self {
-        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(Some(Box::new(T::default())))));
+        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| Some(Box::new(T::default())))));
         self.settings.code.has_model = true;
         self
     }
@@ -162,7 +162,7 @@ impl<M> Builder<M> {
     #[must_use]
     #[track_caller]
     pub fn start(&self) -> Cluster<M> {
-        self.start_with(environment::seed().unwrap_or(self.settings.seed))
+        self.start_with(used_seeds::replacement().unwrap_or(self.settings.seed))
     }
 
     /// Runs a test on a new cluster for each seed, or only for `SEAWORTHY_SEED`.
@@ -172,7 +172,7 @@ impl<M> Builder<M> {
     /// At the first seed that fails, and if there is no seed.
     #[track_caller]
     pub fn run_seeds(&self, seeds: impl IntoIterator<Item = u64>, mut test: impl FnMut(&mut Cluster<M>)) {
-        let chosen = environment::seed();
+        let chosen = used_seeds::replacement();
         let others = chosen.is_none().then_some(seeds).into_iter().flatten();
         let mut seeds = chosen.into_iter().chain(others).peekable();
         assert!(seeds.peek().is_some(), "there is no seed, so the test would not run");

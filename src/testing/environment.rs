@@ -49,12 +49,16 @@ fn test_path() -> Option<String> {
 pub(super) fn scenario_name() -> String {
     const LENGTH_MAX: usize = 80;
     let path = test_path().unwrap_or_else(|| "test".to_string()).replace("::", "_");
-    let name = path.replace(|c: char| !c.is_ascii_alphanumeric(), "_").to_ascii_lowercase();
+    let spelled = |c: char| match c {
+        'a'..='z' | 'A'..='Z' | '0'..='9' | '_' => c.to_ascii_lowercase().to_string(),
+        other => format!("u{:x}", u32::from(other)),
+    };
+    let name: String = path.chars().map(spelled).collect();
     name[name.len().saturating_sub(LENGTH_MAX)..].to_string()
 }
 
 /// Prints a line that the harness does not capture, so that it shows although the test passes.
-pub(super) fn warn(line: &str) {
+pub(crate) fn warn(line: &str) {
     let test = test_path().unwrap_or_else(|| "seaworthy".to_string());
     // A closed pipe must not fail the test.
     drop(writeln!(std::io::stderr(), "{test}: {}", escaped(line)));
@@ -74,21 +78,21 @@ impl TestCommand {
 
     /// Returns the line that runs the test with one seed.
     pub(crate) fn with_seed(&self, seed: u64) -> String {
-        self.line(SEED, &Seed(seed).to_string())
+        format!("{SEED}={} {}", Seed(seed), self.line())
     }
 
     /// Returns the line that runs the test with one file. A relative path begins at the package, where Cargo starts tests.
     pub(crate) fn with_file(&self, path: &Path) -> String {
-        let line = self.line(FILE, &argument(path));
+        let line = format!("{FILE}={} {}", quoted(&argument(path)), self.line());
         match seed() {
             Some(seed) => format!("{SEED}={} {line}", Seed(seed)),
             None => line,
         }
     }
 
-    fn line(&self, name: &str, value: &str) -> String {
-        let mut words = vec![format!("{name}={}", quoted(value))];
-        words.extend(self.variables.iter().cloned());
+    /// Returns the line that runs the whole test.
+    pub(super) fn line(&self) -> String {
+        let mut words = self.variables.clone();
         words.push("cargo test".to_string());
         words.extend(variable("CARGO_PKG_NAME").map(|package| format!("-p {}", quoted(&package))));
 

@@ -28,6 +28,8 @@ const NOT_DETERMINISTIC: &str = "warning: a second run with this seed differs, s
 pub(crate) enum Source {
     /// The test makes the same run from this seed.
     Seed(u64),
+    /// The run has this seed, and other clusters of the test have other ones. The test makes the same run if it runs as a whole.
+    WholeTest(u64),
     /// Only the file that is written holds the run.
     #[cfg_attr(not(feature = "strategy"), expect(dead_code, reason = "only `check` takes any scenario"))]
     File,
@@ -131,7 +133,10 @@ impl Failure<'_> {
         }
 
         let mut line = file_line("capsule", capsule::keep(self.folder, &capsule));
-        if let Some(reproduction) = &capsule.story {
+        // The two sizes do not count the events of the liveness check alike.
+        if let Some(reproduction) =
+            capsule.story.as_ref().filter(|it| it.size.events() <= capsule.size.events())
+        {
             line +=
                 &format!(" (shrunk to {} of {} events)", reproduction.size.events(), capsule.size.events());
         }
@@ -159,13 +164,20 @@ impl Failure<'_> {
 
     /// Writes the scenario and the report of a failed run that is not shrunk, and returns the message.
     pub(crate) fn write_whole_run(&self, outcome: &Outcome, violation: &Violation, kept: &Kept) -> String {
-        let name = format!("{}.json", environment::scenario_name());
+        let name = match self.source {
+            Source::WholeTest(seed) => format!("{}-{}.json", environment::scenario_name(), Seed(seed)),
+            Source::Seed(_) | Source::File => format!("{}.json", environment::scenario_name()),
+        };
         let path = self.folder.join(&name);
         let replay = self.test_line(&path);
         let about = report::about(self.scenario, outcome, replay.clone(), None);
 
+        let shows = "The steps of a failed test, without the condition that failed: only the test has that."
+            .to_string();
+        let steps_only = Scenario { shows, ..self.scenario.clone() };
+
         let mut lines = [self.finding(violation), events("the run", violation, kept)].concat();
-        lines.push(file_line("scenario", capsule::write(self.folder, &name, &self.scenario.to_text())));
+        lines.push(file_line("scenario", capsule::write(self.folder, &name, &steps_only.to_text())));
         lines.push(file_line("report", page::write(path.with_extension("html"), kept, &about)));
         lines.push(format!("replay: {replay}"));
         lines.join("\n")
@@ -193,17 +205,25 @@ impl Failure<'_> {
         }
     }
 
+    /// Returns the line that runs the test again. `file` holds the run.
     fn test_line(&self, file: &Path) -> String {
         match self.source {
-            Source::Seed(seed) => command_of(self.scenario).with_seed(seed),
             Source::File => command_of(self.scenario).with_file(file),
+            Source::Seed(_) | Source::WholeTest(_) => self.line_without_file(),
+        }
+    }
+
+    pub(super) fn line_without_file(&self) -> String {
+        match self.source {
+            Source::Seed(seed) => command_of(self.scenario).with_seed(seed),
+            Source::WholeTest(_) | Source::File => command_of(self.scenario).line(),
         }
     }
 
     fn finding(&self, violation: &Violation) -> Vec<String> {
         let property = report::on_node(violation.property.name(), self.scenario.implementation.as_deref());
         let seed = match self.source {
-            Source::Seed(seed) => Seed(seed),
+            Source::Seed(seed) | Source::WholeTest(seed) => Seed(seed),
             Source::File => self.scenario.seed,
         };
 

@@ -17,7 +17,7 @@
 //!
 //! | variable | effect |
 //! |---|---|
-//! | `SEAWORTHY_SEED` | replaces the seed of every cluster and search |
+//! | `SEAWORTHY_SEED` | replaces the seed that proptest draws, or else that of every cluster |
 //! | `SEAWORTHY_FILE` | runs this scenario file or capsule in place of a folder or of a drawn scenario |
 
 mod arguments;
@@ -28,6 +28,7 @@ pub(crate) mod failure;
 pub(crate) mod folder;
 pub(crate) mod machine;
 mod replicas;
+pub(crate) mod used_seeds;
 mod view;
 pub(crate) mod warnings;
 

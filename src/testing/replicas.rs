@@ -39,6 +39,8 @@ impl<M: Machine, T: Model<M>> AnyModel<M> for T {
     }
 }
 
+type NewModel<M> = fn() -> Option<Box<dyn AnyModel<M>>>;
+
 /// Identifies a sequence of commands.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct History {
@@ -75,7 +77,8 @@ struct Replica<M: Machine> {
 #[derive(Clone)]
 pub(super) struct ReplicasOf<M: Machine> {
     replicas: BTreeMap<ProcessId, Replica<M>>,
-    initial: Arc<Reference<M>>,
+    /// Creates the model. It runs inside a node, as all code of the user does, so that a panic is reported.
+    model: NewModel<M>,
     recent: BTreeMap<History, Arc<Reference<M>>>,
     /// The first snapshot after each sequence of commands. Its reference has the model, which cannot be restored from bytes.
     snapshots: BTreeMap<Handle, (Vec<u8>, Arc<Reference<M>>)>,
@@ -92,17 +95,10 @@ impl<M: Machine> ReplicasOf<M> {
         (cluster.replicas()? as &dyn Any).downcast_ref()
     }
 
-    pub(super) fn new(model: Option<Box<dyn AnyModel<M>>>) -> Self {
-        let initial = Reference {
-            history: History::default(),
-            node: ProcessId(0),
-            machine: M::default(),
-            answer: None,
-            model,
-        };
+    pub(super) const fn new(model: NewModel<M>) -> Self {
         Self {
             replicas: BTreeMap::new(),
-            initial: Arc::new(initial),
+            model,
             recent: BTreeMap::new(),
             snapshots: BTreeMap::new(),
             answers: BTreeMap::new(),
@@ -227,7 +223,11 @@ impl<M: Machine> Reference<M> {
 
 impl<M: Machine> Replicas for ReplicasOf<M> {
     fn start(&mut self, node: ProcessId) {
-        self.replicas.insert(node, Replica { machine: M::default(), reference: Arc::clone(&self.initial) });
+        let history = History::default();
+        let initial =
+            || Reference { history, node, machine: M::default(), answer: None, model: (self.model)() };
+        let reference = Arc::clone(self.recent.entry(history).or_insert_with(|| Arc::new(initial())));
+        self.replicas.insert(node, Replica { machine: M::default(), reference });
     }
 
     fn execute(&mut self, at: AppliedAt, json: &[u8]) -> Handle {
@@ -302,6 +302,13 @@ fn shown(value: &dyn Debug) -> String {
 /// Returns two values as texts. Of long ones, it returns the part around their first difference.
 fn contrasted(one: &dyn Debug, other: &dyn Debug) -> [String; 2] {
     let texts = [format!("{one:?}"), format!("{other:?}")];
+    if texts[0] == texts[1] {
+        return [
+            shown(one),
+            format!("{} (prints the same, but `==` is false, as it is for NaN)", shown(other)),
+        ];
+    }
+
     let common = texts[0].chars().zip(texts[1].chars()).take_while(|(one, other)| one == other).count();
     let is_long = texts.iter().any(|text| text.chars().count() > SHOWN_MAX);
     let start = if is_long { common.saturating_sub(SHOWN_MAX / 2) } else { 0 };
@@ -329,6 +336,7 @@ mod tests {
         let [one, other] = contrasted(&one, &other);
         assert!(other.contains("odd") && !one.contains("odd"));
         assert_eq!(other.chars().count(), SHOWN_MAX + 2);
+        assert!(contrasted(&1, &1)[1].contains("NaN"));
         assert_eq!(contrasted(&[1, 2], &[1, 3]), ["[1, 2]", "[1, 3]"]);
     }
 }

@@ -164,6 +164,11 @@ fn the_reproduction_of_a_broken_invariant_keeps_the_size_and_the_options() {
         builder.invariant("three are up", |view| view.nodes().filter(|node| node.is_up()).count() >= 3);
     let shrunk = capsule(&failure(|| builder.start().crash(0..3))).story.unwrap().scenario;
     assert_eq!((shrunk.nodes, shrunk.raft.pre_vote), (5, true));
+
+    let builder =
+        Cluster::builder().invariant("no commit", |view| view.nodes().all(|node| node.commit_index() == 0));
+    let shrunk = capsule(&failure(|| builder.start().commit("x", 1))).story.unwrap().scenario;
+    assert_eq!(shrunk.members, None);
 }
 
 #[test]
@@ -174,4 +179,26 @@ fn a_client_can_be_cut_off_before_its_first_call() {
     assert_eq!(cluster.put("x", "1"), Err(CallError::Refused));
     cluster.heal();
     assert_eq!(cluster.get("x"), Ok(None));
+}
+
+#[test]
+fn a_text_can_be_committed_twice() {
+    let mut cluster = Cluster::new(3);
+    cluster.commit("x", 3);
+    cluster.commit("x", 3);
+    assert!(cluster.view().nodes().all(|node| node.applied_index() == 2));
+}
+
+#[test]
+fn a_test_with_two_seeds_is_replayed_as_a_whole() {
+    let [_first, mut second] = [1, 2].map(|seed| Cluster::builder().seed(seed).start());
+    assert_has(&failure(|| second.wait_until(|_| false)), &["seed 0x2", "replay: cargo test "]);
+}
+
+#[test]
+fn a_cluster_under_proptest_is_replayed_by_the_seed_of_its_case() {
+    use proptest::strategy::ValueTree;
+    let seed = seeds().new_tree(&mut crate::support::runner(1)).unwrap().current();
+    let message = failure(|| Cluster::builder().seed(!seed).start().wait_until(|_| false));
+    assert_has(&message, &[&format!("replay: SEAWORTHY_SEED={seed:#x} ")]);
 }

@@ -194,3 +194,24 @@ fn the_strategies_that_try_branches_run_the_machine() {
         runner(5).run(&search, |scenario| check(&scenario)).unwrap();
     }
 }
+
+#[test]
+fn a_panic_in_the_first_state_of_a_model_has_a_capsule() {
+    #[derive(Clone)]
+    struct Unready;
+    impl Default for Unready {
+        fn default() -> Self {
+            panic!("no configuration")
+        }
+    }
+    impl Model<Queue<CORRECT>> for Unready {
+        fn apply(&mut self, _: &Command) -> Option<usize> {
+            None
+        }
+        fn query(&self, (): &()) -> Option<usize> {
+            None
+        }
+    }
+
+    assert_found(queue::<CORRECT>().model::<Unready>(), RuleId::Panicked, 0, &["no configuration"]);
+}

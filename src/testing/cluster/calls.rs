@@ -42,14 +42,20 @@ impl<M> Cluster<M> {
 
     /// Waits for a leader, proposes a text to it, and waits until at least `count` nodes have applied that text.
     ///
-    /// Proposes it only once, so it fails if a new leader drops the entry. Use another text for each command.
+    /// Proposes it only once, so it fails if a new leader drops the entry.
     #[track_caller]
     pub fn commit(&mut self, command: &str, count: u16) {
         let leader = self.wait_for_leader();
         self.propose(leader, command);
+        let index = self.node(leader).last_index();
 
         let is_applied = json!({ "committed": { "command": command, "on": { "at_least": count } } });
         self.step(json!({ "until": { "that": is_applied, "within": self.timeout } }));
+
+        // An earlier entry may have the same text.
+        self.wait_until(|view| {
+            view.nodes().filter(|node| node.applied_index() >= index).count() >= count.into()
+        });
     }
 
     /// Adds a client, so that a fault can name it as `"client NAME"` before its first call. The default client is `caller`.

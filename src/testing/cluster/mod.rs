@@ -10,8 +10,9 @@ pub use calls::CallError;
 
 use super::arguments::{IntoNodes, IntoStep};
 use super::builder::Builder;
-use super::failure::{FOLDER, Failure, Source, command_of};
+use super::failure::{FOLDER, Failure};
 use super::machine::Store;
+use super::used_seeds::Registration;
 use super::view::{NodeView, View};
 use super::warnings;
 use crate::execute::{Limits, Outcome, Recorder, build, step_skip_reason};
@@ -51,6 +52,7 @@ pub struct Cluster<M = Store> {
     draws: RandomStream,
     timeout: Span,
     started_at: &'static Location<'static>,
+    registration: Registration,
     machine: PhantomData<fn() -> M>,
 }
 
@@ -86,6 +88,7 @@ impl<M> Cluster<M> {
         // From now on, a panic of the test is remembered for the report.
         sim_core::take_last_panic();
 
+        let registration = Registration::new(Location::caller(), scenario.seed.0);
         let draws = RandomStream::new(scenario.seed.0, "test", 0);
         let recorder = match Recorder::start(scenario) {
             Ok(recorder) => recorder,
@@ -99,6 +102,7 @@ impl<M> Cluster<M> {
             draws,
             timeout: WITHIN_DEFAULT,
             started_at: Location::caller(),
+            registration,
             machine: PhantomData,
         };
         if cluster.recorder().has_ended() {
@@ -212,7 +216,7 @@ impl<M> Cluster<M> {
     fn refuse(&mut self, mistake: impl fmt::Display) -> ! {
         let recorder = self.recorder.take().expect(IS_OVER);
         let scenario = recorder.scenario();
-        panic!("{mistake}\nreplay: {}", command_of(scenario).with_seed(scenario.seed.0));
+        panic!("{mistake}\nreplay: {}", self.failure(scenario).line_without_file());
     }
 
     /// Ends the test for a condition that only the test can evaluate.
@@ -231,9 +235,15 @@ impl<M> Cluster<M> {
         }
 
         let Some(recorder) = self.recorder.take() else { return };
+        let has_ended = recorder.has_ended();
         let (scenario, outcome) = recorder.finish();
         if !outcome.verdict.as_expected() {
-            panic!("{}", self.failure(&scenario).of_outcome(&outcome));
+            let heading = if has_ended {
+                String::new()
+            } else {
+                format!("in the final checks of the cluster from {}:\n", self.started_at)
+            };
+            panic!("{heading}{}", self.failure(&scenario).of_outcome(&outcome));
         }
 
         warnings::print(format_args!("seed {}", scenario.seed), &outcome);
@@ -244,7 +254,7 @@ impl<M> Cluster<M> {
         Failure {
             scenario,
             limits: Limits::of(scenario),
-            source: Source::Seed(scenario.seed.0),
+            source: self.registration.source(),
             folder: Path::new(FOLDER),
             caller: self.started_at,
         }
@@ -264,7 +274,7 @@ impl<M> Cluster<M> {
         // A second panic must not leave a destructor: that would abort all tests.
         match sim_core::catch_panic(|| self.failure(scenario).of_test(reason)) {
             Ok(message) => eprintln!("{message}"),
-            Err(_) => eprintln!("replay: {}", command_of(scenario).with_seed(scenario.seed.0)),
+            Err(_) => eprintln!("replay: {}", self.failure(scenario).line_without_file()),
         }
     }
 }

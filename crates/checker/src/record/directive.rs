@@ -4,7 +4,7 @@ use crate::cluster_state::{Differences, DiskState, LogState};
 use crate::external::EventKind;
 use crate::oracles::SendLimits;
 use crate::record::{Hash64, Note, Recognition, Record, SnapshotFacts};
-use crate::violation::{Property, RuleId, Violation};
+use crate::violation::{Facts, Property, RuleId, Violation};
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode, ProcessId};
 use std::sync::Arc;
@@ -238,7 +238,12 @@ impl Encode for Directive {
             }
             Self::Replaced { node } => digest.pair(9, node.0.into()),
             Self::Tolerated(violation) => digest.pair(10, violation.property as u64),
-            Self::Found(violation) => digest.pair(14, violation.property as u64),
+            Self::Found(violation) => {
+                digest.pair(14, violation.property as u64);
+                if let Some(Facts::InvariantBroken { name, .. }) = violation.facts.as_deref() {
+                    digest.text(name);
+                }
+            }
             Self::Noted(note) => digest.pair(12, note.property as u64),
             Self::Damage { node, damage } => {
                 let (level, waives) = match damage {
