@@ -31,7 +31,6 @@ pub(crate) enum Source {
     /// The run has this seed, and other clusters of the test have other ones. The test makes the same run if it runs as a whole.
     WholeTest(u64),
     /// Only the file that is written holds the run.
-    #[cfg_attr(not(feature = "strategy"), expect(dead_code, reason = "only `check` takes any scenario"))]
     File,
 }
 

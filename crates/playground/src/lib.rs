@@ -119,5 +119,9 @@ pub extern "C" fn reproduces() -> bool {
 /// Returns the digest of the run that `fuzz` draws from `seed`.
 #[unsafe(no_mangle)]
 pub extern "C" fn digest_of_seed(seed: u64) -> u64 {
-    Run::unchecked(&fuzz::draw(seed)).seed(seed).limits(fuzz::LIMITS).run().map_or(0, |outcome| outcome.digest)
+    Run::unchecked(&fuzz::draw(seed))
+        .seed(seed)
+        .limits(fuzz::LIMITS)
+        .run()
+        .map_or(0, |outcome| outcome.digest)
 }

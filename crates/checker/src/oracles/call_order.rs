@@ -73,7 +73,7 @@ impl CallOrder {
             Outcome::Refused => self.refused.push(made),
             _ => {
                 let text = format!("{} got the answer to another call.", made.text);
-                self.conflict.get_or_insert((text, vec![made.record]));
+                self.conflict.get_or_insert_with(|| (text, vec![made.record]));
             }
         }
         true
