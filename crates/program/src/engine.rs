@@ -72,10 +72,37 @@ pub enum Output {
 /// The end of a program: a panic, an exit, an endless loop or runaway memory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Death {
+    /// How the program ended.
+    pub kind: DeathKind,
     /// What happened, in one line without addresses.
     pub message: String,
     /// The program's own frames of the thread that was running, innermost first.
     pub stack: Vec<Frame>,
+}
+
+/// How a program ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DeathKind {
+    /// It has asked to exit.
+    Exit,
+    /// It has panicked with a value of its own.
+    Panic,
+    /// Its runtime has panicked, for example at a send on a closed channel.
+    RuntimeError,
+    /// Its runtime or the simulator has ended it, for example in an endless loop or without memory.
+    Fatal,
+}
+
+impl DeathKind {
+    /// Returns whether a program can choose to end in this way.
+    #[must_use]
+    pub const fn is_on_purpose(self) -> bool {
+        match self {
+            Self::Exit | Self::Panic => true,
+            Self::RuntimeError | Self::Fatal => false,
+        }
+    }
 }
 
 impl Death {

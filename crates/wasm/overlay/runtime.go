@@ -85,7 +85,25 @@ func simDying() {
 }
 
 //go:wasmimport seaworthy die
-func simDie(pc uint64, sp uint32)
+func simDie(pc uint64, sp, kind uint32)
+
+// The kinds of death. The engine's death.rs has the same numbers.
+const (
+	simFatalError = iota
+	simOwnPanic
+	simRuntimeError
+)
+
+var simPanicKind uint32 = simOwnPanic
+
+// simClassifyPanics looks at the values of fatal panics, before the runtime replaces them with their texts.
+func simClassifyPanics(panics *_panic) {
+	for p := panics; p != nil; p = p.link {
+		if _, ok := p.arg.(Error); ok {
+			simPanicKind = simRuntimeError
+		}
+	}
+}
 
 // simInit runs before all init functions.
 func simInit() {
@@ -192,7 +210,7 @@ func simIdle() (gp *g, again bool) {
 func simBlocked(gp *g, message string) {
 	simDying()
 	print(message)
-	simDie(uint64(gp.sched.pc), uint32(gp.sched.sp))
+	simDie(uint64(gp.sched.pc), uint32(gp.sched.sp), simFatalError)
 }
 
 // simNextTimer returns the time of the next timer that has an effect, or 0.
@@ -267,11 +285,13 @@ func simFatal(panics *_panic, message string) {
 	}
 	systemstack(func() {
 		simDying()
+		kind := uint32(simFatalError)
 		if panics != nil {
+			kind = simPanicKind
 			printpanics(panics)
 		} else {
 			print("fatal error: ", message)
 		}
-		simDie(uint64(pc), uint32(sp))
+		simDie(uint64(pc), uint32(sp), kind)
 	})
 }

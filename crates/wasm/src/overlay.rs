@@ -89,6 +89,7 @@ const NEEDED: &[(&str, &[Patch])] = &[
         &[
             After("func throw(s string) {", "simFatal(nil, s)"),
             After("func fatal(s string) {", "simFatal(nil, s)"),
+            After("func preprintpanics(p *_panic) {", "simClassifyPanics(p)"),
             After("func fatalpanic(msgs *_panic) {", "simFatal(msgs, \"\")"),
         ],
     ),

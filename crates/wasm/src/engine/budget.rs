@@ -6,7 +6,7 @@
 use super::death;
 use super::memory::{words, write};
 use super::stack::{Cursor, FRAMES_MAX, Walker};
-use seaworthy_program::{Death, Frame};
+use seaworthy_program::{Death, DeathKind, Frame};
 use std::collections::BTreeMap;
 
 /// The units of a step. They take a few tenths of a second.
@@ -100,6 +100,10 @@ impl Budget {
 
     fn endless(&self) -> Death {
         let frames = self.loops.values().next().into_iter().flatten();
-        Death { message: death::ENDLESS_LOOP.into(), stack: frames.rev().take(FRAMES_MAX).cloned().collect() }
+        Death {
+            kind: DeathKind::Fatal,
+            message: death::ENDLESS_LOOP.into(),
+            stack: frames.rev().take(FRAMES_MAX).cloned().collect(),
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::memory::SIZE_MAX;
 use super::stack::Stack;
-use seaworthy_program::Death;
+use seaworthy_program::{Death, DeathKind};
 
 /// The most characters of a message.
 const LENGTH_MAX: usize = 400;
@@ -22,7 +22,7 @@ pub(super) fn fatal(text: &str, stack: Stack) -> Death {
     if message.starts_with("fatal error: ") && message.contains("out of memory") {
         message = format!("{}: the program needs more than {} MiB", Death::OUT_OF_MEMORY, SIZE_MAX >> 20);
     }
-    Death { message, stack: stack.frames }
+    Death { kind: DeathKind::Fatal, message, stack: stack.frames }
 }
 
 /// Returns the death by `os.Exit`. A logger's `Fatal` has printed the reason as `last_line`.
@@ -31,7 +31,17 @@ pub(super) fn exit(status: u32, last_line: &str, stack: Stack) -> Death {
     if stack.call().starts_with("Fatal") && !last_line.is_empty() {
         text = format!("{text}: {}", without_time(last_line));
     }
-    fatal(&text, stack)
+    Death { kind: DeathKind::Exit, ..fatal(&text, stack) }
+}
+
+/// Returns the death that Go's runtime reports. `code` is a constant of `overlay/runtime.go`.
+pub(super) fn reported(code: u32, text: &str, stack: Stack) -> Death {
+    let kind = match code {
+        1 => DeathKind::Panic,
+        2 => DeathKind::RuntimeError,
+        _ => DeathKind::Fatal,
+    };
+    Death { kind, ..fatal(text, stack) }
 }
 
 /// Removes the date and the time with which Go's `log` begins a line.

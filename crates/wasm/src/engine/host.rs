@@ -159,10 +159,10 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
     linker.func_wrap(MODULE, "dying", |mut caller: Caller<'_, Host>| {
         caller.data_mut().console.begin_last_words()
     })?;
-    linker.func_wrap(MODULE, "die", |mut caller: Caller<'_, Host>, pc: u64, sp: u32| {
+    linker.func_wrap(MODULE, "die", |mut caller: Caller<'_, Host>, pc: u64, sp: u32, kind: u32| {
         serve::<()>(&mut caller, |memory, host| {
             let stack = host.walker.stack(memory, Cursor::calling(pc, sp), FRAMES_MAX);
-            Err(death::fatal(&host.console.last_words(), stack).into())
+            Err(death::reported(kind, &host.console.last_words(), stack).into())
         })
     })?;
     linker.func_wrap(MODULE, "receive", |mut caller: Caller<'_, Host>, address: u32| {

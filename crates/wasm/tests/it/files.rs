@@ -100,6 +100,70 @@ fn a_failed_sync_is_named_and_excuses_only_an_end_on_purpose() {
     on_one_node("run s.json", &format!("{fail}, {}", command("careless"))).ends(1, &texts);
 }
 
+/// Retries a failed sync, and then ends in the way that the command names.
+const ENDINGS: &str = r#"package endings
+
+import (
+	"os"
+
+	"seaworthy/sim"
+)
+
+func end(command string) error {
+	file, _ := os.Create("data")
+	file.WriteString("x")
+	for file.Sync() != nil {
+	}
+
+	closed := make(chan int)
+	close(closed)
+	var missing map[int]int
+	switch command {
+	case "cmd:close":
+		close(closed)
+	case "cmd:send":
+		closed <- 1
+	case "cmd:cast":
+		println(any(command).(int))
+	case "cmd:map":
+		missing[0] = 0
+	case "cmd:wrapped":
+		defer func() { recover(); panic("giving up") }()
+		close(closed)
+	case "cmd:own":
+		panic("runtime error: the disk has failed")
+	case "cmd:exit":
+		os.Exit(1)
+	}
+	return sim.ErrNotLeader
+}
+
+func init() {
+	status := func() sim.Status { return sim.Status{} }
+	sim.Register(sim.Program{Name: "endings", Files: sim.CommonFiles, Status: status, Propose: end, Start: func(sim.Node) {}})
+}
+"#;
+
+#[test]
+fn a_failed_sync_excuses_no_runtime_error_whatever_its_text() {
+    let package = Package::new(&[("go.mod", "module endings\n\ngo 1.24\n"), ("seaworthy.go", ENDINGS)]);
+    for (ending, code, text) in [
+        ("close", 1, "close of closed channel"),
+        ("send", 1, "send on closed channel"),
+        ("cast", 1, "interface conversion"),
+        ("map", 1, "nil map"),
+        ("wrapped", 1, "giving up"),
+        ("own", 0, "the disk has failed"),
+        ("exit", 0, "exit with status 1"),
+    ] {
+        let steps = format!(r#"{{ "fail_write": {{ "nodes": 0, "what": "fsync" }} }}, {}"#, command(ending));
+        let scenario =
+            format!(r#"{{ "name": "s", "nodes": 1, "steps": [{steps}], "end": {{ "stop": "done" }} }}"#);
+        std::fs::write(package.path().join("s.json"), scenario).unwrap();
+        Ran::of(&mut program(package.path(), "run s.json --width 300 --go .")).ends(code, &[text]);
+    }
+}
+
 #[test]
 fn a_loop_that_only_asks_for_files_is_a_busy_loop() {
     on_one_node("run s.json", &command("spin")).ends(1, &["busy loop", "seaworthy.go:"]);

@@ -41,7 +41,7 @@ pub(super) struct Shows {
 ///
 /// If the program dies, declares nothing or something invalid, or does not show its leaders.
 pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String> {
-    let outputs = describe(&*module).map_err(|Death { message, stack }| {
+    let outputs = describe(&*module).map_err(|Death { message, stack, .. }| {
         let place = stack.first().map(|frame| format!(" at {frame}")).unwrap_or_default();
         escaped(&format!("the program ended before its start{place}: {message}"))
     })?;

@@ -16,7 +16,7 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Effect, Hash64, MessageFacts, Note, ProgramNote, Site};
 use seaworthy_kv::Answer;
-use seaworthy_program::{Death, Input, Instance, Module, Output};
+use seaworthy_program::{Death, DeathKind, Input, Instance, Module, Output};
 use sim_core::{DiskError, DiskView, Effects, PanicReport, ProcessId, Span, WriteId};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -82,7 +82,7 @@ impl fmt::Debug for Running {
 }
 
 /// Ends the process with a panic in the program's code.
-fn die(Death { message, stack }: Death, fx: Fx<'_, '_>) -> ! {
+fn die(Death { message, stack, .. }: Death, fx: Fx<'_, '_>) -> ! {
     let place = stack.first().map_or_else(|| "unknown location".to_string(), ToString::to_string);
     if !stack.is_empty() {
         fx.note(ProgramNote::Stack(stack).into());
@@ -92,15 +92,7 @@ fn die(Death { message, stack }: Death, fx: Fx<'_, '_>) -> ! {
 
 /// Ends the process because the program has done what its package `sim` never does.
 fn invalid(what: &str, fx: Fx<'_, '_>) -> ! {
-    die(Death { message: format!("invalid action: {what}"), stack: Vec::new() }, fx)
-}
-
-/// Returns whether a program may have chosen to end with this message.
-fn is_on_purpose(message: &str) -> bool {
-    message.starts_with("exit")
-        || (message.starts_with("panic")
-            && !message.contains("runtime error:")
-            && !message.contains("nil map"))
+    die(Death { kind: DeathKind::Fatal, message: format!("invalid action: {what}"), stack: Vec::new() }, fx)
 }
 
 fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
@@ -208,6 +200,7 @@ impl ProgramProcess {
             } else if step == STEPS_MAX {
                 die(
                     Death {
+                        kind: DeathKind::Fatal,
                         message: Death::ENDLESS_LOOP.into(),
                         stack: Vec::from_iter(self.files.at.take()),
                     },
@@ -256,8 +249,8 @@ impl ProgramProcess {
             Ok(timer) => self.timer = timer,
             Err(_) if fx.has_stopped() => {}
             // That is the right answer to a disk that fails.
-            Err(Death { message, .. })
-                if fx.tree().is_damaged() || (self.files.has_failed && is_on_purpose(&message)) =>
+            Err(Death { kind, message, .. })
+                if fx.tree().is_damaged() || (self.files.has_failed && kind.is_on_purpose()) =>
             {
                 let why = if self.files.has_failed { "an error of its disk" } else { "damage to its files" };
                 fx.note(Note::StorageFailed {

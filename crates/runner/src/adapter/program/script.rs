@@ -6,7 +6,7 @@ use crate::{Outcome, Run};
 use seaworthy_checker::record::{Note, ProgramNote, Record};
 use seaworthy_checker::violation::RuleId;
 use seaworthy_node::Implementation;
-use seaworthy_program::{Death, Frame, Input, Instance, Module, Output, Stalls, Thread};
+use seaworthy_program::{Death, DeathKind, Frame, Input, Instance, Module, Output, Stalls, Thread};
 use seaworthy_scenario::Scenario;
 use std::sync::Arc;
 
@@ -282,7 +282,7 @@ impl Instance for Actor {
         for (_, frame) in self.due.extract_if(.., |(at, _)| *at <= input.now) {
             if frame.is_empty() {
                 let stack = vec![Frame { function: "tick".into(), file: "raft.go".into(), line: 7 }];
-                return Err(Death { message: "panic: scripted".into(), stack });
+                return Err(Death { kind: DeathKind::Panic, message: "panic: scripted".into(), stack });
             }
             outputs.push(Output::Frame(frame));
         }
