@@ -93,7 +93,7 @@ impl Words {
             }
             Note::ReadReady { read, index } => format!("serves read {read} at index {index}"),
             Note::ReadRefused { read } => format!("refuses read {read}"),
-            Note::MachineFailed(_) => "has a wrong result of its state machine".to_string(),
+            Note::MachineFailed(_) => "gets a wrong result from its state machine".to_string(),
             Note::DiffersFromModel { how, .. } => {
                 format!("differs from the model: {}", inert(how, self.ascii))
             }

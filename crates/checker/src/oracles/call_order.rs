@@ -72,7 +72,7 @@ impl CallOrder {
             Outcome::Unknown => {}
             Outcome::Refused => self.refused.push(made),
             _ => {
-                let text = format!("{} got the answer to another call.", made.text);
+                let text = format!("{} got the answer to another call", made.text);
                 self.conflict.get_or_insert_with(|| (text, vec![made.record]));
             }
         }
@@ -96,7 +96,7 @@ impl CallOrder {
         if let Some(after) = made.after.filter(|after| position < *after) {
             let earlier = &self.returned[&after];
             let text = format!(
-                "{} was answered from the state after {} commands.\nBefore it began, {} was answered from the state after {}.",
+                "{} saw the state after command number {}, but began after {} had returned with that after number {}",
                 made.text, position.0, earlier.text, after.0
             );
             return Some((text, vec![earlier.record, made.record]));
@@ -104,7 +104,7 @@ impl CallOrder {
 
         let rival = self.returned.get(&position).filter(|_| made.is_command)?;
         let text =
-            format!("{} and {} were both answered as command number {}.", rival.text, made.text, position.0);
+            format!("{} and {} were both answered as command number {}", rival.text, made.text, position.0);
         Some((text, vec![rival.record, made.record]))
     }
 
@@ -113,7 +113,7 @@ impl CallOrder {
         let took_effect = |made: &&Made| made.entry.is_some_and(|entry| !self.unapplied.contains(&entry));
         let refused = self.refused.iter().find(took_effect);
         let refused =
-            refused.map(|made| (format!("{} was refused, but took effect.", made.text), vec![made.record]));
+            refused.map(|made| (format!("{} was refused, but took effect", made.text), vec![made.record]));
 
         let (operations, calls) = self.conflict.clone().or(refused)?;
         Some(Facts::NotLinearizable { operations, calls, applied: None })

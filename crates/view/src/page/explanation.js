@@ -52,7 +52,9 @@ function drawExplanation(isShown) {
     byId("chart").before(figures);
   }
   // The summary has the details of a failed step, and the history has the rows of calls.
-  const details = violation.property === "expectation" ? [] : [asSentence(violation.what.split("\n").at(-1).trim())];
+  const rows = violation.what.split("\n").slice(violation.property === "linearizability" ? -1 : 0);
+  const joined = rows.join("\n").replace(/:\n\s*/g, " — ").replace(/\n\s*/g, "; ");
+  const details = violation.property === "expectation" ? [] : [asSentence(joined.trim())];
   byId("details").textContent = [...(obstacles.length > 0 ? [] : details), ...reasons].join(" ");
   /** @type {(id: string, lines: string[]) => HTMLElement[]} */
   const listed = (id, [heading, ...lines]) =>
