@@ -91,9 +91,12 @@ impl Ending {
 
     fn outcome(self, driver: Driver<'_>) -> Outcome {
         let Driver { scenario, seed, kinds, sim, .. } = driver;
-        let (records, at, digest) = (sim.records(), sim.now(), sim.digest());
+        let records = sim.records();
+        let at = sim.now();
+        let digest = sim.digest();
         let program_caveats = crate::programs::caveats(&sim);
-        let (checkpoints, stats) = (sim.checkpoints().to_vec(), sim.stats().clone());
+        let checkpoints = sim.checkpoints().to_vec();
+        let stats = sim.stats().clone();
         let files =
             all_nodes(&sim).flat_map(|node| kinds[node].files().iter().map(move |file| (node, *file)));
         let misdirected = files.map(|(node, file)| sim.misdirected_appends(node, file)).sum();

@@ -55,7 +55,8 @@ pub(crate) struct OpenCall {
 impl Driver<'_> {
     /// Waits for the result of a call. Every call returns within its time limit.
     pub(crate) fn wait_for(&mut self, open: &OpenCall, longest: Span) -> Result<(), Halt> {
-        let (client, number) = (open.client, open.number);
+        let client = open.client;
+        let number = open.number;
         let deadline = self.sim.now().after(longest);
         if self.sim.observer().requests.call_result(client, number).is_none() {
             self.run_to(deadline, |sim| sim.observer().requests.call_result(client, number).is_some())?;

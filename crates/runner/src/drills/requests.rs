@@ -39,13 +39,15 @@ impl HealthyCluster<'_, '_> {
     pub(super) fn steady_load(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Operations)?;
         self.settle()?;
-        let (leader, within) = (self.leader, self.times.request());
+        let leader = self.leader;
+        let within = self.times.request();
         // Shorter than a batch, unless that would need very many requests.
         let gap = match self.options(leader).batch_delay.nanos() {
             0 => within.nanos() / 64,
             batch => (batch / 2).clamp(within.nanos() / 256, within.nanos() / 64),
         };
-        let (deadline, first) = (self.sim().now().after(within), self.propose()?);
+        let deadline = self.sim().now().after(within);
+        let first = self.propose()?;
         let index = first.index(self.sim()).unwrap_or(0);
         self.executor.driver.sim.observer_mut().requests.track_reads(true);
         self.traffic(false)?;
@@ -151,7 +153,8 @@ impl HealthyCluster<'_, '_> {
 
     /// Writes, and waits until the leader has applied the command.
     pub(super) fn write(&mut self) -> Result<(), Abort> {
-        let (leader, within) = (self.leader, self.times.request());
+        let leader = self.leader;
+        let within = self.times.request();
         let deadline = self.sim().now().after(within);
         let mut probes = vec![self.propose()?];
         let appended = |probes: &[Probe], sim: &Cluster<'_>| probes.iter().find_map(|probe| probe.index(sim));

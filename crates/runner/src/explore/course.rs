@@ -23,7 +23,8 @@ pub(crate) struct Begun {
 impl Executor<'_> {
     /// Notes that a step begins, if the steps are wanted.
     pub(crate) fn note_begun(&mut self, step: &Step) {
-        let (after, is_outermost) = (self.driver.now(), self.driver.path.len() == 1);
+        let after = self.driver.now();
+        let is_outermost = self.driver.path.len() == 1;
         if let Some(begun) = &mut self.begun {
             begun.push(Begun { after, is_outermost, step: step.blocks().is_empty().then(|| step.clone()) });
         }
@@ -76,7 +77,8 @@ impl<'s> Course<'s> {
         let mut executor = Executor::new(driver);
         executor.begun = Some(Vec::new());
         let played = executor.start(&scenario.steps);
-        let (mut begun, end) = (executor.begun.take().unwrap_or_default(), executor.driver.now());
+        let mut begun = executor.begun.take().unwrap_or_default();
+        let end = executor.driver.now();
         if played.is_ok() || begun.is_empty() {
             begun.push(Begun { after: end, is_outermost: true, step: None });
         }
@@ -226,7 +228,8 @@ impl<'s> Course<'s> {
 
     /// Returns a scenario that repeats the run until a moment. Loops and branches in progress are written out.
     pub(super) fn until(&self, start: &Start) -> Scenario {
-        let (whole, begun) = (self.scenario, &self.begun[..=start.step_index]);
+        let whole = self.scenario;
+        let begun = &self.begun[..=start.step_index];
         let done = begun.iter().filter(|begun| begun.is_outermost).count() - 1;
         let outermost =
             begun.iter().rposition(|begun| begun.is_outermost).expect("the first step is outermost");
@@ -264,7 +267,9 @@ impl Start {
 
 /// Whether the clients and keys that a part of a scenario names exist in it, with the numbers that they have in the whole.
 fn keeps_names(part: &Scenario, whole: &Scenario) -> bool {
-    let (keys, callers, own) = (build::keys::numbers(whole), whole.callers(), part.callers());
+    let keys = build::keys::numbers(whole);
+    let callers = whole.callers();
+    let own = part.callers();
     build::keys::numbers(part).iter().all(|(key, number)| keys.get(key) == Some(number))
         && (own == callers || (callers.starts_with(&own) && part.check().is_ok()))
 }

@@ -79,8 +79,8 @@ impl Origin {
         let played = played.and_then(|()| executor.hold_everything(&mut steps));
         let violation = executor.verdict(played, true).err();
         let Observers { judge, requests, stats, .. } = executor.driver.sim.observer();
-        let (sim, observers) =
-            (executor.driver.sim.unwatched(), (judge.clone(), requests.clone(), stats.clone()));
+        let sim = executor.driver.sim.unwatched();
+        let observers = (judge.clone(), requests.clone(), stats.clone());
         let Executor { driver: Driver { damages, operated, kinds, .. }, held_applies, .. } = { executor };
         scenario.steps.extend(steps);
         Ok(Self { scenario, sim, observers, damages, held_applies, operated, kinds, violation })
@@ -125,9 +125,11 @@ impl Origin {
         violation: Violation,
         bounds: &Bounds,
     ) -> Result<Finding, Unavailable> {
-        let (mut scenario, mut events) = (self.scenario.clone(), Vec::new());
+        let mut scenario = self.scenario.clone();
+        let mut events = Vec::new();
         if !path.is_empty() {
-            let (mut state, mut executor) = (self.state(), self.executor());
+            let mut state = self.state();
+            let mut executor = self.executor();
             for choice in path {
                 let Some(&event) = state.events(bounds).get(*choice as usize) else { break };
                 events.push(event.describe(&state, &executor));
@@ -212,7 +214,8 @@ impl Executor<'_> {
             self.driver.kinds[node].declaration().name() != BUILTIN
                 && self.driver.options_of(node.0).lease_reads
         };
-        let (waives_leases, now) = (all_nodes(&self.driver.sim).any(may_use_timers), self.driver.now());
+        let waives_leases = all_nodes(&self.driver.sim).any(may_use_timers);
+        let now = self.driver.now();
         let judge = &mut self.driver.sim.observer_mut().judge;
         judge.check_flow_control(Vec::new());
         if waives_leases {

@@ -62,7 +62,8 @@ impl Enumeration {
 
     fn visit<'s>(&mut self, state: &State<'s>, depth: u32, bounds: &Bounds, executor: &mut Executor<'s>) {
         self.sequences += 1;
-        let (hash, picture) = (state.hash(), picture(state));
+        let hash = state.hash();
+        let picture = picture(state);
         assert_eq!(
             *self.pictures.entry(hash).or_insert_with(|| picture.clone()),
             picture,
@@ -88,7 +89,8 @@ impl Enumeration {
 }
 
 fn follow<'s>(origin: &'s Origin, path: &[u32], bounds: &Bounds) -> State<'s> {
-    let (mut state, mut executor) = (origin.state(), origin.executor());
+    let mut state = origin.state();
+    let mut executor = origin.executor();
     for choice in path {
         state
             .advance(state.events(bounds)[*choice as usize], bounds, &mut executor, &mut Vec::new())
@@ -155,16 +157,17 @@ fn every_branch_is_a_valid_scenario_with_the_same_digest() {
         r#"{{ "sleep": "1s" }}, {{ "hold_applies": "all" }}, {{ "pause": 1 }}, {{ "sleep": "60ms" }}, {{ "isolate": 2 }},
         {{ "crash": 2 }}, {CALLS}, {{ "duplicate_pending": {{}} }}, {{ "drop_after": {{ "from": "clients", "count": 1 }} }}"#
     );
-    let (origin, bounds) =
-        (Origin::at_end_of(scenario(fields, &steps)).unwrap(), bounds(60, 6, &Variation::ALL));
+    let origin = Origin::at_end_of(scenario(fields, &steps)).unwrap();
+    let bounds = bounds(60, 6, &Variation::ALL);
     let sim = origin.state().sim;
     let is_free = |from| {
         sim.messages_left(from).is_none() && ProcessId::all(sim.count()).all(|to| sim.is_open(from, to))
     };
     assert!(ProcessId::all(sim.count()).all(is_free));
     for seed in 0..12 {
-        let (mut state, mut executor, mut branch) =
-            (origin.state(), origin.executor(), origin.scenario.clone());
+        let mut state = origin.state();
+        let mut executor = origin.executor();
+        let mut branch = origin.scenario.clone();
         let mut stream = RandomStream::new(seed, "branch", 0);
         for _ in 0..bounds.depth {
             let events = state.events(&bounds);

@@ -77,7 +77,8 @@ impl<'a> Leadership<'a> {
     /// Returns the nodes that must follow: those in the configuration of the leader, in the core, linked with the leader in
     /// both directions, and able to start.
     fn followers(&self, sim: &Cluster<'_>) -> impl Iterator<Item = ProcessId> {
-        let (leader, members) = (self.leader, &state_of(sim, self.leader).members);
+        let leader = self.leader;
+        let members = &state_of(sim, self.leader).members;
         let must = move |node: &ProcessId| {
             *node != leader && members.contains(*node) && !self.refused.contains(node)
         };
@@ -173,7 +174,8 @@ impl Liveness<'_, '_> {
     ) -> Result<(), Halt> {
         let clients: Vec<ProcessId> = self.driver.memory.clients.all().collect();
         let due = Due { at: self.driver.sim.now().after(budget), within: budget };
-        let (long, rest) = (self.leadership_min(), self.quiet_min());
+        let long = self.leadership_min();
+        let rest = self.quiet_min();
         let rested = due.at.after(long.times(2)).after(rest.times(8));
         let can_keep_leader = self.heartbeats_suffice();
         let only_elects =
@@ -327,8 +329,8 @@ impl Liveness<'_, '_> {
         leadership: &Leadership<'_>,
         stopped: &mut Vec<ProcessId>,
     ) -> Result<(), Halt> {
-        let (leader, committed) =
-            (state_of(&self.driver.sim, leadership.leader), self.driver.sim.observer().judge.committed_log());
+        let leader = state_of(&self.driver.sim, leadership.leader);
+        let committed = self.driver.sim.observer().judge.committed_log();
         // A deposed leader may have a different entry at this index than the committed one.
         let at = leader.members_index;
         if at > committed.last_index() || !committed.agrees(&leader.log, at) {
@@ -380,7 +382,8 @@ impl Liveness<'_, '_> {
     ) -> Result<bool, Halt> {
         let followers = leadership.followers(&self.driver.sim);
         let among: Vec<ProcessId> = [leadership.leader].into_iter().chain(followers).collect();
-        let (within, since) = (rest.times(8), self.driver.sim.now());
+        let within = rest.times(8);
+        let since = self.driver.sim.now();
         let may_be_noisy = among.iter().any(|node| self.driver.sim.observer().judge.is_lenient(*node));
         loop {
             self.driver.sim.observer_mut().stats.listen(among.clone());

@@ -45,8 +45,10 @@ impl Liveness<'_, '_> {
     }
 
     fn obstacle_under(&self, pending: Pending, leader: ProcessId) -> String {
-        let (state, name) = (state_of(&self.driver.sim, leader), format!("the leader (node {leader})"));
-        let (term, last) = (state.term, state.log.last_index());
+        let state = state_of(&self.driver.sim, leader);
+        let name = format!("the leader (node {leader})");
+        let term = state.term;
+        let last = state.log.last_index();
         let hides_log = self.driver.kinds[leader]
             .declaration()
             .program()

@@ -76,7 +76,8 @@ impl Chain<'_, '_> {
 
     /// Draws the nodes for an action on `node`: mostly that one alone; else all, all but the leader, or a random group.
     pub(super) fn widen(&mut self, node: ProcessId) -> Vec<ProcessId> {
-        let (mut nodes, leader) = (self.nodes(|other| self.sim().is_up(other)), self.leader());
+        let mut nodes = self.nodes(|other| self.sim().is_up(other));
+        let leader = self.leader();
         match self.draws.weighted(&[8, 1, 3, 2]) {
             0 => nodes.retain(|other| *other == node),
             1 => {}

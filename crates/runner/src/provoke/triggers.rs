@@ -93,7 +93,8 @@ impl Chain<'_, '_> {
 
     /// Lets nodes campaign again and again, so that one wins as early as the voters allow.
     pub(super) fn elect(&mut self) -> Triggered {
-        let (before, old) = (elections(self.sim()), self.leader());
+        let before = elections(self.sim());
+        let old = self.leader();
         let deadline = self.sim().now().after(self.timeout);
         let pause =
             self.round_trip.plus(self.draws.span(Span::ZERO, self.executor.driver.scenario.raft.heartbeat));
@@ -204,12 +205,16 @@ impl Chain<'_, '_> {
 
     /// Gives up to three nodes another part in the configuration, or leaves a joint one.
     fn change(&mut self, leader: ProcessId) -> Triggered {
-        let (members, to) = (self.state(leader).members.clone(), target(&[leader]));
-        let (mut nodes, mut changes, mut peer) = (self.nodes(|_| true), Vec::new(), leader);
+        let members = self.state(leader).members.clone();
+        let to = target(&[leader]);
+        let mut nodes = self.nodes(|_| true);
+        let mut changes = Vec::new();
+        let mut peer = leader;
         for _ in 0..=self.draws.weighted(&[3, 2, 1]) {
             let Some(node) = self.one_of(&nodes) else { break };
             nodes.retain(|other| *other != node);
-            let (votes, belongs) = (members.is_voter(node), members.contains(node));
+            let votes = members.is_voter(node);
+            let belongs = members.contains(node);
             let weights = [3 * u32::from(!votes), u32::from(votes || !belongs), u32::from(belongs)];
             let change = [MemberChange::AddVoter, MemberChange::AddLearner, MemberChange::Remove]
                 [self.draws.weighted(&weights)];
@@ -235,7 +240,8 @@ impl Chain<'_, '_> {
     }
 
     fn restart(&mut self) -> Triggered {
-        let (down, all) = (self.nodes(|node| !self.sim().is_up(node)), self.nodes(|_| true));
+        let down = self.nodes(|node| !self.sim().is_up(node));
+        let all = self.nodes(|_| true);
         let Some(node) = self.one_of(if down.is_empty() { &all } else { &down }) else { return Ok(None) };
         let nodes = if down.is_empty() { self.widen(node) } else { down };
         if nodes.is_empty() {

@@ -24,7 +24,8 @@ enum Shape {
 
 impl Executor<'_> {
     pub(super) fn cut_links(&mut self, step: &Step, cut: &Cut) -> Result<(), Halt> {
-        let (links, in_flight) = (self.ends(step, &cut.ends)?, cut.in_flight);
+        let links = self.ends(step, &cut.ends)?;
+        let in_flight = cut.in_flight;
         self.driver.annotate(format_args!("cut {links}{}", in_flight_note(in_flight)));
         self.over(&links, |from, to| Fault::Cut { from, to, in_flight })
     }
@@ -36,7 +37,8 @@ impl Executor<'_> {
     }
 
     pub(super) fn hold(&mut self, step: &Step, hold: &Hold) -> Result<(), Halt> {
-        let (links, capture) = (self.held(step, &hold.links)?, hold.capture);
+        let links = self.held(step, &hold.links)?;
+        let capture = hold.capture;
         self.driver.annotate(format_args!("hold {links}"));
         self.over(&links, |from, to| Fault::Hold { from, to, capture })
     }
@@ -55,7 +57,8 @@ impl Executor<'_> {
 
     /// Returns the links from some processes to others.
     pub(super) fn links(&mut self, step: &Step, from: &Target, to: &Target) -> Result<LinkSet, Halt> {
-        let (from, to) = (self.nodes(step, from)?, self.nodes(step, to)?);
+        let from = self.nodes(step, from)?;
+        let to = self.nodes(step, to)?;
         Ok(LinkSet { from, to, shape: Shape::OneWay, count: self.driver.scenario.nodes })
     }
 
@@ -72,8 +75,8 @@ impl Executor<'_> {
         match held {
             Held::OneWay { from, to } => self.links(step, from, to),
             Held::Of(nodes) => {
-                let (from, to) =
-                    (self.nodes(step, nodes)?, ProcessId::all(self.driver.sim.count()).collect());
+                let from = self.nodes(step, nodes)?;
+                let to = ProcessId::all(self.driver.sim.count()).collect();
                 Ok(LinkSet { from, to, shape: Shape::Of, count: self.driver.scenario.nodes })
             }
         }
@@ -93,7 +96,8 @@ impl Executor<'_> {
             }
             groups.push(nodes);
         }
-        let (in_flight, count) = (partition.in_flight, self.driver.scenario.nodes);
+        let in_flight = partition.in_flight;
+        let count = self.driver.scenario.nodes;
         let side = |group: &Vec<ProcessId>| Listed { processes: group, count }.to_string();
         let sides = Lazy(|| groups.iter().map(side).collect::<Vec<_>>().join(" | "));
         self.driver.annotate(format_args!("partition {sides}{}", in_flight_note(in_flight)));

@@ -45,7 +45,8 @@ impl Executor<'_> {
     }
 
     pub(super) fn redirect(&mut self, step: &Step, redirect: &Redirect) -> Result<(), Halt> {
-        let (to, receiver) = (self.one(step, &redirect.to)?, self.one(step, &redirect.reaches)?);
+        let to = self.one(step, &redirect.to)?;
+        let receiver = self.one(step, &redirect.reaches)?;
         let mut senders = self.nodes(step, &redirect.from)?;
         senders.retain(|from| *from != to && *from != receiver);
         let listed = self.listed(&senders);
@@ -92,7 +93,8 @@ impl Executor<'_> {
         self.driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
         self.driver.check()?;
         let mut replicas = self.driver.evaluator().replicas().map(Replicas::duplicate);
-        let (kind, files) = (&self.driver.kinds[node], &|file| self.driver.sim.file(node, file));
+        let kind = &self.driver.kinds[node];
+        let files = &|file| self.driver.sim.file(node, file);
         let empty = Machine::new(machine_options(&self.driver.scenario.raft));
         // The state machine of a test runs here, outside its node.
         let founded =
@@ -111,7 +113,8 @@ impl Executor<'_> {
             &old,
             new,
         );
-        let (log, committed) = (DiskState::from(&old).log, self.driver.sim.observer().judge.committed_log());
+        let log = DiskState::from(&old).log;
+        let committed = self.driver.sim.observer().judge.committed_log();
         let end = committed.last_index();
         let lost = (log.last_index() < end || !committed.agrees(&log, end)).then(|| {
             committed.first_difference(&log, end).unwrap_or_else(|| log.last_index().min(end - 1) + 1)

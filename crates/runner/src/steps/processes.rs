@@ -126,7 +126,8 @@ impl Executor<'_> {
     /// Asks a leader with `transfer_on_shutdown` to hand over to a node that is not stopping. Waits until another node leads and
     /// this one has answered its clients, at most for an election timeout.
     fn leave_successor(&mut self, node: ProcessId, stopping: &[ProcessId]) -> Result<(), Halt> {
-        let (options, state) = (self.driver.options_of(node.0), state_of(&self.driver.sim, node));
+        let options = self.driver.options_of(node.0);
+        let state = state_of(&self.driver.sim, node);
         let staying: Vec<ProcessId> =
             state.members.voters.iter().copied().filter(|it| !stopping.contains(it)).collect();
         if !options.transfer_on_shutdown
@@ -136,8 +137,9 @@ impl Executor<'_> {
         {
             return Ok(());
         }
-        let (term, last, among) =
-            (state.term, state.log.last_index(), Target::nodes(staying.iter().map(|it| it.0)));
+        let term = state.term;
+        let last = state.log.last_index();
+        let among = Target::nodes(staying.iter().map(|it| it.0));
         self.step(&Step::HandOver(HandOver { from: Target::Node(node.0), among, expect: Answer::Any }))?;
         if let Some(NodeReply::Refused(_)) = self.driver.sim.observer().requests.reply(node) {
             return Ok(());
