@@ -62,9 +62,16 @@ struct Reference<M: Machine> {
     history: History,
     node: ProcessId,
     machine: M,
-    /// The answer to the last command.
-    answer: Option<M::Answer>,
     model: Option<Box<dyn AnyModel<M>>>,
+}
+
+/// The first answer to a call after a sequence of commands. Clients receive this one from every node.
+#[derive(Clone)]
+struct FirstAnswer<A> {
+    node: ProcessId,
+    /// The number of commands up to the answer.
+    commands: u64,
+    answer: A,
 }
 
 #[derive(Clone)]
@@ -77,13 +84,12 @@ struct Replica<M: Machine> {
 #[derive(Clone)]
 pub(super) struct ReplicasOf<M: Machine> {
     replicas: BTreeMap<ProcessId, Replica<M>>,
-    /// Creates the model. It runs inside a node, as all code of the user does, so that a panic is reported.
+    /// Creates the model. It runs inside a node, so that a panic is reported.
     model: NewModel<M>,
     recent: BTreeMap<History, Arc<Reference<M>>>,
     /// The first snapshot after each sequence of commands. Its reference has the model, which cannot be restored from bytes.
     snapshots: BTreeMap<Handle, (Vec<u8>, Arc<Reference<M>>)>,
-    /// The first answer to each call, with the number of commands up to it.
-    answers: BTreeMap<Handle, (u64, M::Answer)>,
+    answers: BTreeMap<Handle, FirstAnswer<M::Answer>>,
     /// The answer that a client has received last.
     received: Option<Handle>,
     failure: Option<Facts>,
@@ -114,18 +120,21 @@ impl<M: Machine> ReplicasOf<M> {
 
     /// Returns the answer that a client has received last. Its JSON in the record may say less.
     pub(super) fn last_answer(&self) -> Option<&M::Answer> {
-        self.answers.get(&self.received?).map(|(_, answer)| answer)
+        self.answers.get(&self.received?).map(|first| &first.answer)
     }
 
     fn replica(&mut self, node: ProcessId) -> &mut Replica<M> {
         self.replicas.get_mut(&node).expect("a node starts its replica before it uses it")
     }
 
-    /// Keeps the answer to a query after these commands, or to the last of them. All nodes get the same handle.
-    fn keep_answer(&mut self, history: History, query: Option<&[u8]>, answer: &M::Answer) -> Handle {
-        let handle = Handle(query.map_or(history.hash, |query| !history.then(query).hash));
-        self.answers.entry(handle).or_insert_with(|| (history.length, answer.clone()));
-        handle
+    /// Keeps the first answer to a call, and compares each later one with it.
+    fn keep_answer(&mut self, at: AppliedAt, handle: Handle, call: &dyn Debug, answer: M::Answer) {
+        if let Some(first) = self.answers.get(&handle) {
+            self.report(other_answer(at, call, &answer, first.node, &first.answer));
+        } else {
+            let commands = self.replica(at.node).reference.history.length;
+            self.answers.insert(handle, FirstAnswer { node: at.node, commands, answer });
+        }
     }
 
     fn report(&mut self, failure: Option<Facts>) {
@@ -138,16 +147,16 @@ impl<M: Machine> ReplicasOf<M> {
         at: AppliedAt,
         history: History,
         command: &M::Command,
-        answer: M::Answer,
+        answer: &M::Answer,
     ) -> Arc<Reference<M>> {
         let Replica { machine, reference: before } = self.replica(at.node).clone();
         let (model, expected) = before.model.as_ref().map(|model| model.after(command)).unzip();
-        self.report(before.wrong_answer(at, command, &answer, expected));
+        self.report(before.wrong_answer(at, command, answer, expected));
 
         // A node can take a snapshot at any time, so every state must survive one.
         self.restored(at, &machine.snapshot(), &machine);
 
-        let reference = Arc::new(Reference { history, node: at.node, machine, answer: Some(answer), model });
+        let reference = Arc::new(Reference { history, node: at.node, machine, model });
         self.recent.insert(history, Arc::clone(&reference));
         if self.recent.len() > RECENT_MAX {
             self.recent.pop_first();
@@ -190,24 +199,6 @@ impl<M: Machine> Reference<M> {
         })
     }
 
-    /// Compares the answer of another replica with the `own` one.
-    fn other_answer(
-        &self,
-        at: AppliedAt,
-        call: &dyn Debug,
-        answer: &M::Answer,
-        own: &M::Answer,
-    ) -> Option<Facts> {
-        let [answer, other_answer] = (answer != own).then(|| contrasted(answer, own))?;
-        Some(Facts::AnswersDiffer {
-            index: at.index,
-            call: shown(call),
-            answer,
-            other: self.node,
-            other_answer,
-        })
-    }
-
     /// Compares the state of another replica with this one.
     fn other_state(&self, at: AppliedAt, command: &M::Command, machine: &M) -> Option<Facts> {
         let [state, other_state] = (*machine != self.machine).then(|| contrasted(machine, &self.machine))?;
@@ -224,8 +215,7 @@ impl<M: Machine> Reference<M> {
 impl<M: Machine> Replicas for ReplicasOf<M> {
     fn start(&mut self, node: ProcessId) {
         let history = History::default();
-        let initial =
-            || Reference { history, node, machine: M::default(), answer: None, model: (self.model)() };
+        let initial = || Reference { history, node, machine: M::default(), model: (self.model)() };
         let reference = Arc::clone(self.recent.entry(history).or_insert_with(|| Arc::new(initial())));
         self.replicas.insert(node, Replica { machine: M::default(), reference });
     }
@@ -235,20 +225,19 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
         let replica = self.replica(at.node);
         let answer = replica.machine.apply(&command);
         let history = replica.reference.history.then(json);
-        let handle = self.keep_answer(history, None, &answer);
 
         let reference = match self.recent.get(&history).cloned() {
             Some(first) => {
                 self.report(first.other_state(at, &command, &self.replicas[&at.node].machine));
-                self.report(
-                    first.answer.as_ref().and_then(|own| first.other_answer(at, &command, &answer, own)),
-                );
                 first
             }
-            None => self.add_reference(at, history, &command, answer),
+            None => self.add_reference(at, history, &command, &answer),
         };
 
         self.replica(at.node).reference = reference;
+
+        let handle = Handle(history.hash);
+        self.keep_answer(at, handle, &command, answer);
         handle
     }
 
@@ -260,13 +249,16 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
 
         let expected = reference.model.as_ref().map(|model| model.answer(&query));
         self.report(reference.wrong_answer(at, &query, &answer, expected));
-        self.report(reference.other_answer(at, &query, &answer, &reference.machine.query(&query)));
+        self.report(other_answer(at, &query, &answer, reference.node, &reference.machine.query(&query)));
 
-        self.keep_answer(reference.history, Some(json), &answer)
+        // The complement keeps a query apart from a command with the same JSON.
+        let handle = Handle(!reference.history.then(json).hash);
+        self.keep_answer(at, handle, &query, answer);
+        handle
     }
 
     fn receive(&mut self, handle: Handle) -> Option<Outcome> {
-        let (commands, answer) = self.answers.get(&handle)?;
+        let FirstAnswer { commands, answer, .. } = self.answers.get(&handle)?;
         let text = sorted_json(answer).unwrap_or_else(|_| format!("{answer:?}"));
         self.received = Some(handle);
         Some(Outcome::Answer { answer: text.into(), commands: *commands })
@@ -293,6 +285,18 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
     fn duplicate(&self) -> Box<dyn Replicas> {
         Box::new(self.clone())
     }
+}
+
+/// Compares the answer of a replica with that of the node `other`.
+fn other_answer<A: Debug + PartialEq>(
+    at: AppliedAt,
+    call: &dyn Debug,
+    answer: &A,
+    other: ProcessId,
+    expected: &A,
+) -> Option<Facts> {
+    let [answer, other_answer] = (answer != expected).then(|| contrasted(answer, expected))?;
+    Some(Facts::AnswersDiffer { index: at.index, call: shown(call), answer, other, other_answer })
 }
 
 fn shown(value: &dyn Debug) -> String {
@@ -325,7 +329,52 @@ fn excerpt(text: &str, start: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{SHOWN_MAX, contrasted};
+    use super::{AppliedAt, Facts, Machine, ProcessId, Replicas, ReplicasOf, SHOWN_MAX, contrasted};
+    use core::cell::Cell;
+
+    thread_local! {
+        static HOUR: Cell<u8> = const { Cell::new(0) };
+    }
+
+    /// Answers a query from outside its state.
+    #[derive(Clone, Debug, Default, PartialEq)]
+    struct Clock;
+
+    impl Machine for Clock {
+        type Command = ();
+        type Query = ();
+        type Answer = u8;
+
+        fn apply(&mut self, (): &()) -> u8 {
+            0
+        }
+
+        fn query(&self, (): &()) -> u8 {
+            HOUR.get()
+        }
+
+        fn snapshot(&self) -> Vec<u8> {
+            Vec::new()
+        }
+
+        fn restore(_: &[u8]) -> Result<Self, Box<dyn core::error::Error>> {
+            Ok(Self)
+        }
+    }
+
+    #[test]
+    fn a_query_whose_answer_changes_without_a_command_fails() {
+        let at = AppliedAt { node: ProcessId(0), index: 1 };
+        let mut replicas = ReplicasOf::<Clock>::new(|| None);
+        replicas.start(at.node);
+        replicas.query(at, b"null");
+        replicas.query(at, b"null");
+        assert!(replicas.take_failure().is_none());
+
+        HOUR.set(1);
+        replicas.query(at, b"null");
+        assert!(matches!(replicas.take_failure(), Some(Facts::AnswersDiffer { .. })));
+    }
 
     #[test]
     fn long_states_are_shown_where_they_differ() {
