@@ -80,7 +80,7 @@ struct Search<'a> {
     results: Vec<Reproduction>,
 }
 
-/// Shrinks a failure of a test's state machine to a sequence of calls, if it needs no fault.
+/// Shrinks a failure of a test's state machine to a sequence of calls, if it needs no fault but a restart from a snapshot.
 fn shrink_sequence_of_calls(search: &mut Search<'_>) {
     if search.run.outcome.violation().is_some_and(Violation::may_come_from_test_machine)
         && let Some(plan) = sequential::plan(search.reducer, &search.scenario)

@@ -1,4 +1,5 @@
-//! Reproduces a failure of a test's state machine with one client that waits for each answer, on a cluster without faults.
+//! Reproduces a failure of a test's state machine with one client that waits for each answer.
+//! The only fault that it tries is a restart from a snapshot.
 //!
 //! Most such failures depend only on the sequence of commands. Other passes must remove a call and its messages together.
 

@@ -57,7 +57,7 @@ impl Calls {
         let (min, max) = self.count.clone().into_inner();
         if min > max || !(1..=CALLS_MAX).contains(&max) {
             return Err(format!(
-                "{min} to {max} calls: expected a rising range that ends at 1 to {CALLS_MAX}"
+                "{min} to {max} calls: the maximum must be from 1 to {CALLS_MAX}, and at least the minimum"
             )
             .into());
         }

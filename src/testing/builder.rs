@@ -89,13 +89,14 @@ impl<M> Builder<M> {
         self
     }
 
-    /// Sets the seed of [`start`](Self::start), which is 0 by default. `SEAWORTHY_SEED` replaces it.
+    /// Sets the seed of [`start`](Self::start), which is 0 by default. `SEAWORTHY_SEED` replaces it, unless the test draws from
+    /// `seeds()` or a search.
     pub const fn seed(mut self, seed: u64) -> Self {
         self.settings.seed = seed;
         self
     }
 
-    /// Changes the Raft options of all nodes. The others keep their defaults, and a search draws them.
+    /// Changes the Raft options of all nodes. An option that you leave has its default, except in a search, which draws it.
     ///
     /// ```
     /// # use seaworthy::prelude::*;
@@ -165,7 +166,7 @@ impl<M> Builder<M> {
         self.start_with(used_seeds::replacement().unwrap_or(self.settings.seed))
     }
 
-    /// Runs a test on a new cluster for each seed, or only for `SEAWORTHY_SEED`.
+    /// Runs a test on a new cluster for each seed. `SEAWORTHY_SEED` replaces them as it does [`seed`](Self::seed).
     ///
     /// # Panics
     ///

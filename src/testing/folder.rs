@@ -118,8 +118,7 @@ fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<F
     Ok(FileResult::Failed(lines))
 }
 
-/// Returns whether a change of the code has made the events of a capsule impossible, and its failure with them. Most fixes of a
-/// Raft do that.
+/// Returns whether a change of the code has made the events of a capsule impossible, and its failure with them.
 fn is_gone(capsule: &Capsule) -> Result<bool, Unavailable> {
     Ok(capsule.scenario.mutation.is_none()
         && matches!(capsule.replay_approximately()?.answer, Answer::NotPossible { .. })

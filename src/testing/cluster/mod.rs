@@ -42,7 +42,8 @@ use std::path::Path;
 /// # Panics
 ///
 /// A method panics at the line of its caller if a check fails, if a wait times out, or if an argument is invalid. If the test
-/// itself panics, the cluster prints the events that led there. Each message ends with a line that replays the run.
+/// itself panics, the cluster prints the events that led there. Once the run has started, each message ends with a line that
+/// replays it.
 pub struct Cluster<M = Store> {
     /// `None` once the run is over.
     recorder: Option<Recorder>,
