@@ -29,6 +29,7 @@ mod id;
 mod inject;
 pub mod inspect;
 mod latency;
+mod mark;
 pub mod network;
 mod notebook;
 mod ordinals;

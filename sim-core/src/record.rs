@@ -1,5 +1,6 @@
 //! The records of a run, and the observers that receive them.
 
+pub use crate::mark::{FaultKind, MarkKind};
 use crate::{Digest, DiskError, Encode, Fault, FileId, MessageId, ProcessId, TimerId, VirtualTime, WriteId};
 pub use crate::{network::DropReason, panics::PanicReport};
 
@@ -162,6 +163,14 @@ pub enum Record<F, N> {
         /// The statement.
         note: N,
     },
+    /// The caller marked a step ([`Simulation::caption_as`](crate::Simulation::caption_as)). For an [`Interest`], this is a
+    /// [`RecordKind::Marked`].
+    Captioned {
+        /// What the step does.
+        kind: MarkKind,
+        /// The caption, which is only for readers.
+        text: String,
+    },
 }
 
 /// The kinds of [`Record`], for use in an [`Interest`].
@@ -300,9 +309,11 @@ impl<F: Encode, N: Encode> Record<F, N> {
     #[inline(always)]
     pub(crate) fn owns_nothing(&self) -> bool {
         match self {
-            Self::Panicked { .. } | Self::Injected { .. } | Self::Marked { .. } | Self::Declared { .. } => {
-                false
-            }
+            Self::Panicked { .. }
+            | Self::Injected { .. }
+            | Self::Marked { .. }
+            | Self::Captioned { .. }
+            | Self::Declared { .. } => false,
             Self::Sent { facts, .. } | Self::Delivered { facts, .. } => facts.owns_nothing(),
             Self::Noted { note, .. } => note.owns_nothing(),
             Self::Booted { .. }
@@ -346,7 +357,7 @@ impl<F, N> Record<F, N> {
             Self::WriteDurable { .. } => RecordKind::WriteDurable,
             Self::Noted { .. } => RecordKind::Noted,
             Self::Injected { .. } => RecordKind::Injected,
-            Self::Marked { .. } => RecordKind::Marked,
+            Self::Marked { .. } | Self::Captioned { .. } => RecordKind::Marked,
             Self::WriteFailed { .. } => RecordKind::WriteFailed,
             Self::OperationFailed { .. } => RecordKind::OperationFailed,
             Self::Declared { .. } => RecordKind::Declared,
@@ -376,7 +387,9 @@ impl<F, N> Record<F, N> {
             | Self::Duplicated { id }
             | Self::Held { id }
             | Self::Released { id } => Some(id.from),
-            Self::Injected { .. } | Self::Marked { .. } | Self::Declared { .. } => None,
+            Self::Injected { .. } | Self::Marked { .. } | Self::Captioned { .. } | Self::Declared { .. } => {
+                None
+            }
         }
     }
 }
@@ -473,6 +486,10 @@ impl<F: Encode, N: Encode> Encode for Record<F, N> {
             Self::Marked { text } => {
                 digest.word(kind);
                 digest.text(text);
+            }
+            Self::Captioned { .. } => {
+                digest.word(kind);
+                digest.text("");
             }
         }
     }

@@ -2,6 +2,7 @@
 
 use crate::chance::Chance;
 use crate::inspect::{DiskStatus, LinkStatus, PendingEvent, ProcessStatus, Stats, TimerControl};
+use crate::mark::MarkKind;
 use crate::panics::catch;
 use crate::queue::Key;
 use crate::world::{SLAB, Scheduled, TAG, World};
@@ -217,7 +218,13 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Adds a [`Record::Marked`] whose text is only for readers. The digest includes the record but not its text, and the
     /// text is formatted only if the observer is interested.
     pub fn caption(&mut self, text: impl core::fmt::Display) {
-        self.world.emit_caption(&mut self.observer, &text);
+        self.caption_as(MarkKind::Note, text);
+    }
+
+    /// Adds a [`Record::Captioned`], or a [`Record::Marked`] for a note. The digest is the same as with [`Self::caption`],
+    /// whatever the kind.
+    pub fn caption_as(&mut self, kind: MarkKind, text: impl core::fmt::Display) {
+        self.world.emit_caption(&mut self.observer, kind, &text);
     }
 }
 

@@ -1,7 +1,7 @@
 //! Traces: the records of a run as a text file with one JSON document per line.
 //!
 //! ```text
-//! {"format":"sim-core-trace","schema_version":2,"processes":3,"kinds":["Ping"],"timers":["retry"],"files":["log"],"about":{…}}
+//! {"format":"sim-core-trace","schema_version":3,"processes":3,"kinds":["Ping"],"timers":["retry"],"files":["log"],"about":{…}}
 //! {"n":1,"t":0,"record":{"booted":{"process":0,"life":1}}}
 //! {"end":{"records":1,"digest":"0123456789abcdef","about":{…}}}
 //! ```
@@ -15,8 +15,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io::{self, Write};
 
-/// The version of the trace format. Readers reject other versions.
-pub const SCHEMA_VERSION: u32 = 2;
+/// The version of the trace format. Readers also accept version 2, and reject all others.
+pub const SCHEMA_VERSION: u32 = 3;
+/// The version that has no [`Record::Captioned`].
+const VERSION_WITHOUT_MARK_KINDS: u32 = 2;
 /// The name of the trace format.
 pub const FORMAT: &str = "sim-core-trace";
 
@@ -54,6 +56,12 @@ impl Header {
             files: names(P::FILES),
             about,
         }
+    }
+
+    /// Returns whether the marks of steps have kinds. In an older trace, every mark is a [`Record::Marked`].
+    #[must_use]
+    pub const fn has_mark_kinds(&self) -> bool {
+        self.schema_version > VERSION_WITHOUT_MARK_KINDS
     }
 }
 
@@ -176,7 +184,7 @@ impl<F: DeserializeOwned, N: DeserializeOwned> Trace<F, N> {
     ///
     /// # Errors
     ///
-    /// If the first line is not a header of this version.
+    /// If the first line is not a header of a known version.
     pub fn begin(text: &str) -> Result<(Self, &str), TraceError> {
         let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
         let header = if text.is_empty() {
@@ -275,9 +283,10 @@ fn header(text: &str) -> Result<Header, Wrong> {
     if header.format != FORMAT {
         return Err(format!("the format is {:?}, expected {FORMAT:?}", header.format).into());
     }
-    if header.schema_version != SCHEMA_VERSION {
+    if !(VERSION_WITHOUT_MARK_KINDS..=SCHEMA_VERSION).contains(&header.schema_version) {
         let found = header.schema_version;
-        return Err(format!("schema version {found}: this program reads {SCHEMA_VERSION}").into());
+        let known = format!("{VERSION_WITHOUT_MARK_KINDS} to {SCHEMA_VERSION}");
+        return Err(format!("schema version {found}: this program reads {known}").into());
     }
     Ok(header)
 }

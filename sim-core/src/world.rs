@@ -4,6 +4,7 @@ use crate::chance::Chance;
 use crate::clock::Clocks;
 use crate::disk::Disk;
 use crate::latency::multiply_high;
+use crate::mark::MarkKind;
 use crate::network::Network;
 use crate::notebook::Notebook;
 use crate::queue::Queue;
@@ -162,15 +163,25 @@ impl<P: Process> World<P> {
         self.notify(observer, stamp, record.owns_nothing(), record);
     }
 
-    /// Emits a mark whose text is not hashed.
-    pub(crate) fn emit_caption(&mut self, observer: DynObserver<'_, P>, text: &dyn core::fmt::Display) {
+    /// Emits a mark whose kind and text are not hashed.
+    pub(crate) fn emit_caption(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        kind: MarkKind,
+        text: &dyn core::fmt::Display,
+    ) {
         let stamp = self.begin_record();
         if self.digest_on {
             Record::<P::Facts, P::Note>::Marked { text: String::new() }.encode(&mut self.digest);
             self.add_checkpoint(stamp);
         }
         if self.interest.has(RecordKind::Marked) {
-            self.notify(observer, stamp, false, Record::Marked { text: text.to_string() });
+            let text = text.to_string();
+            let record = match kind {
+                MarkKind::Note => Record::Marked { text },
+                kind => Record::Captioned { kind, text },
+            };
+            self.notify(observer, stamp, false, record);
         }
     }
 

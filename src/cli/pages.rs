@@ -56,7 +56,7 @@ fn violation(value: &Value) -> Option<Violation> {
 }
 
 /// Returns the scenario of a trace, if the trace holds one.
-fn scenario(header: &Header) -> Option<Scenario> {
+pub(super) fn scenario(header: &Header) -> Option<Scenario> {
     Scenario::parse("the trace", &header.about["scenario"].to_string()).ok()
 }
 

@@ -268,7 +268,7 @@ fn json(trace: &mut TraceReader, window: Option<Window>, output: &mut Output) ->
     stream(output, |out| {
         write!(out, "{{\"schema_version\":1,\"header\":{},\"records\":[", json!(trace.header))?;
         let mut between = "\n";
-        while let Some(records) = trace.next()? {
+        while let Some(records) = trace.next_as_written()? {
             for (stamp, record) in records.iter().filter(|(stamp, _)| is_in(stamp.number)) {
                 out.write_all(between.as_bytes())?;
                 between = ",\n";

@@ -214,7 +214,10 @@ impl Recording {
         // Marks of steps and directives are not events of the cluster.
         let happened = |recording: &Self| {
             let is_said = |index: &usize| {
-                matches!(recording.lines()[*index].1, Record::Marked { .. } | Record::Declared { .. })
+                matches!(
+                    recording.lines()[*index].1,
+                    Record::Marked { .. } | Record::Captioned { .. } | Record::Declared { .. }
+                )
             };
             (0..recording.lines().len()).filter(|index| !is_said(index)).collect::<Vec<_>>()
         };

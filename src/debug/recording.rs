@@ -8,7 +8,7 @@ use crate::record::timers::WAKE;
 use crate::record::wording::named_processes;
 use crate::scenario::Scenario;
 use crate::view::diff::Side;
-use crate::view::{Cluster, Keeper, Kept, Narrator, Records, needs_no_caption};
+use crate::view::{Cluster, Keeper, Kept, Narrator, Records};
 use crate::violation::Violation;
 use core::ops::RangeInclusive;
 use sim_core::{ProcessId, Stamp, VirtualTime};
@@ -392,7 +392,7 @@ impl Recording {
 /// Returns whether a record is an order whose effect follows in the next records.
 pub(super) fn is_order(record: &Record) -> bool {
     match record {
-        Record::Marked { text } => needs_no_caption(text),
+        Record::Captioned { kind, .. } => kind.is_bookkeeping(),
         Record::Injected { .. } => true,
         _ => false,
     }

@@ -5,6 +5,7 @@ use crate::text::{escaped, pad, time, width, wrap};
 use crate::view::{Mark, Reach, Standing, style_of};
 use anstyle::{AnsiColor, Color, Style};
 use sim_core::ProcessId;
+use sim_core::record::MarkKind;
 use std::fmt::Write as _;
 
 /// Formats output for a terminal.
@@ -218,9 +219,10 @@ impl Renderer {
         let mut out = format!("{}{:gap$}{}\n", self.ink(BOLD, &place), "", self.ink(DIM, &which));
         let mut sentences = recording.describe(event);
         // The mark of a failed step says the same as its violation.
-        sentences.retain(|text| {
-            !recording.violations(event).any(|it| text.starts_with(&format!("{}: ", it.property)))
-        });
+        if recording.violations(event).next().is_some() {
+            let failure = recording.describe_failure(event);
+            sentences.retain(|text| !failure.contains(text));
+        }
         out.push_str(&self.lines(0, PLAIN, &sentences));
         for violation in recording.violations(event) {
             let sentences = format!(
@@ -255,5 +257,12 @@ impl Recording {
             sentences.push(format!("… {more} more: `records`"));
         }
         sentences
+    }
+
+    /// Returns the sentences for the mark of a failure, if the event has one.
+    fn describe_failure(&self, event: usize) -> Vec<String> {
+        let is_failure = |kind| matches!(kind, MarkKind::Failure | MarkKind::FailedExpectation);
+        let mark = self.records(event).iter().find(|(_, record)| record.mark_kind().is_some_and(is_failure));
+        self.narrator.describe(mark.cloned().as_slice())
     }
 }

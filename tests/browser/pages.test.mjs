@@ -287,7 +287,10 @@ test("text from a run is never treated as markup", { skip }, async () => {
   end.about.violations = [
     { property: "election_safety", record: 9, at: 0, node: null, what: hostile, cause: hostile },
   ];
-  for (const line of records) if (line.record.marked) line.record.marked.text = hostile;
+  for (const { record } of records) {
+    const mark = record.marked ?? record.captioned;
+    if (mark) mark.text = hostile;
+  }
   const forged = join(folder, "forged.ndjson");
   writeFileSync(forged, [header, ...records, { end }].map((line) => JSON.stringify(line)).join("\n") + "\n");
   const path = join(folder, "forged.html");

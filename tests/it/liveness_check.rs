@@ -17,7 +17,7 @@ fn play(nodes: u16, members: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>)
 /// Returns the nodes that take part in the liveness check (the core), and the records since it began.
 fn liveness_check(records: &[(Stamp, Record)]) -> (Vec<u16>, &[(Stamp, Record)]) {
     let begins = |record: &Record| match record {
-        Record::Marked { text } => text.strip_prefix("end: heal ").map(ToString::to_string),
+        Record::Captioned { text, .. } => text.strip_prefix("end: heal ").map(ToString::to_string),
         _ => None,
     };
     let (place, text) = records
@@ -45,7 +45,7 @@ fn used_links(records: &[(Stamp, Record)], nodes: u16) -> Vec<(u16, u16)> {
 
 fn last_mark(records: &[(Stamp, Record)]) -> &str {
     let last = records.iter().rev().find_map(|(_, record)| match record {
-        Record::Marked { text } => Some(text.as_str()),
+        Record::Captioned { text, .. } => Some(text.as_str()),
         _ => None,
     });
     last.expect("the result of the liveness check is recorded")
@@ -96,8 +96,7 @@ fn in_a_chain_or_bridge_nodes_receive_only_from_their_neighbours() {
             let (_, records) = play(5, &format!("{GUARDED}, {WORK}, {end}"), seed);
             let (core, after) = liveness_check(&records);
             let (_, begin) = &after[0];
-            let is_recorded =
-                matches!(begin, Record::Marked { text } if text.contains(&format!(" over a {shape}, then")));
+            let is_recorded = matches!(begin, Record::Captioned { text, .. } if text.contains(&format!(" over a {shape}, then")));
             assert!(is_recorded, "{shape} seed {seed}: {begin:?}");
             let mut degrees: Vec<usize> = core.iter().map(|node| open_links(after, &core, *node)).collect();
             degrees.sort_unstable();
@@ -125,7 +124,7 @@ fn without_pre_vote_every_link_is_open_and_the_reason_is_recorded() {
     let end = r#""end": { "live": { "core": { "quorum": { "connectivity": "chain" } } } }"#;
     let (_, records) = play(5, &format!("{WORK}, {end}"), 1);
     let is_recorded = records.iter().any(|(_, record)| {
-        matches!(record, Record::Marked { text } if text.contains("every link (not all nodes have pre_vote"))
+        matches!(record, Record::Captioned { text, .. } if text.contains("every link (not all nodes have pre_vote"))
     });
     assert!(is_recorded, "the reason is recorded");
 }

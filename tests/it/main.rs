@@ -36,6 +36,7 @@ mod junit;
 mod linear;
 mod liveness_check;
 mod liveness_failures;
+mod marks;
 mod merging;
 #[cfg(unix)]
 mod node_command;

@@ -86,8 +86,8 @@ fn other_files_are_refused() {
     refused("page.ndjson", b"<html><script>alert(1)</script>", "line 1, column 1: expected value");
     refused(
         "version.ndjson",
-        header.replace(r#""schema_version":2"#, r#""schema_version":99"#).as_bytes(),
-        "line 1, column 1: schema version 99: this program reads 2",
+        header.replace(r#""schema_version":3"#, r#""schema_version":99"#).as_bytes(),
+        "line 1, column 1: schema version 99: this program reads 2 to 3",
     );
     refused(
         "other.ndjson",

@@ -5,6 +5,7 @@
 
 use super::{Cluster, Driver};
 use seaworthy_checker::record::{Cause, Damage, Directive};
+use sim_core::record::MarkKind;
 use sim_core::{FileId, ProcessId};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -114,9 +115,10 @@ impl Driver<'_> {
     #[inline]
     pub(super) fn follow_disks(&mut self) {
         for node in self.sim.observer_mut().judge.take_data_losses() {
-            self.annotate(format_args!(
-                "outside the fault model: node {node} restarted without damaged data"
-            ));
+            self.annotate(
+                MarkKind::Waiver,
+                format_args!("outside the fault model: node {node} restarted without damaged data"),
+            );
         }
         for node in core::mem::take(&mut self.sim.observer_mut().requests.lost) {
             self.note_loss(node, Cause::LyingFsync);

@@ -19,6 +19,7 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Directive, Hash64};
 use seaworthy_checker::violation::{Facts, Violation};
 use seaworthy_scenario::{Key, Name, Scenario};
+use sim_core::record::MarkKind;
 use sim_core::{Digest, Fault, ProcessId, RandomStream, Stamp, TimerId, Traffic, VirtualTime};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -223,8 +224,8 @@ impl<'s> Driver<'s> {
     }
 
     /// Adds a mark to the record, for its readers. Most runs have none, so pass a text that is not formatted yet.
-    pub(crate) fn annotate(&mut self, text: impl fmt::Display) {
-        self.sim.caption(text);
+    pub(crate) fn annotate(&mut self, kind: MarkKind, text: impl fmt::Display) {
+        self.sim.caption_as(kind, text);
     }
 
     /// Injects a fault. A restart first waives the properties that depend on lost data.

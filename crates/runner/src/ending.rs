@@ -5,8 +5,10 @@ use crate::liveness::{Caveats, Liveness};
 use crate::step_path::StepPath;
 use crate::{Done, Driver, Executor, Halt, Observers, Outcome, Verdict, all_nodes};
 use seaworthy_checker::record::Directive;
+use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{End, Expect, Live};
 use sim_core::Stamp;
+use sim_core::record::MarkKind;
 
 /// Ends a run whose steps had the result `played`. Returns the outcome, and the log of steps if there is one.
 pub(crate) fn finish(
@@ -25,7 +27,11 @@ pub(crate) fn finish(
         Err(Halt::Found | Halt::Stopped) => None,
     };
     if let Some(violation) = &failure {
-        driver.annotate(format_args!("{}: {}", violation.property, violation.what));
+        let kind = match violation.property {
+            Property::Expectation => MarkKind::FailedExpectation,
+            _ => MarkKind::Failure,
+        };
+        driver.annotate(kind, format_args!("{}: {}", violation.property, violation.what));
         driver.show_threads();
     }
 

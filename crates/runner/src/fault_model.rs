@@ -8,6 +8,7 @@ use seaworthy_checker::record::{Cause, Directive, MessageFacts};
 use seaworthy_checker::violation::Property;
 use seaworthy_node::{Difference, Feature};
 use seaworthy_scenario::{RaftOptions, Scenario};
+use sim_core::record::MarkKind;
 use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 
 /// The properties that depend on disks that keep durable data (Raft §5: "persistent state"). A node that loses such data
@@ -103,7 +104,7 @@ impl Driver<'_> {
 
     pub(super) fn waive(&mut self, properties: Vec<Property>, cause: Cause, because: String) {
         self.direct(Directive::Waiver { properties, cause, because: because.clone() });
-        self.annotate(format_args!("outside the fault model: {because}"));
+        self.annotate(MarkKind::Waiver, format_args!("outside the fault model: {because}"));
     }
 
     /// Waives the properties that `check_only` leaves out.
@@ -257,7 +258,7 @@ impl Driver<'_> {
     pub(super) fn tolerate(&mut self, result: Result<(), Halt>) -> Result<(), Halt> {
         match result {
             Err(Halt::Failed(violation)) if self.is_waived(violation.property) => {
-                self.annotate(format_args!("waived: {}", violation.what));
+                self.annotate(MarkKind::Waiver, format_args!("waived: {}", violation.what));
                 self.direct(Directive::Tolerated(violation));
                 Ok(())
             }

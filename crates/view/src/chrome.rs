@@ -234,7 +234,7 @@ impl<W: Write> ChromeWriter<W> {
                 let name = format!("commit index of node {process}");
                 self.event('C', 0, at, &name, format_args!("\"args\":{{\"index\":{index}}}"))
             }
-            Record::Marked { text } => self.event(
+            Record::Marked { text } | Record::Captioned { text, .. } => self.event(
                 'i',
                 0,
                 at,

@@ -4,10 +4,15 @@ use crate::{Narrator, Records};
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::Violation;
 use sim_core::Stamp;
+use sim_core::record::MarkKind;
 
-pub use crate::{
-    Narrator as Teller, PointOfNoReturn as Inevitable, narrative as story, needs_no_caption as tells_itself,
-};
+pub use crate::{Narrator as Teller, PointOfNoReturn as Inevitable, narrative as story};
+pub use needs_no_caption as tells_itself;
+
+/// Returns whether a caption of an old trace is that of a step for which [`MarkKind::is_bookkeeping`] holds.
+pub fn needs_no_caption(step: &str) -> bool {
+    crate::old_marks::kind_of(step).is_some_and(MarkKind::is_bookkeeping)
+}
 
 /// The names that `diff` re-exports.
 pub(crate) mod in_diff {

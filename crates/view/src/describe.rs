@@ -292,7 +292,7 @@ impl Words {
             // Next to the caption of its step, a fault would read like a second step.
             Record::Injected { fault } if self.full => format!("injected: {}", self.fault(fault)),
             Record::Injected { fault } => self.fault(fault),
-            Record::Marked { text } => inert(text, self.ascii),
+            Record::Marked { text } | Record::Captioned { text, .. } => inert(text, self.ascii),
             Record::WriteFailed { write, error, .. } => format!("fails write {}: {error}", write.0),
             Record::OperationFailed { operation, error, .. } => {
                 format!("fails storage operation {operation}: {error}")

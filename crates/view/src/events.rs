@@ -1,6 +1,5 @@
 //! The events that a diagram shows, each with its effects.
 
-use crate::marks::needs_no_caption;
 use crate::program::is_stall;
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, Role};
 use sim_core::{ProcessId, Stamp};
@@ -89,8 +88,8 @@ fn head(position: usize, record: &Record) -> Option<Event> {
             Some(event(Some(id.to), !is_quiet))
         }
         // In a scenario that delivers each message by a step, the arrows show the steps.
-        Record::Marked { text } if needs_no_caption(text) => None,
-        Record::Dropped { .. } | Record::Marked { .. } => Some(event(None, true)),
+        Record::Captioned { kind, .. } if kind.is_bookkeeping() => None,
+        Record::Dropped { .. } | Record::Marked { .. } | Record::Captioned { .. } => Some(event(None, true)),
         Record::TimerFired { process, .. }
         | Record::WriteDurable { process, .. }
         | Record::Booted { process, life: 1 } => Some(silent(process)),

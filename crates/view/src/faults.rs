@@ -121,7 +121,7 @@ impl Words {
 }
 
 /// Returns the words that the caption of its step starts with. Faults from options, and parts of steps, have verbs of their own.
-pub(super) const fn verb(fault: &Fault) -> &'static str {
+const fn verb(fault: &Fault) -> &'static str {
     match fault {
         Fault::Cut { .. } => "cut",
         Fault::Restore { .. } => "join",

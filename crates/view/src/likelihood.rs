@@ -92,7 +92,9 @@ pub fn since(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) -> 
     let Moment { after, failed, of } = point.since?;
     let record = lines.iter().find(|(stamp, _)| stamp.number == after.number).map(|(_, record)| record);
     let said = match record {
-        Some(Record::Marked { text }) => format!(", with the step \"{text}\""),
+        Some(Record::Marked { text } | Record::Captioned { text, .. }) => {
+            format!(", with the step \"{text}\"")
+        }
         _ => sentence(nodes, lines, after.number).map_or_else(String::new, |said| format!(", when {said}")),
     };
     let before = match point.before {

@@ -110,7 +110,9 @@ fn spell(words: &Words, nodes: u16, (stamp, record): &(Stamp, Record)) -> String
             let what = words.phrase(*stamp, record).spell(words);
             arrow(id.from, "-x", id.to, what.split_once(": ").map_or(&what, |(_, what)| what))
         }
-        Record::Marked { text } => format!("Note over {}: {}", band(nodes), inert(text)),
+        Record::Marked { text } | Record::Captioned { text, .. } => {
+            format!("Note over {}: {}", band(nodes), inert(text))
+        }
         Record::Noted { .. } if !is_stall(record) => inert(&words.phrase(*stamp, record).spell(words)),
         _ => {
             let what = inert(&words.phrase(*stamp, record).spell(words));

@@ -80,7 +80,7 @@ impl<'a> Records<'a> {
             .rev()
             .filter(|(_, it)| !matches!(note_in(it), Some((_, ProgramNote::Threads(_)))));
         match (last.next(), last.next()) {
-            (Some((_, end)), Some((mark, Record::Marked { .. })))
+            (Some((_, end)), Some((mark, Record::Marked { .. } | Record::Captioned { .. })))
                 if mark.number == record.saturating_add(1)
                     && matches!(Directive::of(end), Some(Directive::End { failure: Some(it) }) if it.record == record) =>
             {

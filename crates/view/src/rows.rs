@@ -3,8 +3,6 @@
 use crate::cluster::{Cluster, Mark};
 use crate::cuts::Cut;
 use crate::describe::{Beats, Words};
-use crate::faults::verb;
-use crate::marks::END;
 use crate::phrase::{Phrase, add};
 use crate::program::is_bookkeeping;
 use crate::records::Records;
@@ -14,6 +12,7 @@ use crate::table_writer::{Cell, Pen, Place, Row};
 use crate::{Detail, TableOptions};
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Note, Record, Role};
+use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -84,11 +83,11 @@ struct RowWriter<'a> {
     row: Option<Row>,
     band: Option<Band>,
     /// The last mark, which already describes the faults of its step.
-    marked: Option<(VirtualTime, &'a str)>,
+    marked: Option<(VirtualTime, MarkKind)>,
     pen: Pen,
 }
 
-impl<'a> RowWriter<'a> {
+impl RowWriter<'_> {
     fn place(&self, index: usize) -> Place {
         let stamp = self.lines[index].0;
         Place { at: stamp.at, number: stamp.number, violation: self.options.violation == Some(stamp.number) }
@@ -133,8 +132,8 @@ impl<'a> RowWriter<'a> {
         }
         self.cluster.apply(record);
         self.words.learn(record);
-        if let Record::Marked { text } = record {
-            self.marked = Some((stamp.at, text));
+        if let Some(kind) = record.mark_kind() {
+            self.marked = Some((stamp.at, kind));
             self.set_band(index, false);
         } else if let Record::Injected { fault } = record {
             self.fault(index, fault);
@@ -144,9 +143,9 @@ impl<'a> RowWriter<'a> {
     fn fault(&mut self, index: usize, fault: &Fault) {
         let at = self.lines[index].0.at;
         // The liveness check heals every link, disk and clock, broken or not.
-        let is_healing = |text: &str| text.starts_with(END) && Cut::by(fault).is_none();
-        let implies = |text: &str| text.starts_with(verb(fault)) || is_healing(text);
-        let is_implied = self.marked.is_some_and(|(then, text)| then == at && implies(text));
+        let is_healing = |kind: MarkKind| kind == MarkKind::Liveness && Cut::by(fault).is_none();
+        let implies = |kind: MarkKind| kind.describes(fault) || is_healing(kind);
+        let is_implied = self.marked.is_some_and(|(then, kind)| then == at && implies(kind));
         if !is_implied {
             self.set_band(index, true);
         } else if self.place(index).violation {

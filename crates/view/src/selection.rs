@@ -34,6 +34,7 @@ pub(crate) fn is_shown(record: &Record, letter: Letter, before: Mark) -> bool {
         | Record::Panicked { .. }
         | Record::Injected { .. }
         | Record::Marked { .. }
+        | Record::Captioned { .. }
         | Record::WriteFailed { .. }
         | Record::OperationFailed { .. } => true,
         Record::TimerFired { timer, .. } => *timer == ELECTION,
@@ -115,7 +116,8 @@ pub(crate) fn is_cause(record: &Record) -> bool {
         | Record::WriteDurable { .. }
         | Record::WriteFailed { .. }
         | Record::Injected { .. }
-        | Record::Marked { .. } => true,
+        | Record::Marked { .. }
+        | Record::Captioned { .. } => true,
         Record::Noted { note, .. } => matches!(note, Note::Proposed { .. }),
         _ => false,
     }

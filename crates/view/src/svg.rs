@@ -315,7 +315,7 @@ impl<'a> Picture<'a> {
                     ("soft", format!("{from} → {to}: {}", self.words.facts(facts)))
                 }
                 Record::Dropped { id, .. } => ("soft", self.losses(id.from, &row.heads)),
-                Record::Marked { text } => ("step", text.clone()),
+                Record::Marked { text } | Record::Captioned { text, .. } => ("step", text.clone()),
                 record if is_stall(record) => ("stall", self.words.sentence(*stamp, record)),
                 record => ("", self.words.sentence(*stamp, record)),
             });

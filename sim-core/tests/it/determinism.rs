@@ -1,6 +1,7 @@
 //! The same seed gives the same run, and removing a fault from a run leaves the rest of it unchanged.
 
 use crate::common::{Beater, Config, LAST, Line, Sim, at, fates, ms};
+use sim_core::record::MarkKind;
 use sim_core::{
     Checkpoints, Fault, FaultMix, FaultPlan, Latency, LinkQuality, Ratio, Record, Settings, Simulation, Step,
     VirtualTime,
@@ -51,6 +52,11 @@ fn a_caption_counts_in_the_digest_but_its_text_is_only_for_observers() {
     unwatched.caption(Unread);
     assert_eq!((watched.digest(), watched.records()), (unwatched.digest(), unwatched.records()));
     assert!(matches!(watched.observer().last(), Some((_, Record::Marked { text })) if text == "step 1"));
+
+    watched.caption_as(MarkKind::Check, "step 2");
+    unwatched.caption_as(MarkKind::Action, Unread);
+    assert_eq!(watched.digest(), unwatched.digest());
+    assert_eq!(watched.observer().last().unwrap().1.mark(), Some((MarkKind::Check, "step 2")));
 }
 
 fn stormy(seed: u64) -> Sim {

@@ -86,7 +86,7 @@ fn invalid_traces_are_rejected_with_position_and_reason() {
         (String::new(), "line 1, column 1: an empty file"),
         ("{}".to_string(), "line 1, column 2: missing field"),
         (with(0, &lines[0].replace("sim-core-trace", "other")), "line 1, column 1: the format is \"other\""),
-        (with(0, &lines[0].replace("version\":2", "version\":9")), "line 1, column 1: schema version 9"),
+        (with(0, &lines[0].replace("version\":3", "version\":9")), "line 1, column 1: schema version 9"),
         (with(2, lines[1]), "line 3, column 1: record 1, expected record 2"),
         (with(3, "{\"n\":3,\"t\":-1,\"record\":{}}"), "line 4, column 13: invalid value"),
         (with(3, "nonsense"), "line 4, column 2: expected ident"),

@@ -2,9 +2,11 @@
 
 use crate::cli::Failure;
 use crate::cli::args::processors;
+use crate::cli::pages;
 use crate::cli::text_file::{Lines, Text, open_lines};
 use crate::parallel::{Flow, in_order};
 use crate::record::{MessageFacts, Note, Record, parse_line};
+use crate::view::upgrade_old_mark;
 use serde::Deserialize;
 use sim_core::trace::{End, Header, Line, Trace, TraceError};
 use sim_core::{ProcessId, Stamp, VirtualTime};
@@ -42,6 +44,8 @@ pub(crate) struct TraceReader {
     last: Stamp,
     /// Whether the last line is incomplete.
     pub(crate) is_torn: bool,
+    /// The notes of the scenario, if the trace is so old that its marks have no kinds.
+    old_notes: Option<Vec<String>>,
 }
 
 impl TraceReader {
@@ -65,7 +69,8 @@ impl TraceReader {
         rest.drain(..first);
         let last = Stamp { number: 0, at: VirtualTime::ZERO };
         let path = path.to_path_buf();
-        Ok(Self { path, header, end: None, input, rest, is_over, lines: 1, last, is_torn: false })
+        let old_notes = (!header.has_mark_kinds()).then(|| notes_of(&header));
+        Ok(Self { path, header, end: None, input, rest, is_over, lines: 1, last, is_torn: false, old_notes })
     }
 
     /// Returns the last record so far; number 0 before the first.
@@ -73,8 +78,19 @@ impl TraceReader {
         self.last
     }
 
-    /// Returns the next records; none at the end of the trace.
+    /// Returns the next records, with kinds for the marks of an old trace; none at the end of the trace.
     pub(crate) fn next(&mut self) -> Result<Option<Vec<(Stamp, Record)>>, Failure> {
+        let mut records = self.next_as_written()?;
+        if let Some(notes) = &self.old_notes {
+            for (_, record) in records.iter_mut().flatten() {
+                upgrade_old_mark(record, notes);
+            }
+        }
+        Ok(records)
+    }
+
+    /// Returns the next records as the file has them; none at the end of the trace.
+    pub(super) fn next_as_written(&mut self) -> Result<Option<Vec<(Stamp, Record)>>, Failure> {
         let mut records = Vec::new();
         while records.is_empty() {
             if self.is_over && self.rest.is_empty() {
@@ -149,6 +165,11 @@ impl TraceReader {
         }
         Err(TraceError { line: before + line, column, message })
     }
+}
+
+/// Returns the notes of the scenario in a header, if it has one.
+fn notes_of(header: &Header) -> Vec<String> {
+    pages::scenario(header).map(|scenario| scenario.captions()).unwrap_or_default()
 }
 
 /// Adds about `size` bytes of a file. Returns whether it is at its end.

@@ -229,7 +229,7 @@ impl Truth<'_> {
     /// Returns whether the sentence describes the event that starts with the record at this index.
     fn is_event(&self, sentence: &str, start: usize) -> Option<bool> {
         let (Stamp { at, .. }, ref record) = self.lines[start];
-        if let Record::Marked { text } = record {
+        if let Some((_, text)) = record.mark() {
             let rest = sentence.strip_prefix(&seaworthy::text::escaped(text))?;
             let Some(rest) = rest.strip_prefix(": ") else { return Some(rest.is_empty()) };
             let (kind, rest) = rest.split_once(' ')?;
@@ -307,7 +307,7 @@ impl Truth<'_> {
                 | Record::Booted { .. }
                 | Record::Crashed { .. } => break,
                 Record::Paused { .. } | Record::Resumed { .. } | Record::WriteFailed { .. } => break,
-                Record::Marked { text } if !seaworthy::view::needs_no_caption(text) => break,
+                record if record.mark_kind().is_some_and(|kind| !kind.is_bookkeeping()) => break,
                 record if BEGINNINGS.contains(&record.kind()) => break,
                 _ => {}
             }

@@ -180,7 +180,8 @@ impl ClusterState {
             | Record::Injected { .. }
             | Record::OperationFailed { .. }
             | Record::Declared { .. }
-            | Record::Marked { .. } => false,
+            | Record::Marked { .. }
+            | Record::Captioned { .. } => false,
         };
         self.version += u64::from(changed);
     }

@@ -135,7 +135,7 @@ fn kinds_in(run: &Observed) -> BTreeSet<FaultKind> {
     if run
         .records
         .iter()
-        .any(|(_, record)| matches!(record, Record::Marked { text } if text.contains("shut")))
+        .any(|(_, record)| matches!(record, Record::Captioned { text, .. } if text.contains("shut")))
     {
         kinds.remove(&FaultKind::Operations);
         kinds.remove(&FaultKind::Pauses);

@@ -17,6 +17,7 @@ use crate::{Driver, Executor, Halt};
 use healthy::HealthyCluster;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{Connectivity, Drill};
+use sim_core::record::MarkKind;
 
 /// Why a drill ends early.
 enum Abort {
@@ -73,7 +74,7 @@ impl Drills {
         for drill in drills.iter().flat_map(Drill::expanded) {
             let driver = &mut cluster.executor.driver;
             driver.path = StepPath::named(format!("drill {drill}"));
-            driver.annotate(format_args!("service check `{drill}`"));
+            driver.annotate(MarkKind::Action, format_args!("service check `{drill}`"));
 
             match cluster.drill(*drill) {
                 Ok(()) => self.finished += 1,
@@ -93,7 +94,7 @@ impl Drills {
 
     /// Notes that a drill was not run, so that a pass does not claim it.
     fn skip(&mut self, driver: &mut Driver<'_>, drill: Drill, why: &str) {
-        driver.annotate(format_args!("service check `{drill}` is skipped: {why}"));
+        driver.annotate(MarkKind::Action, format_args!("service check `{drill}` is skipped: {why}"));
         self.finished += 1;
 
         let text = format!("the drill `{drill}` was skipped: {why}");

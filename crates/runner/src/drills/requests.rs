@@ -10,6 +10,7 @@ use seaworthy_checker::record;
 use seaworthy_checker::violation::{Facts, Kept};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Propose, Read, ReadKind, Step, Target};
+use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Span, VirtualTime};
 
 impl HealthyCluster<'_, '_> {
@@ -95,11 +96,10 @@ impl HealthyCluster<'_, '_> {
         }
         if self.has(Feature::Reads) {
             let followers = if self.has(Feature::FollowerReads) { self.followers() } else { Vec::new() };
-            self.executor.driver.annotate(if followers.is_empty() {
-                "read at the leader"
-            } else {
-                "read at every member"
-            });
+            self.executor.driver.annotate(
+                MarkKind::Action,
+                if followers.is_empty() { "read at the leader" } else { "read at every member" },
+            );
             let reads = followers.into_iter().map(|node| (node, record::ReadKind::Follower));
             for (node, kind) in [(self.leader, record::ReadKind::ReadIndex)].into_iter().chain(reads) {
                 self.executor.driver.request(node, Request::Read(Reading { key: None, kind }));

@@ -13,6 +13,7 @@ use seaworthy_checker::record::{Directive, Hash64, Members, Role};
 use seaworthy_checker::violation::{Facts, Goal, Property};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Propose, Step, Target};
+use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -210,10 +211,13 @@ impl Liveness<'_, '_> {
             self.stop_removed(core, &leadership, &mut stopped)?;
             let all = if refused.is_empty() { "all nodes" } else { "all nodes that could start" };
             if !can_keep_leader {
-                self.driver.annotate(format_args!(
-                    "live: node {} leads term {}, {all} agree",
-                    leadership.leader, leadership.term
-                ));
+                self.driver.annotate(
+                    MarkKind::LivenessPassed,
+                    format_args!(
+                        "live: node {} leads term {}, {all} agree",
+                        leadership.leader, leadership.term
+                    ),
+                );
                 return Ok(());
             }
             let until = since.after(long);
@@ -223,10 +227,13 @@ impl Liveness<'_, '_> {
                 if self.should_have_left(leadership.leader) {
                     return Err(self.no_progress(Goal::Elect, budget, core, Pending::Removed));
                 }
-                self.driver.annotate(format_args!(
-                    "live: node {} leads term {}, {all} agree and are quiet",
-                    leadership.leader, leadership.term
-                ));
+                self.driver.annotate(
+                    MarkKind::LivenessPassed,
+                    format_args!(
+                        "live: node {} leads term {}, {all} agree and are quiet",
+                        leadership.leader, leadership.term
+                    ),
+                );
                 return Ok(());
             }
             if self.driver.sim.now() >= due.at {
@@ -351,8 +358,10 @@ impl Liveness<'_, '_> {
         let gone: Vec<ProcessId> =
             core.nodes.iter().copied().filter(|node| self.driver.sim.is_up(*node)).filter(disturbs).collect();
         for process in gone.into_iter().filter(|_| !undisturbed) {
-            self.driver
-                .annotate(format_args!("end: stop node {process}, which was removed and does not know it"));
+            self.driver.annotate(
+                MarkKind::Liveness,
+                format_args!("end: stop node {process}, which was removed and does not know it"),
+            );
             self.driver.inject(&Fault::Crash { process })?;
             stopped.push(process);
         }
@@ -362,8 +371,10 @@ impl Liveness<'_, '_> {
     /// Restarts a node that is in the configuration again.
     fn restart_needed(&mut self, process: ProcessId, stopped: &mut Vec<ProcessId>) -> Result<(), Halt> {
         stopped.retain(|node| *node != process);
-        self.driver
-            .annotate(format_args!("end: restart node {process}, which is in the configuration again"));
+        self.driver.annotate(
+            MarkKind::Liveness,
+            format_args!("end: restart node {process}, which is in the configuration again"),
+        );
         self.driver.inject(&Fault::Restart { process })
     }
 

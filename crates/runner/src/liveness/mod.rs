@@ -25,6 +25,7 @@ use seaworthy_checker::record::{Cause, Members, Role};
 use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::{BUILTIN, Difference};
 use seaworthy_scenario::{Connectivity, Core as Asked, Live};
+use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span};
 use std::sync::Arc;
 
@@ -86,7 +87,7 @@ impl<'r, 's> Liveness<'r, 's> {
                 if violation.property == Property::Convergence && self.is_outgrown(&core) =>
             {
                 let why = "a change that was still waiting needs another node";
-                self.driver.annotate(format_args!("end: heal everything: {why}"));
+                self.driver.annotate(MarkKind::Liveness, format_args!("end: heal everything: {why}"));
                 self.caveats.healed_instead = Some(not_only_a_quorum(why));
 
                 core = self.survey().all_nodes();
@@ -146,7 +147,7 @@ impl<'r, 's> Liveness<'r, 's> {
     fn core(&mut self) -> Result<Core, Halt> {
         match self.live.core {
             Asked::All => {
-                self.driver.annotate("end: heal everything, then check liveness");
+                self.driver.annotate(MarkKind::Liveness, "end: heal everything, then check liveness");
                 Ok(self.survey().all_nodes())
             }
             Asked::Quorum(quorum) => {
@@ -158,10 +159,13 @@ impl<'r, 's> Liveness<'r, 's> {
                 let shape = shape(core.connectivity);
                 self.caveats.healed_instead = healed_instead(&core, quorum.connectivity);
                 let instead = core.instead.map(|why| format!(" ({why})")).unwrap_or_default();
-                self.driver.annotate(format_args!(
-                    "end: heal {} over {shape}{instead}, then check liveness",
-                    node_list(&core.nodes)
-                ));
+                self.driver.annotate(
+                    MarkKind::Liveness,
+                    format_args!(
+                        "end: heal {} over {shape}{instead}, then check liveness",
+                        node_list(&core.nodes)
+                    ),
+                );
                 Ok(core)
             }
         }
@@ -244,7 +248,7 @@ impl<'r, 's> Liveness<'r, 's> {
     fn is_excused(&mut self, core: &Core, refused: &[ProcessId]) -> bool {
         let why = self.excuse(core, refused);
         if let Some(why) = &why {
-            self.driver.annotate(format_args!("end: liveness is not checked: {why}"));
+            self.driver.annotate(MarkKind::Liveness, format_args!("end: liveness is not checked: {why}"));
         }
         self.caveats.excused = why;
         self.caveats.excused.is_some()

@@ -1,5 +1,6 @@
 //! Steps about clients: single calls, and the clients of the workload.
 
+use super::marks::mark_kind;
 use crate::adapter::{Request, scripted_call};
 use crate::open_calls::OpenCall;
 use crate::{Executor, Halt};
@@ -10,6 +11,7 @@ use seaworthy_scenario::{
     AwaitClients, Call, ClientSet, ClientsDone, Operation, Predicate, ReadKind, Step, Target,
 };
 use sim_core::ProcessId;
+use sim_core::record::MarkKind;
 
 impl Executor<'_> {
     pub(super) fn request_clients(
@@ -25,7 +27,7 @@ impl Executor<'_> {
             processes.retain(|process| asked.contains(process));
         }
         let named = set.clients.as_ref().map_or_else(|| "all".to_string(), Target::to_string);
-        self.driver.annotate(format_args!("{} ({named})", super::verb(step)));
+        self.driver.annotate(mark_kind(step), format_args!("{} ({named})", super::verb(step)));
         for process in processes {
             self.driver.request(process, request());
         }
@@ -36,7 +38,7 @@ impl Executor<'_> {
         let done = Predicate::ClientsDone(ClientsDone { clients: awaited.clients.clone() });
         let deadline = self.driver.sim.now().after(awaited.within);
         if self.driver.advance_until(&done, deadline)? {
-            self.driver.annotate("waited until the clients are done");
+            self.driver.annotate(MarkKind::Check, "waited until the clients are done");
             return Ok(());
         }
         let reason = self.driver.evaluator().explain(&done).err().unwrap_or_default().text;
@@ -62,13 +64,19 @@ impl Executor<'_> {
         let script = Script { asked: self.asked(call), to: to.map(|to| to.0), within: call.within, key_name };
         // Views know a client only by its number.
         let number = client.0 - self.driver.scenario.nodes;
-        self.driver.annotate(super::Lazy(|| {
-            let whom = to.map(|to| format!(" on node {to}")).unwrap_or_default();
-            // The name that a client has by default says nothing.
-            let name =
-                if call.client.as_str() == "caller" { String::new() } else { format!(" ({})", call.client) };
-            format!("client {number}{name} calls {}{whom}", scripted_call(&script).describe(false))
-        }));
+        self.driver.annotate(
+            mark_kind(step),
+            super::Lazy(|| {
+                let whom = to.map(|to| format!(" on node {to}")).unwrap_or_default();
+                // The name that a client has by default says nothing.
+                let name = if call.client.as_str() == "caller" {
+                    String::new()
+                } else {
+                    format!(" ({})", call.client)
+                };
+                format!("client {number}{name} calls {}{whom}", scripted_call(&script).describe(false))
+            }),
+        );
         self.driver.request(client, Request::Call(Box::new(script)));
         if !call.wait {
             self.driver.open_calls.push(open);

@@ -7,6 +7,7 @@ use crate::{Executor, Halt};
 use seaworthy_checker::record::Hash64;
 use seaworthy_scenario::{Answer, Propose, Step, Target};
 use sim_core::ProcessId;
+use sim_core::record::MarkKind;
 
 impl Executor<'_> {
     /// Fails if an answer is expected, but no node matches the target.
@@ -45,7 +46,7 @@ impl Executor<'_> {
         } else {
             self.driver.memory.padded.remove(command);
         }
-        self.driver.annotate(format_args!("propose {command:?} to node {node}"));
+        self.driver.annotate(MarkKind::Action, format_args!("propose {command:?} to node {node}"));
         // Only an acceptance can be bound, so it is worth waiting for.
         let binds = propose.bind.is_some() && propose.expect == Answer::Any;
         let awaited = if binds { Answer::Accepted } else { propose.expect };

@@ -1,5 +1,6 @@
 //! The execution of each step: one `match` without a wildcard, so that a step without an execution does not compile.
 
+use super::marks::mark_kind;
 use crate::adapter::{ChangeRequest, Request};
 use crate::{Driver, Executor, Halt};
 use seaworthy_scenario::Step;
@@ -19,7 +20,7 @@ impl Executor<'_> {
             Step::Pick(pick) => self.pick(step, pick),
             Step::Mark(name) => self.mark(name),
             Step::Note(text) => {
-                self.driver.annotate(text);
+                self.driver.annotate(mark_kind(step), text);
                 Ok(())
             }
             Step::Repeat(repeat) => self.repeat(repeat.times, &repeat.steps),
@@ -48,7 +49,7 @@ impl Executor<'_> {
             Step::Join(links) => self.join(step, links),
             Step::Partition(partition) => self.partition(step, partition),
             Step::Heal => {
-                self.driver.annotate("heal");
+                self.driver.annotate(mark_kind(step), "heal");
                 self.driver.inject(&Fault::Heal)
             }
             Step::Clog(clog) => self.clog(step, clog),

@@ -11,6 +11,7 @@ use seaworthy_scenario::{
     Always, Assert, Branch, If, Name, Pick, Predicate, Sleep, Step, Stop, Until, Which,
 };
 use sim_core::ProcessId;
+use sim_core::record::MarkKind;
 
 /// The kinds of indexes, in the order in which marks store them.
 const INDEXES: [Which; 5] = [Which::Commit, Which::Applied, Which::Last, Which::Base, Which::Snapshot];
@@ -29,7 +30,7 @@ impl Executor<'_> {
 
     pub(super) fn stop(&mut self, stop: &Stop) -> Result<(), Halt> {
         let colon = if stop.why.is_empty() { "" } else { ": " };
-        self.driver.annotate(format_args!("stop{colon}{}", stop.why));
+        self.driver.annotate(MarkKind::Action, format_args!("stop{colon}{}", stop.why));
         Err(Halt::Stopped)
     }
 
@@ -96,7 +97,7 @@ impl Executor<'_> {
             leader,
             is_builtin,
         };
-        self.driver.sim.caption(Lazy(|| format!("{start} {}", words.clause(predicate))));
+        self.driver.sim.caption_as(MarkKind::Check, Lazy(|| format!("{start} {}", words.clause(predicate))));
     }
 
     pub(super) fn bind(&mut self, name: &Name, nodes: Vec<ProcessId>) {
@@ -134,7 +135,8 @@ impl Executor<'_> {
         self.driver.draws(pick).shuffle(&mut nodes);
         nodes.truncate(count);
         nodes.sort_unstable();
-        self.driver.annotate(format_args!("pick {} as `{}`", self.listed(&nodes), pick.name));
+        self.driver
+            .annotate(MarkKind::Action, format_args!("pick {} as `{}`", self.listed(&nodes), pick.name));
         self.bind(&pick.name, nodes);
         Ok(())
     }

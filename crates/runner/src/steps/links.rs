@@ -1,5 +1,6 @@
 //! Steps that cut, hold and change links.
 
+use super::marks::mark_kind;
 use crate::steps::{Lazy, Listed};
 use crate::{Executor, Halt};
 use core::fmt;
@@ -26,32 +27,32 @@ impl Executor<'_> {
     pub(super) fn cut_links(&mut self, step: &Step, cut: &Cut) -> Result<(), Halt> {
         let links = self.ends(step, &cut.ends)?;
         let in_flight = cut.in_flight;
-        self.driver.annotate(format_args!("cut {links}{}", in_flight_note(in_flight)));
+        self.driver.annotate(mark_kind(step), format_args!("cut {links}{}", in_flight_note(in_flight)));
         self.over(&links, |from, to| Fault::Cut { from, to, in_flight })
     }
 
     pub(super) fn join(&mut self, step: &Step, links: &Links) -> Result<(), Halt> {
         let links = self.ends(step, &links.ends)?;
-        self.driver.annotate(format_args!("join {links}"));
+        self.driver.annotate(mark_kind(step), format_args!("join {links}"));
         self.over(&links, |from, to| Fault::Restore { from, to })
     }
 
     pub(super) fn hold(&mut self, step: &Step, hold: &Hold) -> Result<(), Halt> {
         let links = self.held(step, &hold.links)?;
         let capture = hold.capture;
-        self.driver.annotate(format_args!("hold {links}"));
+        self.driver.annotate(mark_kind(step), format_args!("hold {links}"));
         self.over(&links, |from, to| Fault::Hold { from, to, capture })
     }
 
     pub(super) fn release(&mut self, step: &Step, held: &HeldLinks) -> Result<(), Halt> {
         let links = self.held(step, &held.links)?;
-        self.driver.annotate(format_args!("release {links}"));
+        self.driver.annotate(mark_kind(step), format_args!("release {links}"));
         self.over(&links, |from, to| Fault::Release { from, to })
     }
 
     pub(super) fn clog(&mut self, step: &Step, clog: &Clog) -> Result<(), Halt> {
         let links = self.links(step, &clog.from, &clog.to)?;
-        self.driver.annotate(format_args!("clog {links} for {}", clog.span));
+        self.driver.annotate(mark_kind(step), format_args!("clog {links} for {}", clog.span));
         self.over(&links, |from, to| Fault::Clog { from, to, span: clog.span })
     }
 
@@ -100,13 +101,13 @@ impl Executor<'_> {
         let count = self.driver.scenario.nodes;
         let side = |group: &Vec<ProcessId>| Listed { processes: group, count }.to_string();
         let sides = Lazy(|| groups.iter().map(side).collect::<Vec<_>>().join(" | "));
-        self.driver.annotate(format_args!("partition {sides}{}", in_flight_note(in_flight)));
+        self.driver.annotate(mark_kind(step), format_args!("partition {sides}{}", in_flight_note(in_flight)));
         self.driver.inject(&Fault::Partition { groups, in_flight })
     }
 
     pub(super) fn set_link(&mut self, step: &Step, rule: &LinkRule) -> Result<(), Halt> {
         let links = self.links(step, &rule.from, &rule.to)?;
-        self.driver.annotate(format_args!("set the quality of {links}"));
+        self.driver.annotate(mark_kind(step), format_args!("set the quality of {links}"));
         for (from, to) in links.pairs() {
             let quality = rule.over(self.driver.sim.quality(from, to));
             self.driver.inject(&Fault::SetQuality { from, to, quality })?;

@@ -1,5 +1,6 @@
 //! Steps about messages in flight and future messages.
 
+use super::marks::mark_kind;
 use crate::build::set_pin;
 use crate::steps::{Listed, listed};
 use crate::{Executor, Halt};
@@ -87,8 +88,10 @@ impl Executor<'_> {
     }
 
     pub(super) fn pin(&mut self, step: &Step, pin: &Pin) -> Result<(), Halt> {
-        self.driver
-            .annotate(super::Lazy(|| format!("pin {}", serde_json::to_string(pin).unwrap_or_default())));
+        self.driver.annotate(
+            mark_kind(step),
+            super::Lazy(|| format!("pin {}", serde_json::to_string(pin).unwrap_or_default())),
+        );
         let links = match pin {
             Pin::Message(message) => self.links(step, &message.from, &message.to)?.pairs(),
             Pin::ElectionTimeout(_) => Vec::new(),
@@ -101,7 +104,7 @@ impl Executor<'_> {
         if let Some(target) = &unpin.of {
             self.annotate_step(step, target, "")?.into_iter().for_each(|node| self.driver.sim.unpin(node));
         } else {
-            self.driver.annotate("unpin");
+            self.driver.annotate(mark_kind(step), "unpin");
             self.driver.sim.unpin_all();
         }
         Ok(())
@@ -133,7 +136,7 @@ impl Executor<'_> {
         fault: impl Fn(Option<ProcessId>, Option<ProcessId>, Option<u8>) -> Fault,
     ) -> Result<(), Halt> {
         let matching = self.matching(step, which.from.as_ref(), which.to.as_ref(), which.kind)?;
-        self.driver.annotate(format_args!("{} {matching}", super::verb(step)));
+        self.driver.annotate(mark_kind(step), format_args!("{} {matching}", super::verb(step)));
         matching.ends().try_for_each(|(from, to)| self.driver.inject(&fault(from, to, matching.kind)))
     }
 
@@ -145,7 +148,10 @@ impl Executor<'_> {
         let copy = if one.copy { "a copy of " } else { "" };
         let ends = [[from], [to]];
         let [sender, receiver] = ends.each_ref().map(|end| self.listed(end));
-        self.driver.annotate(format_args!("deliver {copy}one {what}{which} from {sender} to {receiver}"));
+        self.driver.annotate(
+            mark_kind(step),
+            format_args!("deliver {copy}one {what}{which} from {sender} to {receiver}"),
+        );
         let is_like_it = |id: &MessageId| kind.is_none_or(|kind| kind == id.kind);
         let Some(id) = self.message_to_deliver((from, to), |id| is_like_it(id) && which.has(id), is_like_it)
         else {
@@ -180,7 +186,7 @@ impl Executor<'_> {
                 (count, count.to_string())
             }
         };
-        self.driver.annotate(format_args!("deliver {how} {matching}"));
+        self.driver.annotate(mark_kind(step), format_args!("deliver {how} {matching}"));
         for _ in 0..count {
             let Some(id) = self.driver.sim.oldest_held(|id| matching.has(id)) else { return Ok(()) };
             let MessageId { from, to, kind, .. } = id;

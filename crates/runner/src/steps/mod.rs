@@ -9,6 +9,7 @@ mod elect;
 mod execute;
 mod flow;
 mod links;
+mod marks;
 mod members;
 mod messages;
 mod operations;
@@ -55,10 +56,13 @@ impl<'s> Executor<'s> {
     /// Returns the nodes of a step, and marks the step in the record.
     fn annotate_step(&mut self, step: &Step, target: &Target, rest: &str) -> Result<Vec<ProcessId>, Halt> {
         let nodes = self.nodes(step, target)?;
+        let kind = marks::mark_kind(step);
         let (verb, list) = (Lazy(|| before_nodes(step)), self.listed(&nodes));
         match target {
-            Target::Node(_) | Target::List(_) => self.driver.annotate(format_args!("{verb} {list}{rest}")),
-            target => self.driver.annotate(format_args!("{verb} {list} ({target}){rest}")),
+            Target::Node(_) | Target::List(_) => {
+                self.driver.annotate(kind, format_args!("{verb} {list}{rest}"))
+            }
+            target => self.driver.annotate(kind, format_args!("{verb} {list} ({target}){rest}")),
         }
         Ok(nodes)
     }

@@ -1,5 +1,6 @@
 //! Steps that an operator takes on stopped nodes, and redirects.
 
+use super::marks::mark_kind;
 use crate::adapter::{Replicas, SharedModel, contents};
 use crate::build::{disks, machine_options};
 use crate::damage::Damages;
@@ -50,9 +51,10 @@ impl Executor<'_> {
         let mut senders = self.nodes(step, &redirect.from)?;
         senders.retain(|from| *from != to && *from != receiver);
         let listed = self.listed(&senders);
-        self.driver.annotate(Lazy(|| {
-            format!("redirect the requests from {listed} to node {to} to node {receiver}")
-        }));
+        self.driver.annotate(
+            mark_kind(step),
+            Lazy(|| format!("redirect the requests from {listed} to node {to} to node {receiver}")),
+        );
         let kinds = (0..)
             .zip(MESSAGE_KINDS)
             .filter(|(_, name)| REQUESTS.contains(name))
@@ -86,7 +88,7 @@ impl Executor<'_> {
 
     pub(super) fn force_new_cluster(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         let node = self.one(step, &nodes.nodes)?;
-        self.driver.annotate(format_args!("force a new cluster with node {node}"));
+        self.driver.annotate(mark_kind(step), format_args!("force a new cluster with node {node}"));
         all_nodes(&self.driver.sim).try_for_each(|process| self.driver.inject(&Fault::Crash { process }))?;
         // What had reached a node that has just resumed is no longer pending, and must find it down.
         self.driver.run_to(self.driver.sim.now(), |_| false)?;

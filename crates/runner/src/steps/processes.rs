@@ -1,5 +1,6 @@
 //! Steps about crashes, pauses, clocks and timers.
 
+use super::marks::mark_kind;
 use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::build::{clocks, disks};
 use crate::request_tracker::NodeReply;
@@ -58,14 +59,17 @@ impl Executor<'_> {
         };
         match crash.operation {
             OperationRef::Number(operation) => {
-                self.driver
-                    .annotate(format_args!("crash node {process} at its storage operation {operation}"));
+                self.driver.annotate(
+                    mark_kind(step),
+                    format_args!("crash node {process} at its storage operation {operation}"),
+                );
                 self.driver.inject(&Fault::CrashAt { process, operation, when })?;
             }
             OperationRef::Coming(coming) => {
-                self.driver.annotate(format_args!(
-                    "crash node {process} at its storage operation {coming} from now"
-                ));
+                self.driver.annotate(
+                    mark_kind(step),
+                    format_args!("crash node {process} at its storage operation {coming} from now"),
+                );
                 self.driver.inject(&Fault::CrashAtComing { process, coming, when })?;
             }
         }

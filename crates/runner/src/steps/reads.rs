@@ -7,6 +7,7 @@ use seaworthy_checker::record::{self};
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::{Read, ReadAnswer, ReadKind, Step};
 use sim_core::ProcessId;
+use sim_core::record::MarkKind;
 
 /// Converts the kind of a read to the type that records use.
 pub(crate) const fn read_kind(kind: ReadKind) -> record::ReadKind {
@@ -27,7 +28,8 @@ impl Executor<'_> {
                 .driver
                 .impossible(format!("no node matches `{}` now, so none answers", read.at)));
         }
-        self.driver.annotate(format_args!("{} read on {}", kind.name(), self.listed(&nodes)));
+        self.driver
+            .annotate(MarkKind::Action, format_args!("{} read on {}", kind.name(), self.listed(&nodes)));
         let key = read.key.as_ref().and_then(|key| self.driver.memory.keys.get(key).copied());
         self.driver.sim.observer_mut().requests.track_reads(true);
         for node in &nodes {
@@ -65,7 +67,10 @@ impl Executor<'_> {
             None => format!("not answered within {}", read.within),
         });
         let what = self.driver.evaluator().value_read(node, read.key.as_ref()).filter(|_| index.is_some());
-        self.driver.annotate(format_args!("read on node {node}: {words}{}", what.unwrap_or_default()));
+        self.driver.annotate(
+            MarkKind::Action,
+            format_args!("read on node {node}: {words}{}", what.unwrap_or_default()),
+        );
         let failed = |at_least| {
             Err(self
                 .driver

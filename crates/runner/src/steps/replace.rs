@@ -5,6 +5,7 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::Members;
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Change, Crash, MemberChange, MemberChanges, Nodes, Propose, Replace, Step, Target};
+use sim_core::record::MarkKind;
 use sim_core::{ProcessId, VirtualTime};
 
 /// Why a replacement ends early.
@@ -44,10 +45,13 @@ impl Executor<'_> {
     pub(super) fn replace(&mut self, step: &Step, replace: &Replace) -> Result<(), Halt> {
         let old = self.one(step, &replace.node)?;
         let new = replace.with.as_ref().map_or(Ok(old), |with| self.one(step, with))?;
-        self.driver.annotate(format_args!(
-            "replace node {old} by node {new}{}",
-            if new == old { " with an empty disk" } else { "" }
-        ));
+        self.driver.annotate(
+            MarkKind::Action,
+            format_args!(
+                "replace node {old} by node {new}{}",
+                if new == old { " with an empty disk" } else { "" }
+            ),
+        );
         if let Some(why) = leader(&self.driver.sim)
             .filter(|_| !replace.may_fail)
             .and_then(|(_, it)| obstacle(&it.members, old, new))
@@ -67,7 +71,7 @@ impl Executor<'_> {
                 .driver
                 .impossible(format!("the replacement was not done within {}: {why}", replace.within)));
         }
-        self.driver.annotate(format_args!("the replacement is left half done: {why}"));
+        self.driver.annotate(MarkKind::Action, format_args!("the replacement is left half done: {why}"));
         Ok(())
     }
 

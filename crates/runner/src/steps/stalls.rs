@@ -1,5 +1,6 @@
 //! Steps that stall threads of programs.
 
+use super::marks::mark_kind;
 use crate::programs::point;
 use crate::steps::Lazy;
 use crate::{Executor, Halt};
@@ -21,7 +22,10 @@ impl Executor<'_> {
         let (list, point) = (self.listed(&nodes), Lazy(|| point(&planned)));
         let nth =
             Lazy(|| if stall.nth > 1 { format!(" (match {} from now)", stall.nth) } else { String::new() });
-        self.driver.annotate(format_args!("stall a thread of {list} for {}{point}{nth}", stall.span));
+        self.driver.annotate(
+            mark_kind(step),
+            format_args!("stall a thread of {list} for {}{point}{nth}", stall.span),
+        );
         for node in nodes {
             self.driver.stalls(node).plan(planned.clone());
         }
@@ -33,10 +37,13 @@ impl Executor<'_> {
         let (list, sites) = (self.listed(&nodes), stall.sites);
         let longest = stall.longest.unwrap_or_else(|| self.driver.scenario.raft.election_timeout.1.times(2));
         match sites {
-            Ratio::ZERO => self.driver.annotate(format_args!("end the random stalls of {list}")),
-            _ => self.driver.annotate(format_args!(
-                "stall threads of {list} at {sites} of the sites, for up to {longest}"
-            )),
+            Ratio::ZERO => {
+                self.driver.annotate(mark_kind(step), format_args!("end the random stalls of {list}"))
+            }
+            _ => self.driver.annotate(
+                mark_kind(step),
+                format_args!("stall threads of {list} at {sites} of the sites, for up to {longest}"),
+            ),
         }
         // Keyed by the verb, so that the step draws the same if its nodes are named in another way.
         let mut draws = self.driver.draws(&step.verb());

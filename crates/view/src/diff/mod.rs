@@ -136,6 +136,11 @@ impl Difference {
 /// different options do not diverge at their rules.
 #[must_use]
 pub fn agree(one: &(Stamp, Record), other: &(Stamp, Record)) -> bool {
+    if let (Some((_, text)), Some((_, other_text))) = (one.1.mark(), other.1.mark()) {
+        // An old trace does not know the kind of every mark.
+        return one.0 == other.0 && text == other_text;
+    }
+
     let are_directives = matches!((&one.1, &other.1), (Record::Declared { .. }, Record::Declared { .. }));
     one == other || (are_directives && one.0 == other.0)
 }

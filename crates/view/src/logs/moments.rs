@@ -1,7 +1,7 @@
 //! Selects the moments of a run that get a panel.
 
 use crate::About;
-use crate::marks::{END, is_caption};
+use crate::marks::{begins_check, scenario_note};
 use seaworthy_checker::record::{Note, Record, Role};
 use seaworthy_checker::violation::Violation;
 use sim_core::{ProcessId, Stamp};
@@ -82,13 +82,12 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
 fn chapters(lines: &[(Stamp, Record)], captions: &[String]) -> Vec<(usize, Moment<'static>)> {
     let mut chapters: Vec<(usize, Moment<'_>)> = Vec::new();
     for (index, (_, record)) in lines.iter().enumerate() {
-        let Record::Marked { text } = record else { continue };
-        let is_caption = captions.iter().any(|caption| is_caption(caption, text));
-        if let Some((_, last)) = chapters.last_mut().filter(|_| is_caption || text.starts_with(END)) {
+        let note = scenario_note(record, captions);
+        if let Some((_, last)) = chapters.last_mut().filter(|_| note.is_some() || begins_check(record)) {
             last.end = last.end.min(index);
         }
-        if is_caption {
-            chapters.push((index, Moment::new(lines.len(), text.clone())));
+        if let Some(text) = note {
+            chapters.push((index, Moment::new(lines.len(), text.to_string())));
         }
     }
     chapters

@@ -2,16 +2,13 @@
 
 use super::sentences::{Cause, Sentence, Shape, add, describe};
 use crate::describe::Words;
-use crate::marks::is_restart_with;
 use crate::notes::configuration;
 use crate::phrase::Phrase;
 use seaworthy_checker::record::wording::{Fields, joined};
 use seaworthy_checker::record::{Effect, Members, Note, Record, Role};
+use sim_core::record::MarkKind;
 use sim_core::{ProcessId, RecordKind, Stamp, VirtualTime, WriteId};
 use std::collections::BTreeMap;
-
-/// How the steps start that say no more than their effects.
-const PLAIN_STEPS: [&str; 5] = ["crash node", "restart node", "reboot node", "pause node", "resume node"];
 
 /// What brief sentences need from earlier records.
 pub(super) struct Brief {
@@ -141,10 +138,9 @@ impl Brief {
                 if matches!(record, Record::Booted { .. }) {
                     self.writes.retain(|(writer, _), _| writer != process);
                 }
-                let is_plain = |step: &Sentence| {
-                    PLAIN_STEPS.iter().any(|start| step.head.starts_with(start))
-                        && !is_restart_with(&step.head)
-                };
+                // These steps say no more than their effects.
+                let is_plain =
+                    |step: &Sentence| matches!(step.mark, Some(MarkKind::Lifecycle(_) | MarkKind::Reboot));
                 if let Some(step) = sentences.pop_if(|step| is_bare_step(step) && is_plain(step)) {
                     (new.number, new.cause) = (step.number, Cause::Step);
                 }
@@ -152,7 +148,7 @@ impl Brief {
             // The step says the same as the call.
             Record::Noted { note: Note::Call(_), .. } => {
                 if let Some(step) =
-                    sentences.pop_if(|step| is_bare_step(step) && step.head.contains(" calls "))
+                    sentences.pop_if(|step| is_bare_step(step) && step.mark == Some(MarkKind::Call))
                 {
                     (new.number, new.cause, new.weight) = (step.number, Cause::Step, step.weight);
                 }

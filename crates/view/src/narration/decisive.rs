@@ -1,13 +1,13 @@
 //! Finds the records that a violation is about. An explanation lists their events, however long the run is.
 
 use crate::describe::Words;
-use crate::marks::{END, is_check};
 use crate::records::Records;
 use core::cmp::Reverse;
 use seaworthy_checker::record::wording::{Fields, joined};
 use seaworthy_checker::record::{Action, BEGINNINGS, MessageFacts, Note, Record, Role};
 use seaworthy_checker::violation::{Facts, Property, Violation};
 use serde_json::Value;
+use sim_core::record::MarkKind;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,8 +66,8 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
             cause = if let Record::Delivered { id, .. } = record { Some(*id) } else { None };
         }
         match record {
-            Record::Marked { text } if text.starts_with(END) => keep_first(("end", 0, 0)),
-            Record::Marked { text } if !is_check(text) => keep_last(("step", 0, 0)),
+            Record::Captioned { kind: MarkKind::Liveness, .. } => keep_first(("end", 0, 0)),
+            _ if record.mark_kind().is_some_and(|kind| kind != MarkKind::Check) => keep_last(("step", 0, 0)),
             Record::Panicked { .. } => keep_last(("stop", node, 0)),
             Record::Crashed { process, .. } if is_named(*process) => keep_last(("crash", node, 0)),
             Record::Booted { process, life: 2.. } if is_named(*process) => keep_last(("restart", node, 0)),

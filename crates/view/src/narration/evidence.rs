@@ -49,7 +49,9 @@ impl<'a> Evidence<'a> {
         decisive: &BTreeSet<u64>,
         options: ExplainOptions<'_>,
     ) -> Self {
-        let is_event = |number: &u64| !matches!(run.up_to(*number).last(), Some((_, Record::Marked { .. })));
+        let is_event = |number: &u64| {
+            !matches!(run.up_to(*number).last(), Some((_, Record::Marked { .. } | Record::Captioned { .. })))
+        };
         let with_spanned = |stall: Stalled| {
             let spanned = decisive.iter().copied().filter(|it| stall.spans(*it)).filter(is_event).collect();
             (stall, spanned)

@@ -4,10 +4,10 @@ use super::aligned;
 use super::loops::Loop;
 use super::sentences::{Sentence, Weight};
 use crate::describe::Words;
-use crate::marks::END;
 use core::cmp::Reverse;
 use core::ops::RangeInclusive;
 use seaworthy_text::{time, width};
+use sim_core::record::MarkKind;
 use sim_core::{Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -114,7 +114,8 @@ impl Listing<'_> {
         } else {
             weights.iter_mut().rev().take(LAST_EVENTS).for_each(|weight| raise(weight, Weight::Great));
         }
-        let steps = self.sentences.iter().take_while(|sentence| !sentence.head.starts_with(END)).count();
+        let steps =
+            self.sentences.iter().take_while(|sentence| sentence.mark != Some(MarkKind::Liveness)).count();
         if is_minimal && steps <= MINIMAL_MAX {
             weights[..steps].fill(Some(Weight::Decisive));
         }

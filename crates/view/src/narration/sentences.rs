@@ -3,7 +3,6 @@
 use super::brief::Brief;
 use super::votes::Votes;
 use crate::describe::{Words, timer_name};
-use crate::marks::{is_check, needs_no_caption};
 use crate::phrase::{self, Phrase};
 use crate::program::{is_bookkeeping, note_in};
 use crate::records::Records;
@@ -12,6 +11,7 @@ use seaworthy_checker::record::timers::{HEARTBEAT, WAKE};
 use seaworthy_checker::record::wording::{Tense, death};
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, Role};
 use seaworthy_text::inert;
+use sim_core::record::MarkKind;
 use sim_core::{ProcessId, RecordKind, Stamp, TimerId, VirtualTime};
 
 /// What started an event.
@@ -69,6 +69,8 @@ pub(super) struct Sentence {
     /// Whether it is worth showing without an effect.
     stands: bool,
     pub(super) cause: Cause,
+    /// The kind of the mark that the head quotes, if any.
+    pub(super) mark: Option<MarkKind>,
     /// The different shapes of its records, in order.
     pub(super) shapes: Vec<Shape>,
     /// Whether it is a heartbeat or an acknowledgement that changes nothing.
@@ -96,7 +98,7 @@ pub(super) enum Weight {
 impl Weight {
     fn of(record: &Record) -> Self {
         match record {
-            Record::Marked { text } if is_check(text) => Self::Some,
+            Record::Captioned { kind: MarkKind::Check, .. } => Self::Some,
             Record::Noted { note, .. } => match note {
                 Note::Role { role: Role::Leader, .. }
                 | Note::Truncate { .. }
@@ -152,7 +154,7 @@ impl Sentence {
         stands: bool,
     ) -> Self {
         let cause = match record {
-            Record::Marked { .. } => Cause::Step,
+            Record::Marked { .. } | Record::Captioned { .. } => Cause::Step,
             Record::TimerFired { .. } => Cause::Timer,
             Record::Delivered { id, .. } => Cause::MessageFrom(id.from),
             _ => Cause::Other,
@@ -167,6 +169,7 @@ impl Sentence {
             phrases: Vec::new(),
             stands,
             cause,
+            mark: record.mark_kind(),
             shapes: vec![Shape::of(record)],
             is_routine: is_routine(record),
             names_actor: false,
@@ -246,8 +249,10 @@ pub(super) fn describe(
             begin(format!("write {} of {} fails ({error})", write.0, name(process)), Some(*process), true);
         }
         // A step describes its faults; deliveries and timers describe themselves.
-        Record::Marked { text } if needs_no_caption(text) => {}
-        Record::Marked { text } => begin(inert(text, words.ascii), None, true),
+        Record::Captioned { kind, .. } if kind.is_bookkeeping() => {}
+        Record::Marked { text } | Record::Captioned { text, .. } => {
+            begin(inert(text, words.ascii), None, true)
+        }
         Record::Noted { process, note: Note::Program(note) } => match **note {
             ref note if is_bookkeeping(note) => {}
             ProgramNote::Stalled(_) => {

@@ -4,14 +4,14 @@ use super::last_events;
 use super::row::{CRASHES, RESTARTS, Rank, Row, What, few};
 use crate::cluster::{Cluster, Standing};
 use crate::describe::Words;
-use crate::faults::verb;
-use crate::marks::{END, LIVE, is_check, is_restart_with, is_waiver, needs_no_caption};
+use crate::marks::begins_check;
 use crate::notes::configuration;
 use crate::program::stalls;
 use crate::records::Records;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
 use seaworthy_text::inert;
+use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,10 +37,8 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
     (0..lines.len()).for_each(|position| reader.take(position));
     let Reader { words, mut rows, .. } = reader;
     add_stalls(&mut rows, lines, &words, violation.is_some());
-    let is_passed =
-        |row: &Row| matches!(&lines[row.position].1, Record::Marked { text } if text.starts_with(LIVE));
-    let is_start =
-        |row: &Row| matches!(&lines[row.position].1, Record::Marked { text } if text.starts_with(END));
+    let is_passed = |row: &Row| lines[row.position].1.mark_kind() == Some(MarkKind::LivenessPassed);
+    let is_start = |row: &Row| begins_check(&lines[row.position].1);
     if let Some((start, passed)) = rows.iter().position(is_start).zip(rows.iter().position(is_passed))
         && start < passed
     {
@@ -49,7 +47,7 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
             violation.is_some_and(|position| !matches!(lines[position].1, Record::Declared { .. }));
         let (start, passed) = (rows[start].position, rows[passed].position);
         rows.retain(|Row { position, .. }| {
-            let is_waiver = matches!(&lines[*position].1, Record::Marked { text } if is_waiver(text));
+            let is_waiver = lines[*position].1.mark_kind() == Some(MarkKind::Waiver);
             *position <= start || *position == passed || *position > passed && has_failed || is_waiver
         });
     }
@@ -127,12 +125,26 @@ const fn is_scheduling(fault: &Fault) -> bool {
     )
 }
 
+/// Returns the text of a mark's row: a label for its kind, and the caption without the words that would repeat it.
+fn row_text(kind: MarkKind, caption: &str) -> String {
+    let without =
+        |start: &str, end: &str| caption.strip_prefix(start).unwrap_or(caption).trim_end_matches(end);
+
+    match kind {
+        MarkKind::Liveness => format!("liveness check: {}", without("end: ", ", then check liveness")),
+        MarkKind::LivenessPassed => format!("passed: {}", without("live: ", " and are quiet")),
+        MarkKind::FailedExpectation => caption.trim_start_matches("expectation: ").to_string(),
+        _ => caption.to_string(),
+    }
+}
+
 impl Reader<'_> {
     fn take(&mut self, position: usize) {
         let (stamp, record) = &self.lines[position];
         self.words.learn(record);
         let found = match record {
-            Record::Marked { text } => self.step(position, text),
+            Record::Marked { text } => self.step(position, MarkKind::Note, text),
+            Record::Captioned { kind, text } => self.step(position, *kind, text),
             Record::Injected { fault } => self.fault(position, fault),
             Record::Noted { process, note } => self.note(position, *process, note),
             Record::Delivered { id, facts } => {
@@ -177,10 +189,10 @@ impl Reader<'_> {
         Some(What::Nodes(vec![node], verb))
     }
 
-    fn step(&mut self, position: usize, text: &str) -> Option<(Rank, What)> {
+    fn step(&mut self, position: usize, kind: MarkKind, text: &str) -> Option<(Rank, What)> {
         self.delivered = None;
         let at = self.lines[position].0.at;
-        let is_next_step = |record: &Record| matches!(record, Record::Marked { text } if !is_waiver(text));
+        let is_next_step = |record: &Record| record.mark_kind().is_some_and(|kind| kind != MarkKind::Waiver);
         let is_of_step = |(stamp, record): &&(Stamp, Record)| stamp.at == at && !is_next_step(record);
         let records = self.lines[position + 1..].iter().take_while(is_of_step);
         self.described = position + 1 + records.clone().count();
@@ -194,33 +206,32 @@ impl Reader<'_> {
             Record::Injected { fault } => Some(fault),
             _ => None,
         });
-        let is_caption_of = |fault: &Fault| {
-            (text.starts_with(verb(fault)) && !is_restart_with(text)) || text.starts_with("reboot ")
+
+        let is_caption_of = |fault: &Fault| match kind {
+            MarkKind::Reboot => true,
+            MarkKind::RestartWithChanges => false,
+            kind => kind.describes(fault),
         };
-        let (rank, text) = if let Some(rest) = text.strip_prefix(END) {
-            (Rank::Major, format!("liveness check: {}", rest.trim_end_matches(", then check liveness")))
-        } else if let Some(rest) = text.strip_prefix(LIVE) {
-            (Rank::Major, format!("passed: {}", rest.trim_end_matches(" and are quiet")))
-        } else if needs_no_caption(text)
+        let is_redundant = kind.is_bookkeeping()
             || faults.clone().any(|fault| has_sentence(fault) && is_caption_of(fault))
-            || (text.starts_with("start an election ") && starts_election)
-        {
-            return None;
-        } else if let Some(failure) = text.strip_prefix("expectation: ") {
-            (Rank::Major, failure.to_string())
-        } else if is_check(text) {
-            (Rank::Check, text.to_string())
-        } else {
-            let is_fault = is_waiver(text) || faults.any(|fault| !is_scheduling(fault));
-            (if is_fault { Rank::Major } else { Rank::Step }, text.to_string())
+            || (kind == MarkKind::Trigger && starts_election);
+
+        let rank = match kind {
+            _ if is_redundant => return None,
+            MarkKind::Liveness
+            | MarkKind::LivenessPassed
+            | MarkKind::FailedExpectation
+            | MarkKind::Waiver => Rank::Major,
+            MarkKind::Check => Rank::Check,
+            _ if faults.any(|fault| !is_scheduling(fault)) => Rank::Major,
+            _ => Rank::Step,
         };
+        let text = row_text(kind, text);
         Some((rank, What::Text(inert(&text, self.words.ascii))))
     }
 
     fn fault(&self, position: usize, fault: &Fault) -> Option<(Rank, What)> {
-        let is_healing = self.rows.last().is_some_and(
-            |row| matches!(&self.lines[row.position].1, Record::Marked { text } if text.starts_with(END)),
-        );
+        let is_healing = self.rows.last().is_some_and(|row| begins_check(&self.lines[row.position].1));
         let what = match fault {
             Fault::Isolate { process, .. } => What::Nodes(vec![*process], ["is cut off", "are cut off"]),
             Fault::Reconnect { process } => {

@@ -1,7 +1,7 @@
 //! Finds the captions (`note`) among the marks of a run.
 
 use super::data::{Texts, number};
-use crate::marks::{END, is_caption};
+use crate::marks::{begins_check, scenario_note};
 use seaworthy_checker::record::Record;
 use seaworthy_text::escaped;
 
@@ -22,10 +22,9 @@ impl<'a> Captions<'a> {
     }
 
     pub(super) fn take(&mut self, at: usize, record: &Record, texts: &mut Texts) {
-        let Record::Marked { text } = record else { return };
-        let text = if self.written.iter().any(|caption| is_caption(caption, text)) {
+        let text = if let Some(text) = scenario_note(record, self.written) {
             escaped(text)
-        } else if text.starts_with(END) && !self.is_over && !self.rows.is_empty() {
+        } else if begins_check(record) && !self.is_over && !self.rows.is_empty() {
             self.is_over = true;
             EPILOGUE.to_string()
         } else {
@@ -43,7 +42,9 @@ mod tests {
         let captions: Vec<String> = captions.iter().map(ToString::to_string).collect();
         let (mut found, mut texts) = (Captions::new(&captions), Texts::of(0));
         for (index, text) in marks.iter().enumerate() {
-            found.take(index, &Record::Marked { text: (*text).into() }, &mut texts);
+            let mut record = Record::Marked { text: (*text).into() };
+            crate::upgrade_old_mark(&mut record, &captions);
+            found.take(index, &record, &mut texts);
         }
         found.rows
     }

@@ -1,6 +1,5 @@
 //! The kinds of record that the script tells apart: those of the simulator, and a few more.
 
-use crate::marks::needs_no_caption;
 use crate::program::is_bookkeeping;
 use seaworthy_checker::record::{Note, ProgramNote, Record};
 use sim_core::{Fault, RecordKind};
@@ -25,7 +24,7 @@ pub(super) fn kind(record: &Record, is_of_program: bool) -> i64 {
     let further = match record {
         Record::TimerSet { .. } | Record::TimerFired { .. } if is_of_program => Some(Kind::Bookkeeping),
         Record::Held { .. } | Record::Released { .. } | Record::WriteIssued { .. } => Some(Kind::Bookkeeping),
-        Record::Marked { text } if needs_no_caption(text) => Some(Kind::Bookkeeping),
+        Record::Captioned { kind, .. } if kind.is_bookkeeping() => Some(Kind::Bookkeeping),
         Record::Injected { fault } if is_scheduling(fault) => Some(Kind::Bookkeeping),
         Record::Noted { note, .. } => of_note(note),
         _ => None,

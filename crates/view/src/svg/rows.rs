@@ -22,7 +22,9 @@ pub(super) fn rows(events: &VecDeque<Event>, lines: &[(Stamp, Record)]) -> Vec<R
     for Event { head, actor, notes, .. } in events {
         if let Some(last) = rows.last_mut() {
             let is_step = last.notes.is_empty()
-                && last.heads.last().is_some_and(|index| matches!(lines[*index].1, Record::Marked { .. }));
+                && last.heads.last().is_some_and(|index| {
+                    matches!(lines[*index].1, Record::Marked { .. } | Record::Captioned { .. })
+                });
             let is_now =
                 |index: &usize| last.heads.last().is_some_and(|step| lines[*step].0.at == lines[*index].0.at);
             if is_step && head.is_none() && notes.first().is_some_and(is_now) {

@@ -61,8 +61,11 @@ impl Trace {
         self
     }
 
+    /// Adds a mark of the kind that its text has in an old trace.
     pub(crate) fn mark(&mut self, text: &str) -> &mut Self {
-        self.push(Record::Marked { text: text.to_string() })
+        let mut record = Record::Marked { text: text.to_string() };
+        crate::upgrade_old_mark(&mut record, &[]);
+        self.push(record)
     }
 
     pub(crate) fn fault(&mut self, fault: Fault) -> &mut Self {

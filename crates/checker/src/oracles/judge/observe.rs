@@ -66,6 +66,7 @@ impl Judge {
             | Record::WriteIssued { .. }
             | Record::Injected { .. }
             | Record::Marked { .. }
+            | Record::Captioned { .. }
             | Record::Sent { .. }
             | Record::Noted { .. }
             | Record::WriteDurable { .. } => {}
