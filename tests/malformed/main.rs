@@ -2,15 +2,10 @@
 //!
 //! In the texts below, `§` marks the position of the error. It is removed before the text is parsed.
 
-#[path = "malformed/beginnings.rs"]
 mod beginnings;
-#[path = "malformed/clients.rs"]
 mod clients;
-#[path = "malformed/faults.rs"]
 mod faults;
-#[path = "malformed/refused.rs"]
 mod refused;
-#[path = "malformed/typed.rs"]
 mod typed;
 
 use refused::{assert_reported, field_refused, refused, steps_refused};
@@ -477,7 +472,7 @@ fn other_encodings_than_utf_8_are_reported() {
 
 #[test]
 fn truncated_and_changed_files_never_panic() {
-    let good = include_str!("malformed/everything.json");
+    let good = include_str!("everything.json");
     Scenario::parse("everything.json", good).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
     // Looking for a better text takes time, so only some of the errors are reported in full.
     let report = |text: &str| {
