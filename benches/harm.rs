@@ -67,7 +67,8 @@ fn main() {
     let is_named = |name: &str| names.is_empty() || names.iter().any(|named| named == name);
     let lists =
         [("known", &Mutation::ALL[..]), ("fresh", &Mutation::FRESH), ("held_out", &Mutation::HELD_OUT)];
-    let (mut times, mut totals) = (Vec::new(), Vec::new());
+    let mut times = Vec::new();
+    let mut totals = Vec::new();
     println!("| bug | list | campaign 1 | campaign 2 | campaign 3 |\n|---|---|---|---|---|");
     for (list, bugs) in lists {
         let is_selected = |bug: &&Mutation| SELECTED.iter().any(|property| property.name() == bug.breaks());

@@ -111,7 +111,8 @@ fn check_limits() -> ExitCode {
 }
 
 fn speeds() {
-    let (base, one_key) = (many_keys(), one_key());
+    let base = many_keys();
+    let one_key = one_key();
     let appends = Shape { weights: [1, 1, 0, 4, 0], operations: 5_000, keys: 20, ..base.clone() };
     let few_values = Shape { unique: false, weights: [4, 3, 3, 0, 1], ..base.clone() };
     row("10 clients, 20 keys", &base, "certificate");
@@ -138,7 +139,9 @@ fn comparisons(count: u64, source: Source) {
     }
     println!("{count} histories ({source:?}) against the definition, no disagreement: {tally:?}");
     let long = count / 1_000;
-    let (mut decided, mut zones, mut linearizable) = (0u64, 0u64, 0u64);
+    let mut decided = 0u64;
+    let mut zones = 0u64;
+    let mut linearizable = 0u64;
     for (applied, truth) in (0..long).filter_map(compare_long) {
         decided += 1;
         zones += u64::from(applied);

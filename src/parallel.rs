@@ -39,7 +39,9 @@ pub fn in_order<R: Send>(
     std::thread::scope(|scope| {
         let _stops = StopsWhenDropped(&queue);
         for _ in 0..jobs {
-            let (sender, queue, work) = (sender.clone(), &queue, &work);
+            let sender = sender.clone();
+            let queue = &queue;
+            let work = &work;
             scope.spawn(move || {
                 let _stops = StopsWhenDropped(queue);
                 while let Some(index) = queue.next() {

@@ -55,7 +55,8 @@ impl Inputs {
         let path = self.directory.join(format!("trace-{records}.ndjson"));
         if !path.exists() {
             let scenario = self.calls(records / 100)?;
-            let (path, view) = (path.display().to_string(), "none".to_owned());
+            let path = path.display().to_string();
+            let view = "none".to_owned();
             let arguments = ["run".into(), scenario, "--trace".into(), path, "--view".into(), view];
             crate::measure::run(&self.program, &arguments, "")?;
         }
@@ -97,7 +98,8 @@ impl Inputs {
     pub(crate) fn history(&self, count: u64) -> io::Result<String> {
         let mut text = String::new();
         for number in 0..count {
-            let (client, key) = (number % 10, number / 2 % 20);
+            let client = number % 10;
+            let key = number / 2 % 20;
             let (op, value) = if number % 2 == 0 { ("put", number) } else { ("get", number - 1) };
             let called = if op == "put" { format!(r#","value":{value}"#) } else { String::new() };
             for (kind, value) in [("invoke", called), ("ok", format!(r#","value":{value}"#))] {

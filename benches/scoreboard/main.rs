@@ -166,7 +166,8 @@ mod scoreboard {
             let Shrunk { scenario, outcome, size, is_minimal, .. } =
                 shrink(scenario, scenario.seed.0, LIMITS).expect("the build has the bug")?;
             let property = outcome.violation()?.property;
-            let (deliveries, externals) = (size.deliveries, size.externals);
+            let deliveries = size.deliveries;
+            let externals = size.externals;
             Some(Self { scenario, property, deliveries, externals, is_minimal, took: begin.elapsed() })
         }
 

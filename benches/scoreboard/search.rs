@@ -71,7 +71,8 @@ pub(crate) struct Found {
 impl Field {
     /// Runs a campaign until it finds the bug.
     pub(crate) fn search(&self, mutation: Mutation, number: u64) -> Option<Found> {
-        let (mut done, mut index) = (0, 0);
+        let mut done = 0;
+        let mut index = 0;
         let mut guide = self.is_guided.then(|| Guide::new(number));
         while done < self.runs {
             let seed = run_seed(number, index);

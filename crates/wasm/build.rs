@@ -23,7 +23,8 @@ fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
 #[expect(clippy::disallowed_methods, reason = "Cargo talks to a build script through the environment")]
 #[expect(clippy::disallowed_types, reason = "another hash function only costs a compilation")]
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let (module, engine) = (Path::new("../../go"), Path::new("src/engine"));
+    let module = Path::new("../../go");
+    let engine = Path::new("src/engine");
     for input in [module, engine, Path::new("Cargo.lock")] {
         println!("cargo::rerun-if-changed={}", input.display());
     }

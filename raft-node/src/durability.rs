@@ -213,7 +213,8 @@ impl Durability {
     /// Messages of an earlier term are dropped: no node can use them, and a later write may have undone what
     /// they say.
     pub(crate) fn on_persisted(&mut self, id: PersistId, term: Term, out: &mut Outputs) -> bool {
-        let (durable, repairing) = (self.durable, self.repairing);
+        let durable = self.durable;
+        let repairing = self.repairing;
         if id == PersistId(0) {
             if let Some(last_index) = self.repairing.take() {
                 self.durable_index = last_index;

@@ -174,7 +174,8 @@ impl Bench {
             sim.request(ProcessId(0), Asked::Throw { balls });
             // Run for 10 ms first, until all buffers have their final size.
             sim.run_until(VirtualTime::ZERO.after(Span::from_millis(10)));
-            let (before, until) = (sim.stats().delivered, sim.now().after(Span::from_millis(count / balls)));
+            let before = sim.stats().delivered;
+            let until = sim.now().after(Span::from_millis(count / balls));
             let begin = Instant::now();
             sim.run_until(until);
             let took = begin.elapsed();

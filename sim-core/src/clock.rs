@@ -146,7 +146,8 @@ pub(crate) struct Clock {
 
 impl Clock {
     fn new(timers: usize) -> Self {
-        let (rate, since) = (Rate::Steady(MILLION), VirtualTime::ZERO);
+        let rate = Rate::Steady(MILLION);
+        let since = VirtualTime::ZERO;
         Self { rate, since, base: 0, offset: 0, targets: vec![0; timers], shown: Some(0) }
     }
 
@@ -202,7 +203,8 @@ impl Clock {
                 Rate::Steady(if ppm < 0 { MILLION - by } else { MILLION + by })
             }
             ClockChange::Wander { ppm, period } => {
-                let (by, period) = (u128::from(ppm), u128::from(period.nanos()));
+                let by = u128::from(ppm);
+                let period = u128::from(period.nanos());
                 Rate::Alternating([(MILLION + by, period / 2), (MILLION - by, period - period / 2)])
             }
             ClockChange::Ahead { by } => {

@@ -81,7 +81,8 @@ impl<P: Process> Effects<'_, P> {
     /// [keeps its order](crate::Simulation::keep_order) breaks: when it loses a message, or its receiver crashes.
     #[inline]
     pub fn take_reconnected(&mut self) -> Option<ProcessId> {
-        let (network, status) = (&mut self.world.network, &self.world.status);
+        let network = &mut self.world.network;
+        let status = &self.world.status;
         let works = |&(from, to): &(ProcessId, ProcessId)| {
             from == self.process && network.link(from, to).open && status[to.index()].up
         };

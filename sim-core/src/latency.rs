@@ -57,7 +57,8 @@ const fn quantile(remaining: u64, whole: u64) -> u64 {
 }
 
 const fn cube_root(value: u128) -> u64 {
-    let (mut low, mut high) = (0u128, 1u128 << 42);
+    let mut low = 0u128;
+    let mut high = 1u128 << 42;
     while low + 1 < high {
         let middle = (low + high) / 2;
         if middle * middle * middle <= value {

@@ -43,7 +43,8 @@ impl Ratio {
 
 impl fmt::Display for Ratio {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (percent, rest) = (self.0 / 10_000, self.0 % 10_000);
+        let percent = self.0 / 10_000;
+        let rest = self.0 % 10_000;
         if rest == 0 {
             write!(f, "{percent}%")
         } else {

@@ -10,7 +10,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Gives all messages in flight a new latency, unless they may be pinned, share a `fifo` link with one that is, or are
     /// on a link with a limited bandwidth.
     pub(crate) fn reschedule_messages(&mut self) {
-        let (network, arrivals) = (&self.world.network, self.world.fifo_arrivals());
+        let network = &self.world.network;
+        let arrivals = self.world.fifo_arrivals();
         let pinned = arrivals.keys().filter(|id| network.pinned(id, || true).is_some());
         let fixed: BTreeSet<_> = pinned.map(|id| (id.from, id.to)).collect();
         let is_free = |id: &MessageId| {

@@ -60,7 +60,8 @@ impl Stats {
     pub fn traffic(&self, from: Option<ProcessId>, kind: Option<u8>) -> Traffic {
         let mut total = Traffic::default();
         for (index, traffic) in self.by_sender.iter().enumerate() {
-            let (sender, of_kind) = (index / self.kinds, index % self.kinds);
+            let sender = index / self.kinds;
+            let of_kind = index % self.kinds;
             let wanted = from.is_none_or(|from| from.index() == sender);
             if wanted && kind.is_none_or(|kind| usize::from(kind) == of_kind) {
                 total.messages += traffic.messages;

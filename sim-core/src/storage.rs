@@ -176,7 +176,8 @@ impl<P: Process> World<P> {
         }
         disk.operations += 1;
         let number = disk.operations;
-        let (mut outcome, mut point) = (SyncOutcome::Honest, None);
+        let mut outcome = SyncOutcome::Honest;
+        let mut point = None;
         if disk.has_faults || disk.fsync != FsyncMode::Honest {
             point = disk.crash_point(number);
             if point.is_some_and(|point| point != CrashPoint::After) {
@@ -290,7 +291,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             disk.syncs.push_front(sync);
             return self.crash_process(process, Halt { operation, is_torn: point == Some(CrashPoint::Torn) });
         }
-        let (write, error) = (sync.id, DiskError::Device);
+        let write = sync.id;
+        let error = DiskError::Device;
         disk.end_sync(sync.number, sync.outcome);
         let (outcome, record) = match sync.outcome {
             SyncOutcome::Honest | SyncOutcome::Lie => (Ok(()), Record::WriteDurable { process, write }),
@@ -306,7 +308,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Notifies a process of the result of a sync, now or later.
     #[inline]
     fn report_sync(&mut self, process: ProcessId, sync: &Sync, outcome: Result<(), DiskError>) {
-        let (world, write) = (&mut self.world, sync.id);
+        let world = &mut self.world;
+        let write = sync.id;
         let Status { paused, life, .. } = world.status[process.index()];
         if !paused && sync.notice == Span::ZERO {
             return self.run_sync_handler(process, write, outcome);

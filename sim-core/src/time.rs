@@ -43,7 +43,8 @@ impl VirtualTime {
 impl fmt::Display for VirtualTime {
     /// Writes seconds with 3, 6 or 9 decimals, as many as are needed: `0.308s`, `1.000250s`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (seconds, nanos) = (self.0 / 1_000_000_000, self.0 % 1_000_000_000);
+        let seconds = self.0 / 1_000_000_000;
+        let nanos = self.0 % 1_000_000_000;
         if nanos % 1_000_000 == 0 {
             write!(f, "{seconds}.{:03}s", nanos / 1_000_000)
         } else if nanos % 1_000 == 0 {

@@ -317,7 +317,8 @@ impl From<String> for Wrong {
 impl From<serde_json::Error> for Wrong {
     /// The JSON reader sees only one line, so its message ends with a wrong line number. Removes it.
     fn from(error: serde_json::Error) -> Self {
-        let (message, column) = (error.to_string(), error.column());
+        let message = error.to_string();
+        let column = error.column();
         let place = format!(" at line {} column {column}", error.line());
         Self { column, message: shortened(message.strip_suffix(&place).unwrap_or(&message)) }
     }

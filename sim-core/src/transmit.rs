@@ -88,8 +88,10 @@ impl<P: Process> World<P> {
         }
         let fate = self.network.pinned(&id, || P::carries_data(message));
         let LinkQuality { fifo, corrupt, duplicate, reorder, bandwidth, .. } = link.quality;
-        let (drawn, lost) = (link.quality.latency.sample(block.0), link.quality.loss.happens(upper(block.1)));
-        let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);
+        let drawn = link.quality.latency.sample(block.0);
+        let lost = link.quality.loss.happens(upper(block.1));
+        let mut extra = Span::ZERO;
+        let mut condition = Condition::Intact;
         if (u64::from(duplicate.ppm() | reorder.ppm() | corrupt.ppm()) | bandwidth.bytes()) != 0
             && fate.is_none()
         {
@@ -103,7 +105,8 @@ impl<P: Process> World<P> {
                 return None;
             }
         };
-        let (due, slot) = (self.arrival(&id, latency, fifo), self.allocate());
+        let due = self.arrival(&id, latency, fifo);
+        let slot = self.allocate();
         self.queue.push(Key::new(due, lower(block.1), SLAB | slot));
         Some(Route { slot, stage: Stage::InFlight, condition })
     }
@@ -118,10 +121,12 @@ impl<P: Process> World<P> {
         message: &P::Message,
     ) -> (Span, Condition) {
         let quality = self.network.link(id.from, id.to).quality;
-        let (mut extra, mut condition) = (Span::ZERO, Condition::Intact);
+        let mut extra = Span::ZERO;
+        let mut condition = Condition::Intact;
         if !quality.bandwidth.is_unlimited() {
             let link = self.network.link_mut(id.from, id.to);
-            let (start, bytes) = (self.now.max(link.clogged_until), P::label(message).bytes.into());
+            let start = self.now.max(link.clogged_until);
+            let bytes = P::label(message).bytes.into();
             link.busy_until = link.busy_until.max(start).after(quality.bandwidth.time_for(bytes));
             extra = link.busy_until.since(start);
         }
@@ -153,7 +158,8 @@ impl<P: Process> World<P> {
         since: Option<u64>,
     ) {
         let slot = self.hold_slot(observer, id);
-        let (since, stage) = (since.unwrap_or(self.records), Stage::Held);
+        let since = since.unwrap_or(self.records);
+        let stage = Stage::Held;
         self.slab[slot as usize] = Scheduled::Message { id, message, stage, since, condition };
     }
 
@@ -184,7 +190,8 @@ impl<P: Process> World<P> {
         (id, message, condition): (MessageId, P::Message, Condition),
         tie: u32,
     ) -> u32 {
-        let (since, stage) = (self.records, Stage::InFlight);
+        let since = self.records;
+        let stage = Stage::InFlight;
         let slot = self.allocate();
         self.slab[slot as usize] = Scheduled::Message { id, message, stage, since, condition };
         self.queue.push(Key::new(due, tie, SLAB | slot));

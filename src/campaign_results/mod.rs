@@ -135,7 +135,8 @@ fn other_fields(one: Option<&Scenario>, other: Option<&Scenario>) -> Vec<String>
         Value::Object(fields) => fields,
         _ => Map::new(),
     };
-    let (one, other) = (fields(one), fields(other));
+    let one = fields(one);
+    let other = fields(other);
     let names: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
     let differing = names.into_iter().filter(|name| one.get(*name) != other.get(*name));
     differing.map(|name| format!("`{name}`")).collect()

@@ -182,7 +182,8 @@ fn another_build_is_recognized_if_both_are_known() {
 #[test]
 fn results_of_an_older_version_can_be_read_and_merged_with_each_other_only() {
     let own = text_of(SIM_VERSION, [(0, CHUNK), (1, CHUNK)]);
-    let (one, other) = (text_of(SIM_VERSION - 1, [(0, CHUNK)]), text_of(SIM_VERSION - 1, [(1, CHUNK)]));
+    let one = text_of(SIM_VERSION - 1, [(0, CHUNK)]);
+    let other = text_of(SIM_VERSION - 1, [(1, CHUNK)]);
     let read = |text: &str| CampaignResults::parse(text).expect("older versions are accepted");
     let mut merged = read(&one);
     merged.merge(read(&other)).expect("they have the same version");

@@ -123,7 +123,8 @@ mod tests {
     fn a_link_to_a_missing_file_remains_a_link() {
         let folder = std::env::temp_dir().join(format!("seaworthy-links-{}", std::process::id()));
         std::fs::create_dir_all(folder.join("there")).expect("the folder can be made");
-        let (first, second) = (folder.join("first"), folder.join("there/second"));
+        let first = folder.join("first");
+        let second = folder.join("there/second");
         std::os::unix::fs::symlink("there/second", &first).expect("links can be made");
         std::os::unix::fs::symlink("file", &second).expect("links can be made");
         replace(&first, "text").expect("the file can be written");

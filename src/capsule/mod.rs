@@ -101,7 +101,8 @@ pub struct MinimalReproduction {
 impl MinimalReproduction {
     fn of(shrunk: Shrunk) -> Option<Self> {
         let Shrunk { scenario, outcome, size, replays, is_minimal, .. } = shrunk;
-        let (violation, digest) = (outcome.violation()?.clone(), Fingerprint::of(&outcome));
+        let violation = outcome.violation()?.clone();
+        let digest = Fingerprint::of(&outcome);
         Some(Self { scenario, violation, digest, size, replays, one_minimal: is_minimal })
     }
 }

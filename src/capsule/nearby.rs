@@ -103,7 +103,8 @@ impl Capsule {
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn run_nearby(&self, number: u64) -> Result<Nearby, Unavailable> {
-        let (scenario, limits) = (self.nearby(number), self.limits());
+        let scenario = self.nearby(number);
+        let limits = self.limits();
         let outcome =
             Run::unchecked(&scenario).limits(limits).manner(Manner::AsNear(Nearest::Oldest)).run()?;
         if !self.breaks(&outcome) {
@@ -159,7 +160,8 @@ impl Capsule {
         let node = crate::execute::build::node_of(scenario);
         let keeps_timers =
             node.is_some_and(|node| node.declaration().program().is_some_and(|it| it.has_course_faults));
-        let (rarity, forces_elections) = (*draws.pick(&[2, 6, 100]), draws.coin() && !keeps_timers);
+        let rarity = *draws.pick(&[2, 6, 100]);
+        let forces_elections = draws.coin() && !keeps_timers;
         let scaled = |span: Span, draws: &mut RandomStream, least| {
             Span::from_nanos(span.nanos() / 100 * draws.between(least, 200) + 1)
         };

@@ -103,7 +103,8 @@ impl Capsule {
             bug.as_ref()
                 .map_or_else(|| "no injected bug".to_string(), |bug| format!("the injected bug {bug}"))
         };
-        let (own, other) = (&self.scenario.mutation, &reproduction.scenario.mutation);
+        let own = &self.scenario.mutation;
+        let other = &reproduction.scenario.mutation;
         let property = self.violation.property;
         if own != other {
             Err(format!("has {}, expected {} as in its `scenario`", named(other), named(own)))

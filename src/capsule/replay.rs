@@ -173,7 +173,8 @@ impl Capsule {
         if self.breaks(&whole) {
             return Ok(Replayed { answer: Answer::StillFails, outcome: whole });
         }
-        let (events, events_max) = (whole.stats.events, bound(&self.scenario));
+        let events = whole.stats.events;
+        let events_max = bound(&self.scenario);
         others.push((whole, events_max));
         // Expectations of a file depend on the run that it was written for, so they count only if one of them was the failure.
         let demands = self.violation.is_failed_step();
@@ -209,7 +210,8 @@ impl Capsule {
     fn follow(&self, scenario: &Scenario) -> Result<(Outcome, Option<usize>), Unavailable> {
         let scenario = self.expecting_nothing(scenario);
         let manner = Manner::AsNear(Nearest::Oldest);
-        let (mut done, mut stalls) = (Vec::new(), Stalls::default());
+        let mut done = Vec::new();
+        let mut stalls = Stalls::default();
         let outcome = Run::unchecked(&scenario)
             .limits(self.limits())
             .manner(manner)

@@ -86,7 +86,8 @@ pub(crate) fn save(
 pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> String {
     let Scenario { nodes, steps, .. } = &reproduction.scenario;
     let doubt = if reproduction.one_minimal { "" } else { "; a shorter one may exist" };
-    let (nodes, steps) = (counted(*nodes, "node"), counted(steps.len(), "step"));
+    let nodes = counted(*nodes, "node");
+    let steps = counted(steps.len(), "step");
     format!("{steps} on {nodes}, shrunk from a run of {}{doubt}", counted(capsule.violation.record, "record"))
 }
 

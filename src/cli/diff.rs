@@ -60,7 +60,8 @@ impl Reading {
 }
 
 pub(crate) fn diff(args: &Diff, output: &mut Output) -> Result<Exit, Failure> {
-    let (mut one, mut other) = (Reading::open(&args.one)?, Reading::open(&args.other)?);
+    let mut one = Reading::open(&args.one)?;
+    let mut other = Reading::open(&args.other)?;
     // Of the common records, only the last ones are kept.
     let mut common = 0;
     loop {

@@ -30,7 +30,8 @@ pub(crate) fn explore(args: &Explore, output: &mut Output) -> Result<Exit, Failu
     let bounds = bounds(args, &subject.scenario)?;
     let course = Course::of(&subject.scenario, subject.seed, subject.limits)?;
     if let Some(violation) = &course.violation {
-        let (property, at) = (violation.property, time(violation.at.nanos()));
+        let property = violation.property;
+        let at = time(violation.at.nanos());
         output.warn(&format!("note: the run itself violates {property} at {at}; `explain` shows how"));
     }
     let starts = starts(args, &course)?;
@@ -134,7 +135,8 @@ fn save<'a>(
         }),
     };
     if let Some(problem) = problem {
-        let (property, events) = (violation.property, counted(finding.events.len(), "event"));
+        let property = violation.property;
+        let events = counted(finding.events.len(), "event");
         let message =
             format!("the search saw a violation of {property} after {events}, but its scenario {problem}");
         return Err(Failure::new(Exit::NotReproduced, message));

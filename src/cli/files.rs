@@ -148,7 +148,8 @@ pub(crate) fn check(args: &Check, output: &mut Output) -> Result<Exit, Failure> 
 /// Returns the lines about spellings that only this program reads, to follow another line.
 fn spellings(text: &str) -> String {
     let line = |Spelling { line, column, found, regular }| {
-        let (found, regular) = (escaped(&short(&found)), escaped(&short(&regular)));
+        let found = escaped(&short(&found));
+        let regular = escaped(&short(&regular));
         format!("\n       line {line}, column {column}: write {regular} instead of {found}")
     };
     let lines: String = Scenario::irregular_spellings(text).into_iter().map(line).collect();

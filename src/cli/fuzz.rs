@@ -147,7 +147,9 @@ impl Plan<'_> {
     /// Runs a chunk, until it has `--max-fail` new failures or `clock` ends it.
     fn chunk(&self, number: u64, length: u64, clock: &Clock<'_>) -> Result<(Chunk, States), Unavailable> {
         let mut chunk = Chunk { number, runs: 0, tally: Tally::default(), failed: Vec::new() };
-        let (mut states, mut new, mut error) = (States::default(), 0, None);
+        let mut states = States::default();
+        let mut new = 0;
+        let mut error = None;
         let run = |offset| {
             let ran = (offset == 0 || !clock.is_urgent()).then(|| self.run(number * CHUNK + offset))?;
             interrupt::unless_abandoned(ran).transpose()
@@ -263,7 +265,8 @@ pub(crate) fn fuzz(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
 
 fn run_campaign(args: &Fuzz, output: &mut Output) -> Result<Exit, Failure> {
     if args.shard_index >= args.shard_count {
-        let (index, count) = (args.shard_index, args.shard_count);
+        let index = args.shard_index;
+        let count = args.shard_count;
         let what = format!("--shard-index {index}: expected less than --shard-count, which is {count}");
         return Err(Failure::new(Exit::Usage, what));
     }
@@ -401,7 +404,9 @@ fn run_chunks(
         clock.may_begin(position).then(|| plan.chunk(chunk, wanted.length(chunk), clock))
     };
     let mut progress = Progress::new(plan.bound.map(|bound| bound / args.shard_count), output);
-    let (mut runs, mut unknown, mut was_cut) = (results.runs(), None, false);
+    let mut runs = results.runs();
+    let mut unknown = None;
+    let mut was_cut = false;
     in_order(todo.count, args.jobs.count(), work, |_, result| {
         let (chunk, reached) = match result {
             Ok(done) => done,

@@ -83,7 +83,8 @@ fn for_this_program(option: Arg) -> Arg {
 pub(crate) fn command() -> Command {
     let mut command = Cli::command().name(program_name());
     let styles = command.get_styles().clone();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let header = styles.get_header();
+    let literal = styles.get_literal();
     let mut template = "{about-with-newline}{usage-heading} {usage}\n".to_string();
     for (heading, names) in GROUPS {
         template += &format!("\n{header}{heading}:{header:#}\n");

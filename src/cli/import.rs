@@ -45,7 +45,8 @@ pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure
     }
     // Violations are left to `check-events`: here only the leaders are printed.
     let judged = external::judge(events, ()).map_err(|error| bad(&error.message))?;
-    let (count, nodes) = (counted(events.list.len(), "event"), counted(events.header.count(), "node"));
+    let count = counted(events.list.len(), "event");
+    let nodes = counted(events.header.count(), "node");
     output.info(&format!("{count} from {nodes}: {}", judged.reigns.summary(&events.header)));
     if let Some(text) = unknown(&imported) {
         output.info(&text);

@@ -169,7 +169,8 @@ fn position(header: &Header, cause: Cause) -> String {
 }
 
 fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers: bool) -> String {
-    let (nodes, count) = (counted(header.nodes.len(), "node"), counted(judged.events, "event"));
+    let nodes = counted(header.nodes.len(), "node");
+    let count = counted(judged.events, "event");
     let mut lines = vec![format!("{} {path}  {nodes}, {count}, {}", word(exit), time(judged.ended.nanos()))];
     for (violation, cause) in judged.violations.iter().zip(&judged.causes) {
         let Violation { property, at, what, cause: why, .. } = violation;
@@ -200,7 +201,10 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
         lines.push(format!("  nodes: {}", names.collect::<Vec<_>>().join(", ")));
     }
     lines.push(format!("  leaders: {}", judged.reigns.summary(header)));
-    let (mut checked, mut in_part, mut idle, mut unchecked) = (vec![], vec![], vec![], vec![]);
+    let mut checked = vec![];
+    let mut in_part = vec![];
+    let mut idle = vec![];
+    let mut unchecked = vec![];
     for Checked { property, how } in &judged.properties {
         match how {
             How::Judged { times, but } => {

@@ -24,7 +24,8 @@ fn render_command(command: &clap::Command, page: &mut dyn Write) -> io::Result<(
     let mut command = command.clone().bin_name(&name).disable_help_flag(true);
     writeln!(page, ".SH \"{}\"", name.to_uppercase())?;
     verbatim(&command.render_usage().to_string(), page)?;
-    let (man, mut sections) = (Man::new(command.clone()), Vec::new());
+    let man = Man::new(command.clone());
+    let mut sections = Vec::new();
     man.render_description_section(&mut sections)?;
     man.render_options_section(&mut sections)?;
     for line in String::from_utf8_lossy(&sections).lines() {

@@ -142,7 +142,8 @@ pub(crate) fn focus(
 ) -> Option<RangeInclusive<u64>> {
     let at = violation.filter(|_| records > DRAWN_MAX && view == View::Table)?;
     let window = at.saturating_sub(AROUND).max(1)..=records.min(at + AROUND);
-    let (first, last) = (window.start(), window.end());
+    let first = window.start();
+    let last = window.end();
     output.info(&format!("records {first} to {last} of {records} are drawn; --view full draws more"));
     Some(window)
 }
@@ -274,7 +275,8 @@ impl Play<'_> {
         output: &mut Output,
     ) -> Result<(), Failure> {
         let Played { outcome, kept } = played;
-        let (is_wrong, lost) = (!outcome.verdict.as_expected(), nodes::warning());
+        let is_wrong = !outcome.verdict.as_expected();
+        let lost = nodes::warning();
         let has_warning = lost.is_some() || Warnings::of(outcome).is_urgent();
         if self.format != Format::Text || (output.quiet && !is_wrong && !has_warning) {
             return Ok(());

@@ -39,9 +39,11 @@ impl Suite<'_> {
 fn check_all(args: &Suite<'_>, junit: &mut junit::Report, output: &mut Output) -> Result<Exit, Failure> {
     let paths = files::find_capsules(args.files)?;
     let nodes = Nodes::for_any_file(args.node, output)?;
-    let (mut of_other_versions, mut next) = (0usize, None);
+    let mut of_other_versions = 0usize;
+    let mut next = None;
     let mut exits = Vec::new();
-    let (mut rows, mut written) = (Vec::new(), BTreeSet::new());
+    let mut rows = Vec::new();
+    let mut written = BTreeSet::new();
     for path in &paths {
         let watch = Watch::start();
         // An invalid capsule does not stop the others.

@@ -68,7 +68,8 @@ fn prepare<'a>(subject: &'a Subject, args: &'a Args, output: &mut Output) -> Res
         std::fs::write(path, saved.to_json()).map_err(|error| Failure::file(path, error))?;
         output.info(&format!("scenario written to {}", shown(path)));
     }
-    let (trace, html) = (args.trace.as_deref(), args.html.as_deref());
+    let trace = args.trace.as_deref();
+    let html = args.html.as_deref();
     Ok(Play { subject, trace, html, view: args.view, format: args.format, around: Some(AROUND) })
 }
 
@@ -120,7 +121,8 @@ pub(crate) fn compare(
     };
     let why = match (&subject.scenario.implementation, Fingerprint::of(outcome).check(&subject.run()?)) {
         (Some(node), Err(again)) => {
-            let (node, seed) = (escaped(node), Seed(outcome.seed));
+            let node = escaped(node);
+            let seed = Seed(outcome.seed);
             format!(
                 "{node} is not deterministic: seed {seed} gives two different runs: {again}\n  {DETERMINISM}"
             )

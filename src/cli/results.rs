@@ -45,7 +45,10 @@ pub(crate) fn read(path: &Path, output: &mut Output) -> Result<CampaignResults, 
 /// `is_edited`, the last line counts without it if it is whole.
 fn read_lines(path: &Path, mut source: impl BufRead, is_edited: bool) -> Result<(Reader, u64), Failure> {
     let bad = |error: &dyn Display| Failure::file(path, error);
-    let (mut reader, mut whole, mut line, mut is_known) = (Reader::default(), 0, Vec::new(), false);
+    let mut reader = Reader::default();
+    let mut whole = 0;
+    let mut line = Vec::new();
+    let mut is_known = false;
     loop {
         line.clear();
         match source.by_ref().take(LINE_MAX).read_until(b'\n', &mut line) {
@@ -128,7 +131,8 @@ impl ResultsFile {
                 let there = begun.campaign();
                 let is_of_another_build = campaign.is_of_another_build(there);
                 // The versions differ between builds, and are no reason to refuse.
-                let (sim_version, tool_version) = (there.sim_version, there.tool_version.clone());
+                let sim_version = there.sim_version;
+                let tool_version = there.tool_version.clone();
                 let same_version = Campaign { sim_version, tool_version, ..campaign.clone() };
                 let differences = same_version.differences(there);
                 if !differences.is_empty() {

@@ -71,7 +71,9 @@ fn run_files(args: &Run, junit: &mut junit::Report, output: &mut Output) -> Resu
         paths.iter().map(|path| open(path, args, &nodes, output)).collect::<Result<_, _>>()?;
     let mut totals = Totals::default();
     for (subject, reason) in &subjects {
-        let (scenario, file, watch) = (&subject.scenario, subject.replay.scenario.as_deref(), Watch::start());
+        let scenario = &subject.scenario;
+        let file = subject.replay.scenario.as_deref();
+        let watch = Watch::start();
         // A capsule or a seed is there to show its failure.
         let accepted = if args.no_accept || file.is_none() {
             Accepted::default()
@@ -142,7 +144,8 @@ fn run_one(
             sweep.print(!is_list, output)?;
         }
     } else {
-        let (trace, html) = (args.trace.as_deref(), args.html.as_deref());
+        let trace = args.trace.as_deref();
+        let html = args.html.as_deref();
         let play = Play { subject, trace, html, view, format: args.format, around: None };
         let played = play.play(output)?;
         sweep.add(played.outcome.clone())?;
@@ -193,7 +196,8 @@ impl Totals {
             output.line("")?;
             print_result(verdict, true, output)?;
         }
-        let (all, lost) = (counted(self.ran, "scenario"), nodes::warning());
+        let all = counted(self.ran, "scenario");
+        let lost = nodes::warning();
         if output.quiet && self.failed == 0 && lost.is_none() {
             return Ok(());
         }
@@ -230,7 +234,8 @@ fn open(
     nodes: &Nodes,
     output: &Output,
 ) -> Result<(Subject, Option<String>), Failure> {
-    let (is_alone, overrides) = (args.files == [path], &args.overrides);
+    let is_alone = args.files == [path];
+    let overrides = &args.overrides;
     let seed = seed_in(path).filter(|_| is_alone);
     let is_capsule = is_alone && FileKind::of(path) == Some(FileKind::Capsule);
     if (is_capsule || seed.is_some()) && (args.seed.is_some() || args.seeds.is_some()) {

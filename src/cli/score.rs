@@ -164,7 +164,8 @@ fn nodes(
         Ok(node)
     };
     let project = super::project::Project::open(args.project.as_deref(), output)?;
-    let (mut started, mut nodes) = (Vec::new(), Vec::new());
+    let mut started = Vec::new();
+    let mut nodes = Vec::new();
     for command in &args.node_command {
         started.push(register(super::nodes::start(command, args.node_timeout)?)?);
     }
@@ -239,7 +240,8 @@ fn add_contenders(
 /// Runs all seeds, or those up to the first that fails.
 fn measure(trial: &Trial, args: &ScoreArgs) -> Result<Score, Failure> {
     let seeds = &args.seeds.0;
-    let (mut sum, mut ended) = (Sample::default(), None);
+    let mut sum = Sample::default();
+    let mut ended = None;
     let run = |index| Some(trial.run(seeds.start + index));
     in_order(seeds.end - seeds.start, args.jobs.count(), run, |_, result| {
         match result {

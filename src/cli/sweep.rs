@@ -159,7 +159,8 @@ impl<'a> Sweep<'a> {
 
     /// Returns the verdict on all runs, without the warnings.
     fn verdict(&self) -> String {
-        let (scenario, runs) = (&self.subject.scenario, self.runs());
+        let scenario = &self.subject.scenario;
+        let runs = self.runs();
         let name = escaped(&report::title(scenario));
         let failure = |(property, count): (&&str, &u64)| {
             let what = if *property == NOTHING { "without the demanded violation" } else { property };

@@ -169,7 +169,8 @@ impl Recording {
             };
             wrong.iter().map(why).collect::<Vec<_>>().join("; ").replace('\n', " ")
         })?;
-        let (mut left_out, mut records) = (Vec::new(), 0);
+        let mut left_out = Vec::new();
+        let mut records = 0;
         loop {
             // Both runs keep the same part, so that they can be compared.
             let part = Part::Since(*self.range().start());
@@ -221,7 +222,8 @@ impl Recording {
             };
             (0..recording.lines().len()).filter(|index| !is_said(index)).collect::<Vec<_>>()
         };
-        let (ones, others) = (happened(self), happened(other));
+        let ones = happened(self);
+        let others = happened(other);
         let is_same = |(one, two): &(&usize, &usize)| {
             let ((one, left), (two, right)) = (&self.lines()[**one], &other.lines()[**two]);
             one.at == two.at && left == right

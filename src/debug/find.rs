@@ -75,7 +75,8 @@ impl Recording {
     #[must_use]
     pub fn moments_of(&self, predicate: &Predicate) -> Vec<usize> {
         let mut moments = Vec::new();
-        let (mut event, mut held) = (0, false);
+        let mut event = 0;
+        let mut held = false;
         let look = |inspection: &Inspection<'_>| {
             if inspection.asking.sim.records() >= self.seen(event) {
                 let holds = inspection.asking.holds(predicate);

@@ -91,7 +91,8 @@ impl Inspector<'_> {
     pub(super) fn log(self, node: ProcessId, count: u64) -> String {
         let picture = self.recording.picture(self.event);
         let node_state = &picture.mirror.nodes[node.index()];
-        let (first, last) = (node_state.log.base() + 1, node_state.log.last_index());
+        let first = node_state.log.base() + 1;
+        let last = node_state.log.last_index();
         if first > last {
             return format!("  the log of node {node} is empty after index {}\n", node_state.log.base());
         }
@@ -127,7 +128,8 @@ impl Inspector<'_> {
         let picture = self.recording.picture(self.event);
         let node_state = &picture.mirror.nodes[node.index()].durable;
         let file = |file| {
-            let (all, durable) = (world.file(node, file).len(), world.durable_file(node, file).len());
+            let all = world.file(node, file).len();
+            let durable = world.durable_file(node, file).len();
             if all == durable { format!("{all} bytes") } else { format!("{all} bytes, {durable} durable") }
         };
         let vote = node_state.vote.map_or_else(|| "none".to_string(), |vote| format!("node {vote}"));
@@ -254,7 +256,8 @@ impl Inspector<'_> {
                 () if world.is_held(from, to) => "held",
                 () => "open",
             };
-            let (one, other) = (self.recording.name(from), self.recording.name(to));
+            let one = self.recording.name(from);
+            let other = self.recording.name(to);
             let _ = writeln!(out, "  {one} → {other}: {state}; {}", quality(&world.quality(from, to)));
         }
         let links = [(from, to), (to, from)];

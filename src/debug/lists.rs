@@ -28,7 +28,8 @@ impl Inspector<'_> {
             () if is_here => BOLD,
             () => PLAIN,
         };
-        let (number, at) = (format!("#{}", head.number), time(head.at.nanos()));
+        let number = format!("#{}", head.number);
+        let at = time(head.at.nanos());
         vec![
             (style, (if is_here { "►" } else { "" }).to_string()),
             (DIM, number),
@@ -58,7 +59,8 @@ impl Inspector<'_> {
 
     /// Lists all records of the event.
     pub(super) fn records(self) -> String {
-        let (end, count) = (self.recording.end(self.event), self.recording.records(self.event).len());
+        let end = self.recording.end(self.event);
+        let count = self.recording.records(self.event).len();
         let side = self.recording.side("");
         let rows = words(&side, end - count..end);
         let rows = rows.iter().map(|described| {

@@ -155,7 +155,8 @@ impl Course {
         while self.events.front().is_some_and(|event| event.seen <= *kept.start()) && self.events.len() > 1 {
             self.events.pop_front();
         }
-        let (at, is_done) = (sim.now(), inspection.is_done);
+        let at = sim.now();
+        let is_done = inspection.is_done;
         match self.events.back_mut() {
             Some(last) if last.end == end => last.is_done |= (last.under, last.at) == (under, at) && is_done,
             Some(last) if last.seen >= *kept.end() => {}
@@ -228,7 +229,8 @@ impl Recording {
 
     /// Returns the last record up to a time, or 0 if there is none. Runs the scenario again if that record is not kept.
     pub(super) fn record_at(&self, at: VirtualTime) -> u64 {
-        let (dropped, kept) = (self.kept.past.last(), self.lines());
+        let dropped = self.kept.past.last();
+        let kept = self.lines();
         let last = kept.last().map_or(dropped, |(stamp, _)| *stamp);
         if at >= dropped.at && (at < last.at || self.is_end_kept()) {
             return dropped.number + kept.partition_point(|(stamp, _)| stamp.at <= at) as u64;
@@ -258,8 +260,8 @@ impl Recording {
 
     /// Returns the HTML report of the records that are kept.
     pub(super) fn report(&self) -> String {
-        let (about, mut page) =
-            (crate::report::about(&self.scenario, &self.outcome, String::new(), None), Vec::new());
+        let about = crate::report::about(&self.scenario, &self.outcome, String::new(), None);
+        let mut page = Vec::new();
         self.kept().page(&about, &mut page).expect("memory can be written");
         String::from_utf8(page).expect("a report is UTF-8")
     }

@@ -125,7 +125,8 @@ fn widths(rows: &[Vec<Cell>]) -> Vec<usize> {
 
 /// Returns the state of a node as cells.
 fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
-    let (mirror, mark) = (&picture.mirror.nodes[node.index()], picture.cluster.mark(node));
+    let mirror = &picture.mirror.nodes[node.index()];
+    let mark = picture.cluster.mark(node);
     let last = |log: &crate::cluster_state::LogState| log.last_index().to_string();
     let is_up = !matches!(mark.standing, Standing::Absent | Standing::Down);
     let alive = |text: String| if is_up { text } else { "-".to_string() };

@@ -41,7 +41,8 @@ impl Snapshots {
 fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
     // A copy of a program costs far more than one of its events.
     let reach = if recording.has_programs() { 0 } else { AROUND };
-    let (first, last) = (event.saturating_sub(reach), recording.last().min(event + reach));
+    let first = event.saturating_sub(reach);
+    let last = recording.last().min(event + reach);
     let mut next = first;
     let mut kept = BTreeMap::new();
     let look = |inspection: &Inspection<'_>| {

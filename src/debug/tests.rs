@@ -158,7 +158,8 @@ fn the_first_pending_event_happens_next() {
         .chain(drawn().take(3))
         .map(|recording| (super::Snapshots::default(), recording))
     {
-        let (snapshots, recording) = (&mut worlds_of.0, &worlds_of.1);
+        let snapshots = &mut worlds_of.0;
+        let recording = &worlds_of.1;
         let mut met = 0;
         // Step forwards, then backwards.
         let events: Vec<usize> =
@@ -248,7 +249,8 @@ fn a_saved_branch_has_the_same_digest() {
 #[test]
 fn every_branch_can_be_saved_and_reproduced() {
     let mut stream = RandomStream::new(3, "moments", 0);
-    let (mut saved_ever, mut broken) = (0, 0);
+    let mut saved_ever = 0;
+    let mut broken = 0;
     for recording in drawn() {
         for _ in 0..4 {
             let event = usize::try_from(stream.below(recording.count() as u64)).unwrap();
@@ -354,7 +356,8 @@ fn equal_commands_give_equal_answers_and_moves_can_be_undone() {
         "breaks",
         "help",
     ];
-    let (mut one, mut other) = (session(NESTED), session(NESTED));
+    let mut one = session(NESTED);
+    let mut other = session(NESTED);
     for line in script {
         let reply = one.execute(line);
         assert_eq!(reply, other.execute(line), "{line}");

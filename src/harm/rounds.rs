@@ -174,7 +174,8 @@ impl<'a> Rounds<'a> {
     /// Sends a new value to a node. A client appends it, so that any later read shows its loss.
     fn write(&mut self, node: u16) {
         self.writes += 1;
-        let (to, value) = (Target::Node(node), format!("w{}", self.scenario.steps.len() + self.writes));
+        let to = Target::Node(node);
+        let value = format!("w{}", self.scenario.steps.len() + self.writes);
         self.steps.push(if self.has_clients {
             let append = Operation::Append(KeyValue { key: KEY.parse().expect("it is a key"), value });
             let client = format!("writer{}", self.writes % CLIENTS).parse().expect("it is a name");

@@ -50,7 +50,8 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
 
 /// Returns the number of stalls in the run of a program, the stack with which a node ended, and the goroutines at a failure.
 fn program_json(outcome: &Outcome) -> Value {
-    let (mut stack, mut goroutines) = (None, Vec::new());
+    let mut stack = None;
+    let mut goroutines = Vec::new();
     for (_, record) in &outcome.happened.evidence {
         let Record::Noted { process, note: Note::Program(note) } = record else { continue };
         match &**note {
@@ -81,8 +82,10 @@ pub(crate) fn with_recognition(mut fields: Value, recognition: Option<&crate::re
 
 /// Returns the service figures of a whole run. A figure is null if there was nothing to measure.
 fn service_json(outcome: &Outcome) -> Value {
-    let (stats, service) = (&outcome.happened, &outcome.happened.service);
-    let (mut messages, mut bytes) = (0, 0);
+    let stats = &outcome.happened;
+    let service = &outcome.happened.service;
+    let mut messages = 0;
+    let mut bytes = 0;
     for (kind, _) in (0u8..).zip(MESSAGE_KINDS).filter(|(_, name)| !name.starts_with("Client")) {
         let traffic = outcome.stats.traffic(None, Some(kind));
         messages += traffic.messages;

@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 /// Returns the timeouts, and the options that differ from their defaults. A minimal reproduction has only those that it needs.
 pub(super) fn options(scenario: &Scenario) -> Vec<String> {
-    let (own, usual) = (json!(scenario), json!(Scenario::new("usual", scenario.nodes)));
+    let own = json!(scenario);
+    let usual = json!(Scenario::new("usual", scenario.nodes));
     let is_needed = |name: &str| {
         ["election_timeout", "heartbeat"].contains(&name)
             || name == "clock_drift_max" && scenario.raft.lease_reads

@@ -37,7 +37,9 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Op
     } else {
         title(scenario)
     };
-    let (name, seed, end) = (escaped(&name), Seed(outcome.seed), time(outcome.at.nanos()));
+    let name = escaped(&name);
+    let seed = Seed(outcome.seed);
+    let end = time(outcome.at.nanos());
     let ended = |word: &str| format!("{word} {name}  seed {seed}  ended at {end}");
     let mut lines = match (outcome.verdict, outcome.violation()) {
         (Verdict::Passed, _) | (Verdict::Failed, None) => vec![ended(outcome.verdict.word())],
@@ -85,7 +87,8 @@ fn failure(
     location: Option<&str>,
 ) -> Vec<String> {
     let Violation { property, record, at, cause, .. } = violation;
-    let (node, seed) = (scenario.implementation.as_deref(), Seed(outcome.seed));
+    let node = scenario.implementation.as_deref();
+    let seed = Seed(outcome.seed);
     let subject = match node {
         // Its seed is not the one that the search printed.
         _ if scenario.name == format!("shrunk_{property}") => on_node("in the minimal reproduction", node),
@@ -117,7 +120,8 @@ const DETAILS_MAX: usize = 9;
 
 /// Returns what is wrong as indented lines: the headline if it says more, and the details.
 pub(crate) fn finding(violation: &Violation) -> Vec<String> {
-    let (headline, details) = (violation.headline(), violation.details());
+    let headline = violation.headline();
+    let details = violation.details();
     let mut lines: Vec<&str> = details.lines().map(str::trim_start).collect();
     if lines.len() > DETAILS_MAX {
         // Of a history, the last calls are those that contradict the others.

@@ -120,7 +120,8 @@ impl Scorecard {
 
     /// Adds a contender. A label that is taken gets a number.
     pub fn add(&mut self, mut contender: Contender) {
-        let (label, mut number) = (contender.label.clone(), 1);
+        let label = contender.label.clone();
+        let mut number = 1;
         while self.contenders.iter().any(|other| other.label == contender.label) {
             number += 1;
             contender.label = format!("{label} ({number})");

@@ -89,7 +89,8 @@ fn scales(card: &Scorecard) -> [u64; TITLES.len()] {
         .situations
         .iter()
         .flat_map(|one| card.contenders.iter().flat_map(|each| each.figures(&one.name)));
-    let (mut largest, mut factors) = ([1; TITLES.len()], [1; TITLES.len()]);
+    let mut largest = [1; TITLES.len()];
+    let mut factors = [1; TITLES.len()];
     for (index, cell) in all.flat_map(|figures| figures.cells().into_iter().enumerate()) {
         match cell {
             Cell::Number(number) => largest[index] = number.max(largest[index]),

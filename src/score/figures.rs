@@ -86,7 +86,8 @@ impl Cell {
 
 impl Figures {
     pub(super) fn of(sum: &Sample) -> Self {
-        let (runs, latencies) = (sum.runs.max(1), &sum.service.latencies);
+        let runs = sum.runs.max(1);
+        let latencies = &sum.service.latencies;
         let rate =
             (u128::from(latencies.count()) * 1_000_000_000_000).checked_div(sum.duration.nanos().into());
         Self {

@@ -14,7 +14,8 @@ const LABEL: usize = WIDTH - CELL * HEADINGS.len();
 pub fn table(card: &Scorecard, columns: usize, ascii: bool) -> Vec<String> {
     let columns = columns.clamp(LABEL + CELL, WIDTH);
     let figures: Vec<usize> = (0..HEADINGS.len()).collect();
-    let (mut lines, mut notes) = (Vec::new(), Vec::new());
+    let mut lines = Vec::new();
+    let mut notes = Vec::new();
     for shown in figures.chunks((columns - LABEL) / CELL) {
         let rows;
         (rows, notes) = part(card, shown, columns, ascii);

@@ -27,7 +27,8 @@ impl Trial {
         let asked = situation.scenario(variant).map_err(|why| format!("{why} (in {})", situation.name()))?;
         let mut scenario = asked.clone();
         adapt(&mut scenario, node);
-        let (wanted, kept) = (json!(asked.raft), json!(scenario.raft));
+        let wanted = json!(asked.raft);
+        let kept = json!(scenario.raft);
         let changed = wanted.as_object().into_iter().flatten().filter(|(key, value)| kept[key] != **value);
         let mut ignored: Vec<String> = changed.map(|(key, _)| key.clone()).collect();
         ignored.extend((asked.workload != scenario.workload).then(|| "workload.reads".to_owned()));

@@ -76,7 +76,8 @@ pub(super) fn as_steps(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 
 /// Adds the deliveries of client requests to a timed plan.
 fn with_requests(plan: &Plan, log: &ClientLog) -> Plan {
-    let (clients, mut plan) = (Clients::of(&plan.header), plan.clone());
+    let clients = Clients::of(&plan.header);
+    let mut plan = plan.clone();
     let requests = log.asked.iter().map(|(stamp, id, ..)| Event {
         at: since_begin(stamp.at),
         step: Step::DeliverOne(delivery_of(&clients, id)),

@@ -46,8 +46,8 @@ pub(super) fn as_initial_state(
     }
     let until = reducer.observe_run(scenario, Until { cluster, last: ending.number })?;
     let nodes = &until.cluster.nodes;
-    let (in_memory, on_disk) =
-        (initial_states(scenario, nodes, in_memory), initial_states(scenario, nodes, on_disk));
+    let in_memory = initial_states(scenario, nodes, in_memory);
+    let on_disk = initial_states(scenario, nodes, on_disk);
     let who = [members(nodes), scenario.members.clone()];
     let mut candidates = Vec::new();
     for initial in [in_memory, on_disk] {

@@ -201,7 +201,8 @@ fn value(options: &impl Serialize) -> Value {
 
 /// Returns the names of the fields that differ from their defaults, in order.
 fn changed_fields<O: Serialize>(options: &O, default: &O) -> Vec<String> {
-    let (own, default) = (value(options), value(default));
+    let own = value(options);
+    let default = value(default);
     let fields = own.as_object().into_iter().flatten();
     fields.filter(|(key, field)| default.get(key) != Some(field)).map(|(key, _)| key.clone()).collect()
 }
@@ -219,7 +220,8 @@ fn lower<O: Serialize + DeserializeOwned>(options: &mut O, key: &str, by: u64) {
 
 /// Resets one field to its default.
 fn reset_field<O: Serialize + DeserializeOwned>(options: &mut O, default: &O, key: &str) {
-    let (mut own, default) = (value(options), value(default));
+    let mut own = value(options);
+    let default = value(default);
     if let Some(fields) = own.as_object_mut() {
         match default.get(key) {
             Some(field) => fields.insert(key.to_string(), field.clone()),

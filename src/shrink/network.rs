@@ -80,7 +80,8 @@ const fn pinned(pin: MessagePin) -> Step {
 
 /// Replaces all pins of one kind of message on one link by the first of them, which then means every such message of its term.
 pub(super) fn fewer_pins(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    let (before, mut index) = (plan.events.len(), 0);
+    let before = plan.events.len();
+    let mut index = 0;
     while let Some(event) = plan.events.get(index) {
         if let Step::Pin(Pin::Message(pin)) = &event.step {
             let all = MessagePin { nth: None, ..pin.clone() };

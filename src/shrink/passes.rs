@@ -187,7 +187,8 @@ fn shrink_messages(search: &mut Search<'_>) {
     if plan.form == Form::ByHand || size.deliveries > DELIVERIES_MAX {
         return;
     }
-    let (scenario, limits) = (plan.scenario(), search.no_longer());
+    let scenario = plan.scenario();
+    let limits = search.no_longer();
     let Some(run) = search.reducer.record(&scenario, limits) else { return };
     let by_hand = forms(&scenario, &run).into_iter().filter(|plan| plan.form == Form::ByHand).collect();
     search.run = run;

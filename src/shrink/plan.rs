@@ -242,7 +242,9 @@ pub(super) fn delivery_of(clients: &Clients, id: &MessageId) -> DeliverOne {
 
 /// Returns the settings for a scenario whose deliveries and timers are steps. A liveness check keeps the network of the file.
 pub(super) fn header_by_hand(scenario: &Scenario, property: Property) -> Scenario {
-    let (steps, pins, expect) = (Vec::new(), Vec::new(), Expect::Pass);
+    let steps = Vec::new();
+    let pins = Vec::new();
+    let expect = Expect::Pass;
     let header = Scenario { steps, pins, expect, ..scenario.clone() };
     match header.end {
         End::Live(_) if property.needs_live_end() => header,
@@ -339,8 +341,8 @@ impl Recorder {
     pub(super) fn counts(&self, last: u64) -> (u64, u64) {
         let until = || self.seen.iter().filter(move |(number, _)| *number <= last);
         let count = |is: fn(&What) -> bool| until().filter(|(_, seen)| is(&seen.what)).count() as u64;
-        let (deliveries, timers) =
-            (count(|what| matches!(what, What::Message(_))), count(|what| matches!(what, What::Timer(..))));
+        let deliveries = count(|what| matches!(what, What::Message(_)));
+        let timers = count(|what| matches!(what, What::Timer(..)));
         if self.is_cut(last) {
             (deliveries + self.beyond.0, timers + self.beyond.1)
         } else {

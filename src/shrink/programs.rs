@@ -41,7 +41,8 @@ const POLISH: &[Simplify] =
 
 /// Simplifies a plan with the budget that is allowed now, and leaves a part of it for the checks of the result.
 pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, stalls: &[Stalled]) {
-    let (began, all) = (reducer.budget.events, reducer.budget.left());
+    let began = reducer.budget.events;
+    let all = reducer.budget.left();
     // What a phase leaves goes to the next one.
     let allow_until = |reducer: &mut Reducer, percent: u64| {
         reducer.budget.allow((began + all / 100 * percent).saturating_sub(reducer.budget.events));

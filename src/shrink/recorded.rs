@@ -44,7 +44,8 @@ impl Recorded {
     }
 
     fn run_in(manner: Manner, scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
-        let (mut recorder, mut done) = (Recorder::of(scenario), Vec::new());
+        let mut recorder = Recorder::of(scenario);
+        let mut done = Vec::new();
         let run = Run::unchecked(scenario).seed(seed).limits(limits).manner(manner);
         let outcome = run.log(&mut done).observer(&mut recorder).run()?;
         let begins_with = disks::size(scenario);

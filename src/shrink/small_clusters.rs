@@ -85,7 +85,8 @@ fn beginning(has_snapshots: bool, draws: &mut RandomStream) -> InitialState {
     match draws.below(5) {
         0 => state.term = Some(draws.between(1, 5)),
         1 => {
-            let (count, term) = (draws.between(1, 2), draws.between(1, 2));
+            let count = draws.between(1, 2);
+            let term = draws.between(1, 2);
             state.log = (0..count).map(|_| InitialEntry { term, command: None }).collect();
         }
         _ => {}

@@ -116,7 +116,8 @@ mod tests {
                 format!(r#""nodes": 2, "{side}": "Lock", "at": "a.go:7", "nth": 3, "for": "{span}""#);
             event(at, &format!(r#"{{ "stall": {{ {fields} }} }}"#))
         };
-        let (campaign, heal) = (event(0, r#"{ "campaign": 2 }"#), |at| event(at, r#""heal""#));
+        let campaign = event(0, r#"{ "campaign": 2 }"#);
+        let heal = |at| event(at, r#""heal""#);
         let random = event(0, r#"{ "stall_randomly": { "nodes": 2, "sites": "5%" } }"#);
         let mut events = vec![random, campaign.clone(), heal(99), heal(100)];
         write_out(&mut events, &[stalled(1, 0), stalled(5, 100), stalled(9, 100)], 8, Some(stamp(7, 120)));

@@ -55,7 +55,8 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 
 /// Removes or rounds each pause, with few attempts for each: first with all later events moved too, and then without them.
 pub(super) fn rounded(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    let (mut changed, mut index) = (false, 0);
+    let mut changed = false;
+    let mut index = 0;
     while let Some(pause) = pauses(plan).get(index).copied().filter(|_| plan.form != Form::Written) {
         let mut some = pauses(plan);
         let choices = (pause > Span::ZERO).then_some(Span::ZERO).into_iter().chain(rounder(pause));
@@ -75,7 +76,8 @@ pub(super) fn rounded(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 
 /// Returns the nearest spans with one, two and three significant digits, as far as `span` has more.
 pub(super) fn rounder(span: Span) -> Vec<Span> {
-    let (nanos, digits) = (span.nanos(), span.nanos().checked_ilog10().unwrap_or(0));
+    let nanos = span.nanos();
+    let digits = span.nanos().checked_ilog10().unwrap_or(0);
     let units = (0..3).filter_map(|more| digits.checked_sub(more)).map(|exponent| 10_u64.pow(exponent));
     let units = units.take_while(|unit| !nanos.is_multiple_of(*unit));
     let mut spans: Vec<Span> = units.map(|unit| Span::from_nanos((nanos + unit / 2) / unit * unit)).collect();

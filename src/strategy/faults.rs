@@ -32,7 +32,8 @@ pub fn disturbance(nodes: u16, horizon: Span) -> impl Strategy<Value = Disturban
             let node = |index: prop::sample::Index| {
                 ProcessId(u16::try_from(index.index(usize::from(nodes))).unwrap_or(0))
             };
-            let (process, from) = (node(one), node(one));
+            let process = node(one);
+            let from = node(one);
             // A node other than `from`, if there is one.
             let step = 1 + u16::try_from(other.index(usize::from(nodes.max(2)) - 1)).unwrap_or(0);
             let to = ProcessId((from.0 + step) % nodes);

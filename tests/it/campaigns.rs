@@ -362,7 +362,8 @@ fn results_of_another_campaign_are_refused_with_the_difference() {
     std::fs::write(path, "half a line").expect("the file can be written");
     refused(&["--runs", "5", "--seed", "9"], "this is not a results file");
     // The scenario has changed since the first runs.
-    let (file, results) = (new_file("changed.json"), new_file("changed.ndjson"));
+    let file = new_file("changed.json");
+    let results = new_file("changed.ndjson");
     let [file, results] = [&file, &results].map(|path| path.to_str().expect("the path is UTF-8"));
     let mut error = Vec::new();
     for nodes in [3, 5] {

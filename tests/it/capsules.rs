@@ -25,7 +25,8 @@ fn as_text(path: &Path) -> &str {
 #[track_caller]
 fn expect(arguments: &[&str], code: i32, expected: &str) -> String {
     let output = seaworthy(arguments);
-    let (out, error) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let error = text(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{arguments:?}: {out}{error}");
     assert!(
         out.contains(expected) || error.contains(expected),
@@ -397,7 +398,8 @@ fn saved_files_follow_links_and_keep_their_permissions() {
     use std::os::unix::fs::PermissionsExt;
     let directory = new_directory("links");
     std::fs::create_dir_all(&directory).expect("the directory can be created");
-    let (target, link) = (directory.join("target.json"), directory.join("link.json"));
+    let target = directory.join("target.json");
+    let link = directory.join("link.json");
     std::fs::write(&target, "old").expect("the file can be written");
     std::fs::set_permissions(&target, std::fs::Permissions::from_mode(0o600))
         .expect("the test owns the file");

@@ -28,7 +28,8 @@ fn expect(arguments: &[&str], code: i32, expected: &str) {
 fn verbose_runs_print_the_options_the_table_the_verdict_and_a_replay_line() {
     let output = seaworthy(&["run", SCENARIO, "--seed", "7", "-v"]);
     assert_eq!(output.status.code(), Some(0));
-    let (out, error) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let error = text(&output.stderr);
     assert!(error.starts_with("leader_disconnect_reconnect_5  seed 0x7\n"), "{error}");
     for option in ["heartbeat 50ms", "election timeout 150ms..300ms", "uniform", "write", "end", "expect"] {
         assert!(error.contains(option), "{option} is not in {error}");
@@ -51,7 +52,8 @@ fn replays_with_another_digest_end_with_5_and_the_first_difference() {
         out.split("--digest ").nth(1).and_then(|rest| rest.lines().next()).expect("a digest").to_string();
     // Another digest, and another last checkpoint.
     let flipped = |digit: &str| if digit == "0" { "1" } else { "0" };
-    let (first, last) = (&digest[..1], &digest[digest.len() - 1..]);
+    let first = &digest[..1];
+    let last = &digest[digest.len() - 1..];
     let tampered = format!("{}{}{}", flipped(first), &digest[1..digest.len() - 1], flipped(last));
     let arguments = ["replay", "0", "--scenario", SCENARIO, "--view", "none", "--digest", tampered.as_str()];
     expect(&arguments, 5, "the first difference is between records");

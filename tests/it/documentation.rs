@@ -54,7 +54,8 @@ fn examples(part: &str) -> Vec<&str> {
 fn every_example_in_the_reference_is_valid() {
     let page = read("docs/scenario-reference.md");
     let (before, after) = page.split_once("\n## Predicates\n").expect("there are predicates");
-    let (steps, predicates) = (examples(before), examples(after));
+    let steps = examples(before);
+    let predicates = examples(after);
     for step in &steps {
         serde_json::from_str::<Step>(step).unwrap_or_else(|error| panic!("{step}: {error}"));
     }
@@ -81,7 +82,8 @@ fn every_example_in_the_reference_is_valid() {
         let section = section.split("\n##").next().expect("the section has text");
         for row in section.lines().filter(|line| line.starts_with("| `")) {
             let cells: Vec<&str> = row.split(" | ").collect();
-            let (name, example) = (cells[0].trim_matches(['|', ' ', '`']), cells[2].trim_matches('`'));
+            let name = cells[0].trim_matches(['|', ' ', '`']);
+            let example = cells[2].trim_matches('`');
             let setting = format!("{{ \"{name}\": {example} }}");
             let given = match field {
                 Some(field) => format!("{{ \"{field}\": {setting} }}"),
@@ -144,7 +146,8 @@ fn anchors(document: &str) -> Vec<String> {
 #[test]
 fn every_link_between_documents_works() {
     let documents: BTreeMap<String, String> = texts(&[".md"]).into_iter().collect();
-    let (mut broken, mut count) = (Vec::new(), 0);
+    let mut broken = Vec::new();
+    let mut count = 0;
     for (path, document) in &documents {
         let directory = root().join(path).parent().expect("a file has a parent").to_path_buf();
         for (number, line) in prose(document) {

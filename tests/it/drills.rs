@@ -70,8 +70,8 @@ fn a_drill_that_cannot_hold_is_skipped_and_the_pass_says_so() {
     ] {
         let scenario = scenario(&drill(name, options, fields));
         let outcome = play(&scenario);
-        let (caveats, expected) =
-            (outcome.caveats(&scenario), format!("the drill `{name}` was skipped: it needs {need}"));
+        let caveats = outcome.caveats(&scenario);
+        let expected = format!("the drill `{name}` was skipped: it needs {need}");
         assert!(
             outcome.verdict.as_expected() && caveats.iter().any(|caveat| caveat.starts_with(&expected)),
             "{caveats:?}"

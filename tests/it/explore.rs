@@ -89,7 +89,8 @@ fn the_answer_is_the_same_for_any_number_of_jobs() {
 
 #[test]
 fn a_depth_is_claimed_only_if_the_budget_covers_it() {
-    let (here, command) = (directory("budget"), "explore small.json --at-mark proposed --depth 2");
+    let here = directory("budget");
+    let command = "explore small.json --at-mark proposed --depth 2";
     let answer: Value =
         serde_json::from_str(&seaworthy(&here, &format!("{command} --format json"), 0)).unwrap();
     let states = answer["exploration"]["states"].as_u64().unwrap();

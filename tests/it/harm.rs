@@ -163,9 +163,10 @@ fn the_commands_save_and_show_the_harm_unless_it_is_switched_off() {
     let json = fuzz("--capsules found --format json");
     let json: Value =
         serde_json::Deserializer::from_str(&json).into_iter().next().expect("JSON").expect("JSON");
-    let (failure, harm) = (&json["runs"][0]["capsule"]["file"], &json["runs"][0]["harm"]);
-    let (failure, path) =
-        (failure.as_str().expect("a path"), harm["capsule"]["file"].as_str().expect("a path"));
+    let failure = &json["runs"][0]["capsule"]["file"];
+    let harm = &json["runs"][0]["harm"];
+    let failure = failure.as_str().expect("a path");
+    let path = harm["capsule"]["file"].as_str().expect("a path");
     assert_eq!(harm["kind"], "lost_write");
     assert!(text.contains(path) && directory.join(path).with_extension("html").is_file(), "{text}");
 

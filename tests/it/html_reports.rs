@@ -159,12 +159,14 @@ fn capsules_have_a_report_with_the_point_of_no_return() {
     let named = |label: &str| -> PathBuf {
         out.lines().find_map(|line| line.strip_prefix(label)).map(PathBuf::from).expect("the file is named")
     };
-    let (capsule, page) = (named("capsule: "), named("HTML report: "));
+    let capsule = named("capsule: ");
+    let page = named("HTML report: ");
     assert_eq!(page, capsule.with_extension("html"));
     let first = read(&page);
     let data = data(&first);
     assert_eq!(data["violations"][0]["property"], "commit_legality");
-    let (record, words) = (data["inevitable"][0].as_u64(), data["inevitable"][1].as_str());
+    let record = data["inevitable"][0].as_u64();
+    let words = data["inevitable"][1].as_str();
     let words = words.expect("there is a point of no return");
     assert!(words.starts_with("Point of no return (at "), "{words}");
     assert!(words.contains("from here on 100 of 100 branches fail; just before it, "), "{words}");

@@ -98,7 +98,8 @@ fn killed_campaigns_can_be_resumed_to_the_same_report() {
     let directory = directory("killed");
     let results = directory.join("results.ndjson");
     let whole = report(campaign(&directory, SHORT));
-    let (kills, seed) = (variable("SEAWORTHY_KILLS", bulk(4, 16)), variable("SEAWORTHY_KILL_SEED", 1));
+    let kills = variable("SEAWORTHY_KILLS", bulk(4, 16));
+    let seed = variable("SEAWORTHY_KILL_SEED", 1);
     for kill in 0..kills {
         let signal = ["INT", "TERM", "HUP", "KILL"][usize::try_from(kill % 4).expect("it is small")];
         let moment = seaworthy::fuzz::run_seed(seed, kill) % 400;

@@ -276,8 +276,8 @@ fn the_example_in_the_documentation_passes_as_shown() {
 fn checked_events_can_be_shown_in_every_view() {
     let events = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("views.ndjson");
     let trace = events.with_extension("trace");
-    let (events, trace) =
-        (events.to_str().expect("the path is UTF-8"), trace.to_str().expect("the path is UTF-8"));
+    let events = events.to_str().expect("the path is UTF-8");
+    let trace = trace.to_str().expect("the path is UTF-8");
     assert_eq!(seaworthy(&["import", LOG, "--out", events]).status.code(), Some(0));
     let judged = seaworthy(&["judge", events, "--trace", trace, "--view", "table", "--width", "150"]);
     let drawn = text(&judged.stdout);

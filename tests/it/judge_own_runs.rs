@@ -130,7 +130,8 @@ const RECORDS_MAX: usize = 20_000;
 
 #[test]
 fn judge_finds_the_same_violations_as_the_simulator() {
-    let (mut passed, mut failed) = (0, 0);
+    let mut passed = 0;
+    let mut failed = 0;
     for (path, scenario) in example_scenarios() {
         if !can_run(&scenario) {
             continue;

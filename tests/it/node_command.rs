@@ -68,7 +68,8 @@ impl Mock {
 #[track_caller]
 fn streams(output: std::io::Result<Output>, code: i32) -> (String, String) {
     let output = output.expect("the program starts");
-    let (out, errors) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let errors = text(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{out}{errors}");
     assert!(!format!("{out}{errors}").contains(|c: char| c.is_control() && c != '\n'), "{out:?}{errors:?}");
     (out, errors)

@@ -23,7 +23,8 @@ fn names_after<'a>(code: &'a str, keywords: &[&str]) -> Vec<&'a str> {
 /// Returns whether the code has the name as an item: in a path or as a method, not as a variable or a field.
 fn mentions(code: &str, name: &str) -> bool {
     code.match_indices(name).any(|(at, _)| {
-        let (before, after) = (&code[..at], &code[at + name.len()..]);
+        let before = &code[..at];
+        let after = &code[at + name.len()..];
         let is_item = name.starts_with(char::is_uppercase)
             || before.ends_with("::")
             || after.starts_with("::")

@@ -36,7 +36,8 @@ fn every_arrow_for_perfetto_has_its_own_start_and_end_in_slices_before_it() {
         events.sort_by_key(|event| nanos(&event["ts"]));
         let (mut slice_ends, mut arrows) = (BTreeMap::new(), BTreeMap::<u64, String>::new());
         for event in events {
-            let (at, track) = (nanos(&event["ts"]), event["tid"].as_u64());
+            let at = nanos(&event["ts"]);
+            let track = event["tid"].as_u64();
             match event["ph"].as_str().unwrap() {
                 "X" => assert!(
                     slice_ends.insert(track, at + nanos(&event["dur"])) <= Some(at),

@@ -80,7 +80,9 @@ fn branches_share_the_past_and_are_reproducible() {
                 .expect("no bug is named")
         };
         let half = whole.records / 2;
-        let (one, again, other) = (branch(half, 1), branch(half, 1), branch(half, 2));
+        let one = branch(half, 1);
+        let again = branch(half, 1);
+        let other = branch(half, 2);
         assert_eq!(one, again);
         assert!(one.digest != whole.digest || other.digest != whole.digest, "seed {seed:#x}");
         for outcome in [&one, &other] {

@@ -168,7 +168,8 @@ fn run_lists_known_scenarios_and_entries_that_are_not_needed() {
     ] {
         assert!(output.starts_with("KNOWN lottery  ") && output.contains(line), "{line}\n{output}");
     }
-    let (known, all) = (json(&directory, run, 0), json(&directory, &format!("{run} --no-accept"), 1));
+    let known = json(&directory, run, 0);
+    let all = json(&directory, &format!("{run} --no-accept"), 1);
     let failed = all["runs"].as_array().unwrap().iter().find_map(|run| run.get("failed"));
     assert_eq!((Some(&known["runs"][0]["accepted_runs"]), &known["runs"][0]["failed"]), (failed, &0.into()));
     assert!(printed(&directory, "run hasty.json", 1).contains("FAIL message_sanity"));
@@ -177,7 +178,8 @@ fn run_lists_known_scenarios_and_entries_that_are_not_needed() {
 #[test]
 fn only_node_on_the_command_line_starts_a_command() {
     let directory = project("start", "[node.mock]\ncommand = 'sh node.sh'\ntimeout = '60s'\n");
-    let (below, started) = (directory.join("below"), directory.join("started"));
+    let below = directory.join("below");
+    let started = directory.join("started");
     let fuzz =
         "fuzz ../campaign.json --seeds 0..1 --no-shrink --results results --capsules found --node mock";
     let capsule = json(&below, fuzz, 1)["runs"][0]["capsule"]["file"].as_str().unwrap().to_string();

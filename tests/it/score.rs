@@ -131,7 +131,8 @@ fn text_from_a_file_stays_text_and_fits_80_columns() {
     let mut card = Scorecard::parse(&json(&[FLAPPING, "--label", &hostile, "--with", "priority=1"])).unwrap();
     card.contenders[1].scores.insert("flapping_link".into(), Score::Skipped { reason: hostile.clone() });
     card.contenders[1].ignored.insert(hostile);
-    let (saved, svg) = (file("hostile", &serde_json::to_string(&card).unwrap()), file("hostile.svg", ""));
+    let saved = file("hostile", &serde_json::to_string(&card).unwrap());
+    let svg = file("hostile.svg", "");
     let table = score(&["--load", &saved, "--no-run", "--svg", &svg], 0);
     assert!(table.lines().all(|line| seaworthy::text::width(line) <= 80), "{table}");
     let chart = std::fs::read_to_string(svg).unwrap();

@@ -195,10 +195,9 @@ fn a_window_without_records_is_refused() {
 
 #[test]
 fn impossible_records_are_shown() {
-    let (id, unknown) = (
-        r#"{"from":0,"to":1,"kind":2,"copy":0,"ordinal":900,"epoch":1}"#,
-        r#"{"from":900,"to":65535,"kind":255,"copy":255,"ordinal":4294967295,"epoch":18446744073709551615}"#,
-    );
+    let id = r#"{"from":0,"to":1,"kind":2,"copy":0,"ordinal":900,"epoch":1}"#;
+    let unknown =
+        r#"{"from":900,"to":65535,"kind":255,"copy":255,"ordinal":4294967295,"epoch":18446744073709551615}"#;
     let impossible = [
         // Delivered before it was sent, sent twice, dropped afterwards.
         r#"{"delivered":{"id":ID,"facts":FACTS}}"#,

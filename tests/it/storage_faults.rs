@@ -187,7 +187,8 @@ fn the_run_without_faults_takes_snapshots_and_adds_a_voter() {
 fn crashes_at_any_storage_operation_lose_no_acknowledged_write() {
     let mut without_faults = cluster(1);
     run_workload(&mut without_faults);
-    let (mut runs, mut installed_again) = (0, 0);
+    let mut runs = 0;
+    let mut installed_again = 0;
     for process in ProcessId::all(NODES) {
         let operations = without_faults.storage_operations(process);
         assert!(operations > 60 || process == JOINER, "node {process}: {operations}");
@@ -219,7 +220,8 @@ fn bit_flips_in_any_byte_are_detected_or_repaired() {
     let applied = sim.observer().0.cluster().node(process).unwrap().applied;
     sim.inject(&Fault::Crash { process }).unwrap();
     let counts = [LOG, TAIL, SNAPSHOT].map(|file| {
-        let (mut detected, mut repaired) = (0, 0);
+        let mut detected = 0;
+        let mut repaired = 0;
         for offset in 0..sim.file(process, file).len() as u64 {
             match restart_with_bit_flip(sim.clone(), process, file, offset) {
                 None => detected += 1,

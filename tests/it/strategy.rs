@@ -81,7 +81,8 @@ proptest! {
 #[test]
 fn drawn_clusters_commit_entries_and_hold_elections() {
     let mut runner = TestRunner::new(fixed(60));
-    let (committed, elections) = (std::cell::Cell::new(0u32), std::cell::Cell::new(0u32));
+    let committed = std::cell::Cell::new(0u32);
+    let elections = std::cell::Cell::new(0u32);
     let strategy = (fault_plan(5, Span::from_secs(2)), proposals(5, Span::from_secs(2)));
     runner
         .run(&strategy, |(faults, proposals)| {

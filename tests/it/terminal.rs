@@ -18,7 +18,8 @@ fn call(line: &str) -> (i32, String, String) {
 #[test]
 fn a_long_run_has_a_short_overview_and_a_long_table() {
     let file = "src/score/situations/leader_crash.json";
-    let (brief, all) = (call(&format!("run {file}")).1, call(&format!("run {file} --view table")).1);
+    let brief = call(&format!("run {file}")).1;
+    let all = call(&format!("run {file} --view table")).1;
     assert!(
         brief.lines().count() < 60 && brief.contains("crashes") && brief.contains("wins term 2"),
         "{brief}"
@@ -108,7 +109,8 @@ fn commands_take_a_scenario_a_capsule_a_seed_and_the_rest_of_a_replay_line() {
     let scenario = format!("{FIRST} --mutation vote_not_persisted");
     let found = call("fuzz --seed 1 --runs 20 --mutation vote_not_persisted --no-capsule").1;
     let rest = |out: &str| out.lines().find_map(|line| line.split_once(" replay ")).unwrap().1.to_string();
-    let (drawn, written) = (rest(&found), rest(&call(&format!("run {scenario}")).1));
+    let drawn = rest(&found);
+    let written = rest(&call(&format!("run {scenario}")).1);
     let seed = drawn.split_once(" --digest").unwrap().0;
     for argument in [&scenario, CAPSULE, seed] {
         let (code, out, err) = call(&format!("run {argument}"));

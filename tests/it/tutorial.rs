@@ -140,7 +140,8 @@ fn the_page_about_capsules_shows_the_real_output() {
 #[test]
 fn the_page_about_figure_8_shows_the_real_output_and_picture() {
     let read = |path: PathBuf| std::fs::read_to_string(path).expect("the file exists");
-    let (page, scenario) = (read(root().join("docs/figure-8.md")), "docs/figure_8.json");
+    let page = read(root().join("docs/figure-8.md"));
+    let scenario = "docs/figure_8.json";
     let directory = directory_with("figure_8_page", &[]);
     std::fs::create_dir(directory.join("docs")).expect("the directory can be created");
     std::fs::copy(root().join(scenario), directory.join(scenario)).expect("the file can be copied");

@@ -46,7 +46,8 @@ fn runs(step: usize, drawn: u64) -> impl Iterator<Item = Played> {
     let examples =
         example_scenarios().into_iter().map(|(_, scenario)| scenario).filter(can_run).step_by(step);
     let examples = examples.map(|scenario| {
-        let (seed, limits) = (scenario.seed.0, Limits::of(&scenario));
+        let seed = scenario.seed.0;
+        let limits = Limits::of(&scenario);
         Played::of(scenario, seed, limits)
     });
     examples
@@ -55,7 +56,8 @@ fn runs(step: usize, drawn: u64) -> impl Iterator<Item = Played> {
 
 #[test]
 fn the_overview_of_any_run_fits_its_lines_and_columns_and_marks_the_violation() {
-    let (mut cut, mut marked) = (0, 0);
+    let mut cut = 0;
+    let mut marked = 0;
     for run in runs(1, bulk(30, 2_000)) {
         for (columns, lines_max) in [(40, 20), (80, 36), (120, 44)] {
             let drawn = run.records().overview(&run.options(columns, Detail::Folded), lines_max);
@@ -184,7 +186,8 @@ fn a_failed_assertion_is_marked_on_its_own_row() {
 fn every_view_of_a_trace_shows_the_keys_of_the_user() {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("own_keys");
     std::fs::create_dir_all(&directory).unwrap();
-    let (file, trace) = (directory.join("keys.json"), directory.join("keys.ndjson"));
+    let file = directory.join("keys.json");
+    let trace = directory.join("keys.ndjson");
     std::fs::write(&file, scenario(TOO_EARLY).to_text()).unwrap();
     let ran = program().arg("run").arg(&file).arg("--trace").arg(&trace).output().unwrap();
     let mut views =

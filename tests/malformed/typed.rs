@@ -58,7 +58,8 @@ fn every_line_that_a_message_proposes_can_be_read() {
             assert!(says_enough, "{name}: {advice}");
             continue;
         };
-        let (start, end) = ("{ \"name\": \"x\", \"nodes\": 5", "}");
+        let start = "{ \"name\": \"x\", \"nodes\": 5";
+        let end = "}";
         let whole = [
             line.to_owned(),
             format!("{start}, {line} {end}"),

@@ -72,7 +72,10 @@ fn skipped(log: &[String]) -> Vec<String> {
 /// Returns a line for each task and each skipped part, and whether the command passes.
 fn summary(outcomes: &[Outcome], allow_missing: bool) -> (String, bool) {
     let mut text = String::new();
-    let (mut passed, mut failed, mut missing, mut parts) = (0, 0, 0, 0);
+    let mut passed = 0;
+    let mut failed = 0;
+    let mut missing = 0;
+    let mut parts = 0;
     for Outcome { name, seconds, result, skipped } in outcomes {
         let (word, count) = match result {
             Ok(()) => ("ok", &mut passed),

@@ -71,7 +71,8 @@ pub(crate) fn program(job: &Job, name: &str, package: &str) -> Result<PathBuf> {
 
 /// Returns a directory for `PYTHONPATH` that holds one version of a Python package.
 pub(crate) fn python_package(job: &Job, name: &str, version: &str) -> Result<PathBuf> {
-    let (python, package) = (program(job, "python3", "python3")?, format!("{name}=={version}"));
+    let python = program(job, "python3", "python3")?;
+    let package = format!("{name}=={version}");
     debian(job, "python3-pip", || output(&mut job.command(&python, "-m pip --version")).ok())?;
     let directory = prefix_of(&package);
     let install = || {

@@ -41,7 +41,8 @@ fn print_row(name: &str, program: impl Fn() -> Command, workloads: &[String], ro
 }
 
 fn main() -> ExitCode {
-    let (mut rounds, mut percent) = (5, 100);
+    let mut rounds = 5;
+    let mut percent = 100;
     // `cargo bench` adds `--bench`.
     let mut arguments = std::env::args().skip(1).filter(|argument| argument != "--bench");
     while let Some(option) = arguments.next() {

@@ -353,7 +353,8 @@ pub(crate) fn quoted(
     end: usize,
     controls: Controls,
 ) -> Result<(Range<usize>, bool), Flaw> {
-    let (start, mut escapes) = (*at, false);
+    let start = *at;
+    let mut escapes = false;
     loop {
         *at += 1;
         match text.as_bytes()[..end].get(*at) {

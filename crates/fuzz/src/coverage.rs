@@ -122,9 +122,11 @@ const CONFLICT: u64 = 3;
 
 /// Compares a log with another one: equal (0), shorter (1), longer (2) or conflicting (3).
 fn relation(log: &LogState, other: &LogState) -> u64 {
-    let (own, its) = (log.last_index(), other.last_index());
+    let own = log.last_index();
+    let its = other.last_index();
     let both = own.min(its);
-    let (here, there) = (log.term_at(both), other.term_at(both));
+    let here = log.term_at(both);
+    let there = other.term_at(both);
     match (here, there) {
         // A snapshot covers committed entries, which are equal in all logs.
         (Some(here), Some(there)) if here != there => CONFLICT,

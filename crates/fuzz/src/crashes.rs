@@ -96,7 +96,8 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
 
 /// Adds the steps that prepare an operation. Returns the node that writes, and the steps that start the operation.
 fn operation(stream: &mut RandomStream, nodes: u16, steps: &mut Vec<Step>) -> (u16, Vec<Step>) {
-    let (any, in_flight) = (*stream.pick(&[0, 1]), InFlight::Drop);
+    let any = *stream.pick(&[0, 1]);
+    let in_flight = InFlight::Drop;
     let isolate = |node| Step::Isolate(Isolate { nodes: Target::node(node), in_flight });
     match stream.weighted(&[2, 3, 3, 2, 2, 1]) {
         // It installs a snapshot.

@@ -62,7 +62,8 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     } else {
         reactive::draw(seed, nodes)
     };
-    let (node, nodes) = (random_node(stream, scenario.nodes), scenario.nodes);
+    let node = random_node(stream, scenario.nodes);
+    let nodes = scenario.nodes;
     let groups = match kind {
         Kind::Drill => return with_drill(stream, scenario),
         Kind::OtherOptions => other_options(stream, &mut scenario),
@@ -79,7 +80,8 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
             vec![stopped(node, fail), vec![Step::Restart(one(node))]]
         }
         Kind::Redirect => {
-            let (to, reaches) = (Target::node(node), Target::node(other_node(stream, node, nodes)));
+            let to = Target::node(node);
+            let reaches = Target::node(other_node(stream, node, nodes));
             vec![vec![Step::Redirect(Redirect { from: Target::All, to, reaches })], vec![Step::Heal]]
         }
         Kind::EntriesLost => entries_lost(stream, node, nodes),
@@ -94,7 +96,8 @@ pub(crate) fn add_upgrade(seed: u64, scenario: &mut Scenario) {
     let stream = &mut stream_for(seed, "upgrade");
     let restart =
         |nodes, version| Step::RestartWith(RestartWith { nodes, raft: None, version: Some(version) });
-    let (old, new) = (Version::Previous, Version::Current);
+    let old = Version::Previous;
+    let new = Version::Current;
     let (first, second) = if stream.below(4) == 0 { (new, old) } else { (old, new) };
     let mut order: Vec<u16> = (0..scenario.nodes).collect();
     stream.shuffle(&mut order);
@@ -191,7 +194,8 @@ fn replacement(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
 
 /// Forces a new cluster from a node or from its backup, and adds the other nodes to it.
 fn new_cluster(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
-    let (mut groups, mut steps) = (Vec::new(), Vec::new());
+    let mut groups = Vec::new();
+    let mut steps = Vec::new();
     if stream.below(3) == 0 {
         groups.push(vec![Step::Backup(one(node))]);
         steps.extend([Step::Crash(Crash::of(Target::node(node))), Step::Restore(one(node))]);

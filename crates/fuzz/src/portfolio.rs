@@ -202,7 +202,8 @@ mod tests {
             (0..10_000).map(|index| Strategy::Portfolio.of(run_seed(1, index))).collect();
         for (strategy, share) in Strategy::SHARES {
             let count = picked.iter().filter(|one| **one == strategy).count() as u64;
-            let (least, most) = (u64::from(share) * 85, u64::from(share) * 115);
+            let least = u64::from(share) * 85;
+            let most = u64::from(share) * 115;
             assert!((least..=most).contains(&count), "{strategy}: {count} of 10,000, share {share}");
         }
         for seed in 0..200 {

@@ -35,7 +35,8 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let depth = *stream.pick(&[2, 3, 5]);
     for _ in 1..depth {
         let at = stream.span(MS(50), horizon);
-        let (from, to) = (random_node(&mut stream, nodes), random_node(&mut stream, nodes));
+        let from = random_node(&mut stream, nodes);
+        let to = random_node(&mut stream, nodes);
         let latency = Some(class(&mut stream, slowest));
         let (from, to) = match stream.below(4) {
             0 => (Target::node(from), Target::All),

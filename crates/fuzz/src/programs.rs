@@ -139,8 +139,10 @@ impl Drawing {
 
     fn environment(&mut self, program: &Program) {
         let usual = self.one_of(if program.has_course_faults { &[1, 3, 6] } else { &[1, 3, 10, 25] });
-        let (least, slow) = (Span::from_micros(100), self.percent(350));
-        let (write, slow_write) = (self.one_of(&[1, 3, 8]), self.percent(250));
+        let least = Span::from_micros(100);
+        let slow = self.percent(350);
+        let write = self.one_of(&[1, 3, 8]);
+        let slow_write = self.percent(250);
         let Self { stream, scenario, .. } = self;
         let mut mostly =
             |usual: Span, slow: Span, shares: &[u32]| match Ratio::from_percent(*stream.pick(shares)) {
@@ -164,8 +166,8 @@ impl Drawing {
     }
 
     fn stalls(&mut self) {
-        let (sites, longest) =
-            (Ratio::from_percent(*self.stream.pick(&[0, 3, 6, 12])), self.one_of(&[100, 500, 500]));
+        let sites = Ratio::from_percent(*self.stream.pick(&[0, 3, 6, 12]));
+        let longest = self.one_of(&[100, 500, 500]);
         if sites != Ratio::ZERO {
             self.timeline.at(
                 Span::ZERO,
@@ -183,7 +185,8 @@ impl Drawing {
                 (timeout, timeout.times(4), 3 * workload.operations);
             self.scenario.workload = Some(workload);
         }
-        let (gap, mut at) = (*self.stream.pick(&[20, 60, 150, 400]), self.percent(100));
+        let gap = *self.stream.pick(&[20, 60, 150, 400]);
+        let mut at = self.percent(100);
         for number in 1.. {
             at = at.plus(self.between(0, gap));
             if at >= horizon {
@@ -209,7 +212,8 @@ impl Drawing {
         {
             self.scenario.members = members::initial(&mut self.stream, self.scenario.nodes);
         }
-        let (gap, mut at) = (*self.stream.pick(&[80, 200, 600]), self.percent(200));
+        let gap = *self.stream.pick(&[80, 200, 600]);
+        let mut at = self.percent(200);
         loop {
             at = at.plus(self.between(0, gap));
             if at >= horizon {
@@ -221,8 +225,10 @@ impl Drawing {
     }
 
     fn happen(&mut self, happening: Happening, at: Span, horizon: Span) {
-        let (node, hits_leader) = (self.node(), self.stream.coin());
-        let (one, nodes) = (Target::node(node), |nodes| Nodes { nodes });
+        let node = self.node();
+        let hits_leader = self.stream.coin();
+        let one = Target::node(node);
+        let nodes = |nodes| Nodes { nodes };
         let victim = if hits_leader { Target::Leader } else { one.clone() };
         let aimed = |step| if hits_leader { if_led(vec![step]) } else { step };
         let in_flight = *self.stream.pick(&[InFlight::Drop, InFlight::Keep]);
@@ -236,7 +242,8 @@ impl Drawing {
             }
             Happening::Isolate => (Some(aimed(Step::Isolate(Isolate { nodes: victim, in_flight }))), None),
             Happening::CutOneWay => {
-                let (from, to) = (ProcessId(node), ProcessId(self.node()));
+                let from = ProcessId(node);
+                let to = ProcessId(self.node());
                 ((from != to).then_some(Fault::Cut { from, to, in_flight }).as_ref().and_then(step_of), None)
             }
             Happening::Heal => (Some(Step::Heal), None),
@@ -303,7 +310,8 @@ mod tests {
     #[test]
     fn scenarios_for_a_program_are_valid_and_reproducible_and_vary_its_settings() {
         let node = declaration(None, Feature::ALL);
-        let (mut stalling, mut set) = (0, 0);
+        let mut stalling = 0;
+        let mut set = 0;
         for seed in 0..200 {
             let scenario = draw_for(Strategy::Portfolio, seed, &node);
             assert_eq!(scenario, draw_for(Strategy::Portfolio, seed, &node));

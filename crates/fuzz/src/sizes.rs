@@ -93,7 +93,8 @@ fn past(stream: &mut RandomStream, scenario: &mut Scenario) -> Past {
     let voters =
         scenario.members.as_ref().map_or_else(|| scenario.nodes.into(), |members| members.voters.len());
     for _ in 0..(voters - 1) / 2 {
-        let (entries, bits) = (u64::from(past.entries), *stream.pick(&BITS));
+        let entries = u64::from(past.entries);
+        let bits = *stream.pick(&BITS);
         let lacks = [
             0,
             entries,
@@ -102,7 +103,8 @@ fn past(stream: &mut RandomStream, scenario: &mut Scenario) -> Past {
             entries + near(stream, bits, 2),
             past.index,
         ];
-        let (node, lacks) = (NodeKey(random_node(stream, scenario.nodes)), *stream.pick(&lacks));
+        let node = NodeKey(random_node(stream, scenario.nodes));
+        let lacks = *stream.pick(&lacks);
         past.behind.extend((lacks > 0).then_some((node, lacks)));
     }
     past

@@ -21,7 +21,8 @@ const PINS_MAX: usize = 100;
 pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for(seed, "splice");
     let mut parent = || draw_sized(*stream.pick(&PARENTS), stream.bits(), nodes);
-    let (one, other) = (parent(), parent());
+    let one = parent();
+    let other = parent();
     combine(seed, &mut stream, one, other)
 }
 
@@ -74,8 +75,10 @@ fn fits(step: &Step, scenario: &Scenario) -> bool {
 
 /// Removes, repeats and moves some steps, and changes the length of some sleeps.
 fn varied(stream: &mut RandomStream, steps: Vec<Step>, nodes: u16) -> Vec<Step> {
-    let (dropped, doubled, moved, shifted) =
-        (stream.below(20), stream.below(10), stream.below(15), stream.below(30));
+    let dropped = stream.below(20);
+    let doubled = stream.below(10);
+    let moved = stream.below(15);
+    let shifted = stream.below(30);
     let mut varied = Vec::new();
     let mut happens = |hundredths: u64| stream.below(100) < hundredths;
     let mut draws = Vec::new();

@@ -344,13 +344,15 @@ mod tests {
 
     #[test]
     fn merged_tallies_have_the_same_sums_and_a_digest_that_depends_on_the_order() {
-        let (first, second) = (tally(0..17, Tally::default()), tally(17..40, Tally::default()));
+        let first = tally(0..17, Tally::default());
+        let second = tally(17..40, Tally::default());
         let merged = |one: &Tally, two: &Tally| {
             let mut sum = one.clone();
             sum.merge(two);
             sum
         };
-        let (there, back) = (merged(&first, &second), merged(&second, &first));
+        let there = merged(&first, &second);
+        let back = merged(&second, &first);
         assert_ne!(there.digest, back.digest, "the digest tells the order");
         let whole = Tally { digest: there.digest, ..tally(0..40, Tally::default()) };
         assert_eq!(there, whole, "and the sums do not");
@@ -365,7 +367,8 @@ mod tests {
             {{ "restart": 0 }}, {{ "assert": {{ "last_index": {{ "of": 0, "equals": 0 }} }} }}] }}"#
         );
         let scenario = seaworthy_scenario::Scenario::parse("lost.json", &text).expect("it reads");
-        let (mut tally, mut gone) = (Tally::default(), 0);
+        let mut tally = Tally::default();
+        let mut gone = 0;
         for seed in 0..20 {
             let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().unwrap();
             gone += u64::from(outcome.verdict.as_expected());

@@ -197,7 +197,8 @@ impl Command {
             3 => Operation::Put { key: key()?, value: Value::new(reader.rest()) },
             4 => Operation::Cas { key: key()?, expected: None, value: Value::new(reader.rest()) },
             5 => {
-                let (key, expected) = (key()?, Some(Value::new(reader.bytes()?)));
+                let key = key()?;
+                let expected = Some(Value::new(reader.bytes()?));
                 Operation::Cas { key, expected, value: Value::new(reader.rest()) }
             }
             6 => Operation::Append { key: key()?, value: Value::new(reader.rest()) },
@@ -248,7 +249,8 @@ mod tests {
     use super::*;
 
     fn samples() -> Vec<Command> {
-        let (key, value) = (Key(7), Value::from("0.5;"));
+        let key = Key(7);
+        let value = Value::from("0.5;");
         let expected = Some(Value::from(""));
         let operations = [
             Operation::CloseSession,
@@ -281,10 +283,12 @@ mod tests {
 
     #[test]
     fn the_encoding_is_stable_and_short() {
-        let (key, value) = (Key(7), Value::from("0.5;"));
+        let key = Key(7);
+        let value = Value::from("0.5;");
         let put = Command { session: SessionId(300), number: 3, operation: Operation::Put { key, value } };
         assert_eq!(put.encode(), b"\xd7\x01\x03\xac\x02\x03\x070.5;");
-        let (key, value) = (Key(9_999), Value::from("1048575.999999;"));
+        let key = Key(9_999);
+        let value = Value::from("1048575.999999;");
         let operation = Operation::Put { key, value };
         let long = Command { session: SessionId(1 << 40), number: 999_999, operation };
         assert!(long.encode().len() <= 40, "{}", long.encode().len());

@@ -70,7 +70,8 @@ impl Model {
     }
 
     fn compare_sizes(&self, machine: &Machine) -> Result<(), Mismatch> {
-        let (sessions, keys) = (machine.sessions(), machine.store.iter().len());
+        let sessions = machine.sessions();
+        let keys = machine.store.iter().len();
         same(sessions == self.sessions.len(), true, || {
             format!("it has {sessions} sessions, not {}", self.sessions.len())
         })?;
@@ -108,7 +109,8 @@ impl Model {
             return Applied { effect: Effect::Opaque, response: Response::Opaque };
         };
         if operation == Operation::OpenSession {
-            let (session, mut expired) = (SessionId(index), None);
+            let session = SessionId(index);
+            let mut expired = None;
             if self.sessions.len() >= self.sessions_max {
                 expired = self.sessions.iter().min_by_key(|(_, it)| it.active).map(|(id, _)| *id);
                 expired.and_then(|id| self.sessions.remove(&id));

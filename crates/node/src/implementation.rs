@@ -97,7 +97,8 @@ impl Implementation {
     ///
     /// If the two have different types of message or different conventions.
     pub fn with_previous(self, previous: Self) -> Result<Self, String> {
-        let (new, old) = (self.declaration(), previous.declaration());
+        let new = self.declaration();
+        let old = previous.declaration();
         let refuse = |why: String| Err(format!("{} cannot run with {}: {why}", old.label(), new.label()));
         if !self.can_talk_to(&previous) {
             return refuse("their types of message differ".into());
@@ -165,7 +166,8 @@ pub struct Envelope {
 
 impl Envelope {
     pub(crate) fn seal<N: Node>(message: N::Message) -> Self {
-        let (facts, bytes) = (N::describe(&message), N::size(&message));
+        let facts = N::describe(&message);
+        let bytes = N::size(&message);
         Self { facts, bytes, position: 0, message: Arc::new(message) }
     }
 

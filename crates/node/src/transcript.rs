@@ -43,7 +43,8 @@ impl Life {
 
     /// Gives the same events to a new node. A panic of the node passes through.
     pub fn replay(&self, implementation: &Implementation) {
-        let (mut actions, mut node) = (Actions::default(), None::<Box<dyn AnyNode>>);
+        let mut actions = Actions::default();
+        let mut node = None::<Box<dyn AnyNode>>;
         for Exchange { now, event, .. } in &self.exchanges {
             actions.now = *now;
             actions.list.clear();
@@ -77,7 +78,8 @@ impl Transcript {
     /// Returns an implementation that acts like `inner`, and is recorded here as `node`.
     #[must_use]
     pub fn watch(&self, inner: &Implementation, node: u16) -> Implementation {
-        let (transcript, original) = (self.clone(), inner.clone());
+        let transcript = self.clone();
+        let original = inner.clone();
         inner.clone().with_start(move |start, actions| {
             let life = transcript.lives().len();
             transcript.lives().push(Life { node, start: start.clone(), exchanges: Vec::new() });

@@ -77,7 +77,8 @@ impl Child {
     pub(crate) fn spawn(command: &str, directory: Option<&Path>) -> io::Result<Self> {
         affinity::release_thread();
         let mut group = Group::spawn(command, directory)?;
-        let (pipes, affinity) = (Pipes::of(&mut group.shell)?, Affinity::of(&group.shell));
+        let pipes = Pipes::of(&mut group.shell)?;
+        let affinity = Affinity::of(&group.shell);
         Ok(Self { group, pipes, received: Received::default(), answer: Vec::new(), affinity })
     }
 
@@ -85,7 +86,9 @@ impl Child {
     pub(crate) fn exchange(&mut self, line: &[&[u8]], mut left: Duration) -> Result<&[u8], Fault> {
         self.affinity.before_exchange();
         self.pipes.send(line);
-        let (mut searched, mut exit, mut left_at_stop) = (0, None, None);
+        let mut searched = 0;
+        let mut exit = None;
+        let mut left_at_stop = None;
         loop {
             let output = &mut self.received.output;
             let end = memchr::memchr(b'\n', &output[searched..]).map(|index| searched + index);

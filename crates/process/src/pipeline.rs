@@ -104,7 +104,8 @@ impl Pipeline {
     pub(crate) fn ask(&self, line: &[&[u8]]) -> Option<(Answer, Vec<u8>)> {
         let mut state = lock(&self.state);
         affinity::bind_thread(state.child.as_ref()?.core());
-        let (batch, position) = (state.batches, state.count);
+        let batch = state.batches;
+        let position = state.count;
         line.iter().for_each(|part| state.lines.extend_from_slice(part));
         state.count += 1;
         while state.batches == batch && state.child.is_some() {

@@ -161,7 +161,8 @@ impl Program {
 
     /// Returns the worker of this thread, or else one without nodes, or else a new one.
     pub(crate) fn worker(&self) -> Arc<Mutex<Worker>> {
-        let (mut workers, thread) = (lock(&self.workers), this_thread());
+        let mut workers = lock(&self.workers);
+        let thread = this_thread();
         let own = workers.iter().position(|(user, _)| *user == thread);
         let idle = || workers.iter().position(|(_, worker)| Arc::strong_count(worker) == 1);
         let index = own.or_else(idle).unwrap_or(workers.len());

@@ -165,7 +165,8 @@ mod tests {
 
     #[test]
     fn a_planned_stall_happens_once_at_the_visit_that_it_names() {
-        let (mut stalls, span) = (Stalls::default(), Span::from_millis(5));
+        let mut stalls = Stalls::default();
+        let span = Span::from_millis(5);
         let frames = vec!["a.go:1".to_string(), "f3".to_string()];
         stalls.plan(PlannedStall { call: Some("Lock".into()), is_after: None, frames, nth: 2, span });
         let sites = [site(&[1, 2]), site(&[3, 1]), site(&[1, 2, 3]), site(&[1, 2, 3]), site(&[1, 2, 3])];
@@ -177,7 +178,8 @@ mod tests {
     #[test]
     fn random_stalls_choose_their_share_of_the_sites_and_prefer_first_visits() {
         let run = || {
-            let (mut stalls, longest) = (Stalls::default(), Span::from_secs(1));
+            let mut stalls = Stalls::default();
+            let longest = Span::from_secs(1);
             stalls.set_random(Some(RandomStalls {
                 sites_seed: 1,
                 seed: 2,

@@ -82,7 +82,8 @@ fn uneven_leases(scenario: &Scenario) -> Option<[u16; 2]> {
     let all = (0..scenario.nodes).map(|node| (node, scenario.options_of(node)));
     let shortest =
         all.filter(|(_, raft)| raft.lease_reads).map(|(node, raft)| (raft.election_timeout.0, node));
-    let (least, most) = (shortest.clone().min()?, shortest.max()?);
+    let least = shortest.clone().min()?;
+    let most = shortest.max()?;
     (least.0 < most.0).then_some([most.1, least.1])
 }
 

@@ -58,7 +58,8 @@ impl Driver<'_> {
 
     /// Notes that the step at the end of `path` begins.
     pub(super) fn step_begins(&mut self) -> Result<(), Halt> {
-        let (now, outer) = (self.sim.now(), self.path.len() - 1);
+        let now = self.sim.now();
+        let outer = self.path.len() - 1;
         if let Some(inspector) = &mut self.inspector {
             inspector.began.truncate(outer);
             inspector.began.push(now);

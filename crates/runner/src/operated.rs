@@ -68,9 +68,11 @@ impl Driver<'_> {
     /// Makes all changes take effect when a node starts next, and tells the oracles its rules.
     pub(crate) fn declare_changes(&mut self) {
         let bug = build::mutation(&self.scenario).expect("the run has started with it");
-        let (founders, mut rules) = (self.founders(), Vec::new());
+        let founders = self.founders();
+        let mut rules = Vec::new();
         for node in all_nodes(&self.sim) {
-            let (kind, options) = (&self.kinds[node], self.options_of(node.0));
+            let kind = &self.kinds[node];
+            let options = self.options_of(node.0);
             self.sim.set_config(node, kind.process(build::node_config(node, &founders, &options, bug), true));
             let mut own = build::rules(kind, &options, self.scenario.strict);
             own.send_limits.take_if(|_| self.operated.redirected.contains(&node));

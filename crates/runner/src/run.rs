@@ -206,7 +206,8 @@ mod tests {
     #[test]
     fn observing_and_logging_a_run_does_not_change_it() {
         let scenario = example(include_str!("lib.rs"));
-        let (mut records, mut steps) = (Vec::new(), Vec::new());
+        let mut records = Vec::new();
+        let mut steps = Vec::new();
         let outcome = Run::new(&scenario).observer(&mut records).log(&mut steps).run().unwrap();
         assert_eq!(outcome.records, records.len() as u64);
         assert_eq!(outcome, Run::new(&scenario).run().unwrap());
@@ -233,7 +234,8 @@ mod tests {
             run.run().unwrap();
             records
         };
-        let (plain, branch) = (records(None), records(Some(Reseed { after: 40, next: 8 })));
+        let plain = records(None);
+        let branch = records(Some(Reseed { after: 40, next: 8 }));
         assert_eq!(plain[..40], branch[..40]);
         assert_ne!(plain, branch);
     }

@@ -116,7 +116,8 @@ impl Executor<'_> {
         }
         let (step, how) = match (concrete, delivered) {
             (Step::DeliverOne(one), Some((id, is_exact))) => {
-                let (term, nth) = (Some(id.epoch), Some(id.ordinal));
+                let term = Some(id.epoch);
+                let nth = Some(id.ordinal);
                 let kind = MessageKind::from_index(id.kind);
                 let one = seaworthy_scenario::DeliverOne { kind, term, nth, ..one };
                 (Step::DeliverOne(one), if is_exact { How::Exactly } else { How::Approximately })

@@ -62,7 +62,8 @@ fn the_seed_alone_decides_a_run_also_on_another_thread() {
         runtime.block_on(async { sleep(SECOND).await });
         logged.try_iter().collect::<Vec<_>>()
     };
-    let (first, moved) = (run(Runtime::new(1)), Runtime::new(1));
+    let first = run(Runtime::new(1));
+    let moved = Runtime::new(1);
     assert_eq!(first, std::thread::scope(|scope| scope.spawn(|| run(moved)).join().unwrap()));
     assert_ne!(first, run(Runtime::new(2)));
 }

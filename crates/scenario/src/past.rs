@@ -88,7 +88,8 @@ impl Past {
             scenario.members.as_ref().map_or_else(|| (0..scenario.nodes).collect(), |it| it.voters.clone());
         let is_far =
             |node: &&u16| self.behind.get(&NodeKey(**node)).is_some_and(|lacks| *lacks > self.entries.into());
-        let (far, all) = (voters.iter().filter(is_far).count(), voters.len());
+        let far = voters.iter().filter(is_far).count();
+        let all = voters.len();
         c.under("behind", |c| {
             c.wrong_if(self.index > self.entries.into() && 2 * far >= all.max(1), || {
                 format!("what the snapshot covers is committed, but {far} of {all} voters lack it: expected a minority")

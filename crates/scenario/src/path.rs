@@ -33,7 +33,9 @@ impl Path {
     ///
     /// A shorthand leaves out keys, which are skipped: for `steps[0].isolate.nodes[1]`, `{"isolate": [0, 7]}` has no `nodes`.
     pub(crate) fn locate(&self, root: &Value<'_>, at_key: bool) -> (Range, Self) {
-        let (mut value, mut key, mut written) = (root, None, Self::default());
+        let mut value = root;
+        let mut key = None;
+        let mut written = Self::default();
         for segment in &self.0 {
             match (segment, value) {
                 (Segment::Key(name), Value::Object(object)) => {

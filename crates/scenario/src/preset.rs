@@ -53,7 +53,8 @@ fn read_options<'de, A: MapAccess<'de>>(map: A) -> Result<RaftOptions, A::Error>
     let mut entries = Entries { map, known: &[], given: Vec::new(), preset: None };
     let options = RaftOptions::deserialize(&mut entries)?;
     let Some(Preset::Production) = entries.preset else { return Ok(options) };
-    let (mut own, mut merged) = (fields_of(&options), fields_of(&RaftOptions::production()));
+    let mut own = fields_of(&options);
+    let mut merged = fields_of(&RaftOptions::production());
     for key in entries.given {
         // An option that is not written has its default.
         match own.remove(key) {
@@ -164,7 +165,8 @@ mod tests {
             (r#""preset": "production", "snapshot_after": 0"#, 43, "expected 1 to"),
         ] {
             let error = read(options).unwrap_err();
-            let (problem, text) = (&error.problems()[0], error.render(false, 200));
+            let problem = &error.problems()[0];
+            let text = error.render(false, 200);
             assert_eq!((problem.line(), problem.column()), (2, column), "{text}");
             assert!(text.contains(part), "{text}");
         }

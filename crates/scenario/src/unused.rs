@@ -10,7 +10,8 @@ impl Scenario {
     pub fn unused(&self) -> Vec<String> {
         let mut unused = Vec::new();
         let mut add = |is_unused: bool, what: &str| unused.extend(is_unused.then(|| what.to_owned()));
-        let (raft, usual) = (&self.raft, RaftOptions::default());
+        let raft = &self.raft;
+        let usual = RaftOptions::default();
         let of_nodes: Vec<RaftOptions> = (0..self.nodes).map(|node| self.options_of(node)).collect();
         add(
             raft.clock_drift_max != usual.clock_drift_max && !of_nodes.iter().any(|node| node.lease_reads),

@@ -249,7 +249,8 @@ impl Words {
             Record::Paused { .. } => "is paused".to_string(),
             Record::Resumed { .. } => "resumes".to_string(),
             Record::Panicked { report, .. } => {
-                let (message, place) = (inert(&report.message, self.ascii), inert(&report.place, self.ascii));
+                let message = inert(&report.message, self.ascii);
+                let place = inert(&report.place, self.ascii);
                 // For a child process, the place is "on the event …".
                 let at = if place.starts_with("on ") { "" } else { "at " };
                 format!("{} ({at}{place})", death(&message, Tense::Present))

@@ -59,8 +59,9 @@ impl Document {
     /// Returns a page that begins with a verdict on a subject, and a headline.
     #[must_use]
     pub fn new(verdict: &str, failed: bool, subject: &str, headline: &str) -> Self {
-        let (verdict, subject, class) =
-            (escaped(verdict), escaped(subject), if failed { "failed" } else { "" });
+        let verdict = escaped(verdict);
+        let subject = escaped(subject);
+        let class = if failed { "failed" } else { "" };
         let body = format!(
             "<p id=\"subject\"><span id=\"verdict\" class=\"{class}\">{verdict}</span> <span>{subject}</span></p>\n\
              <h1 id=\"headline\">{}</h1>\n",

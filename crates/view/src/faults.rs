@@ -34,7 +34,8 @@ impl Words {
                 format!("{verb} one {} {}", kind(k, "message"), link(from, to))
             }
             Fault::DeliverThis { id, copy } => {
-                let (copy, link) = (if *copy { "a copy of " } else { "" }, link(&id.from, &id.to));
+                let copy = if *copy { "a copy of " } else { "" };
+                let link = link(&id.from, &id.to);
                 format!(
                     "{verb} {copy}one {} {link} (term {}, number {})",
                     named_kind(id.kind),

@@ -98,8 +98,8 @@ impl Kept {
     /// Returns which records were dropped, in words, if any.
     #[must_use]
     pub fn left_out(&self) -> Option<String> {
-        let (before, last) =
-            (self.past.last().number, self.lines.last().map_or(0, |(stamp, _)| stamp.number));
+        let before = self.past.last().number;
+        let last = self.lines.last().map_or(0, |(stamp, _)| stamp.number);
         let range = |first: u64, last: u64| (first <= last).then(|| format!("{first} to {last}"));
         let ranges: Vec<String> =
             [range(1, before), range(last + 1, self.last)].into_iter().flatten().collect();

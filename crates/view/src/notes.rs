@@ -40,7 +40,10 @@ impl Words {
             }
             Note::Vote { term, candidate } => format!("votes for node {candidate} in term {term}"),
             Note::Append { index, term, command } => {
-                let (verb, first, last, term) = ("appends", *index, *index, *term);
+                let verb = "appends";
+                let first = *index;
+                let last = *index;
+                let term = *term;
                 return Phrase::Entries { verb, first, last, term, commands: vec![*command] };
             }
             Note::Truncate { from } => format!("truncates its log from index {from}"),
@@ -54,7 +57,9 @@ impl Words {
                     Effect::Repeated => "skips a retry at",
                     Effect::Ignored => "ignores",
                 };
-                let (first, last, term) = (*index, *index, *term);
+                let first = *index;
+                let last = *index;
+                let term = *term;
                 return Phrase::Entries { verb, first, last, term, commands: vec![*command] };
             }
             Note::Proposed { command, .. } => format!("gets a proposal: {}", self.command(*command)),

@@ -68,7 +68,8 @@ impl Phrase {
             Self::Text(text) => text.clone(),
             Self::Toward { before, others, after } => format!("{before}{}{after}", words.nodes(others)),
             Self::Entries { verb, first, last, term, commands } => {
-                let (indexes, commands) = (named_indexes(*first, *last), spell_commands(commands, words));
+                let indexes = named_indexes(*first, *last);
+                let commands = spell_commands(commands, words);
                 format!("{verb} {indexes} (term {term}){commands}")
             }
         }

@@ -262,7 +262,8 @@ impl RowWriter<'_> {
             unreachable!("only what is sent is a heartbeat")
         };
         let begin = self.place(index);
-        let (cluster, marks_all) = (&self.cluster, self.pen.marks_all());
+        let cluster = &self.cluster;
+        let marks_all = self.pen.marks_all();
         let stretch = self.stretch.get_or_insert_with(|| Stretch {
             place: begin,
             // Events of a quiet period do not change the marks.

@@ -52,7 +52,8 @@ fn leaders(run: Records<'_>) -> String {
 }
 
 fn leaderships(run: Records<'_>) -> Vec<Leadership> {
-    let (mut cluster, mut state) = (run.cluster(), run.state_before(&[]));
+    let mut cluster = run.cluster();
+    let mut state = run.state_before(&[]);
     let begin = |node, term, from| Leadership { node, term, from, fault: None, until: None };
     let mut all: Vec<_> =
         state.those(|node| node.leads()).map(|node| begin(node, cluster.mark(node).term, None)).collect();

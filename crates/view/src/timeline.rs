@@ -55,15 +55,16 @@ impl Records<'_> {
         let words = WORDS_WIDTH.min((columns - 13) * 2 / 3);
         let room = columns - words - 13;
         let column = |at: VirtualTime| {
-            let (behind, whole) =
-                (u128::from(at.since(begin).nanos()), u128::from(end.since(begin).nanos().max(1)));
+            let behind = u128::from(at.since(begin).nanos());
+            let whole = u128::from(end.since(begin).nanos().max(1));
             usize::try_from(behind * (room as u128 - 1) / whole).unwrap_or(room - 1).min(room - 1)
         };
         let mut order: Vec<&Call> = calls.iter().collect();
         order.sort_by_key(|call| {
             (call.effect.map_or(call.called.at, |(_, at)| at.unwrap_or(call.called.at)), call.called)
         });
-        let (from, to) = (time(begin.nanos()), time(end.nanos()));
+        let from = time(begin.nanos());
+        let to = time(end.nanos());
         let mut text = format!("{} calls, {answered} answered; from {from} to {to}\n", calls.len());
         for call in order {
             let mut line = format!("client {:<4} ", call.client.0.saturating_sub(nodes));
@@ -93,7 +94,8 @@ impl Records<'_> {
 fn bar(call: &Call, room: usize, column: impl Fn(VirtualTime) -> usize, ascii: bool) -> String {
     let [first, within, last, effect] =
         if ascii { ['|', '-', '|', 'o'] } else { ['├', '─', '┤', '●'] };
-    let (begin, end) = (column(call.called.at), call.returned.map_or(room, |stamp| column(stamp.at)));
+    let begin = column(call.called.at);
+    let end = call.returned.map_or(room, |stamp| column(stamp.at));
     let at = call.effect.and_then(|(_, at)| at).map(column);
     let cell = |column: usize| match column {
         column if Some(column) == at => effect,

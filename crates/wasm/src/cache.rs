@@ -125,7 +125,8 @@ impl Cache {
         let mut files = Vec::new();
         for entry in self.directory.read_dir().into_iter().flatten().flatten() {
             let Ok(metadata) = entry.metadata() else { continue };
-            let (path, used) = (entry.path(), metadata.modified().unwrap_or(SystemTime::UNIX_EPOCH));
+            let path = entry.path();
+            let used = metadata.modified().unwrap_or(SystemTime::UNIX_EPOCH);
             if entry.file_name().to_string_lossy().starts_with(TEMPORARY) {
                 if used.elapsed().is_ok_and(|age| age > TEMPORARY_AGE_MAX) {
                     let _ = if metadata.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
@@ -205,7 +206,8 @@ mod tests {
     #[test]
     fn only_old_remains_of_other_processes_are_removed() {
         let (_parent, cache) = cache();
-        let (old, running) = (cache.scratch().unwrap(), cache.scratch().unwrap());
+        let old = cache.scratch().unwrap();
+        let running = cache.scratch().unwrap();
         fs::write(old.path().join("program.wasm"), "half").unwrap();
         age(old.path(), 7);
         cache.trim(0);

@@ -32,7 +32,8 @@ impl Node for Adapter {
     fn start((): &(), start: &Start, host: &mut impl Host<Message>) -> Self {
         let Durable { hard: HardState { term, vote }, snapshot, base, log } = start.durable.clone();
         let covered = snapshot.as_deref().map_or(LogPosition::ZERO, end);
-        let (mut entries, mut commands) = (LogEntries::new(covered), BTreeMap::new());
+        let mut entries = LogEntries::new(covered);
+        let mut commands = BTreeMap::new();
         for Entry { term, kind } in log.into_iter().skip((covered.index.get() - base.0.0) as usize) {
             // In noraft, an entry of its own kind begins each term.
             entries.push(match &kind {
@@ -50,8 +51,11 @@ impl Node for Adapter {
     }
 
     fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
-        let (leader, raft, mut new) = (self.leader(), &mut self.raft, None);
-        let (leads, applied) = (raft.role().is_leader(), raft.commit_index().get());
+        let leader = self.leader();
+        let raft = &mut self.raft;
+        let mut new = None;
+        let leads = raft.role().is_leader();
+        let applied = raft.commit_index().get();
         match event {
             Event::Message { message: Message(message, commands, snapshot), .. } => {
                 raft.handle_message(&message).expect("the leader's log agrees with the snapshot");
@@ -66,7 +70,8 @@ impl Node for Adapter {
             Event::Change(request) => change(raft, &request).unwrap_or_else(|reason| host.refuse(reason)),
             Event::SnapshotTaken { index, data } => {
                 let (last, config) = raft.log().get_position_and_config(index.0.into()).expect("applied");
-                let (term, membership) = (Term(last.term.get()), from_config(config));
+                let term = Term(last.term.get());
+                let membership = from_config(config);
                 new = Some(Arc::new(Snapshot { index, term, membership, data }));
             }
             _ => {}
@@ -83,7 +88,8 @@ impl Node for Adapter {
 
     fn describe(Message(message, _, snapshot): &Message) -> MessageFacts {
         use MessageFacts::*;
-        let (term, parts) = (message.term().get(), |at: &LogPosition| (at.index.get(), at.term.get()));
+        let term = message.term().get();
+        let parts = |at: &LogPosition| (at.index.get(), at.term.get());
         if let Some(Snapshot { index, data, .. }) = snapshot.as_deref() {
             return InstallSnapshot { term, index: index.0, offset: 0, bytes: data.len() as u32, done: true };
         }
@@ -113,13 +119,15 @@ impl Node for Adapter {
 impl Adapter {
     /// Carries out noraft's actions, stores a new snapshot, and applies what is committed after `applied`.
     fn act(&mut self, applied: u64, snapshot: Option<Arc<Snapshot>>, host: &mut impl Host<Message>) {
-        let (actions, raft) = (std::mem::take(self.raft.actions_mut()), &self.raft);
+        let actions = std::mem::take(self.raft.actions_mut());
+        let raft = &self.raft;
         let (role, timer, timeout) = match raft.role() {
             noraft::Role::Follower => (Role::Follower, Timer::Election, self.start.election_timeout()),
             noraft::Role::Candidate => (Role::Candidate, Timer::Election, self.start.election_timeout()),
             noraft::Role::Leader => (Role::Leader, Timer::Heartbeat, self.start.heartbeat()),
         };
-        let (term, vote) = (Term(raft.current_term().get()), raft.voted_for().map(from_id));
+        let term = Term(raft.current_term().get());
+        let vote = raft.voted_for().map(from_id);
         host.report(&Report::Role { role, term });
         if actions.set_election_timeout {
             host.set_timer(timer, timeout);
@@ -128,7 +136,8 @@ impl Adapter {
         let compact = snapshot.as_ref().map_or(LogIndex(0), |new| new.index);
         let hard = (actions.save_current_term || actions.save_voted_for).then_some(HardState { term, vote });
         let log = actions.append_log_entries.map(|new| {
-            let (first, last) = (new.prev_position().index.get() + 1, new.last_position().index.get());
+            let first = new.prev_position().index.get() + 1;
+            let last = new.last_position().index.get();
             let entries = Entries::from_slice(&Vec::from_iter((first..=last).map(|at| self.entry(at))));
             LogWrite { first: LogIndex(first), entries }
         });
@@ -147,14 +156,17 @@ impl Adapter {
         }
         // A snapshot comes with a heartbeat, so that the follower is in the leader's term first.
         for to in actions.install_snapshots {
-            let (from, term, at) = (raft.id(), raft.current_term(), raft.log().snapshot_position());
+            let from = raft.id();
+            let term = raft.current_term();
+            let at = raft.log().snapshot_position();
             let call = AppendEntriesCall { from, term, commit_index: at.index, entries: LogEntries::new(at) };
             host.send(from_id(to), Message(call, Vec::new(), self.snapshot.clone()));
         }
     }
 
     fn entry(&self, index: u64) -> Entry {
-        let (log, index) = (self.raft.log().entries(), index.into());
+        let log = self.raft.log().entries();
+        let index = index.into();
         let term = log.get_term(index).expect("the entry is in the log");
         let kind = match log.get_entry(index) {
             Some(LogEntry::ClusterConfig(config)) => EntryKind::Change(from_config(&config)),

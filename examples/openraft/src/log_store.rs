@@ -49,7 +49,8 @@ impl Server {
 
     /// Begins to write a vote. In openraft, the vote also decides the role.
     fn write_vote(&mut self, vote: &Vote) -> oneshot::Receiver<()> {
-        let (term, node) = (Term(vote.leader_id.term), NodeId(vote.leader_id.voted_for));
+        let term = Term(vote.leader_id.term);
+        let node = NodeId(vote.leader_id.voted_for);
         let candidate = if vote.committed {
             self.metadata.leader = Some((term, node));
             self.host.set_metadata(&self.metadata.encode());

@@ -155,7 +155,8 @@ pub(crate) async fn serve(raft: &Raft, server: &Handle, request: Request) -> Opt
         }
         Request::Snapshot(vote, snapshot) => {
             server.lock().on_leader_contact(term);
-            let (index, bytes) = (snapshot.index.0, snapshot.data.len() as u64);
+            let index = snapshot.index.0;
+            let bytes = snapshot.data.len() as u64;
             let vote = raft.install_full_snapshot(vote, raft_snapshot(snapshot)).await.ok()?.vote;
             Response::Snapshot { term, index, bytes, vote }
         }

@@ -40,7 +40,8 @@ impl Node for OpenRaft {
         let raft =
             runtime.block_on(Raft::new(start.id.0, config, server.clone(), server.clone(), server.clone()));
         let raft = Arc::new(raft.unwrap_or_else(|error| panic!("openraft does not start: {error}")));
-        let (metrics, options) = (raft.metrics(), start.options.clone());
+        let metrics = raft.metrics();
+        let options = start.options.clone();
         let mut node = Self { runtime, raft, server, options, metrics, clock: host.now(), alarm: None };
         node.launch();
         node.finish(host);
@@ -157,7 +158,8 @@ impl OpenRaft {
 
     /// Notices what no call of the storage shows: a fatal error, and a removed leader that steps down.
     fn read_metrics(&self) {
-        let (metrics, mut server) = (self.metrics.borrow_watched(), self.server.lock());
+        let metrics = self.metrics.borrow_watched();
+        let mut server = self.server.lock();
         if let Err(error) = &metrics.running_state {
             panic!("openraft stopped: {error}");
         }

@@ -49,8 +49,8 @@ impl OpenRaft {
     }
 
     fn append_configuration(&mut self, configuration: Configuration) -> Option<Action<Message>> {
-        let (members, content) =
-            (membership(&configuration), Content(EntryKind::Change(Arc::new(configuration))));
+        let members = membership(&configuration);
+        let content = Content(EntryKind::Change(Arc::new(configuration)));
         self.append(|raft| async move { raft.append_membership(members, content, []).await })
     }
 

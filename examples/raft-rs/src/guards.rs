@@ -33,7 +33,8 @@ impl Guards {
 impl RaftRs {
     /// Whether the crate can start an election without a panic.
     fn may_campaign(&self) -> bool {
-        let (raft, log) = (&self.raw.raft, &self.raw.raft.raft_log);
+        let raft = &self.raw.raft;
+        let log = &self.raw.raft.raft_log;
         // `campaign_during_snapshot_write`
         let writes_snapshot = log.applied + 1 < log.first_index();
         // `sole_voter_campaigns_during_write`

@@ -45,7 +45,8 @@ impl RaftRs {
             return self.reads.waiting.push((id, mode));
         }
         self.reads.asked.push(id);
-        let (context, usual) = (Context { node: raft.id, number: id.0 }, raft.read_only.option);
+        let context = Context { node: raft.id, number: id.0 };
+        let usual = raft.read_only.option;
         if mode == ReadMode::Lease && self.holds_lease(host.now()) {
             self.raw.raft.read_only.option = ReadOnlyOption::LeaseBased;
         }

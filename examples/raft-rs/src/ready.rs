@@ -30,7 +30,8 @@ impl RaftRs {
             for state in ready.take_read_states() {
                 self.finish_read(&state, host);
             }
-            let (mut now, mut later) = (ready.take_messages(), ready.take_persisted_messages());
+            let mut now = ready.take_messages();
+            let mut later = ready.take_persisted_messages();
             self.raw.advance_append_async(ready);
             if self.must_wait_for_term() {
                 later.append(&mut now);

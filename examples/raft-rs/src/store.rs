@@ -139,7 +139,8 @@ impl Storage for Store {
             return Err(StorageError::Compacted.into());
         }
         let entries = &self.entries[self.position(low)..self.position(high)];
-        let (mut bytes, bytes_max) = (0, bytes_max.into().unwrap_or(raft::NO_LIMIT));
+        let mut bytes = 0;
+        let bytes_max = bytes_max.into().unwrap_or(raft::NO_LIMIT);
         let excess = entries.iter().position(|entry| {
             bytes += entry.encoded_len() as u64;
             bytes > bytes_max

@@ -46,7 +46,8 @@ impl Timers {
     }
 
     pub fn after_event(&mut self, raft: &Raft<Store>, host: &mut impl Host<Message>) {
-        let (was_reset, has_fired) = (raft.election_elapsed == 0, std::mem::take(&mut self.has_fired));
+        let was_reset = raft.election_elapsed == 0;
+        let has_fired = std::mem::take(&mut self.has_fired);
         let before = std::mem::replace(&mut self.role, (raft.state, raft.term));
         if was_reset {
             self.reset_at = Some(host.now());

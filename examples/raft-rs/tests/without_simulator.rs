@@ -196,7 +196,8 @@ fn removed_leader_reads() {
 #[test]
 fn sole_voter_sends_before_write() {
     let voter = || start(1, &[1], &[2], |config| config.max_size_per_msg = raft::NO_LIMIT);
-    let (mut first_life, mut learner) = (voter(), start(2, &[1], &[2], |_| {}));
+    let mut first_life = voter();
+    let mut learner = start(2, &[1], &[2], |_| {});
     first_life.campaign().unwrap();
     first_life.propose(Vec::new(), "lost".into()).unwrap();
     for _ in 0..2 {

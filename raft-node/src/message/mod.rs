@@ -316,8 +316,10 @@ mod tests {
     }
 
     fn one_of_each() -> [Message; 15] {
-        let (term, id) = (Term(3), ReadId(8));
-        let (last_log_index, last_log_term) = (LogIndex(4), Term(2));
+        let term = Term(3);
+        let id = ReadId(8);
+        let last_log_index = LogIndex(4);
+        let last_log_term = Term(2);
         let conflict = Conflict { term: Some(Term(1)), index: LogIndex(2) };
         let rejected = AppendResult::Rejected { prev_log_index: LogIndex(4), conflict };
         let accepted = AppendResult::Accepted { match_index: LogIndex(5) };

@@ -120,7 +120,8 @@ impl Mutation {
                 if !entries.is_empty() && node.log.shared(*prev, entries.as_slice()) == entries.len() =>
             {
                 let result = AppendResult::Accepted { match_index: prev.advanced_by(entries.len()) };
-                let (term, holds) = (node.hard_state.term, node.options.lease_reads);
+                let term = node.hard_state.term;
+                let holds = node.options.lease_reads;
                 node.send_in_term(
                     *from,
                     Message::AppendEntriesResponse { term, round: *round, holds, result },

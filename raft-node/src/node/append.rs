@@ -97,7 +97,8 @@ impl RaftNode {
     /// Skips the entries that were compacted here. They are committed, so every leader has the same ones.
     #[cold]
     fn append_below_base(&mut self, request: &mut AppendRequest, out: &mut Outputs) {
-        let (base, prev) = (self.log.base(), request.prev.0);
+        let base = self.log.base();
+        let prev = request.prev.0;
         let compacted = usize::try_from(base.0.0 - prev.0).unwrap_or(usize::MAX);
         if compacted > request.entries.len() {
             let match_index = prev.advanced_by(request.entries.len());
@@ -162,7 +163,8 @@ impl RaftNode {
     // Inlined, so that the kind of result is known and the response is built in place.
     #[inline(always)]
     pub(crate) fn respond(&mut self, to: NodeId, round: u64, result: AppendResult, out: &mut Outputs) {
-        let (term, holds) = (self.hard_state.term, self.options.lease_reads && round != NO_ROUND);
+        let term = self.hard_state.term;
+        let holds = self.options.lease_reads && round != NO_ROUND;
         let response = || Message::AppendEntriesResponse { term, round, holds, result };
         if matches!(result, AppendResult::Accepted { match_index } if match_index > self.durability.durable_index())
             || !self.is_term_durable()

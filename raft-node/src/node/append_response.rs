@@ -144,7 +144,8 @@ impl RaftNode {
     /// `missing` is an index that it lacked then.
     fn has_lost(&mut self, position: usize, missing: LogIndex, round: u64) -> bool {
         let Role::Leader(leader) = &mut self.role else { return false };
-        let (id, progress) = (self.members.ids()[position], &leader.progress[position]);
+        let id = self.members.ids()[position];
+        let progress = &leader.progress[position];
         let doubt =
             leader.doubts.iter().position(|doubt| doubt.member == id).map(|at| leader.doubts.swap_remove(at));
         // A doubt from before the member was added or refilled no longer counts.
@@ -166,7 +167,8 @@ impl RaftNode {
     #[cold]
     fn refill(&mut self, position: usize, missing: LogIndex, out: &mut Outputs) {
         bug_hook!(self.refill());
-        let (round, now) = (self.begin_round(), self.now);
+        let round = self.begin_round();
+        let now = self.now;
         let Some((sender, followers)) = self.replication() else { return };
         followers[position] = Progress::new(missing.prev().min(sender.log.last_index()), round, now);
         sender.send(position, &mut followers[position], Content::Entries, out);

@@ -181,7 +181,9 @@ impl Sender<'_> {
         out: &mut Outputs,
     ) {
         make_room(out);
-        let (term, leader_commit, round) = (self.term, self.commit_index, self.round | self.round_mark);
+        let term = self.term;
+        let leader_commit = self.commit_index;
+        let round = self.round | self.round_mark;
         let message =
             Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, round };
         out.push(Output::Send { to, message });

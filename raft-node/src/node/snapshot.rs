@@ -82,7 +82,8 @@ impl RaftNode {
         } else {
             self.receive(from, chunk, out)
         };
-        let (term, round) = (self.hard_state.term, if is_stale { NO_ROUND } else { round });
+        let term = self.hard_state.term;
+        let round = if is_stale { NO_ROUND } else { round };
         let response = Message::InstallSnapshotResponse { term, round, index, received, done };
         if done {
             self.send_when_durable(from, response, out);
@@ -106,7 +107,8 @@ impl RaftNode {
         let incoming = self.incoming_snapshot.take();
         let mut incoming =
             incoming.filter(|incoming| incoming.continues_with(from, term, &chunk)).unwrap_or_else(|| {
-                let (meta, total) = (Arc::clone(&chunk.meta), chunk.total);
+                let meta = Arc::clone(&chunk.meta);
+                let total = chunk.total;
                 IncomingSnapshot { from, term, meta, total, bytes: Vec::new() }
             });
         let received = incoming.bytes.len() as u64;

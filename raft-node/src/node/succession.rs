@@ -21,8 +21,8 @@ impl RaftNode {
         if among.is_empty() {
             return out.push(Output::Refused { reason: Refusal::NoSuccessor });
         }
-        let (index, deadline) =
-            (self.log.last_index().next(), self.now.after(self.options.election_timeout_ns.1));
+        let index = self.log.last_index().next();
+        let deadline = self.now.after(self.options.election_timeout_ns.1);
         leader.transfer = None;
         leader.search = Some(Box::new(Search { among, index, has_asked: false, deadline }));
         self.append(Entries::One(Entry { term: self.hard_state.term, kind: EntryKind::Noop }), out);

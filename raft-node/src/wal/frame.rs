@@ -228,10 +228,14 @@ impl DecodedFrame {
     /// frame.
     pub(super) fn decode(salt: u32, bytes: &[u8]) -> Option<(Self, usize)> {
         let mut reader = Reader(bytes);
-        let (len, expected) = (reader.u32()?, reader.u32()?);
+        let len = reader.u32()?;
+        let expected = reader.u32()?;
         let body = reader.take(usize::try_from(len).ok()?)?;
         let mut reader = Reader(body);
-        let (seq, durable, position, flags) = (reader.u64()?, reader.u64()?, reader.u64()?, reader.u8()?);
+        let seq = reader.u64()?;
+        let durable = reader.u64()?;
+        let position = reader.u64()?;
+        let flags = reader.u8()?;
         // Recovery tries every position, and finds many plausible lengths, so the cheap checks come before
         // the checksum.
         let is_numbered = durable < seq && seq <= SEQ_MAX;

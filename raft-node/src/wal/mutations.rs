@@ -69,7 +69,8 @@ impl Wal {
 
 /// Returns the frames of a file up to the first damaged one, each with its position in the file.
 fn frames(file: File, bytes: &[u8]) -> impl Iterator<Item = (usize, DecodedFrame)> {
-    let (salt, mut at) = (read_header(file, bytes).ok(), HEADER_BYTES);
+    let salt = read_header(file, bytes).ok();
+    let mut at = HEADER_BYTES;
     core::iter::from_fn(move || {
         let (frame, len) = DecodedFrame::decode(salt?, &bytes[at..])?;
         at += len;

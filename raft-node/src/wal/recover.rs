@@ -106,7 +106,8 @@ impl Scan {
 
     /// Reads the frames after the header. `read` returns the frame at a position and its length.
     fn of(salt: u32, bytes: &[u8], mut read: impl FnMut(usize) -> Option<(FrameNumbers, usize)>) -> Self {
-        let (mut frames, mut offsets) = (Vec::with_capacity(32), Vec::with_capacity(32));
+        let mut frames = Vec::with_capacity(32);
+        let mut offsets = Vec::with_capacity(32);
         let mut at = HEADER_BYTES.min(bytes.len());
         offsets.push(at);
         while let Some((frame, len)) = read(at) {

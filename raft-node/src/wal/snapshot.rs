@@ -61,7 +61,8 @@ pub(super) fn decode(bytes: &[u8]) -> Result<(Snapshot, HardState, SnapshotRef),
     }
     let read = || {
         let mut reader = Reader(body);
-        let (index, term) = (LogIndex(reader.u64()?), Term(reader.u64()?));
+        let index = LogIndex(reader.u64()?);
+        let term = Term(reader.u64()?);
         let hard = read_hard(&mut reader)?;
         let membership = Arc::new(Configuration::decode(reader.counted()?)?);
         let snapshot = Snapshot { index, term, membership, data: Arc::from(reader.0) };

@@ -83,7 +83,8 @@ impl Host {
     /// Also checks that `step_message` does the same as `step`.
     pub(crate) fn step(&mut self, input: Input) -> Outputs {
         let mut out = Outputs::new();
-        let (mut twin, mut twin_out) = (self.node.clone(), Outputs::new());
+        let mut twin = self.node.clone();
+        let mut twin_out = Outputs::new();
         if let Input::Message { from, message } = &input {
             twin.step_message(self.now, *from, &mut message.clone(), &mut twin_out);
         } else {

@@ -48,8 +48,10 @@ fn entries(rng: &mut Rng) -> Vec<Entry> {
 
 /// Draws a message other than those for elections and replication.
 fn extension(rng: &mut Rng, term: u64) -> Message {
-    let (term, round) = (Term(term), if rng.one_in(4) { number(rng) } else { rng.below(4) });
-    let (index, id) = (LogIndex(number(rng)), ReadId(rng.below(4)));
+    let term = Term(term);
+    let round = if rng.one_in(4) { number(rng) } else { rng.below(4) };
+    let index = LogIndex(number(rng));
+    let id = ReadId(rng.below(4));
     match rng.below(9) {
         0 => Message::PreVote {
             term,
@@ -62,11 +64,13 @@ fn extension(rng: &mut Rng, term: u64) -> Message {
         3 => {
             let meta = SnapshotMeta { index, term: Term(number(rng)), membership: Arc::new(membership(rng)) };
             let chunk = Payload::new(&[7; 9][..rng.index(9)]);
-            let (offset, total) = (number(rng), number(rng));
+            let offset = number(rng);
+            let total = number(rng);
             Message::InstallSnapshot { term, round, meta: Arc::new(meta), offset, total, chunk }
         }
         4 => {
-            let (received, done) = (number(rng), rng.one_in(2));
+            let received = number(rng);
+            let done = rng.one_in(2);
             Message::InstallSnapshotResponse { term, round, index, received, done }
         }
         5 => Message::TimeoutNow { term },

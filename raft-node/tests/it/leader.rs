@@ -339,7 +339,8 @@ fn random_logs_converge_to_the_leaders() {
         };
         // These logs converge although no run of Raft could produce some of them, because each rejection
         // moves down.
-        let (ours, theirs) = (log(20), log(25));
+        let ours = log(20);
+        let theirs = log(25);
         let options = Options { entries_per_append_max: 64, ..Options::default() };
         let mut leader = Host::leader_with(3, 20, &ours, options.clone());
         let mut follower = Host::with(1, 3, 19, None, &theirs, options);

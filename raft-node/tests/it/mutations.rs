@@ -254,7 +254,8 @@ fn earlier_round_answered_returns_the_round_of_an_earlier_term() {
 fn pre_vote_not_refused_does_not_answer_a_candidate_that_lags_behind() {
     let answers = with_and_without(Mutation::PreVoteNotRefused).map(|options| {
         let mut host = Host::with(0, 3, 3, None, &[1], Options { pre_vote: true, ..options });
-        let (last_log_index, last_log_term) = (LogIndex(1), Term(1));
+        let last_log_index = LogIndex(1);
+        let last_log_term = Term(1);
         let asked = Message::PreVote { term: Term(2), last_log_index, last_log_term, priority: 0 };
         sends(&host.receive(1, asked))
     });

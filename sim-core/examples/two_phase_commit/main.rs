@@ -188,7 +188,8 @@ fn main() -> ExitCode {
 }
 
 fn arguments(mut words: impl Iterator<Item = String>) -> Option<(Range<u64>, bool)> {
-    let (mut seeds, mut is_buggy_only) = (0..1_000, false);
+    let mut seeds = 0..1_000;
+    let mut is_buggy_only = false;
     while let Some(word) = words.next() {
         match word.as_str() {
             "--buggy" => is_buggy_only = true,

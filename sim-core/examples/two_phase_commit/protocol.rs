@@ -327,7 +327,8 @@ impl Process for Node {
             return; // The decision has replaced the vote before it was durable.
         };
         entry.pending = None;
-        let (transaction, state) = (*transaction, entry.state);
+        let transaction = *transaction;
+        let state = entry.state;
         if fx.id() != COORDINATOR {
             fx.note(Note { transaction, state });
             Self::vote(transaction, state, fx);

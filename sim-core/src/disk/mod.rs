@@ -281,7 +281,8 @@ impl Disk {
     pub(crate) fn append(&mut self, file: FileId, bytes: &[u8]) {
         let number = self.operations;
         let buffer = &mut self.files[file.index()];
-        let (offset, length) = (buffer.len(), bytes.len());
+        let offset = buffer.len();
+        let length = bytes.len();
         buffer.reserve(APPEND_CAPACITY.saturating_sub(offset));
         buffer.extend_from_slice(bytes);
         self.volatile.push_back(Operation {

@@ -88,7 +88,9 @@ impl Model {
                 }
                 files[done.file].extend(&done.bytes[..length]);
                 if let Some(landed) = done.landed {
-                    let (when, number, file) = (done.durable.unwrap_or(u64::MAX), done.number, done.file);
+                    let when = done.durable.unwrap_or(u64::MAX);
+                    let number = done.number;
+                    let file = done.file;
                     let of = content[file];
                     let harm = |offset, bytes| Harm { when, number, file, of, offset, bytes, turns: false };
                     harms.push(harm(offset, vec![0; length]));
@@ -196,7 +198,9 @@ impl Model {
 /// Applies random operations and faults, and compares what is readable and what is durable after each step.
 #[test]
 fn the_disk_agrees_with_a_simple_model() {
-    let (mut crashes, mut synced, mut gone) = (0, 0, 0);
+    let mut crashes = 0;
+    let mut synced = 0;
+    let mut gone = 0;
     for seed in 0..2_000 {
         let mut stream = RandomStream::new(seed, "disk", 0);
         let chance = Chance::new(seed);
@@ -225,7 +229,9 @@ fn the_disk_agrees_with_a_simple_model() {
                         disk.misdirect(|older| *landed.insert(stream.index(older + 3)));
                     }
                     let number = disk.operations;
-                    let (claimed, gone, durable) = (false, false, None);
+                    let claimed = false;
+                    let gone = false;
+                    let durable = None;
                     model.done.push(Done { number, file, is_append, bytes, landed, claimed, gone, durable });
                 }
                 2 => {
@@ -237,7 +243,8 @@ fn the_disk_agrees_with_a_simple_model() {
                         SyncOutcome::Failure(Unsynced::Kept),
                     ];
                     let outcome = if trouble { *stream.pick(&verdicts) } else { SyncOutcome::Honest };
-                    let (key, number) = (Key::new(VirtualTime::ZERO, step, 0), disk.operations);
+                    let key = Key::new(VirtualTime::ZERO, step, 0);
+                    let number = disk.operations;
                     let id = disk.take_id();
                     disk.syncs.push_back(Sync { id, key, number, outcome, notice: Span::ZERO });
                     model.syncs.push(Pending { key, number, outcome });
@@ -270,7 +277,8 @@ fn the_disk_agrees_with_a_simple_model() {
                         let at = (Some(id), Some(offset as u64));
                         disk.flip(&durable, at, Some(5), (0, 0));
                         let of = model.last_durable_replacement(file);
-                        let (when, bytes) = (model.time, vec![5]);
+                        let when = model.time;
+                        let bytes = vec![5];
                         model.flips.push(Harm { when, number: 0, file, of, offset, bytes, turns: true });
                     }
                 }

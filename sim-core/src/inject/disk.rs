@@ -56,7 +56,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     pub(super) fn set_clock(&mut self, process: ProcessId, change: ClockChange) {
         let world = &mut self.world;
-        let (now, timers) = (world.now, P::TIMERS.len());
+        let now = world.now;
+        let timers = P::TIMERS.len();
         let deadlines = world.timers.iter().map(|timer| timer.deadline);
         world.clocks.change((process, world.count), change, now, timers, deadlines);
         let ids = (0..=u8::MAX).take(timers).map(TimerId);

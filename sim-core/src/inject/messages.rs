@@ -37,7 +37,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     ) {
         let taken = self.find_messages(stages, matches);
         for (id, slot) in &taken {
-            let (id, slot) = (*id, *slot);
+            let id = *id;
+            let slot = *slot;
             let link = self.world.network.link_mut(id.from, id.to);
             match link.waiting.iter().position(|waiting| *waiting == slot) {
                 Some(position) => {
@@ -224,7 +225,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             let Scheduled::Message { message, stage, condition, .. } = &self.world.slab[slot as usize] else {
                 unreachable!("only messages were asked for")
             };
-            let (id, message, stage, condition) = (copied, message.clone(), *stage, *condition);
+            let id = copied;
+            let message = message.clone();
+            let stage = *stage;
+            let condition = *condition;
             self.world.stats.duplicated += 1;
             self.world.emit(&mut self.observer, Record::Duplicated { id });
             if stage == Stage::InFlight {

@@ -185,7 +185,8 @@ impl Drawn {
 
     /// Returns whether the end of one fault would also end the other, or both take the same process down.
     fn conflicts(&self, other: &Self) -> bool {
-        let (one, two) = (self.affected(), other.affected());
+        let one = self.affected();
+        let two = other.affected();
         let conflicts = match (self.kind, other.kind) {
             (Kind::Partition, Kind::Partition) => true,
             (Kind::Clog, Kind::Clog) => false,
@@ -246,7 +247,8 @@ impl FaultPlan {
     /// Adds a fault and the fault that undoes it.
     fn add(&mut self, drawn: &Drawn, stream: &mut RandomStream, mix: &FaultMix, settings: &Settings) {
         let process = drawn.processes[0];
-        let (from, to) = (process, drawn.processes.get(1).copied().unwrap_or(process));
+        let from = process;
+        let to = drawn.processes.get(1).copied().unwrap_or(process);
         let keeps_in_flight = drawn.kind.affects_network() && stream.happens(mix.keep_in_flight);
         let in_flight = if keeps_in_flight { InFlight::Keep } else { InFlight::Drop };
         let (fault, undo) = match drawn.kind {

@@ -58,7 +58,9 @@ fn every_fault_lasts_its_minimum_duration_and_is_undone() {
                     });
                 }
                 Fault::SetQuality { from, to, quality } if *quality != LinkQuality::default() => {
-                    let (from, to, quality) = (*from, *to, LinkQuality::default());
+                    let from = *from;
+                    let to = *to;
+                    let quality = LinkQuality::default();
                     undone(&|f| *f == Fault::SetQuality { from, to, quality });
                 }
                 Fault::SetDisk { process, quality } if **quality != DiskQuality::default() => {
@@ -73,11 +75,13 @@ fn every_fault_lasts_its_minimum_duration_and_is_undone() {
                     undone(&|f| *f == Fault::Restart { process: *process });
                 }
                 Fault::SetCrashMode { process, mode } if *mode != CrashMode::default() => {
-                    let (process, mode) = (*process, CrashMode::default());
+                    let process = *process;
+                    let mode = CrashMode::default();
                     undone(&|f| *f == Fault::SetCrashMode { process, mode });
                 }
                 Fault::SetClock { process, clock } if *clock != ClockChange::Drift { ppm: 0 } => {
-                    let (process, clock) = (*process, ClockChange::Drift { ppm: 0 });
+                    let process = *process;
+                    let clock = ClockChange::Drift { ppm: 0 };
                     undone(&|f| *f == Fault::SetClock { process, clock });
                 }
                 _ => {}

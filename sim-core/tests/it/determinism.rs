@@ -68,7 +68,8 @@ fn stormy(seed: u64) -> Sim {
 #[test]
 fn the_same_seed_gives_the_same_run() {
     for seed in 0..20 {
-        let (one, two) = (stormy(seed), stormy(seed));
+        let one = stormy(seed);
+        let two = stormy(seed);
         assert_eq!(one.observer(), two.observer());
         assert_eq!(one.digest(), two.digest());
         assert_eq!(one.checkpoints(), two.checkpoints());
@@ -171,7 +172,8 @@ fn the_positions_of_checkpoints_depend_only_on_the_number_of_records() {
 /// At least 95% of the messages that are in both runs keep their latency and loss.
 #[test]
 fn removing_a_fault_leaves_other_messages_unchanged() {
-    let (mut same, mut all) = (0u64, 0u64);
+    let mut same = 0u64;
+    let mut all = 0u64;
     for seed in 0..40 {
         let plan = plan(seed);
         let with = stormy(seed);
@@ -180,7 +182,8 @@ fn removing_a_fault_leaves_other_messages_unchanged() {
         let gone = rest.faults.remove(taken);
         let mut without = crate::common::start(&rough(), &config(), seed);
         play(&mut without, &rest);
-        let (with, without) = (fates(with.observer()), fates(without.observer()));
+        let with = fates(with.observer());
+        let without = fates(without.observer());
         let mut changed = 0u64;
         let both: Vec<_> = with.iter().filter_map(|(id, fate)| Some((id, fate, without.get(id)?))).collect();
         for (_, one, other) in &both {

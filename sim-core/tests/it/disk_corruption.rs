@@ -81,7 +81,8 @@ fn a_misdirected_append_counts_once_its_bytes_are_on_disk() {
     inject(&mut sim, Fault::Misdirect { process: P0, file: LOG, offset: Some(0) });
     request(&mut sim, &[append("abc")]);
     assert_eq!(sim.misdirected_appends(P0, LOG), 0, "it is not on disk yet");
-    let (mut lost, mut kept) = (sim.clone(), sim.clone());
+    let mut lost = sim.clone();
+    let mut kept = sim.clone();
     survivors(&mut lost, CrashKeeps::Nothing, false);
     assert_eq!(lost.misdirected_appends(P0, LOG), 0, "the crash removed it");
     request(&mut kept, &[Op::Sync]);

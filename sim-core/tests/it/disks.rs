@@ -291,7 +291,9 @@ fn a_process_can_boot_from_prepared_files() {
     // Prepared files can be damaged like others.
     let mut sim = unbooted(1, 1);
     sim.put_file(P0, META, "abc");
-    let (file, offset, bits) = (Some(META), Some(1), Some(0x20));
+    let file = Some(META);
+    let offset = Some(1);
+    let bits = Some(0x20);
     inject(&mut sim, Fault::FlipBits { process: P0, file, offset, bits });
     assert_eq!(reboot(&mut sim)[1], b"aBc");
 }
@@ -322,7 +324,8 @@ fn the_disk_of_a_crashed_process_can_be_wiped() {
 fn invalid_disk_faults_are_rejected_and_change_nothing() {
     let mut sim = writer();
     request(&mut sim, &[append("a"), Op::Sync]);
-    let (digest, unknown) = (sim.digest(), ProcessId(1));
+    let digest = sim.digest();
+    let unknown = ProcessId(1);
     let when = CrashPoint::Before;
     for (fault, error) in [
         (Fault::StallDisk { process: unknown }, FaultError::UnknownProcess(unknown)),

@@ -8,7 +8,8 @@ use sim_core::{
 
 /// Returns faults that each differ from another one in a single field.
 fn faults() -> Vec<Fault> {
-    let (process, file) = (P(1), FileId(1));
+    let process = P(1);
+    let file = FileId(1);
     let usual = DiskQuality::default();
     let slow = Latency::Constant(Span::from_millis(7));
     let mut faults: Vec<Fault> = [

@@ -52,7 +52,8 @@ fn corruption_changes_no_other_draw_and_is_drawn_for_each_copy() {
         });
         arrived.collect::<Vec<_>>()
     };
-    let (sound, damaged) = (arrivals(Ratio::ZERO), arrivals(Ratio::from_percent(50)));
+    let sound = arrivals(Ratio::ZERO);
+    let damaged = arrivals(Ratio::from_percent(50));
     assert!(sound.iter().all(|(.., whole)| *whole));
     let ids =
         |arrivals: &[(_, _, bool)]| -> Vec<_> { arrivals.iter().map(|(at, id, _)| (*at, *id)).collect() };
@@ -85,7 +86,8 @@ fn corruption_is_detected_by_a_paused_receiver_but_not_by_a_crashed_one() {
 
 #[test]
 fn pinned_and_manually_delivered_messages_are_never_corrupted() {
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     let link =
         LinkQuality { latency: Latency::Constant(ms(5)), corrupt: Ratio::ONE, ..LinkQuality::default() };
     let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 1, 1);

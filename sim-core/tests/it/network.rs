@@ -96,7 +96,8 @@ fn more_bystanders_than_processes_are_rejected() {
 #[test]
 fn held_messages_wait_for_their_release() {
     let mut sim = broadcaster(&steady(5), 1, 1);
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     sim.run_until(at(12));
     sim.inject(&Fault::Hold { from, to, capture: false }).unwrap();
     sim.run_until(at(42));
@@ -114,7 +115,8 @@ fn held_messages_wait_for_their_release() {
 #[test]
 fn a_held_message_or_a_copy_of_it_can_be_delivered_by_id() {
     let mut sim = broadcaster(&steady(5), 1, 1);
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     sim.inject(&Fault::Hold { from, to, capture: false }).unwrap();
     sim.run_until(at(42));
     let names: Vec<_> = sim.held_on(from, to).collect();
@@ -130,7 +132,8 @@ fn a_held_message_or_a_copy_of_it_can_be_delivered_by_id() {
     let copy = sim.observer().iter().find(copied).expect("the copy was recorded");
     assert!(matches!(copy.1, Record::Duplicated { id } if id.original() == third));
     assert_eq!(sim.held_on(from, to).map(|id| id.ordinal).collect::<Vec<_>>(), [0, 1, 3]);
-    let (before, gone) = (sim.digest(), Err(FaultError::NothingHeld { from, to }));
+    let before = sim.digest();
+    let gone = Err(FaultError::NothingHeld { from, to });
     for copy in [true, false] {
         assert_eq!(sim.inject(&Fault::DeliverThis { id: third, copy }), gone);
     }
@@ -140,7 +143,8 @@ fn a_held_message_or_a_copy_of_it_can_be_delivered_by_id() {
 #[test]
 fn a_held_message_has_at_most_as_many_copies_as_there_are_ids() {
     let mut sim = broadcaster(&steady(5), 1, 1);
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     sim.inject(&Fault::Hold { from, to, capture: false }).unwrap();
     sim.run_until(at(12));
     let id = sim.held_on(from, to).next().expect("the message is held");
@@ -318,7 +322,8 @@ fn captured_messages_are_released_once_and_oldest_first() {
 #[test]
 fn a_held_message_can_be_delivered_at_once_over_a_clogged_link() {
     let mut sim = broadcaster(&steady(5), 1, 1);
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     sim.inject(&Fault::Hold { from, to, capture: false }).unwrap();
     sim.inject(&Fault::Clog { from, to, span: ms(500) }).unwrap();
     sim.run_until(at(12));
@@ -360,9 +365,12 @@ fn more_groups_than_processes_are_rejected() {
 #[test]
 fn a_fifo_link_does_not_wait_for_removed_messages() {
     let link = LinkQuality { latency: Latency::Constant(ms(5)), fifo: true, ..LinkQuality::default() };
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     let slow = |ordinal, millis| {
-        let (kind, epoch, fate) = (BEAT_KIND, Some(0), Fate::Latency(ms(millis)));
+        let kind = BEAT_KIND;
+        let epoch = Some(0);
+        let fate = Fate::Latency(ms(millis));
         MessagePin { from, to, kind, epoch, ordinal: Some(ordinal), fate, only_data: false }
     };
     let ways: [&[Fault]; 3] = [

@@ -74,7 +74,8 @@ fn copies_made_by_a_fault_have_their_own_ids_and_latencies() {
 
 #[test]
 fn held_messages_can_be_duplicated_by_a_fault_and_later_by_the_link() {
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     let link = LinkQuality { duplicate: Ratio::ONE, ..LinkQuality::default() };
     let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 1, 1);
     inject(&mut sim, Fault::Hold { from, to, capture: false });
@@ -92,7 +93,8 @@ fn held_messages_can_be_duplicated_by_a_fault_and_later_by_the_link() {
 
 #[test]
 fn copies_are_numbered_even_if_the_original_is_gone() {
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     let link = LinkQuality { duplicate: Ratio::ONE, ..LinkQuality::default() };
     let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 1, 1);
     inject(&mut sim, Fault::Hold { from, to, capture: false });
@@ -159,7 +161,8 @@ fn the_oldest_held_message_can_be_found_across_links() {
 fn the_pins_of_one_process_can_be_removed() {
     let mut sim = broadcaster(&steady(2), 1, 1);
     let pin = |from: u16, to: u16| {
-        let (kind, fate) = (BEAT_KIND, sim_core::Fate::Drop);
+        let kind = BEAT_KIND;
+        let fate = sim_core::Fate::Drop;
         sim_core::MessagePin {
             from: P(from),
             to: P(to),
@@ -187,7 +190,9 @@ fn shuffled_messages_in_flight_exchange_their_times_of_arrival() {
         sim.run_until(at(85));
         if let Some(ordinal) = lost {
             let fate = sim_core::Fate::Drop;
-            let (from, to, kind) = (P(0), P(1), BEAT_KIND);
+            let from = P(0);
+            let to = P(1);
+            let kind = BEAT_KIND;
             sim.pin_message(sim_core::MessagePin {
                 from,
                 to,
@@ -207,7 +212,8 @@ fn shuffled_messages_in_flight_exchange_their_times_of_arrival() {
         sim.run_until(at(400));
         received(&sim, 1)
     };
-    let (shuffled, plain) = (run(&[95], None), run(&[], None));
+    let shuffled = run(&[95], None);
+    let plain = run(&[], None);
     let times = |received: &[(u64, u64)]| received.iter().map(|(at, _)| *at).collect::<Vec<_>>();
     let order = |received: &[(u64, u64)]| received.iter().map(|(_, beat)| *beat).collect::<Vec<_>>();
     assert_eq!(shuffled.len(), 9);
@@ -237,7 +243,8 @@ fn a_shuffle_mixes_links_but_not_fifo_links() {
         sim.run_until(at(200));
         let stream = [(60, 1), (70, 2), (80, 3), (90, 4)];
         assert_eq!(received(&sim, 1), stream, "seed {seed}: the stream keeps its order");
-        let (two, three) = (received(&sim, 2), received(&sim, 3));
+        let two = received(&sim, 2);
+        let three = received(&sim, 3);
         let mut times: Vec<u64> = two.iter().chain(&three).map(|(at, _)| *at).collect();
         times.sort_unstable();
         assert_eq!(times, [60, 70, 80, 90, 100, 110, 120, 130], "seed {seed}");
@@ -316,7 +323,8 @@ fn all_held_messages_can_be_delivered_at_once_and_oldest_first() {
 
 #[test]
 fn captured_messages_come_before_newer_ones() {
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     let mut sim = broadcaster(&steady(15), 1, 1);
     sim.run_until(at(12));
     inject(&mut sim, Fault::Hold { from, to, capture: false });
@@ -379,7 +387,8 @@ fn silence_ends_when_it_is_undone_or_the_network_is_healed() {
 
 #[test]
 fn messages_sent_before_the_silence_are_not_dropped() {
-    let (from, to) = (P(0), P(1));
+    let from = P(0);
+    let to = P(1);
     let mut sim = broadcaster(&steady(5), 1, 1);
     sim.run_until(at(12));
     inject(&mut sim, Fault::Hold { from, to, capture: true });
@@ -392,7 +401,8 @@ fn messages_sent_before_the_silence_are_not_dropped() {
 #[test]
 fn invalid_message_faults_are_rejected_and_change_nothing() {
     let mut sim = broadcaster(&steady(5), 1, 1);
-    let (digest, unknown) = (sim.digest(), P(2));
+    let digest = sim.digest();
+    let unknown = P(2);
     let kind = Some(9);
     for (fault, error) in [
         (

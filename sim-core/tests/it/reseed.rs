@@ -33,7 +33,9 @@ fn until(sim: &Sim, millis: u64) -> Vec<Line> {
 
 #[test]
 fn reseeding_keeps_the_past_and_changes_what_follows() {
-    let (one, again, other) = (turned(5), turned(5), turned(6));
+    let one = turned(5);
+    let again = turned(5);
+    let other = turned(6);
     assert_eq!(one.digest(), again.digest());
     assert_ne!(one.digest(), other.digest());
     assert_eq!(until(&one, 100), until(&other, 100));
@@ -53,12 +55,15 @@ fn messages_in_flight_arrive_once_and_at_another_time() {
         sim.run_until(at(200));
         fates(sim.observer())
     };
-    let (as_drawn, one, other) = (send(None), send(Some(8)), send(Some(9)));
+    let as_drawn = send(None);
+    let one = send(Some(8));
+    let other = send(Some(9));
     assert_eq!(as_drawn.len(), one.len());
     let kept = |fates: &std::collections::BTreeMap<_, Option<Span>>| {
         fates.values().map(Option::is_some).collect::<Vec<_>>()
     };
-    let (before, after) = (kept(&as_drawn), [kept(&one), kept(&other)]);
+    let before = kept(&as_drawn);
+    let after = [kept(&one), kept(&other)];
     assert_eq!(after, [before.clone(), before], "only messages that were already lost are lost");
     assert!(as_drawn != one && one != other, "the latencies did not change");
 }
@@ -78,11 +83,13 @@ fn a_fifo_link_keeps_its_order_after_a_reseed() {
 
 #[test]
 fn pinned_messages_and_duplicates_keep_their_places_on_a_fifo_link() {
-    let (kind, fate) = (crate::common::BEAT_KIND, Fate::Latency(ms(70)));
+    let kind = crate::common::BEAT_KIND;
+    let fate = Fate::Latency(ms(70));
     let pin =
         MessagePin { from: P(0), to: P(1), kind, epoch: None, ordinal: Some(4), fate, only_data: false };
     for (pin, percent) in [(Some(pin), 0), (None, 100)] {
-        let (latency, duplicate) = (Latency::Uniform(ms(60), ms(90)), Ratio::from_percent(percent));
+        let latency = Latency::Uniform(ms(60), ms(90));
+        let duplicate = Ratio::from_percent(percent);
         let link = LinkQuality { latency, duplicate, fifo: true, ..LinkQuality::default() };
         let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 1, 4);
         if let Some(pin) = pin {
@@ -171,8 +178,8 @@ fn an_armed_timer_gets_a_new_delay_that_has_not_passed_yet() {
     let plain = wakes(&[], 0, |_| {});
     for turns in [&[50][..], &[10, 60], &[90, 95, 99]] {
         let times: Vec<u64> = (0..60).map(|next| wakes(turns, next, |_| {})).collect();
-        let (least, most) =
-            (times.iter().min().copied().unwrap_or(0), times.iter().max().copied().unwrap_or(0));
+        let least = times.iter().min().copied().unwrap_or(0);
+        let most = times.iter().max().copied().unwrap_or(0);
         assert!((100..110).contains(&least) && (190..=200).contains(&most), "{turns:?}: {times:?}");
     }
     // The time that has already passed still counts.
@@ -202,7 +209,8 @@ fn a_new_delay_is_measured_by_the_clock_of_the_process() {
         };
         let times: Vec<u64> = (0..60).map(|next| wakes(&[1, 20, 60], next, drifts)).collect();
         assert!(times.iter().all(|time| range.contains(time)), "{ppm}: {times:?}");
-        let (least, most) = (times.iter().min().copied(), times.iter().max().copied());
+        let least = times.iter().min().copied();
+        let most = times.iter().max().copied();
         assert!(most > least.map(|least| least + 40), "{ppm}: {times:?}");
     }
 }

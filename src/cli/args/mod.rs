@@ -375,7 +375,8 @@ impl FromStr for SeedRange {
     fn from_str(text: &str) -> Result<Self, String> {
         let (from, to) = text.split_once("..").ok_or("expected a range such as 0..1000")?;
         let seed = |text: &str| text.parse::<Seed>().map(|seed| seed.0).map_err(|error| error.to_string());
-        let (from, to) = (seed(from)?, seed(to)?);
+        let from = seed(from)?;
+        let to = seed(to)?;
         if from < to { Ok(Self(from..to)) } else { Err(format!("the range {from}..{to} is empty")) }
     }
 }

@@ -267,7 +267,9 @@ fn print_pass(
     known: &Known<'_>,
     output: &mut Output,
 ) -> std::io::Result<()> {
-    let (campaign, tally, lost) = (results.campaign(), results.tally(), nodes::warning());
+    let campaign = results.campaign();
+    let tally = results.tally();
+    let lost = nodes::warning();
     print_missing(results, output);
     if results.runs() == 0 {
         let is_interrupted = matches!(context.extent, Extent::Interrupted);

@@ -20,9 +20,10 @@ pub(super) fn write(
     context: &Context<'_>,
     known: &Known<'_>,
 ) -> io::Result<()> {
-    let (campaign, tally) = (results.campaign(), results.tally());
-    let (runs, failed) =
-        (counted(results.runs(), "run"), failures.iter().map(|kind| kind.group.all.len()).sum::<usize>());
+    let campaign = results.campaign();
+    let tally = results.tally();
+    let runs = counted(results.runs(), "run");
+    let failed = failures.iter().map(|kind| kind.group.all.len()).sum::<usize>();
     let (verdict, headline) = match (failed, context.extent) {
         (0, Extent::Complete) if known.runs > 0 => ("PASS", format!("No new failure in {runs}")),
         (0, Extent::Complete) => ("PASS", format!("No failure in {runs}")),

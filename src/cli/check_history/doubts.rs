@@ -96,7 +96,8 @@ impl<'a> Doubts<'a> {
     }
 
     fn about_times(&self, Disorder { events, from, to }: Disorder) -> String {
-        let (events, back) = (counted(events, "event"), from.at.since(to.at));
+        let events = counted(events, "event");
+        let back = from.at.since(to.at);
         let named = format!(
             "warning: the times contradict the order of {events}: `time` goes back by {back} from #{} to #{}",
             from.number, to.number

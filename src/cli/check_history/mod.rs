@@ -88,7 +88,8 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
             )),
         }
     }
-    let (mut violated, mut undecided) = (false, false);
+    let mut violated = false;
+    let mut undecided = false;
     let mut documents = Vec::new();
     for (name, history) in &histories {
         let budget = args.budget.unwrap_or_else(|| budget(history));

@@ -199,7 +199,8 @@ mod tests {
     #[test]
     fn advice_has_only_the_words_of_its_interface() {
         for mistake in Mistake::ALL {
-            let (rust, json) = (mistake.advice(Interface::Trait), mistake.advice(Interface::Protocol));
+            let rust = mistake.advice(Interface::Trait);
+            let json = mistake.advice(Interface::Protocol);
             assert!(!json.contains("::") && !json.contains("host."), "{json}");
             assert!(!rust.contains("the event `") && !rust.contains("the action `"), "{rust}");
         }

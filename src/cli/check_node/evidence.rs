@@ -33,12 +33,14 @@ pub(super) struct Evidence {
 
 impl Evidence {
     pub(super) fn gather(scenario: &Scenario, implementation: &Implementation) -> Result<Self, Unavailable> {
-        let (transcript, mut records) = (Transcript::default(), Vec::new());
+        let transcript = Transcript::default();
+        let mut records = Vec::new();
         let run = (0..scenario.nodes).fold(Run::unchecked(scenario).observer(&mut records), |run, node| {
             run.implementation(node, transcript.watch(implementation, node))
         });
         let outcome = run.run()?;
-        let (implementation, nodes) = (implementation.clone(), scenario.nodes);
+        let implementation = implementation.clone();
+        let nodes = scenario.nodes;
         Ok(Self { implementation, nodes, outcome, records, lives: transcript.finish() })
     }
 

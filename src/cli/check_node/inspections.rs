@@ -132,7 +132,8 @@ pub(super) fn messages_match_logs(evidence: &Evidence) -> Option<Finding> {
         }
     }
     let last = terms.len() as u64 - 1;
-    let (mut carried, mut matched) = (Vec::new(), None);
+    let mut carried = Vec::new();
+    let mut matched = None;
     for record in evidence.records() {
         let Record::Sent { id, facts, .. } = record else { continue };
         match *facts {
@@ -233,7 +234,8 @@ pub(super) fn chunks_are_small(evidence: &Evidence) -> Option<Finding> {
 
 pub(super) fn applies_keep_window(evidence: &Evidence) -> Option<Finding> {
     evidence.lives.iter().find_map(|life| {
-        let (window, mut applied) = (u64::from(life.start.options.apply_window), None);
+        let window = u64::from(life.start.options.apply_window);
+        let mut applied = None;
         for exchange in &life.exchanges {
             if let Some(Event::Applied(index)) = exchange.event {
                 applied = Some(index.0);

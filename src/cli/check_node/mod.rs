@@ -141,7 +141,9 @@ pub(crate) fn check_node(args: &CheckNode, output: &mut Output) -> Result<Exit, 
     }
     let steps: Vec<&Step> = steps::all().filter(|step| step.applies_to(node)).collect();
     let width = steps.iter().map(|step| step.name.len()).max().unwrap_or(0);
-    let (mut rows, mut passed, mut has_failed) = (Vec::new(), 0, false);
+    let mut rows = Vec::new();
+    let mut passed = 0;
+    let mut has_failed = false;
     let mut noted = BTreeSet::new();
     for step in steps {
         let is_skipped = args.skip.iter().any(|name| name == step.name);

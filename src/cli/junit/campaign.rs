@@ -20,7 +20,8 @@ pub(crate) fn write_campaign<'a>(
     known: &Known<'_>,
     output: &mut Output,
 ) {
-    let (campaign, tally) = (results.campaign(), results.tally());
+    let campaign = results.campaign();
+    let tally = results.tally();
     let scenario = campaign.scenario.as_deref();
     let mut properties = Properties::new(scenario);
     properties.add_passes(&tally);

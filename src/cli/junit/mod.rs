@@ -161,7 +161,8 @@ impl Report {
         // Jenkins splits a class name at its last dot.
         let name = name.replace(|c: char| !(c.is_alphanumeric() || c == '-'), "_");
         let first = format!("{}.{name}", self.package.name());
-        let (mut class, mut number) = (first.clone(), 1);
+        let mut class = first.clone();
+        let mut number = 1;
         while !self.classes.insert(class.clone()) {
             number += 1;
             class = format!("{first}_{number}");
@@ -208,7 +209,8 @@ impl Finding {
     }
 
     pub(crate) fn of(violation: &Violation) -> Self {
-        let (headline, details) = (violation.headline(), violation.details());
+        let headline = violation.headline();
+        let details = violation.details();
         let first = details.lines().next().unwrap_or_default().trim_end_matches(':');
         let finding = if headline.eq_ignore_ascii_case(first) {
             Self { message: headline.clone(), lines: vec![details.replacen(first, &headline, 1)] }

@@ -140,12 +140,14 @@ impl<'a> Properties<'a> {
     fn test(&mut self, property: Property) -> TestCase {
         let Evidence { checks, why_not, why_unchecked, mut findings, accepted, omitted } =
             self.evidence.remove(&property).unwrap_or_default();
-        let (name, runs) = (property.name(), counted(self.passes, "run"));
+        let name = property.name();
+        let runs = counted(self.passes, "run");
         if omitted > 0 {
             findings.push(Finding::new(format!("{} not shown", counted(omitted, "more failure"))));
         }
         let count = |counts: &BTreeMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
-        let (waived, broken) = (count(&self.warnings.waived), count(&self.warnings.broken));
+        let waived = count(&self.warnings.waived);
+        let broken = count(&self.warnings.broken);
         let breach = if broken > 0 {
             format!("; broken after that in {}", counted(broken, "run"))
         } else {

@@ -136,7 +136,8 @@ pub(crate) fn run_in_order<R: Send>(
     run: impl Fn(u64) -> Option<R> + Sync,
     mut take: impl FnMut(R) -> Flow,
 ) {
-    let (mut taken, mut flow) = (0, Flow::Continue);
+    let mut taken = 0;
+    let mut flow = Flow::Continue;
     // A pipeline knows only one program.
     if let Some(pipeline) =
         connected().filter(|_| PREVIOUS.get().is_none()).and_then(|program| program.pipeline())

@@ -86,7 +86,8 @@ impl Project {
             }
         }
         let node = names.first().filter(|name| **name != BUILTIN || self.path.is_some());
-        let (node, scenario) = (node.map(|name| (*name).to_string()), scenario.map(str::to_string));
+        let node = node.map(|name| (*name).to_string());
+        let scenario = scenario.map(str::to_string);
         Accepted { file: self.name(), findings, others, scenario, node, has_bug }
     }
 }
@@ -106,7 +107,8 @@ pub(crate) fn failed_run(
         let plain = Run::unchecked(&plain).seed(outcome.seed).limits(limits).run()?;
         plain.verdict == outcome.verdict && signatures(&plain) == signatures(outcome)
     };
-    let (violation, mut signatures) = (outcome.violation(), signatures(outcome).into_iter());
+    let violation = outcome.violation();
+    let mut signatures = signatures(outcome).into_iter();
     Ok(FailedRun {
         run,
         seed: Seed(outcome.seed),

@@ -73,7 +73,8 @@ impl<'a> Known<'a> {
         let line = |(signature, runs, seed, finding): (Option<&Signature>, u64, Seed, &Finding)| {
             let name = signature.map_or(NO_VIOLATION, Signature::as_str);
             let property = name.split(':').next().and_then(|name| name.parse().ok());
-            let (runs, reason) = (counted(runs, "run"), &finding.reason);
+            let runs = counted(runs, "run");
+            let reason = &finding.reason;
             (property, escaped(&format!("accepted in {runs}, such as seed {seed}: {name} ({reason})")))
         };
         self.kinds().into_iter().map(line).collect()

@@ -71,7 +71,8 @@ fn fields<'a, const N: usize>(
     for (key, value) in table {
         let name: &str = key.get_ref();
         let Some(index) = keys.iter().position(|known| *known == name) else {
-            let (all, advice) = (keys.join("`, `"), did_you_mean(name, keys));
+            let all = keys.join("`, `");
+            let advice = did_you_mean(name, keys);
             let message = format!("unknown key `{}`: expected one of `{all}`{advice}", short(name));
             return Err((key.span(), message));
         };

@@ -83,7 +83,8 @@ fn an_error_has_its_line_its_column_and_advice() {
 
 #[test]
 fn a_signature_accepts_only_itself_and_a_rule_all_its_signatures() {
-    let (one, rule) = (format!("signature = '{NO_LEADER}'"), "rule = 'no_progress'");
+    let one = format!("signature = '{NO_LEADER}'");
+    let rule = "rule = 'no_progress'";
     let accepts = |keys: &str| {
         [NO_LEADER, NO_COMMIT, STALE].map(|it| accepted(keys, None, false).accepts(&failure(&[it])))
     };
@@ -110,7 +111,8 @@ fn a_scenario_alone_accepts_no_violation_of_safety_or_liveness() {
 #[test]
 fn a_run_with_a_second_violation_is_new_and_its_first_is_not_called_absent() {
     let accepted = accepted("rule = ['stale_read', 'no_progress']", None, false);
-    let (mut known, run) = (Known::new(&accepted), failure(&[STALE, "linearizability"]));
+    let mut known = Known::new(&accepted);
+    let run = failure(&[STALE, "linearizability"]);
     assert!(!known.add(&run) && known.runs == 0);
     assert!(accepted.entry_for(&run).unwrap().contains("\nsignature = \"linearizability\"\n"));
     assert_eq!(known.not_occurred(9), ["accepted, but did not occur in 9 runs: no_progress (p.toml:1)"]);
@@ -139,7 +141,8 @@ fn a_rule_reports_each_signature_that_it_accepts() {
 
 #[test]
 fn a_failure_that_needs_the_injected_bug_is_never_accepted() {
-    let (accepted, run) = (accepted("rule = 'stale_read'", None, true), failure(&[STALE]));
+    let accepted = accepted("rule = 'stale_read'", None, true);
+    let run = failure(&[STALE]);
     assert!(!accepted.accepts(&run) && accepted.entry_for(&run).is_none());
     assert!(accepted.accepts(&FailedRun { fails_without_bug: true, ..run }));
 }

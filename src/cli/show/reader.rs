@@ -62,7 +62,8 @@ impl TraceReader {
         let line = String::from_utf8_lossy(&rest[..first]).into_owned();
         let (Trace { header, .. }, _) =
             Trace::<MessageFacts, Note>::begin(&line).map_err(|error| bad(&error))?;
-        let (processes, most) = (header.processes, ProcessId::COUNT_MAX);
+        let processes = header.processes;
+        let most = ProcessId::COUNT_MAX;
         if processes == 0 || processes > most {
             return Err(bad(&format!("line 1: {processes} processes, expected 1 to {most}")));
         }
@@ -231,7 +232,8 @@ impl Part {
             }
             if let Err(error) = part.line(line) {
                 let is_torn = !is_whole && (error.is_eof() || core::str::from_utf8(line).is_err());
-                let (column, message) = (error.column(), without_position(&error));
+                let column = error.column();
+                let message = without_position(&error);
                 part.wrong = Some(Wrong { line: part.length, column, message, is_torn });
                 break;
             }

@@ -178,7 +178,8 @@ impl Truth<'_> {
     /// Returns the lines of an explanation that the records do not bear out.
     pub(super) fn wrong<'t>(&self, text: &'t str) -> Vec<&'t str> {
         let listed: Vec<usize> = text.lines().filter_map(|line| Some(event(line)?.0)).collect();
-        let (mut since, mut section) = (0, "");
+        let mut since = 0;
+        let mut section = "";
         let mut is_true = |line: &'t str| {
             if let Some((_, at, sentence)) = event(line) {
                 let there = |(stamp, _): &Line| stamp.at.nanos() / 1_000;
@@ -297,7 +298,8 @@ impl Truth<'_> {
 
     /// Returns whether the phrases are true of what `actor` does from this index on, and name exactly the messages that it sends.
     fn are_effects(&self, phrases: &str, actor: ProcessId, start: usize, at: VirtualTime) -> bool {
-        let (mut notes, mut sent) = (Vec::new(), Vec::new());
+        let mut notes = Vec::new();
+        let mut sent = Vec::new();
         for (_, record) in self.lines[start..].iter().take_while(|(stamp, _)| stamp.at == at) {
             match record {
                 Record::Noted { process, note } if *process == actor => notes.push(note),
@@ -381,7 +383,9 @@ impl Truth<'_> {
     fn is_state(&self, line: &str) -> bool {
         let Some((nodes, state)) = line.split_once(": ") else { return line.ends_with(" more lines") };
         let is_true = |node: ProcessId| {
-            let (mut is_up, mut role, mut numbers_now) = (false, Role::Follower, [0; 3]);
+            let mut is_up = false;
+            let mut role = Role::Follower;
+            let mut numbers_now = [0; 3];
             for (_, record) in self.lines.iter().filter(|(_, record)| record.process() == Some(node)) {
                 let [term, last, commit] = &mut numbers_now;
                 match record {

@@ -97,8 +97,10 @@ fn every_sentence_about_a_failure_is_true_of_the_records() {
 #[test]
 fn a_sentence_with_another_number_or_receiver_is_found_to_be_wrong() {
     let failure = drawn().nth(bulk(1, 12)).expect("the bug is found");
-    let (text, truth) = (failure.explained(false), failure.truth());
-    let (mut numbers, mut receivers) = (0, 0);
+    let text = failure.explained(false);
+    let truth = failure.truth();
+    let mut numbers = 0;
+    let mut receivers = 0;
     for line in text.lines().filter(|line| line.starts_with("As ") || event(line).is_some()) {
         let is_refused =
             |wrong: String| assert_eq!(truth.wrong(&wrong).len(), 1, "{wrong}\nin place of\n{line}");

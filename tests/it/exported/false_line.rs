@@ -23,7 +23,8 @@ fn draw(mut places: impl FnMut(usize) -> Vec<usize>, seed: u64) -> Option<(usize
 /// Changes one event. Returns its position, and what is false.
 pub(super) fn in_events(list: &mut [Event], seed: u64) -> Option<(usize, &'static str)> {
     let places = |kind: usize| {
-        let (mut appended, mut leaders) = (BTreeMap::new(), BTreeMap::new());
+        let mut appended = BTreeMap::new();
+        let mut leaders = BTreeMap::new();
         let is_place = |(place, Event { node, what, .. }): (usize, &Event)| {
             let fits = match (kind, what) {
                 (0, What::Apply { .. }) | (1, What::Commit { .. }) => true,

@@ -46,7 +46,8 @@ fn from_0(index: u64) -> i64 {
 impl Log {
     fn say(&mut self, at: VirtualTime, node: ProcessId, text: &str) {
         let micros = at.nanos() / 1_000;
-        let (seconds, micros) = (micros / 1_000_000, micros % 1_000_000);
+        let seconds = micros / 1_000_000;
+        let micros = micros % 1_000_000;
         let time =
             format!("{:02}:{:02}:{:02}.{micros:06}", 9 + seconds / 3_600, seconds / 60 % 60, seconds % 60);
         self.lines.push(format!("{time} [{node}] {text}"));

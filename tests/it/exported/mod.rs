@@ -23,7 +23,8 @@ fn scenario(seed: u64) -> Scenario {
     let nodes = if draw.below(2) == 0 { 3 } else { 5 };
     let mut steps = vec![r#"{ "until": { "that": "single_leader", "within": "20s" } }"#.to_string()];
     for step in 0..draw.between(4, 12) {
-        let (node, other) = (draw.below(nodes), draw.below(nodes));
+        let node = draw.below(nodes);
+        let other = draw.below(nodes);
         steps.push(match draw.below(8) {
             0 => format!(r#"{{ "isolate": {node} }}"#),
             1 => r#""heal""#.to_string(),
@@ -32,7 +33,8 @@ fn scenario(seed: u64) -> Scenario {
             4 => format!(r#"{{ "partition": [[{node}, {}]] }}"#, (node + 1) % nodes),
             _ => {
                 let to: Vec<String> = (0..nodes).map(|node| node.to_string()).collect();
-                let (to, count) = (to.join(", "), draw.between(1, 4));
+                let to = to.join(", ");
+                let count = draw.between(1, 4);
                 format!(r#"{{ "propose": {{ "to": [{to}], "command": "c{step}_x", "count": {count} }} }}"#)
             }
         });
@@ -77,7 +79,8 @@ fn is_found_at(judged: &Judged, line: u64, of_log: bool, what: &str) {
 
 #[test]
 fn runs_exported_as_events_pass_and_a_false_line_is_found() {
-    let (mut passed, mut found) = (0, 0);
+    let mut passed = 0;
+    let mut found = 0;
     for seed in 0..runs() {
         let scenario = scenario(seed);
         let Some(events) = events_of(&scenario, &records(&scenario, seed)) else { continue };
@@ -95,7 +98,8 @@ fn runs_exported_as_events_pass_and_a_false_line_is_found() {
 
 #[test]
 fn runs_exported_as_go_logs_pass_and_a_false_line_is_found() {
-    let (mut passed, mut found) = (0, 0);
+    let mut passed = 0;
+    let mut found = 0;
     for seed in 0..runs() {
         let scenario = scenario(seed);
         let Some(mut lines) = go_log::lines(&scenario, &records(&scenario, seed)) else { continue };

@@ -24,7 +24,8 @@ fn check_history(arguments: &[&str], input: &[u8]) -> Output {
 #[track_caller]
 fn run(arguments: &[&str], input: &[u8], code: i32) -> (String, String) {
     let output = check_history(arguments, input);
-    let (out, error) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let error = text(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{arguments:?}: {out}{error}");
     (out, error)
 }
@@ -249,7 +250,8 @@ fn times_that_contradict_the_order_of_lines_are_named() {
         };
         event("invoke", asked, call) + "\n" + &event("ok", answer, end) + "\n"
     };
-    let (old, new) = (call(1, "put", "10", [1, 2]), call(2, "put", "20", [30, 40]));
+    let old = call(1, "put", "10", [1, 2]);
+    let new = call(2, "put", "20", [30, 40]);
     // The log of each client follows that of the one before.
     for (read, is_last, code, by_time, effect) in [
         (
@@ -299,7 +301,8 @@ fn null_in_a_jepsen_register_is_a_violation_only_if_requested() {
 fn histories_with_nothing_to_check_do_not_pass() {
     let call = r#"{"process": 1, "type": "invoke", "op": "get", "key": "x"}"#;
     let put = r#"{"process": 2, "type": "invoke", "op": "put", "key": "x", "value": 1}"#;
-    let (end, read) = (r#"{"process": 2, "type": "ok"}"#, r#"{"process": 1, "type": "ok", "value": null}"#);
+    let end = r#"{"process": 2, "type": "ok"}"#;
+    let read = r#"{"process": 1, "type": "ok", "value": null}"#;
     for (lines, why) in [
         (vec![call, put], "no call returned a result that is known"),
         (vec![put, end], "no call read anything"),

@@ -119,7 +119,8 @@ pub(crate) fn only(history: &History, wanted: &[OperationId]) -> History {
             let outcome = operation.outcome.clone();
             few.end(operation.process, outcome, operation.call.at).expect("it has called");
         } else {
-            let (key, action) = (operation.key.clone(), operation.action.clone());
+            let key = operation.key.clone();
+            let action = operation.action.clone();
             few.call(operation.process, key, action, operation.call.at).expect("it is idle");
         }
     }

@@ -76,7 +76,8 @@ pub(super) fn written(history: &History, format: Format) -> String {
     let mut rows = Vec::new();
     for (operation, kind, value, seen) in events(history) {
         let Operation { process, action, .. } = operation;
-        let (key, f) = (core::str::from_utf8(operation.key.bytes()).expect("a number"), action.name());
+        let key = core::str::from_utf8(operation.key.bytes()).expect("a number");
+        let f = action.name();
         let inside = json!([key, value]);
         let saw = |name: &str| seen.as_ref().map(|seen| format!(" {name} {}", edn(seen))).unwrap_or_default();
         rows.push(match format {
@@ -88,11 +89,13 @@ pub(super) fn written(history: &History, format: Format) -> String {
                 event.to_string()
             }
             Format::Edn => {
-                let (value, seen) = (edn(&value), saw(":seen"));
+                let value = edn(&value);
+                let seen = saw(":seen");
                 format!("{{:type :{kind}, :f :{f}, :key {key}, :value {value}, :process {process}{seen}}}")
             }
             Format::Keyed => {
-                let (value, seen) = (edn(&inside), saw("\"seen\""));
+                let value = edn(&inside);
+                let seen = saw("\"seen\"");
                 format!("{{\"type\" \"{kind}\" \"f\" :{f} \"value\" {value} \"process\" {process}{seen}}}")
             }
             Format::Columns => format!("{process}\t:{kind}\t:{f}\t{}", edn(&inside)),

@@ -20,7 +20,8 @@ fn lines(history: &History) -> String {
     });
     let mut events: Vec<(u64, Json)> = events.collect();
     events.sort_by_key(|(number, _)| *number);
-    let (mut file, mut line) = (String::new(), 0);
+    let mut file = String::new();
+    let mut line = 0;
     for (number, event) in events {
         (line + 1..number).for_each(|_| file.push_str("// unknown outcome\n"));
         file.push_str(&format!("{event}\n"));

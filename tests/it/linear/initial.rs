@@ -28,7 +28,9 @@ fn every_initial(history: &History) -> BTreeSet<Value> {
 
 #[test]
 fn a_verdict_names_the_initial_value_if_and_only_if_it_depends_on_it() {
-    let (mut guessed, mut proposed, mut independent) = (0, 0, 0);
+    let mut guessed = 0;
+    let mut proposed = 0;
+    let mut independent = 0;
     let count = bulk(4_000, 200_000);
     for index in 0..count {
         let stream = &mut Stream::new(7, "initial", index);
@@ -43,14 +45,15 @@ fn a_verdict_names_the_initial_value_if_and_only_if_it_depends_on_it() {
             lies: *stream.pick(&[0, 300]),
             initial: stream.pick(&[None, Some("a"), Some("2;"), Some("z"), Some("")]).map(Value::from),
         };
-        let (text, model) = (written(&draw(&shape, stream).history, Format::Edn), Model::kv());
+        let text = written(&draw(&shape, stream).history, Format::Edn);
+        let model = Model::kv();
         let mut history = History::parse("history", text.as_bytes(), &model).unwrap();
         let passes = |initial: Option<&Value>| is_linearizable(&history, initial);
-        let (if_absent, if_any) =
-            (passes(None), every_initial(&history).iter().any(|value| passes(Some(value))));
+        let if_absent = passes(None);
+        let if_any = every_initial(&history).iter().any(|value| passes(Some(value)));
         let checked = check(&history, &model, BUDGET_DEFAULT);
-        let (guess, other) =
-            (checked.assumed.initial.as_ref(), other_initial(&history, &model, &checked, BUDGET_DEFAULT));
+        let guess = checked.assumed.initial.as_ref();
+        let other = other_initial(&history, &model, &checked, BUDGET_DEFAULT);
         assert_eq!(checked.verdict == Verdict::Linearizable, passes(guess), "{index}:\n{text}");
         if let Some(guess) = guess {
             let writes = |action: &Action| matches!(action, Action::Put(new) | Action::Cas { new, .. } if new == guess);

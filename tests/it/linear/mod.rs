@@ -42,7 +42,9 @@ fn every_method_agrees_with_the_definition_on_random_files() {
 
 #[test]
 fn the_methods_agree_with_each_other_on_long_histories() {
-    let (mut decided, mut zones, mut linearizable) = (0, 0, 0);
+    let mut decided = 0;
+    let mut zones = 0;
+    let mut linearizable = 0;
     for (applied, truth) in (0..1_000).filter_map(compare_long) {
         decided += 1;
         zones += u32::from(applied);

@@ -35,7 +35,8 @@ fn until(history: &History, order: &Order, last: u64) -> History {
 
 #[test]
 fn an_order_is_valid_and_ends_at_the_first_return_that_no_order_gets_past() {
-    let (mut complete, mut blocked) = (0, 0);
+    let mut complete = 0;
+    let mut blocked = 0;
     for index in 0..bulk(4_000, 100_000) {
         let Drawn { history, model, initial, .. } = draw_small(&mut Stream::new(8, "orders", index));
         let checked = check(&history, &model, 1_000_000);

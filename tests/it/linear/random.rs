@@ -60,7 +60,9 @@ pub(crate) fn draw(shape: &Shape, stream: &mut Stream) -> Drawn {
     let mut clients = vec![Client::Idle; shape.clients];
     let mut processes: Vec<u64> = (0..).take(shape.clients).collect();
     let mut next_process = u64::try_from(shape.clients).expect("few clients");
-    let (mut now, mut index, mut written) = (0, 0, 0);
+    let mut now = 0;
+    let mut index = 0;
+    let mut written = 0;
     let happens = |stream: &mut Stream, thousandths: u64| stream.below(1_000) < thousandths;
     loop {
         let open = clients.iter().filter(|client| !matches!(client, Client::Idle)).count();

@@ -148,7 +148,8 @@ fn a_harmless_breach_is_a_note_unless_the_check_is_strict() {
     for (habit, rule) in
         [(Habit::LowersCommit, RuleId::CommitDecreased), (Habit::Repeats, RuleId::NoProgress)]
     {
-        let (lenient, mut records) = (one_write(habit), Vec::new());
+        let lenient = one_write(habit);
+        let mut records = Vec::new();
         let outcome = Run::new(&lenient).seed(1).observer(&mut records).run().unwrap();
         assert_eq!((rules(&outcome.violations), rules(&outcome.notes)), (vec![], vec![rule]));
         assert_eq!(play(&lenient), outcome);
@@ -201,7 +202,8 @@ fn a_quorum_is_not_blamed_if_a_waiting_change_needs_another_node() {
 #[cfg(feature = "mutations")]
 #[test]
 fn the_injected_bugs_of_the_node_fail_another_raft_too_except_two_harmless_ones() {
-    let (mut failed, mut noted) = (0, Vec::new());
+    let mut failed = 0;
+    let mut noted = Vec::new();
     let examples =
         crate::support::example_scenarios().into_iter().filter(|(path, _)| path.starts_with("mutations"));
     for (_, mut example) in examples {
@@ -315,7 +317,8 @@ fn the_manual_says_what_needs_each_rule() {
         }
     }
     let page = std::fs::read_to_string(root().join("docs/checks.md")).unwrap();
-    let (start, end) = (page.find("| rules | a note if").unwrap(), page.find("## Liveness check").unwrap());
+    let start = page.find("| rules | a note if").unwrap();
+    let end = page.find("## Liveness check").unwrap();
     let tables = format!("{notes}\nThe other rules have no exception:\n\n{always}\n");
     assert_current("docs/checks.md", &[&page[..start], &tables, &page[end..]].concat());
 }

@@ -22,8 +22,8 @@ fn line_to_write(text: &str) -> Option<String> {
 fn repaired(site: &Site, line: &str) -> Vec<Scenario> {
     let ends = site.pointer.match_indices('/').skip(1).map(|(at, _)| at).chain([site.pointer.len()]);
     let texts = ends.flat_map(|end| {
-        let (text, key) =
-            (site.marked(&site.pointer[..end]), site.pointer[..end].rsplit('/').next().unwrap_or_default());
+        let text = site.marked(&site.pointer[..end]);
+        let key = site.pointer[..end].rsplit('/').next().unwrap_or_default();
         [text.replace("\"§\"", line), text.replace(&format!("\"{key}\":\"§\""), line)]
     });
     texts.filter_map(|text| Scenario::parse("repaired.json", &text).ok()).collect()
@@ -55,7 +55,8 @@ fn mistakes(value: &Value) -> [Vec<String>; 2] {
 
 #[test]
 fn a_line_to_write_has_the_values_of_the_file_in_every_field() {
-    let (mut kept, mut changed) = (0, Vec::new());
+    let mut kept = 0;
+    let mut changed = Vec::new();
     for site in sites() {
         let original = Scenario::parse("original.json", &site.scenario.to_string()).unwrap();
         let [notations, others] = mistakes(site.value());

@@ -66,7 +66,8 @@ fn sites() -> Vec<Site> {
     scenarios.push(everything.expect("it is valid"));
     let mut texts: Vec<String> = scenarios.iter().map(Scenario::to_text).collect();
     texts.sort_by_key(String::len);
-    let (mut seen, mut sites) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut sites = Vec::new();
     for text in texts {
         let (scenario, mut pointers): (Value, _) =
             (serde_json::from_str(&text).expect("it is JSON"), Vec::new());

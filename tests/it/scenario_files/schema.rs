@@ -281,7 +281,9 @@ fn regular(text: &str) -> String {
 
 #[test]
 fn the_schema_and_the_reader_agree_on_every_field_in_every_spelling() {
-    let (schema, mut respelt, mut disagreements) = (schema(), 0, Vec::new());
+    let schema = schema();
+    let mut respelt = 0;
+    let mut disagreements = Vec::new();
     let accepts = |text: &str| matches_schema(&schema, &serde_json::from_str(text).expect(text), &schema);
     for site in sites() {
         for variation in variations(site.value()) {

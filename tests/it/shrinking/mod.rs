@@ -213,7 +213,8 @@ fn steps_are_replaced_by_the_disks_that_they_leave() {
 fn shrinking_is_deterministic() {
     for bug in ["truncate_on_any_append", "pre_vote_not_refused"] {
         let (scenario, outcome) = first_failure(bug);
-        let (one, two) = (shrunk(&scenario, outcome.seed), shrunk(&scenario, outcome.seed));
+        let one = shrunk(&scenario, outcome.seed);
+        let two = shrunk(&scenario, outcome.seed);
         assert_eq!(one.scenario.to_text(), two.scenario.to_text(), "{bug}");
         assert_eq!(one, two, "{bug}");
     }

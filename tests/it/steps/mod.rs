@@ -59,7 +59,8 @@ fn every_step_has_an_effect() {
 fn runs_of_the_examples_are_reproducible() {
     for (verb, fields) in EXAMPLES.into_iter().flatten() {
         let scenario = scenario(fields);
-        let (one, two) = (play(&scenario), play(&scenario));
+        let one = play(&scenario);
+        let two = play(&scenario);
         assert_eq!((one.digest, one.records), (two.digest, two.records), "{verb}: {fields}");
     }
 }

@@ -29,9 +29,11 @@ const FAULTS: [&str; 8] = [
 
 /// Draws a scenario as `fuzz` does, and adds up to three faults among its steps.
 fn with_faults(seed: u64) -> Scenario {
-    let (mut scenario, mut draws) = (draw(seed), RandomStream::new(seed, "waivers", 0));
+    let mut scenario = draw(seed);
+    let mut draws = RandomStream::new(seed, "waivers", 0);
     for _ in 0..draws.between(1, 3) {
-        let (node, count) = (draws.below(scenario.nodes.into()), u64::from(scenario.nodes));
+        let node = draws.below(scenario.nodes.into());
+        let count = u64::from(scenario.nodes);
         let fault = draws
             .pick(&FAULTS)
             .replace('N', &node.to_string())
@@ -75,11 +77,14 @@ impl Observer<MessageFacts, Note> for Applied {
 #[expect(clippy::print_stdout, reason = "`--nocapture` shows what the runs have covered")]
 fn the_correct_node_is_never_accused_and_every_lost_entry_is_reported() {
     let work = |index: u64| {
-        let (seed, mut applied) = (run_seed(40, index), Applied::default());
+        let seed = run_seed(40, index);
+        let mut applied = Applied::default();
         let outcome = Run::new(&with_faults(seed)).seed(seed).limits(LIMITS).observer(&mut applied).run();
         Some((outcome.expect("no bug is named"), applied.has_conflict))
     };
-    let (mut warnings, mut conflicts, mut wrong) = (Warnings::default(), 0, Vec::new());
+    let mut warnings = Warnings::default();
+    let mut conflicts = 0;
+    let mut wrong = Vec::new();
     in_order(bulk(1_000, 200_000), 2, work, |_, (outcome, has_conflict): (Outcome, bool)| {
         let says_so = Warnings::of_run(&outcome).first().is_some_and(|line| line.contains(" was lost, "));
         if outcome.verdict != Verdict::Passed || (has_conflict && !says_so) {

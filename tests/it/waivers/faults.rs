@@ -80,7 +80,8 @@ fn checks_count_only_until_their_waiver() {
         };
         (count(Property::MessageSanity), happened.operations_judged, count(Property::CommitMonotonic))
     };
-    let (short, long) = (counts("1ms"), counts("1s"));
+    let short = counts("1ms");
+    let long = counts("1s");
     assert!(short.0 > Some(0) && short.0 == long.0 && long.1 == 0 && short.2 < long.2, "{short:?} {long:?}");
 }
 
@@ -164,7 +165,8 @@ fn misdirected_writes_that_can_be_found_waive_nothing() {
 fn misdirected_writes_that_leave_no_trace_waive_most_properties() {
     let misdirect =
         |file| format!(r#"{{ "misdirect_write": {{ "nodes": "f", "file": "{file}", "at": 1000000 }} }}"#);
-    let (log, tail) = (misdirect("log"), misdirect("tail"));
+    let log = misdirect("log");
+    let tail = misdirect("tail");
     let lost = format!(r#"{{ "not": {COMPLETE} }}"#);
     let outcome = catch_up_on_a_bad_disk(&format!(r#"{log}, {tail}, {{ "heal": {{}} }}"#), &lost);
     assert_eq!(outcome.verdict, Verdict::Passed, "{:?}", outcome.violations);
@@ -192,7 +194,8 @@ fn a_run_waits_much_less_for_convergence_that_is_waived() {
     let leaderless = |steps: &str| {
         play(&scenario(&format!(r#""mutation": "equal_log_refused", "steps": [{{ "sleep": "1s" }}{steps}]"#)))
     };
-    let (checked, waived) = (leaderless(""), leaderless(r#", { "crash": 0 }, { "wipe": 0 }"#));
+    let checked = leaderless("");
+    let waived = leaderless(r#", { "crash": 0 }, { "wipe": 0 }"#);
     assert_eq!(checked.violation().map(|found| found.property), Some(Property::Convergence));
     assert_eq!(waived.violation(), None);
     let share = checked.at.nanos() / waived.at.nanos();

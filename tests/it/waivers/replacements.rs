@@ -48,8 +48,8 @@ fn a_node_that_the_cluster_may_still_count_on_waives() {
     // The removal is not committed.
     assert_waives(true, "", &[r#"{ "isolate": "g" }"#, CRASH, r#"{ "change": "-f" }"#, WIPE, RESTART]);
     // An acknowledgement of its old log arrives after it was added again.
-    let (hold, release) =
-        (r#"{ "hold": { "from": "f", "to": "l" } }"#, r#"{ "release": { "from": "f", "to": "l" } }"#);
+    let hold = r#"{ "hold": { "from": "f", "to": "l" } }"#;
+    let release = r#"{ "release": { "from": "f", "to": "l" } }"#;
     assert_waives(true, "", &[hold, WAIT, CRASH, REMOVE, LEARN, release, WAIT, WIPE, RESTART]);
 }
 

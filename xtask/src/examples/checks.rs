@@ -28,7 +28,8 @@ impl Program<'_> {
     pub(super) fn campaign(&self, runs: u64) -> Result<Value> {
         let ran = self.run(&format!("fuzz --seed 1 --runs {runs} --no-capsule --format json"))?;
         let report = ran.json()?;
-        let (new, replay) = (&report["failures"][0]["new_signatures"], &report["runs"][0]["replay"]);
+        let new = &report["failures"][0]["new_signatures"];
+        let replay = &report["runs"][0]["replay"];
         ensure!(ran.code == Some(0), "the campaign has a failure of a new kind: {new}\nreplay: {replay}");
         ran.check(number(&report, "runs_done")? == runs, &format!("the campaign did not make {runs} runs"))?;
         self.job.say(format!("{runs} random runs: {} fail in accepted ways", report["accepted_runs"]));

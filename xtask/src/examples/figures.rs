@@ -55,7 +55,8 @@ fn page_of(name: &str) -> Result<PathBuf> {
 
 /// Returns the block of a node. Fails for a failure that the project file does not accept.
 fn measure(job: &Job, node: &Node) -> Result<String> {
-    let (program, seeds) = ((node.program)(job)?, node.seeds);
+    let program = (node.program)(job)?;
+    let seeds = node.seeds;
     let report = program.campaign(job.options.runs.unwrap_or(node.runs))?;
     let label = report["implementation"].as_str().context("the report names no node")?;
     let mut block = format!("Measured on `{label}` by `cargo xtask figures`:\n\n");
@@ -75,7 +76,8 @@ fn measure(job: &Job, node: &Node) -> Result<String> {
 
 /// Describes a campaign, with a row for each accepted signature.
 fn campaign(report: &Value) -> Result<String> {
-    let (runs, failed) = (number(report, "runs_done")?, number(report, "accepted_runs")?);
+    let runs = number(report, "runs_done")?;
+    let failed = number(report, "accepted_runs")?;
     let result = if failed == 0 {
         "no run fails".to_string()
     } else {

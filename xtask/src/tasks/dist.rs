@@ -24,7 +24,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     let host =
         compiler.lines().find_map(|line| line.strip_prefix("host: ")).context("rustc names no host")?;
     let name = format!("seaworthy-{}-{host}", builds::package_field(job, "version")?);
-    let (content, program) = (job.temporary(&name), format!("seaworthy{EXE_SUFFIX}"));
+    let content = job.temporary(&name);
+    let program = format!("seaworthy{EXE_SUFFIX}");
 
     for (file, arguments) in GENERATED {
         write(content.join(file), Program::new(job, built).passes(arguments)?.stdout)?;

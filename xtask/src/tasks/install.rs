@@ -45,7 +45,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         command
     };
 
-    let (page, guide) = (read("docs/install.md")?, read("docs/ci.md")?);
+    let page = read("docs/install.md")?;
+    let guide = read("docs/ci.md")?;
     let step = guide.lines().find_map(|line| line.find("cargo install ").map(|start| &line[start..]));
     let mut ways = 0;
     for line in shell_lines(&page).chain([step.context("docs/ci.md installs nothing")?]) {

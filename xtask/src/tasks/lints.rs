@@ -66,7 +66,8 @@ fn linted<'a>(files: &'a str, endings: &[&str]) -> Vec<&'a str> {
 
 pub(crate) fn scripts(job: &Job) -> Result<()> {
     let files = output(&mut job.command("git", "ls-files --cached --others --exclude-standard"))?;
-    let (python, mut javascript) = (linted(&files, &[".py"]), linted(&files, &[".js", ".mjs"]));
+    let python = linted(&files, &[".py"]);
+    let mut javascript = linted(&files, &[".js", ".mjs"]);
     job.say(format!("{} files of Python and {} of JavaScript to check", python.len(), javascript.len()));
     if !python.is_empty() {
         job.run(job.command(tools::conda(job, "ruff")?, "check --no-cache").args(&python))?;

@@ -89,9 +89,11 @@ fn failure_of(job: &Job, package: &str, command: &str) -> Result<String> {
 
 /// Builds the package with another `source` of Seaworthy than the checkout.
 fn build_and_run(job: &Job, name: &str, source: &str, patches: &str) -> Result<()> {
-    let (directory, ours) = (job.temporary(name), Program::new(job, &builds::sized(job)?.program));
+    let directory = job.temporary(name);
+    let ours = Program::new(job, &builds::sized(job)?.program);
     ours.passes(&format!("init --adapter rust $TMP/{name}"))?;
-    let (manifest, checkout) = (read(directory.join("Cargo.toml"))?, format!("path = {}", json!(root())));
+    let manifest = read(directory.join("Cargo.toml"))?;
+    let checkout = format!("path = {}", json!(root()));
     ensure!(manifest.contains(&checkout), "the package does not depend on the checkout:\n{manifest}");
     write(directory.join("Cargo.toml"), manifest.replace(&checkout, source) + patches)?;
     // The same versions of other crates, so that they are compiled once.

@@ -69,7 +69,8 @@ fn filled(template: &str, part: impl Fn(&str) -> String) -> String {
 
 /// Returns the hash of the page's last script or style, in the form that a content security policy uses.
 fn hash(page: &str, tag: &str) -> String {
-    let (begin, end) = (format!("<{tag}>"), format!("</{tag}>"));
+    let begin = format!("<{tag}>");
+    let end = format!("</{tag}>");
     let text = page.rsplit(&begin).next().and_then(|rest| rest.split(&end).next()).unwrap_or_default();
     // Browsers normalize line endings before they hash.
     let text = text.replace("\r\n", "\n");

@@ -59,7 +59,8 @@ impl Server {
     }
 
     async fn propose(self: Arc<Self>) {
-        let (mut outbox, mut next) = (Vec::new(), Instant::now());
+        let mut outbox = Vec::new();
+        let mut next = Instant::now();
         loop {
             sleep_until(next).await;
             let propose = |node: &mut Node| {
@@ -82,7 +83,8 @@ async fn serve(id: u64, workload: Workload) {
     if has_commands {
         spawn(server.clone().propose());
     }
-    let (mut outbox, mut next) = (Vec::new(), Instant::now());
+    let mut outbox = Vec::new();
+    let mut next = Instant::now();
     loop {
         next += TICK;
         sleep_until(next).await;

@@ -18,8 +18,10 @@ async fn serve(id: u64, workload: Workload) -> turmoil::Result {
     let socket = UdpSocket::bind(("0.0.0.0", PORT)).await?;
     let addresses: Vec<_> = NODES.map(|id| SocketAddr::new(turmoil::lookup(host(id)), PORT)).collect();
     let mut node = Node::new(id);
-    let (mut next_tick, mut next_proposal) = (Instant::now() + TICK, Instant::now());
-    let (mut buffer, mut outbox) = (vec![0; 1 << 16], Vec::new());
+    let mut next_tick = Instant::now() + TICK;
+    let mut next_proposal = Instant::now();
+    let mut buffer = vec![0; 1 << 16];
+    let mut outbox = Vec::new();
     let has_commands = workload == Workload::Commands;
     loop {
         tokio::select! {

@@ -214,7 +214,8 @@ mod tests {
         for seed in 0..200 {
             let mut stream = RandomStream::new(seed, "cells", 0);
             let mut base = stream.below(600);
-            let (mut cells, mut list) = (Cells::after(base), Vec::new());
+            let mut cells = Cells::after(base);
+            let mut list = Vec::new();
             for step in 0..60 {
                 let last = base + list.len() as u64;
                 match stream.below(8) {

@@ -255,7 +255,8 @@ impl PendingWrites {
     ) -> Survival {
         let mut disk = durable.clone();
         let mut others = Vec::new();
-        let (mut kept, mut cells) = (0, 0);
+        let mut kept = 0;
+        let mut cells = 0;
         let is_exact = |disk: &DiskState| found.is(disk) && disk.log.base() >= found.base;
         // The shortest prefix that explains everything but the base.
         let mut nearest = None;
@@ -289,7 +290,8 @@ impl PendingWrites {
     /// Returns the disk after the oldest `count` writes.
     #[cfg(any(test, feature = "testing"))]
     pub(super) fn stored(&self, count: usize, durable: &DiskState) -> DiskState {
-        let (mut disk, mut start) = (durable.clone(), 0);
+        let mut disk = durable.clone();
+        let mut start = 0;
         for (position, pending) in self.writes.iter().enumerate().take(count) {
             if !pending.done {
                 self.store(position, start, &mut disk);

@@ -187,7 +187,8 @@ mod tests {
 
     #[test]
     fn prefixes_agree_exactly_as_far_as_logs_do() {
-        let (a, b) = (log(&[1, 1, 2, 3]), log(&[1, 1, 3, 3]));
+        let a = log(&[1, 1, 2, 3]);
+        let b = log(&[1, 1, 3, 3]);
         let equal: Vec<bool> = (0..=4).map(|index| a.prefix_at(index) == b.prefix_at(index)).collect();
         assert_eq!(equal, [true, true, true, false, false]);
     }
@@ -204,7 +205,8 @@ mod tests {
     }
 
     fn facts(index: u64, term: u64) -> SnapshotFacts {
-        let (log, state) = (Hash64(7), Hash64(8));
+        let log = Hash64(7);
+        let state = Hash64(8);
         SnapshotFacts { index, term, log, state, members: crate::record::Members::default() }
     }
 

@@ -158,7 +158,8 @@ impl NodeState {
                 true
             }
             Note::Recovered { term, vote, last_index, last_hash, ref snapshot } => {
-                let (snapshot, base) = (snapshot.as_deref(), core::mem::take(&mut self.recovered_base));
+                let snapshot = snapshot.as_deref();
+                let base = core::mem::take(&mut self.recovered_base);
                 self.recover(&FoundState { term, vote, base, last_index, last_hash, snapshot });
                 true
             }
@@ -297,7 +298,8 @@ impl NodeState {
             None if is_found(&self.log) => {}
             None => self.log.end_at(last.0, last.1),
         }
-        let (log, snapshot) = (self.log.clone(), self.snapshot.clone());
+        let log = self.log.clone();
+        let snapshot = self.snapshot.clone();
         self.durable = DiskState { term: self.term, vote: self.vote, log, snapshot };
         self.found = Finding::Expected;
         self.log.base() <= covered

@@ -18,7 +18,8 @@ fn settled() -> Run {
 #[test]
 fn a_first_boot_finds_nothing() {
     let run = run(2).boot(1);
-    let (down, up) = (run.node(0), run.node(1));
+    let down = run.node(0);
+    let up = run.node(1);
     assert_eq!((down.up, down.life), (false, 0));
     assert_eq!((up.up, up.life, up.term, up.vote, up.role), (true, 1, 0, None, Role::Follower));
     assert_eq!(up.log.last_index(), 0);
@@ -193,7 +194,8 @@ fn a_compaction_that_was_not_confirmed_counts_if_the_node_finds_it() {
 fn a_base_that_no_write_explains_is_ignored() {
     let run = run(1).boot_all().elect(0, 1, &[]).lead(0, "a").commit(0, 1).cover(0);
     let run = run.append(0, 1, "b").persist_log(0, 2);
-    let (last_hash, snapshot) = (run.node(0).log.last_prefix(), Some(Box::new(run.facts(0))));
+    let last_hash = run.node(0).log.last_prefix();
+    let snapshot = Some(Box::new(run.facts(0)));
     let run = run.crash(0).record(Record::Booted { process: ProcessId(0), life: 2 });
     let found = Note::Recovered { term: 1, vote: Some(ProcessId(0)), last_index: 2, last_hash, snapshot };
     let run = run.note(0, Note::RecoveredBase { base: 1 }).note(0, found).holds();

@@ -225,11 +225,11 @@ fn found_on_disk(fields: &mut Fields<'_>, header: &Header) -> Result<FoundOnDisk
     if vote.is_some() && term.is_none() {
         return Err(fields.wrong("vote", "a vote without its `term`"));
     }
-    let (last_index, last_term) =
-        (fields.number_if_any("last_index", 0)?, fields.number_if_any("last_term", 0)?);
+    let last_index = fields.number_if_any("last_index", 0)?;
+    let last_term = fields.number_if_any("last_term", 0)?;
     let index = fields.number_if_any("snapshot_index", 1)?;
-    let (term_there, state) =
-        (fields.number_if_any("snapshot_term", 0)?, fields.text_if_any("snapshot_state")?);
+    let term_there = fields.number_if_any("snapshot_term", 0)?;
+    let state = fields.text_if_any("snapshot_state")?;
     let snapshot = match (index, term_there) {
         (Some(index), Some(term)) => Some(Covered { index, term, state, members: None }),
         (None, None) => None,

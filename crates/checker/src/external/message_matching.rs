@@ -50,7 +50,8 @@ impl MessageMatcher {
 
     /// Returns an id that no message has yet.
     fn name(&mut self, from: ProcessId, to: ProcessId, facts: &MessageFacts) -> MessageId {
-        let (kind, epoch) = (facts.kind(), facts.term());
+        let kind = facts.kind();
+        let epoch = facts.term();
         if self.counts.len() > Self::STREAMS_MAX && !self.counts.contains_key(&(from, to, kind, epoch)) {
             self.counts.retain(|(.., term), _| *term + Self::TERMS > epoch);
             self.open.retain(|(.., term), _| *term + Self::TERMS > epoch);

@@ -13,9 +13,12 @@ fn judged(kinds: &str, lines: &[&str]) -> Result<Judged, EventError> {
     );
     for (at, line) in lines.iter().enumerate() {
         let mut words = line.splitn(3, ' ');
-        let (node, event, rest) = (words.next(), words.next(), words.next());
+        let node = words.next();
+        let event = words.next();
+        let rest = words.next();
         let rest = rest.map(|rest| format!(",{rest}")).unwrap_or_default();
-        let (node, event) = (node.expect("a node"), event.expect("an event"));
+        let node = node.expect("a node");
+        let event = event.expect("an event");
         file += &format!("\n{{\"at\":{at},\"node\":\"{node}\",\"event\":\"{event}\"{rest}}}");
     }
     judge(&Events::read(file.as_bytes())?, ())
@@ -101,7 +104,8 @@ fn applying_alone_is_enough_to_compare_state_machines() {
 #[test]
 fn without_persist_events_entries_in_memory_count_as_durable() {
     let append = r#"append "index":1,"term":1,"command":"x""#;
-    let (of_b, of_a) = (format!("b {append}"), format!("a {append}"));
+    let of_b = format!("b {append}");
+    let of_a = format!("a {append}");
     let mut lines = vec!["a boot", "b boot", "c boot"];
     lines.extend(LEADS);
     lines.extend([of_b.as_str(), of_a.as_str()]);
@@ -121,7 +125,8 @@ fn without_persist_events_entries_in_memory_count_as_durable() {
 fn only_persisted_state_must_survive_a_crash() {
     let append = |index: u64| format!(r#"a append "index":{index},"term":1,"command":"x""#);
     let boot = |last: u64| format!(r#"a boot "term":1,"last_index":{last},"last_term":1"#);
-    let (one, two) = (append(1), append(2));
+    let one = append(1);
+    let two = append(2);
     let lines = ["a boot", r#"a term "term":1"#, &one, "a persist", &two, "a crash"];
     for found in [1, 2] {
         let judged = holds(ALL, &[&lines[..], &[&boot(found)]].concat());
@@ -149,8 +154,11 @@ fn nodes_may_begin_with_different_snapshots() {
     let append = |node: &str, index: u64, command: &str| {
         format!(r#"{node} append "index":{index},"term":1,"command":"{command}""#)
     };
-    let (third, fourth, other) = (append("a", 3, "x"), append("a", 4, "y"), append("a", 3, "z"));
-    let (fifth, of_b) = (append("b", 5, "v"), append("a", 5, "v"));
+    let third = append("a", 3, "x");
+    let fourth = append("a", 4, "y");
+    let other = append("a", 3, "z");
+    let fifth = append("b", 5, "v");
+    let of_b = append("a", 5, "v");
     let begin = [
         r#"a boot "term":1,"snapshot_index":2,"snapshot_term":1,"last_index":4"#,
         r#"b boot "term":1,"vote":"b","snapshot_index":4,"snapshot_term":1"#,

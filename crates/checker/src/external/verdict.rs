@@ -128,7 +128,8 @@ fn check_named(
     ahead.fill(1);
     converter.begin(ahead.waiting().next().map_or(VirtualTime::ZERO, |event| event.at));
     let mut causes = vec![Cause::default(); converter.judge().violations().len()];
-    let (mut notes, mut count) = (Vec::new(), 0);
+    let mut notes = Vec::new();
+    let mut count = 0;
     while let Some((line, event)) = ahead.next()? {
         count += 1;
         began(converter.last().number + 1);
@@ -150,9 +151,13 @@ fn check_named(
         };
         Checked { property, how }
     };
-    let (judge, last) = (converter.judge(), converter.last());
-    let (violations, properties) = (judge.violations().to_vec(), judge.counts().map(how).collect());
-    let (records, digest, ended) = (last.number, converter.digest(), last.at);
+    let judge = converter.judge();
+    let last = converter.last();
+    let violations = judge.violations().to_vec();
+    let properties = judge.counts().map(how).collect();
+    let records = last.number;
+    let digest = converter.digest();
+    let ended = last.at;
     drop(converter);
     let firsts = Vec::new();
     Ok(Judged {

@@ -37,7 +37,9 @@ impl History {
     /// verdict assumed.
     #[must_use]
     pub fn nothing_to_check(&self, assumed: &Assumed) -> Option<&'static str> {
-        let (mut known, mut reads, mut writes) = (false, false, false);
+        let mut known = false;
+        let mut reads = false;
+        let mut writes = false;
         for operation in self.operations() {
             let is_unknown = match &operation.outcome {
                 Outcome::Unknown | Outcome::Failed => true,

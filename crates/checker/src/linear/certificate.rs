@@ -64,7 +64,8 @@ impl fmt::Display for Rendered<'_> {
                 write!(f, "{} certainly failed, but took effect at index {}", name(id), index(id))
             }
             Inconsistency::Answer { operation: id, held: value } => {
-                let (key, at) = (&operation(id).key, index(id));
+                let key = &operation(id).key;
+                let at = index(id);
                 write!(
                     f,
                     "{} cannot have returned this at index {at}, where {key} held {}",
@@ -102,7 +103,8 @@ pub fn certify(history: &History, model: &Model, positions: &Positions) -> Resul
     let operations = history.operations();
     assert_eq!(operations.len(), positions.len(), "one position for each operation");
     // By index, writes before reads, then in the order of the calls.
-    let (mut is_sorted, mut last) = (true, None);
+    let mut is_sorted = true;
+    let mut last = None;
     for (number, (operation, position)) in operations.iter().zip(positions).enumerate() {
         let id = OperationId(number);
         match (&operation.outcome, position) {

@@ -82,7 +82,9 @@ impl From<&str> for Value {
 impl From<u64> for Value {
     /// Converts a number into its decimal digits.
     fn from(number: u64) -> Self {
-        let (mut digits, mut begin, mut rest) = ([0; 20], 20, number);
+        let mut digits = [0; 20];
+        let mut begin = 20;
+        let mut rest = number;
         loop {
             begin -= 1;
             digits[begin] = b'0' + u8::try_from(rest % 10).expect("a digit is below ten");
@@ -194,7 +196,8 @@ mod tests {
         let mut all = Vec::new();
         for len in [0, 1, 20, 1, 1, 300, 0, 5] {
             let bytes = vec![b'a' + u8::try_from(all.len() % 26).unwrap(); len];
-            let (long, short) = (Value::from(&bytes[..]), Value::from(bytes.clone()));
+            let long = Value::from(&bytes[..]);
+            let short = Value::from(bytes.clone());
             assert_eq!((long.bytes(), short.bytes()), (&bytes[..], &bytes[..]));
             all.extend_from_slice(&bytes);
             grown.append(&long);

@@ -82,7 +82,10 @@ fn random_histories_violate_each_property_often_enough() {
     const COUNT: usize = 2_000;
     let mut runner = TestRunner::deterministic();
     let mut broken = [0; SAFETY.len()];
-    let (mut legal, mut intact, mut commits, mut leaders) = (0, 0, 0, 0);
+    let mut legal = 0;
+    let mut intact = 0;
+    let mut commits = 0;
+    let mut leaders = 0;
     for _ in 0..COUNT {
         let plan = plans().new_tree(&mut runner).unwrap().current();
         let history = plan.history();

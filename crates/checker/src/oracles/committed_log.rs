@@ -231,7 +231,8 @@ impl CommittedLog {
 
     /// Remembers the configuration that `node` has reported. The cluster state must have applied the record.
     pub(super) fn add_configuration(&mut self, node: &NodeState) {
-        let (index, members) = (node.members_index, &node.members);
+        let index = node.members_index;
+        let members = &node.members;
         if index == 0 {
             // A node that joins later may begin with an empty configuration.
             if !self.is_initial_known && !members.voters.is_empty() {
@@ -414,7 +415,8 @@ mod tests {
     #[test]
     fn forgotten_entries_count_as_equal() {
         let run = compacted(2).follows(2, 2).append(2, 2, "x").append(2, 2, "b").append(2, 2, "c");
-        let (judge, log) = (run.judge(), &run.node(2).log);
+        let judge = run.judge();
+        let log = &run.node(2).log;
         let agrees = |index| judge.committed_log().agrees(log, index);
         assert_eq!([0, 1, 2].map(agrees), [true, true, false]);
         assert_eq!(judge.committed_log().first_difference(log, 2), Some(2));

@@ -180,7 +180,8 @@ impl Durability {
             violations.add(Self::PROPERTY, stamp, process, || difference(note, &node.durable));
             return;
         }
-        let (end, members) = (committed.last_index(), committed.committed_under());
+        let end = committed.last_index();
+        let members = committed.committed_under();
         let holds =
             |process| cluster.node(process).is_some_and(|node| committed.agrees(&node.durable.log, end));
         if end > 0 && !members.is_quorum(holds) {
@@ -221,7 +222,8 @@ mod tests {
     #[test]
     fn recovered_state_may_be_lost_until_it_is_repaired() {
         let run = one_committed().lead(0, "c").receive(0, 1, 3).crash(1).boot_mending(1, 1).holds();
-        let (old, hash) = (run.node(1).durable.log.last_index(), run.node(1).durable.log.last_prefix());
+        let old = run.node(1).durable.log.last_index();
+        let hash = run.node(1).durable.log.last_prefix();
         assert_eq!((run.node(1).log.last_index(), old), (3, 2));
         run.clone().crash(1).boot_with(1, old, hash).holds();
         let violation = run.durable(1).crash(1).boot_with(1, old, hash).breaks_only(Durability);

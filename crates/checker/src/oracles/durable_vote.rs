@@ -123,7 +123,8 @@ impl DurableVote {
         cluster: &ClusterState,
         is_lenient: bool,
     ) -> Option<Breach> {
-        let (voter, term) = (id.from, facts.term());
+        let voter = id.from;
+        let term = facts.term();
         let candidate = if matches!(facts, MessageFacts::RequestVote { .. }) { voter } else { id.to };
         let node = cluster.node(voter).filter(|_| !self.is_forgotten(voter, term))?;
         let winner = cluster.winner(term);
@@ -374,7 +375,8 @@ mod tests {
 
     #[test]
     fn at_least_half_of_the_maximum_number_of_ballots_is_remembered() {
-        let (mut oracle, max) = (Oracle::new(1), Oracle::BALLOTS_MAX as u64);
+        let mut oracle = Oracle::new(1);
+        let max = Oracle::BALLOTS_MAX as u64;
         let ballots = |oracle: &mut Oracle, term| {
             oracle.ballot(ProcessId(0), term);
             let forgotten = (1..=term).filter(|term| oracle.is_forgotten(ProcessId(0), *term)).count();

@@ -57,7 +57,8 @@ impl Oracle for ElectionSafety {
         match *note {
             Note::Vote { term, candidate } | Note::Recovered { term, vote: Some(candidate), .. } => {
                 let life = seen.mirror.node(*process).map_or(0, |node| node.life);
-                let (voter, winner) = (*process, seen.mirror.winner(term));
+                let voter = *process;
+                let winner = seen.mirror.winner(term);
                 if violations.is_lenient(voter) {
                     if winner != Some(voter) && candidate != voter {
                         self.votes.withdraw(term, voter);
@@ -75,7 +76,8 @@ impl Oracle for ElectionSafety {
                 if self.leaders.len() > Self::TERMS_MAX {
                     self.leaders.pop_first();
                 }
-                let (votes, ignores_votes) = (&self.votes, self.ignores_votes);
+                let votes = &self.votes;
+                let ignores_votes = self.ignores_votes;
                 if first != *process {
                     violations.add(Self::PROPERTY, stamp, *process, || {
                         let why =
@@ -323,7 +325,8 @@ mod tests {
 
     #[test]
     fn the_leaders_of_the_highest_terms_are_remembered() {
-        let (mut oracle, mut found) = (Oracle::default(), Violations::default());
+        let mut oracle = Oracle::default();
+        let mut found = Violations::default();
         let terms = Oracle::TERMS_MAX as u64 + 1;
         let run = (1..=terms).fold(run(2).boot_all(), |run, term| run.role(0, Leader, term));
         let judge = run.judge();

@@ -301,7 +301,8 @@ mod tests {
 
     /// Returns what these messages between leader 0 and follower 1 break, if each has `size` bytes and they are `gap` ms apart.
     fn broken(messages: &[MessageFacts], size: u32, gap: u64) -> Vec<Property> {
-        let (mut oracle, mut violations) = (FlowControl::default(), Violations::default());
+        let mut oracle = FlowControl::default();
+        let mut violations = Violations::default();
         for (number, facts) in (0..).zip(messages) {
             // As when another node restarts with other options.
             oracle.set_limits(vec![Some(LIMITS); 2]);

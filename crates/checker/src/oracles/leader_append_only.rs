@@ -117,7 +117,8 @@ mod tests {
 
     #[test]
     fn a_leader_with_an_empty_log_may_install_a_snapshot() {
-        let (log, state) = (Hash64(7), Hash64(8));
+        let log = Hash64(7);
+        let state = Hash64(8);
         let facts = SnapshotFacts { index: 1, term: 1, log, state, members: voters(&[0, 1, 2]) };
         run(3).boot_all().elect(0, 1, &[1]).installs(0, facts).keeps(LeaderAppendOnly);
     }

@@ -300,7 +300,8 @@ mod tests {
 
     #[test]
     fn actions_and_outcomes_are_converted() {
-        let (some, none) = (Some(linear::Value::from("x")), None);
+        let some = Some(linear::Value::from("x"));
+        let none = None;
         let is = |from: Action, to: linear::Action| assert_eq!(action(&from), to);
         is(Action::Get, linear::Action::Get);
         is(put("x"), linear::Action::Put("x".into()));

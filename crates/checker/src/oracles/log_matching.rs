@@ -83,7 +83,8 @@ impl LogMatching {
         violations: &mut Violations,
     ) -> Check {
         let Some(cell) = node.log.get(index).filter(|_| index == node.log.last_index()) else {
-            let (base, last) = (node.log.base(), node.log.last_index());
+            let base = node.log.base();
+            let last = node.log.last_index();
             if (1..=base).contains(&index) {
                 return Err(Facts::AppendBelowSnapshot { index, base }.into());
             }
@@ -408,7 +409,8 @@ mod tests {
 
     #[test]
     fn the_log_of_an_unknown_snapshot_is_remembered() {
-        let (log, state) = (Hash64(7), Hash64(8));
+        let log = Hash64(7);
+        let state = Hash64(8);
         let facts = SnapshotFacts { index: 3, term: 1, log, state, members: voters(&[0, 1, 2]) };
         let run = two_equal_logs().follows(2, 1).installs(2, facts).keeps(LogMatching);
         let violation = run.append(0, 1, "c").breaks(LogMatching);
@@ -437,7 +439,8 @@ mod tests {
     #[test]
     fn a_recovered_snapshot_is_not_compared_again() {
         let run = two_equal_logs().crash(2);
-        let (log, state) = (Hash64(7), Hash64(8));
+        let log = Hash64(7);
+        let state = Hash64(8);
         let facts = SnapshotFacts { index: 2, term: 1, log, state, members: voters(&[0, 1, 2]) };
         let first = run.node(0).log.prefix_at(1).unwrap();
         run.boot_finding(2, 1, None, (1, first), Some(facts)).keeps(LogMatching);

@@ -40,7 +40,8 @@ impl Oracle for StateMachineSafety {
             return;
         };
         let Some(node) = seen.mirror.node(*process) else { return };
-        let (index, due) = (*index, node.applied.saturating_add(1));
+        let index = *index;
+        let due = node.applied.saturating_add(1);
         violations.count_check(Self::PROPERTY);
         if index == due && index > node.commit {
             let facts = Facts::AppliedUncommitted { index, commit: node.commit };
@@ -51,7 +52,8 @@ impl Oracle for StateMachineSafety {
         } else if let Some(entry) =
             seen.canon.get(index).filter(|entry| (entry.term, entry.command) != (*term, *command))
         {
-            let (committed_term, committed) = (entry.term, entry.command);
+            let committed_term = entry.term;
+            let committed = entry.command;
             Facts::AppliedOtherCommand { index, term: *term, command: *command, committed_term, committed }
         } else if let Some(first) = seen.canon.applied(index).filter(|first| first.state != *state) {
             Facts::StatesDiffer { index, state: *state, other: first.by, other_state: first.state }

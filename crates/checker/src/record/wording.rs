@@ -302,7 +302,8 @@ mod tests {
     #[test]
     fn a_call_shows_the_key_and_the_value_as_they_were_written() {
         let put = |value: &[u8], key_name: Option<&str>| {
-            let (action, key_name) = (Action::Put(Bytes(value.into())), key_name.map(Into::into));
+            let action = Action::Put(Bytes(value.into()));
+            let key_name = key_name.map(Into::into);
             Call { client: 0, number: 1, key: 7, key_name, action, read: ReadKind::Log }.describe(false)
         };
         assert_eq!(put("né\n".as_bytes(), Some("colour")), r#"put "colour" = "né\n""#);

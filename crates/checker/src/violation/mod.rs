@@ -92,7 +92,8 @@ impl Violation {
     /// Creates a violation that has only a text, for checks of your own. Prefer [`Violation::of`] if a rule fits.
     #[must_use]
     pub fn new(property: Property, stamp: Stamp, node: Option<ProcessId>, what: String) -> Self {
-        let (record, at) = (stamp.number, stamp.at);
+        let record = stamp.number;
+        let at = stamp.at;
         Self { property, record, at, node, what, cause: None, step: None, facts: None }
     }
 

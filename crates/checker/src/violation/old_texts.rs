@@ -221,7 +221,8 @@ fn matches<'a>(pattern: &str, text: &'a str) -> Option<(Vec<&'a str>, Vec<&'a st
     const WILDCARDS: [char; 3] = ['*', '$', '%'];
     let mut literals = pattern.split(WILDCARDS).peekable();
     let mut rest = text.strip_prefix(literals.next()?)?;
-    let (mut words, mut quoted) = (Vec::new(), Vec::new());
+    let mut words = Vec::new();
+    let mut quoted = Vec::new();
     for wildcard in pattern.matches(WILDCARDS) {
         let literal = literals.next()?;
         let taken;

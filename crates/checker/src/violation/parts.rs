@@ -218,7 +218,8 @@ impl Mismatch {
     pub fn of_logs(own: &LogState, other: &LogState) -> Option<Self> {
         let mut shared = own.base().max(other.base())..=own.last_index().min(other.last_index());
         let Some(index) = shared.find(|index| own.prefix_at(*index) != other.prefix_at(*index)) else {
-            let (own, other) = (own.last_index(), other.last_index());
+            let own = own.last_index();
+            let other = other.last_index();
             return (own != other).then_some(Self::Lengths { own, other });
         };
         Some(Self::of_entries(index, own, other.get(index).map(|cell| (cell.term, cell.command))))

@@ -96,12 +96,14 @@ pub(super) struct Kind {
 
 impl Kind {
     pub(super) fn of(facts: &Facts, step: Option<&str>) -> Self {
-        let (step, quoted) = (step.map(without_numbers), without_numbers(&quoted(facts)));
+        let step = step.map(without_numbers);
+        let quoted = without_numbers(&quoted(facts));
         Self { rule: facts.rule_id(), words: words(facts), step, quoted }
     }
 
     pub(super) fn signature(&self) -> Signature {
-        let (rule, property) = (self.rule, self.rule.property());
+        let rule = self.rule;
+        let property = self.rule.property();
         // The operations differ in every run, and so does whether the search ends in time.
         if property == Property::Linearizability {
             return Signature::new(property.to_string());

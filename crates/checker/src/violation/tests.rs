@@ -90,7 +90,8 @@ fn rewording_a_sentence_changes_no_rule_signature_or_headline() {
     for violation in examples.iter().map(Example::violation) {
         let expected = derived(&violation);
         for sentence in &sentences {
-            let (what, cause) = (sentence.clone(), Some(sentence.clone()));
+            let what = sentence.clone();
+            let cause = Some(sentence.clone());
             let reworded = Violation { what, cause, ..violation.clone() };
             assert_eq!(derived(&reworded), expected, "{sentence}");
             assert!(reworded.has_same_facts(&violation) && reworded.has_same_step(&violation), "{sentence}");
@@ -192,8 +193,8 @@ fn a_file_without_the_facts_that_only_explain_has_the_same_violation() {
         json.as_object_mut().unwrap().retain(|field, _| !optional.contains(&field.as_str()));
         let facts: Facts = serde_json::from_value(json).unwrap();
         if facts != example.facts {
-            let (old, new) =
-                (Violation::of(facts, STAMP, example.node).in_step(&example.step), example.violation());
+            let old = Violation::of(facts, STAMP, example.node).in_step(&example.step);
+            let new = example.violation();
             assert!(old.has_same_facts(&new) && old.what != new.what, "{}", new.what);
             explained.insert(example.facts.rule_id());
         }

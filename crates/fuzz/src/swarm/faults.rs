@@ -23,9 +23,17 @@ pub(crate) fn plan(
 ) {
     let mut weight =
         |most: u64| if stream.coin() { 0 } else { u32::try_from(stream.between(1, most)).unwrap_or(1) };
-    let (partition, isolate, cut_one_way) = (weight(3), weight(3), weight(3));
-    let (clog, degrade, crash, pause) = (weight(2), weight(2), weight(5), weight(2));
-    let (slow_disk, stall_disk, crash_in_write, crash_mode) = (weight(2), weight(3), weight(4), weight(2));
+    let partition = weight(3);
+    let isolate = weight(3);
+    let cut_one_way = weight(3);
+    let clog = weight(2);
+    let degrade = weight(2);
+    let crash = weight(5);
+    let pause = weight(2);
+    let slow_disk = weight(2);
+    let stall_disk = weight(3);
+    let crash_in_write = weight(4);
+    let crash_mode = weight(2);
     let clock = weight(2);
     let disks = u32::from(features.disks);
     let lasting = *stream.pick(&[(MS(5), MS(60)), (MS(20), MS(400)), (MS(100), MS(1_000))]);
@@ -114,7 +122,8 @@ pub(crate) fn storm(
     nodes: u16,
     horizon: Span,
 ) {
-    let (crash, gap) = (stream.coin(), stream.between(80, 500));
+    let crash = stream.coin();
+    let gap = stream.between(80, 500);
     let proposes = stream.below(4) > 0;
     let in_write = features.disks && stream.coin();
     let back = stream.between(1, 4);

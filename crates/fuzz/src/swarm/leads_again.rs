@@ -39,7 +39,8 @@ fn in_flight(stream: &mut RandomStream) -> InFlight {
 /// others have elected a new leader, and then the old leader gets a read.
 fn leads_again(stream: &mut RandomStream, number: u64, scenario: &Scenario) -> Vec<Step> {
     let [first, late, other] = ["again", "hears", "next"].map(|word| name(word, number));
-    let (old, late_followers) = (|| Target::Named(first.clone()), || Target::Named(late.clone()));
+    let old = || Target::Named(first.clone());
+    let late_followers = || Target::Named(late.clone());
     let next = || Target::Named(other.clone());
     let old_messages = || Held::OneWay { from: old(), to: late_followers() };
     let responses = || Held::OneWay { from: Target::all_but(old()), to: old() };

@@ -72,8 +72,13 @@ fn bounds(stream: &mut RandomStream, raft: &mut RaftOptions) {
 pub(crate) fn change(stream: &mut RandomStream, base: &RaftOptions) -> RaftChange {
     let mut change = RaftChange::default();
     let mut some = || stream.below(3) == 0;
-    let (noop, pre_vote, check_quorum, forwards) = (some(), some(), some(), some());
-    let (entries, priority, chunk) = (some(), some(), some());
+    let noop = some();
+    let pre_vote = some();
+    let check_quorum = some();
+    let forwards = some();
+    let entries = some();
+    let priority = some();
+    let chunk = some();
     change.noop_on_election = noop.then_some(!base.noop_on_election);
     change.pre_vote = pre_vote.then_some(!base.pre_vote);
     change.check_quorum = (check_quorum && !base.lease_reads).then_some(!base.check_quorum);

@@ -130,7 +130,9 @@ fn every_kind_of_core_is_drawn() {
 
 #[test]
 fn slow_disks_return_to_the_settings_of_the_scenario() {
-    let (mut slowed, mut changed, mut as_others) = (0, 0, 0);
+    let mut slowed = 0;
+    let mut changed = 0;
+    let mut as_others = 0;
     // Few scenarios have both a disk with its own settings and a change of its crash mode.
     for scenario in (0..2_000).map(|index| draw(run_seed(1, index), None)) {
         for node in 0..scenario.nodes {

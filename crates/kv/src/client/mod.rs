@@ -63,7 +63,8 @@ impl Client {
     #[must_use]
     pub fn new(id: u16, servers: u16, workload: Workload) -> Self {
         assert_eq!(workload.check(), [], "the workload is valid");
-        let (clients, timeout) = (workload.clients, workload.timeout);
+        let clients = workload.clients;
+        let timeout = workload.timeout;
         let source =
             Source::Drawn(Drawn { workload, omitted: BTreeSet::new(), last_seen: LastSeen::default() });
         Self::with(id, servers, clients, timeout, source)

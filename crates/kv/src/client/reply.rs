@@ -154,7 +154,8 @@ impl Client {
 
     /// Ends the operation. If its outcome is unknown, the client continues as a new process.
     pub(super) fn end(&mut self, outcome: Outcome, draws: &mut impl Draws, out: &mut Vec<Output>) {
-        let (process, number) = (self.process, self.number);
+        let process = self.process;
+        let number = self.number;
         out.push(match outcome.clone() {
             Outcome::Returned(returned) => Output::Return { process, number, returned },
             Outcome::Unknown => Output::Unknown { process, number },

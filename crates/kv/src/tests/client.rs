@@ -43,7 +43,8 @@ impl Driven {
             ReadKind::Follower => reads.follower = 1,
             ReadKind::Local => reads.local = 1,
         }
-        let (think, start) = ((Span::from_millis(1), Span::from_millis(2)), Span::from_millis(10));
+        let think = (Span::from_millis(1), Span::from_millis(2));
+        let start = Span::from_millis(10);
         let workload =
             Workload { operations, mix, reads, timeout: TIMEOUT, think, start, ..Workload::default() };
         Self { client: Client::new(1, 3, workload) }

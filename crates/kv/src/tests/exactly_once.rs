@@ -39,7 +39,8 @@ fn tokens(value: Option<&Value>) -> Vec<String> {
 fn appended_once(run: &Channel) -> Result<(), String> {
     // The value, the key, and the positions of the call and of the return in the history.
     let mut appends: Vec<(String, Key, usize, Option<usize>)> = Vec::new();
-    let (mut called, mut refused) = (BTreeMap::new(), BTreeSet::new());
+    let mut called = BTreeMap::new();
+    let mut refused = BTreeSet::new();
     for (position, event) in run.history.iter().enumerate() {
         match event {
             HistoryEvent::Call { process, asked: Asked::Write(Operation::Append { key, value }), .. } => {
@@ -352,7 +353,8 @@ fn omitting_an_operation_does_not_change_the_others() {
 
 #[test]
 fn after_a_stop_pending_operations_end_and_no_others_are_called() {
-    let (mut returned, mut unknown) = (0, 0);
+    let mut returned = 0;
+    let mut unknown = 0;
     for seed in 0..20 {
         let run = Channel::run(&appends(), &Conditions { stop_at: Some(5_000), ..UNRELIABLE }, seed);
         assert_well_formed(&run);

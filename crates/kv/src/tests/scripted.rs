@@ -153,7 +153,8 @@ fn a_refusal_of_the_only_attempt_is_certain_and_the_process_continues() {
     driven.done(4, Response::Written);
     for hint in [None, Some(9), Some(1)] {
         driven.read(ReadKind::ReadIndex, Some(1));
-        let (request, number) = (driven.client.operation() + 1, driven.client.operation());
+        let request = driven.client.operation() + 1;
+        let number = driven.client.operation();
         assert_eq!(driven.reply(request, 0, not_leader(hint))[0], refused(number, hint));
     }
     assert_eq!(to(&driven.put(None)), Some(2));

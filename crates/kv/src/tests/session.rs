@@ -71,7 +71,8 @@ fn a_repeated_command_gets_the_same_response_and_has_no_effect() {
 #[test]
 fn a_repeated_get_returns_the_original_value() {
     let mut machine = Machine::default();
-    let (reader, writer) = (open(&mut machine), open(&mut machine));
+    let reader = open(&mut machine);
+    let writer = open(&mut machine);
     apply(&mut machine, writer, 1, put("a"));
     apply(&mut machine, reader, 1, get());
     apply(&mut machine, writer, 2, append("b"));
@@ -99,7 +100,8 @@ fn a_number_below_the_last_is_stale_and_gaps_are_allowed() {
 #[test]
 fn every_session_has_its_own_numbers() {
     let mut machine = Machine::default();
-    let (first, second) = (open(&mut machine), open(&mut machine));
+    let first = open(&mut machine);
+    let second = open(&mut machine);
     for session in [first, second] {
         for number in [1, 2] {
             let effect = Effect::Executed { session: SessionId(session), number };
@@ -121,7 +123,8 @@ fn a_command_in_an_unknown_session_has_no_effect() {
 #[test]
 fn the_least_recently_active_session_expires_when_there_are_too_many() {
     let mut machine = few(2);
-    let (first, second) = (open(&mut machine), open(&mut machine));
+    let first = open(&mut machine);
+    let second = open(&mut machine);
     // The older session was active more recently, so it stays.
     apply(&mut machine, first, 1, get());
     let applied = apply(&mut machine, 0, 0, Operation::OpenSession);
@@ -175,7 +178,8 @@ fn opaque_entries_change_only_the_hash() {
         assert!(hashes.insert(machine.hash()), "{bytes:x?} does not change the hash");
         assert_eq!(machine.hash(), machine.hash_from_scratch());
     }
-    let (applied, carried) = (machine.applied, machine.carried);
+    let applied = machine.applied;
+    let carried = machine.carried;
     assert_eq!(machine, Machine { applied, carried, ..before });
 }
 
@@ -206,7 +210,8 @@ fn the_hash_depends_only_on_the_state() {
         }
         machine
     };
-    let (one, other) = (state([1, 2]), state([2, 1]));
+    let one = state([1, 2]);
+    let other = state([2, 1]);
     assert_eq!((one.hash(), &one), (other.hash(), &other));
     // Another key and value, and another maximum of sessions.
     assert_ne!(state([1, 3]).hash(), one.hash());

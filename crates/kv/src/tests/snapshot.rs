@@ -54,7 +54,8 @@ fn equal_machines_have_equal_snapshots() {
 
 #[test]
 fn a_restored_machine_continues_like_the_original() {
-    let (mut machine, steps) = (sample(), [(2, 99, append("a")), (99, 1, get()), (4, 12, append("b"))]);
+    let mut machine = sample();
+    let steps = [(2, 99, append("a")), (99, 1, get()), (4, 12, append("b"))];
     let mut restored = Machine::restore(&machine.snapshot()).expect("the snapshot is valid");
     for (session, number, operation) in steps {
         let applied = apply(&mut machine, session, number, operation.clone());
@@ -77,7 +78,8 @@ fn a_retry_after_a_restore_is_still_a_duplicate() {
 #[test]
 fn a_restored_machine_expires_the_same_session() {
     let mut machine = Machine::new(Config::new(2).expect("the number of sessions is valid"));
-    let (first, second) = (open(&mut machine), open(&mut machine));
+    let first = open(&mut machine);
+    let second = open(&mut machine);
     apply(&mut machine, first, 1, get());
     let mut restored = Machine::restore(&machine.snapshot()).expect("the snapshot is valid");
     open(&mut restored);
@@ -87,7 +89,8 @@ fn a_restored_machine_expires_the_same_session() {
 #[test]
 fn restored_machines_write_the_same_bytes() {
     let bytes = sample().snapshot();
-    let (mut restored, mut refused) = (0u32, 0u32);
+    let mut restored = 0u32;
+    let mut refused = 0u32;
     let mut hashes = std::collections::BTreeMap::new();
     for index in 0..bytes.len() {
         assert!(Machine::restore(&bytes[..index]).is_err(), "cut at {index}");

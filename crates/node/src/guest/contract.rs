@@ -99,7 +99,8 @@ impl Contract {
     }
 
     fn check_delay(&mut self, timer: Timer) -> Result<(), String> {
-        let (delay, count) = (self.delays[timer as usize], &mut self.short_delays[timer as usize]);
+        let delay = self.delays[timer as usize];
+        let count = &mut self.short_delays[timer as usize];
         *count = if delay < self.delay_min && timer != Timer::Batch { *count + 1 } else { 0 };
         if *count > SHORT_DELAYS_MAX {
             return Err(format!(
@@ -124,7 +125,8 @@ impl Contract {
 
     fn check_write(&self, write: &Write, writes: &Writes) -> Result<(), String> {
         write.hard.and_then(|hard| hard.vote).map_or(Ok(()), |vote| self.check_node(vote))?;
-        let (mut base, mut last) = (writes.state.base.0, writes.state.last_index());
+        let mut base = writes.state.base.0;
+        let mut last = writes.state.last_index();
         if let Some(snapshot) = &write.snapshot {
             self.check_snapshot(snapshot, writes)?;
             if !writes.holds(snapshot.index, snapshot.term) {
@@ -133,7 +135,9 @@ impl Contract {
         }
         if let Some(log) = &write.log {
             if log.first <= base || log.first > last.next() {
-                let (first, lowest, highest) = (log.first, base.next(), last.next());
+                let first = log.first;
+                let lowest = base.next();
+                let highest = last.next();
                 return Err(format!("writes its log from index {first}: expected {lowest} to {highest}"));
             }
             last = log.first.prev().advanced_by(log.entries.len());

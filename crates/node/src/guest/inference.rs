@@ -267,7 +267,8 @@ impl Inference {
         if let Some(log) = &write.log {
             let indexed = (log.first.0..).map(LogIndex).zip(log.entries.as_slice());
             let same = indexed.take_while(|(index, entry)| self.writes.entry(*index) == Some(entry)).count();
-            let (from, count) = (log.first.advanced_by(same).0, (log.entries.len() - same) as u64);
+            let from = log.first.advanced_by(same).0;
+            let count = (log.entries.len() - same) as u64;
             self.infer(Evidence::Stored { from, count }, Some(log), host);
         }
         if let Some(bytes) = self.metadata.pack(&write) {

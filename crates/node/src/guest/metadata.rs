@@ -31,7 +31,8 @@ impl Metadata {
             });
             start.entry_fields = parts;
         }
-        let (own, fields) = (Payload::new(&start.metadata), start.entry_fields.clone());
+        let own = Payload::new(&start.metadata);
+        let fields = start.entry_fields.clone();
         Self { own, fields, new_fields: Vec::new(), has_changed: false }
     }
 

@@ -48,7 +48,8 @@ fn three() -> Configuration {
 
 impl Rig {
     fn new(script: Vec<Vec<Action<()>>>, is_repairing: bool) -> Self {
-        let (seen, mut host) = (Seen::default(), Actions::default());
+        let seen = Seen::default();
+        let mut host = Actions::default();
         let implementation =
             Implementation::new::<Puppet>(Declaration::new("puppet", "1"), (script, seen.clone()));
         let settings = GuestSettings {
@@ -114,7 +115,8 @@ fn apply(index: u64) -> Action<()> {
 
 #[test]
 fn a_term_and_a_vote_are_reported_once() {
-    let (term, candidate) = (Term(2), NodeId(1));
+    let term = Term(2);
+    let candidate = NodeId(1);
     let write =
         Action::Persist(Write { hard: Some(HardState { term, vote: Some(candidate) }), ..Write::default() });
     let vote = Report::Vote { term, candidate };

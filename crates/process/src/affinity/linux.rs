@@ -172,7 +172,8 @@ mod tests {
     #[test]
     fn a_child_that_chose_its_core_stays_there() {
         let group = Group::spawn("exec cat", None).unwrap();
-        let (child, mut affinity) = (Some(Pid::from_child(&group.shell)), Affinity::of(&group.shell));
+        let child = Some(Pid::from_child(&group.shell));
+        let mut affinity = Affinity::of(&group.shell);
         let mut cores = (0..CpuSet::MAX_CPU).filter(|core| allowed().is_some_and(|all| all.is_set(*core)));
         bind(child, cores.next());
         let chosen = sched_getaffinity(child).unwrap();

@@ -39,7 +39,8 @@ mod tests {
 
                 #[test]
                 fn more_than_a_pipe_holds_goes_both_ways_at_once() {
-                    let (mut child, mut received) = (spawn("cat; echo end >&2"), Received::default());
+                    let mut child = spawn("cat; echo end >&2");
+                    let mut received = Received::default();
                     let mut pipes = Pipes::of(&mut child).unwrap();
                     let sent: Vec<u8> = (0..251).cycle().take(1 << 20).collect();
                     pipes.send(&[&sent]);

@@ -19,7 +19,9 @@ pub(crate) struct Pipes {
 impl Pipes {
     /// Takes the pipes of a child.
     pub(crate) fn of(child: &mut Child) -> io::Result<Self> {
-        let (input, output, errors) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+        let input = child.stdin.take();
+        let output = child.stdout.take();
+        let errors = child.stderr.take();
         input.iter().try_for_each(|input| rustix::io::ioctl_fionbio(input, true))?;
         Ok(Self { input, output, errors, unsent: VecDeque::new(), buffer: vec![0; CHUNK] })
     }

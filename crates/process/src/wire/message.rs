@@ -27,7 +27,8 @@ impl TryFrom<Box<RawValue>> for Message {
 
     fn try_from(json: Box<RawValue>) -> Result<Self, String> {
         let fields = Fields::of(&json)?;
-        let (facts, bytes) = (fields.facts()?, fields.optional("wire_bytes")?.unwrap_or(BYTES_DEFAULT));
+        let facts = fields.facts()?;
+        let bytes = fields.optional("wire_bytes")?.unwrap_or(BYTES_DEFAULT);
         Ok(Self { facts, bytes, json })
     }
 }

@@ -54,7 +54,8 @@ fn not_json(text: &str, error: &Error) -> (usize, String) {
 fn in_field(text: &str, end: usize, cause: &str) -> String {
     // The current field of each open object, and `None` for an array.
     let mut open: Vec<Option<&str>> = Vec::new();
-    let (mut string, mut bytes) = ("", text.bytes().enumerate().take(end));
+    let mut string = "";
+    let mut bytes = text.bytes().enumerate().take(end);
     while let Some((at, byte)) = bytes.next() {
         match byte {
             b'{' | b'[' => open.push(None),

@@ -34,7 +34,9 @@ fn assert_actions(action: &str, expected: &[Action<Message>]) {
 
 #[rustfmt::skip]
 fn action_examples() -> Vec<(&'static str, Action<Message>)> {
-    let (index, term, node) = (LogIndex(3), Term(2), NodeId(1));
+    let index = LogIndex(3);
+    let term = Term(2);
+    let node = NodeId(1);
     let membership = Arc::new(Configuration::of_voters(&[node]).unwrap());
     let snapshot = Arc::new(Snapshot { index, term, membership: Arc::clone(&membership), data: Arc::new(*b"x") });
     let entry = Entry::command(term, Payload::new(b"x"));
@@ -105,7 +107,8 @@ fn every_action_and_message_is_read() {
 #[test]
 #[rustfmt::skip]
 fn every_event_is_written() {
-    let (node, index) = (NodeId(1), LogIndex(3));
+    let node = NodeId(1);
+    let index = LogIndex(3);
     let change = ChangeRequest { changes: vec![Change::AddLearner(node)], transition: Transition::Explicit };
     for (one, expected) in [
         (Event::Timer(Timer::Election), r#""timer","timer":"election""#),
@@ -229,7 +232,8 @@ fn entry(rng: &mut RandomStream) -> Entry {
 fn any_disk_that_a_node_starts_with_can_be_written_back() {
     for seed in 0..300 {
         let rng = &mut RandomStream::new(seed, "disk", 0);
-        let (index, term) = (LogIndex(rng.bits()), Term(rng.bits()));
+        let index = LogIndex(rng.bits());
+        let term = Term(rng.bits());
         let snapshot = Snapshot { index, term, membership: configuration(rng), data: bytes(rng).into() };
         let snapshot = rng.coin().then(|| Arc::new(snapshot));
         let hard = HardState { term, vote: rng.coin().then_some(NodeId(0)) };
@@ -259,7 +263,8 @@ fn a_damaged_line_is_read_or_gets_a_short_and_inert_error() {
             .into(),
     );
     lines.push(r#"{"panic":"KeyError"}"#.into());
-    let (long, deep) = ("é".repeat(3_000), "[".repeat(3_000));
+    let long = "é".repeat(3_000);
+    let deep = "[".repeat(3_000);
     let pieces = [
         "",
         "7",

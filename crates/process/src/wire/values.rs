@@ -145,7 +145,8 @@ impl From<&node::Snapshot> for Snapshot {
 
 impl From<Snapshot> for Arc<node::Snapshot> {
     fn from(Snapshot { index, term, configuration, data }: Snapshot) -> Self {
-        let (index, term) = (LogIndex(index), Term(term));
+        let index = LogIndex(index);
+        let term = Term(term);
         Self::new(node::Snapshot { index, term, membership: configuration.0, data: data.0.into() })
     }
 }

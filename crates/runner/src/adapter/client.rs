@@ -139,12 +139,14 @@ impl ClientProcess {
             }
             Output::Unknown { process, number } => {
                 self.unrecorded = None;
-                let (client, outcome) = (u64::from(process), Outcome::Unknown);
+                let client = u64::from(process);
+                let outcome = Outcome::Unknown;
                 notes::rare(fx, Note::Return(Box::new(Return { client, number, outcome, index: None })));
             }
             Output::Refused { process, number, .. } => {
                 self.unrecorded = None;
-                let (client, outcome) = (u64::from(process), Outcome::Refused);
+                let client = u64::from(process);
+                let outcome = Outcome::Refused;
                 notes::rare(fx, Note::Return(Box::new(Return { client, number, outcome, index: None })));
             }
             Output::Done => {}
@@ -218,7 +220,8 @@ fn text(json: &Value) -> Box<str> {
 }
 
 fn call(process: u32, number: u64, asked: Asked) -> Call {
-    let (client, log) = (u64::from(process), ReadKind::Log);
+    let client = u64::from(process);
+    let log = ReadKind::Log;
     let (key, action, read) = match asked {
         Asked::Read { key, by } => (key.0, Action::Get, notes::read_kind(by)),
         Asked::Query { query, by } => (0, Action::Query(text(&query)), notes::read_kind(by)),

@@ -86,7 +86,9 @@ impl NodeKind for InServer {
     }
 
     fn recover(&self, files: Files<'_>, initial: Members, _: &NodeState) -> Option<Recovered> {
-        let (log, tail, snapshot) = (files(LOG), files(TAIL), files(SNAPSHOT));
+        let log = files(LOG);
+        let tail = files(TAIL);
+        let snapshot = files(SNAPSHOT);
         let found = recover_state(log, tail, snapshot).ok()?;
         if self.declaration().differs(Difference::ConfigurationOnApply) {
             // Only the node knows how much of its log it will apply when it starts.
@@ -117,7 +119,8 @@ impl NodeKind for InServer {
         replicas: Option<&mut dyn Replicas>,
     ) -> Option<Durable> {
         let old = Wal::recover(files(LOG), files(TAIL), files(SNAPSHOT), 0).ok()?.durable;
-        let (index, term) = (old.last_index(), old.log.last().map_or(old.base.1, |entry| entry.term));
+        let index = old.last_index();
+        let term = old.log.last().map_or(old.base.1, |entry| entry.term);
         let membership = Arc::new(alone(node_id(node)));
         let data = service::replayed(&old, node, empty, replicas)?;
         let snapshot = (index > LogIndex::ZERO).then(|| Arc::new(Snapshot { index, term, membership, data }));

@@ -227,7 +227,8 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         let id = request.id;
         match request.body {
             Body::Log(command) => {
-                let (mut text, bytes) = (String::with_capacity(64), command.encode());
+                let mut text = String::with_capacity(64);
+                let bytes = command.encode();
                 write!(text, "{command}").expect("a string takes any text");
                 let hash = Hash64::of_command(&bytes);
                 match self.propose(Payload::new(&bytes), hash, Some(text.as_str().into()), fx) {

@@ -232,7 +232,8 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
 
     #[inline]
     fn set_timer(&mut self, timer: Timer, range: TimeoutRange) {
-        let (min, max) = (Span::from_nanos(range.min_ns), Span::from_nanos(range.max_ns));
+        let min = Span::from_nanos(range.min_ns);
+        let max = Span::from_nanos(range.max_ns);
         self.fx.set_random_timer(timer_id(timer), min, max, self.server.term);
     }
 

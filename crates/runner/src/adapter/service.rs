@@ -196,9 +196,11 @@ impl Service {
         (applied, mismatch): (&Applied, Option<Mismatch>),
         fx: &mut Effects<'_, AnyProcess>,
     ) {
-        let (term, command) = (entry.term.0, command_hash(entry));
+        let term = entry.term.0;
+        let command = command_hash(entry);
         self.log = self.log.then(term, command);
-        let (state, effect) = (Hash64(self.machine.hash()), effect(applied.effect));
+        let state = Hash64(self.machine.hash());
+        let effect = effect(applied.effect);
         fx.note(Note::Apply { index: index.0, term, command, state, effect });
         if let Some(mismatch) = mismatch {
             model::report(mismatch, index.0, fx);

@@ -122,7 +122,8 @@ impl Store {
         let repairs = repair.rewrites && durable != Durable::default();
         let repairing = repairs.then(|| fx.next_sync_id());
         if let Some(write) = repairing {
-            let (cut_bytes, repaired_frames) = (repair.cut_bytes as u64, repair.repaired_frames as u64);
+            let cut_bytes = repair.cut_bytes as u64;
+            let repaired_frames = repair.repaired_frames as u64;
             notes::rare(fx, Note::Mending { write, cut_bytes, repaired_frames });
         }
         let mut store = Self {

@@ -74,7 +74,9 @@ impl Clients {
 
     /// Returns the configurations of the clients, in the order of their processes.
     pub(super) fn configs(&self, scenario: &Scenario) -> impl Iterator<Item = ProcessConfig> {
-        let (servers, workers, clients) = (scenario.nodes, self.workers, self.count());
+        let servers = scenario.nodes;
+        let workers = self.workers;
+        let clients = self.count();
         let worker = move |id| {
             scenario.workload.clone().map(|workload| ClientConfig::Workload {
                 id,

@@ -40,7 +40,8 @@ pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) ->
     let first = own.get(&0).unwrap_or(&usual);
     let others = (0..scenario.nodes).map(|node| own.get(&node).unwrap_or(&usual));
     if let Some((node, other)) = (0..).zip(others).find(|(_, other)| !other.can_talk_to(first)) {
-        let (name, first) = (other.declaration().label(), first.declaration().label());
+        let name = other.declaration().label();
+        let first = first.declaration().label();
         let message = format!(
             "{name} on node {node} cannot read the messages of {first} on node 0: their types differ"
         );

@@ -169,7 +169,8 @@ pub(crate) fn cluster<'w>(
     let founders = first_membership(scenario);
     let (nodes, node_rules): (Vec<_>, Vec<_>) = ProcessId::all(scenario.nodes)
         .map(|node| {
-            let (kind, options) = (&kinds[node], scenario.options_of(node.0));
+            let kind = &kinds[node];
+            let options = scenario.options_of(node.0);
             let config = node_config(node, &founders, &options, mutation);
             (kind.process(config, purpose == Purpose::Inspection), rules(kind, &options, scenario.strict))
         })

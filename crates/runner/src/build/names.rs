@@ -58,7 +58,8 @@ pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
             return Ok(None);
         }
         let shown: Vec<String> = names().map(escaped).collect();
-        let (node, hint) = (node.declaration().name(), did_you_mean(name, shown.iter().map(String::as_str)));
+        let node = node.declaration().name();
+        let hint = did_you_mean(name, shown.iter().map(String::as_str));
         let message = format!("{node} is a whole program, and has no injected bug `{}`{hint}", escaped(name));
         return Err(Unavailable { name: name.clone(), message });
     }
@@ -145,7 +146,8 @@ pub fn unknown_name(scenario: &Scenario) -> Option<(&'static str, String)> {
     let names =
         || Difference::ALL.iter().map(|one| one.name()).chain(Convention::ALL.iter().map(|one| one.name()));
     if let Some(name) = scenario.not_for.iter().find(|name| names().all(|known| known != *name)) {
-        let (all, hint) = (names().collect::<Vec<_>>().join(", "), did_you_mean(name, names()));
+        let all = names().collect::<Vec<_>>().join(", ");
+        let hint = did_you_mean(name, names());
         let error =
             format!("there is no difference or convention `{}`: expected one of {all}{hint}", escaped(name));
         return Some(("not_for", error));

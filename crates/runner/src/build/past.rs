@@ -10,8 +10,9 @@ use std::sync::Arc;
 
 /// Returns the disk of each initial member that is not empty.
 pub(super) fn disks(scenario: &Scenario, past: &Past) -> Vec<(ProcessId, Durable)> {
-    let (membership, term, machine) =
-        (Arc::new(first_membership(scenario)), Term(past.term), machine(scenario, past));
+    let membership = Arc::new(first_membership(scenario));
+    let term = Term(past.term);
+    let machine = machine(scenario, past);
     let snapshot = |index| {
         let mut machine = machine.clone();
         if index > machine.applied() {

@@ -73,7 +73,8 @@ fn raft(options: &RaftOptions) -> String {
         "heartbeat {}, election timeout {min}..{max}, noop on election {}, entries per append {}",
         options.heartbeat, options.noop_on_election, options.entries_per_append
     );
-    let (own, usual) = (value(options), value(&RaftOptions::default()));
+    let own = value(options);
+    let usual = value(&RaftOptions::default());
     let own = own.as_object().into_iter().flatten();
     for (key, value) in own.filter(|(key, value)| usual.get(key) != Some(value)) {
         if !ALWAYS.contains(&key.as_str()) {

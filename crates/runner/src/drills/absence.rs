@@ -20,7 +20,8 @@ impl HealthyCluster<'_, '_> {
         self.require_feature(Feature::Operations)?;
         let node = self.follower(Self::can_spare, SPARE)?;
         self.settle()?;
-        let (leader, began) = (self.leader, self.state(self.leader).log.last_index());
+        let leader = self.leader;
+        let began = self.state(self.leader).log.last_index();
         let first_base = self.state(leader).log.base();
         self.crash(node)?;
         self.pass(self.times.election.1.plus(self.times.heartbeat))?;
@@ -56,7 +57,8 @@ impl HealthyCluster<'_, '_> {
 
     /// Waits until a follower has caught up, and loses some of its snapshot chunks meanwhile.
     fn lose_chunks(&mut self, node: ProcessId) -> Result<(), Abort> {
-        let (leader, last) = (self.leader, self.state(self.leader).log.last_index());
+        let leader = self.leader;
+        let last = self.state(self.leader).log.last_index();
         let losses = self.lag() / (LOSES_ONE_IN - 1) + 1;
         let within = self
             .catch_up_time()
@@ -108,10 +110,11 @@ impl HealthyCluster<'_, '_> {
     fn require_snapshots(&mut self, since: Option<u64>) -> Result<(), Abort> {
         for node in self.members.clone() {
             let Some(after) = self.snapshot_after(node) else { continue };
-            let (state, max) = (self.state(node), self.options(node).snapshot_keep);
+            let state = self.state(node);
+            let max = self.options(node).snapshot_keep;
             let covered = self.covered(node);
-            let (fresh, count) =
-                (state.applied.saturating_sub(covered), covered.saturating_sub(state.log.base()));
+            let fresh = state.applied.saturating_sub(covered);
+            let count = covered.saturating_sub(state.log.base());
             self.demand(
                 fresh < after,
                 node,

@@ -51,7 +51,8 @@ impl HealthyCluster<'_, '_> {
 
     pub(super) fn overload(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Operations)?;
-        let (leader, followers) = (self.leader, self.followers());
+        let leader = self.leader;
+        let followers = self.followers();
         let max = self.options(leader).uncommitted_bytes.filter(|max| *max <= 1 << 20).unwrap_or(0);
         require(max > 0, "`uncommitted_bytes` of at most 1048576")?;
         require(!self.state(leader).members.is_quorum(|node| node == leader), "a second voter")?;
@@ -156,7 +157,8 @@ struct Idle {
 impl Idle {
     /// Returns what it has too much of, how much, and the limit.
     fn excess(&self, sim: &Cluster<'_>) -> Option<(Kept, u64, u64)> {
-        let (state, node) = (state_of(sim, self.node), running(sim, self.node)?);
+        let state = state_of(sim, self.node);
+        let node = running(sim, self.node)?;
         let keep = if self.compacts { self.options.snapshot_keep } else { u64::MAX };
         let length = |log: &LogState| log.last_index() - log.base();
         let counts = [

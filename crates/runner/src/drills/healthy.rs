@@ -30,7 +30,8 @@ impl Times {
     fn of(options: &[RaftOptions]) -> Self {
         let longest = |span: fn(&RaftOptions) -> Span| options.iter().map(span).max().unwrap_or_default();
         let shortest = options.iter().map(|raft| raft.election_timeout.0).min().unwrap_or_default();
-        let (heartbeat, batch) = (longest(|raft| raft.heartbeat), longest(|raft| raft.batch_delay));
+        let heartbeat = longest(|raft| raft.heartbeat);
+        let batch = longest(|raft| raft.batch_delay);
         let apply = longest(|raft| raft.apply_delay.map_or(Span::ZERO, |delay| delay.longest()));
         let stalls = apply > Span::ZERO && options.iter().any(|raft| raft.unapplied_entries.is_some());
         Self {
@@ -83,7 +84,8 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         let members: Vec<ProcessId> = running.filter(|node| configuration.contains(*node)).collect();
         let options: Vec<RaftOptions> =
             members.iter().map(|node| executor.driver.options_of(node.0)).collect();
-        let (times, term) = (Times::of(&options), *term);
+        let times = Times::of(&options);
+        let term = *term;
         require(
             times.heartbeat <= times.part(2),
             "two heartbeats in the shortest election timeout of any node",
@@ -236,8 +238,9 @@ impl<'r, 's> HealthyCluster<'r, 's> {
 
     /// Waits until all members have stored and applied the leader's log, and the leader knows it.
     pub(super) fn settle(&mut self) -> Result<(), Abort> {
-        let (last, term, within) =
-            (self.state(self.leader).log.last_index(), self.term, self.catch_up_time());
+        let last = self.state(self.leader).log.last_index();
+        let term = self.term;
+        let within = self.catch_up_time();
         for node in self.members.clone() {
             let has_all = self.wait(within, |sim| {
                 let NodeState { applied, durable, .. } = state_of(sim, node);

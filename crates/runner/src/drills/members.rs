@@ -71,13 +71,15 @@ impl HealthyCluster<'_, '_> {
     }
 
     fn change(&mut self, change: MemberChange, transition: Transition) -> Result<(), Abort> {
-        let (to, changes) = (Target::Node(self.leader.0), MemberChanges(vec![change]));
+        let to = Target::Node(self.leader.0);
+        let changes = MemberChanges(vec![change]);
         Ok(self.executor.step(&Step::Change(Change { to, changes, transition, expect: Answer::Any }))?)
     }
 
     /// Waits until the leader has committed a configuration that `is_asked`.
     fn await_members(&mut self, operation: &str, is_asked: impl Fn(&Members) -> bool) -> Result<(), Abort> {
-        let (leader, within) = (self.leader, self.times.request().times(2));
+        let leader = self.leader;
+        let within = self.times.request().times(2);
         let is_done = self.wait(within, |sim: &Cluster<'_>| {
             let state = state_of(sim, leader);
             is_asked(&state.members) && state.members_index <= state.commit

@@ -18,7 +18,8 @@ impl HealthyCluster<'_, '_> {
         self.require_feature(Feature::Transfer)?;
         let successor = self.follower(Self::is_voter, "a second voter")?;
         self.ask_for_transfer(successor)?;
-        let (old, within) = (self.leader, self.times.election.0);
+        let old = self.leader;
+        let within = self.times.election.0;
         self.await_successor(self.sim().now())?;
         let operation = "hand over to the node that it was given".to_string();
         self.demand(self.leader == successor, old, Facts::OperationNotDone { operation, within })?;
@@ -78,7 +79,8 @@ impl HealthyCluster<'_, '_> {
             self.shut_down(node)?;
             self.write()?;
             if raft.is_some() || version.is_some() {
-                let (nodes, raft) = (Target::Node(node.0), raft.clone().map(Box::new));
+                let nodes = Target::Node(node.0);
+                let raft = raft.clone().map(Box::new);
                 self.executor.step(&Step::RestartWith(RestartWith { nodes, raft, version }))?;
             }
             self.restart(node)?;
@@ -108,7 +110,8 @@ impl HealthyCluster<'_, '_> {
         let holds_disk = rest_suffices && self.executor.driver.draws(&"drill").coin();
         self.on(node, if holds_disk { Step::HoldWrites } else { Step::HoldApplies })?;
         self.shut_down(old)?;
-        let (operation, within) = ("hand over to a node that can serve".to_string(), self.times.election.0);
+        let operation = "hand over to a node that can serve".to_string();
+        let within = self.times.election.0;
         self.demand(self.leader != node, old, Facts::OperationNotDone { operation, within })?;
         self.on(node, if holds_disk { Step::ReleaseWrites } else { Step::ReleaseApplies })?;
         self.restart(old)?;
@@ -142,8 +145,8 @@ impl HealthyCluster<'_, '_> {
             !rest.voters.is_empty() && rest.is_quorum(|node| self.members.contains(&node)),
             "a quorum without the leader",
         )?;
-        let (to, changes) =
-            (Target::Node(old.0), MemberChanges(vec![MemberChange::Remove(Target::Node(old.0))]));
+        let to = Target::Node(old.0);
+        let changes = MemberChanges(vec![MemberChange::Remove(Target::Node(old.0))]);
         self.executor.step(&Step::Change(Change {
             to,
             changes,
@@ -166,13 +169,16 @@ impl HealthyCluster<'_, '_> {
     }
 
     fn ask_for_transfer(&mut self, successor: ProcessId) -> Result<(), Abort> {
-        let (from, to) = (Target::Node(self.leader.0), Target::Node(successor.0));
+        let from = Target::Node(self.leader.0);
+        let to = Target::Node(successor.0);
         Ok(self.executor.step(&Step::Transfer(Transfer { from, to, expect: Answer::Any }))?)
     }
 
     /// Waits until another node leads, at most for the shortest election timeout since the change `began`.
     fn await_successor(&mut self, began: VirtualTime) -> Result<(), Abort> {
-        let (old, within, followers) = (self.leader, self.times.election.0, self.followers());
+        let old = self.leader;
+        let within = self.times.election.0;
+        let followers = self.followers();
         let successor =
             |sim: &Cluster<'_>| followers.iter().copied().find(|node| state_of(sim, *node).leads());
         let deadline = began.after(within);

@@ -65,7 +65,8 @@ impl State<'_> {
                 events.push(Event::Node(node, Action::Start));
                 continue;
             };
-            let (leads, writes) = (state_of(sim, node).leads(), sim.syncs_stalled(node) > 0);
+            let leads = state_of(sim, node).leads();
+            let writes = sim.syncs_stalled(node) > 0;
             let may_fire = |timer| may(Variation::Timeouts) && sim.timer_deadline(node, timer).is_some();
             let may_keep = writes && sim.crash_mode(node).kept != CrashKeeps::Nothing;
             let actions = [
@@ -104,7 +105,9 @@ impl Event {
         match self {
             Self::Message { id, is_copy, .. } => {
                 let [from, to] = [id.from, id.to].map(|process| executor.driver.memory.clients.name(process));
-                let (kind, term, nth) = (MessageKind::from_index(id.kind), Some(id.epoch), Some(id.ordinal));
+                let kind = MessageKind::from_index(id.kind);
+                let term = Some(id.epoch);
+                let nth = Some(id.ordinal);
                 vec![Step::DeliverOne(DeliverOne { from, to, kind, term, nth, copy: is_copy })]
             }
             Self::Node(node, action) => action.steps(node, executor),

@@ -137,7 +137,9 @@ impl<'a> Tree<'a> {
     ) -> Result<Exploration, Unavailable> {
         // By hash: the fewest interventions with which the state was reached.
         let mut seen: BTreeMap<u128, u8> = BTreeMap::new();
-        let (mut level, mut waived, mut stop) = (Vec::new(), Vec::new(), None);
+        let mut level = Vec::new();
+        let mut waived = Vec::new();
+        let mut stop = None;
         for (choice, origin) in (0u32..).zip(self.origins) {
             add_waived(&mut waived, origin.waivers());
             if let Some(violation) = &origin.violation {
@@ -148,7 +150,9 @@ impl<'a> Tree<'a> {
             seen.insert(hash((choice, own)), 0);
             level.push(Link { parent: 0, choice, check: shortened(own) });
         }
-        let (mut depth, mut events, mut width) = (0, 0, level.len());
+        let mut depth = 0;
+        let mut events = 0;
+        let mut width = level.len();
         self.levels.push(level);
         let budget = self.bounds.states as usize;
         // Small batches for a small budget, so that little work is done beyond it.
@@ -218,7 +222,8 @@ impl<'a> Tree<'a> {
 
     /// Tries every event in some states of the last level.
     fn expand(&self, indexes: core::ops::Range<usize>) -> Batch {
-        let (mut batch, mut trail) = (Batch::default(), Trail::default());
+        let mut batch = Batch::default();
+        let mut trail = Trail::default();
         batch.stop =
             indexes.into_iter().try_for_each(|index| self.expand_one(index, &mut trail, &mut batch)).err();
         batch

@@ -263,7 +263,8 @@ impl<'r, 's> Liveness<'r, 's> {
         if !refused.is_empty()
             && let Some(members) = self.survey().without_quorum(&runs)
         {
-            let (refused, voters) = (node_list(refused), node_list(&members.voters));
+            let refused = node_list(refused);
+            let voters = node_list(&members.voters);
             return Some(format!("{refused} cannot start from the disk, which leaves no quorum of {voters}"));
         }
         let committed = self.driver.sim.observer().judge.committed_log();

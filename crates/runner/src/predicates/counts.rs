@@ -56,7 +56,8 @@ impl Evaluator<'_> {
     /// Returns the traffic since a mark, or since the beginning.
     fn sent(&self, asked: &Selection<'_>) -> Result<Traffic, String> {
         let from = self.resolve(asked.from.as_ref().unwrap_or(&Target::All), None)?;
-        let (mark, kind) = (self.mark(asked.since.as_ref())?, asked.kind.map(|kind| kind.index()));
+        let mark = self.mark(asked.since.as_ref())?;
+        let kind = asked.kind.map(|kind| kind.index());
         if asked.to.is_some() || asked.with_entries.is_some() {
             let to = asked.to.as_ref().map(|target| self.resolve(target, None)).transpose()?;
             let matches = |group: &MessageGroup| {
@@ -153,7 +154,8 @@ impl Evaluator<'_> {
     pub(super) fn reads(&self, asked: &Reads, explain: bool) -> Evaluation {
         let at = asked.at.as_ref().map(|target| self.resolve(target, None)).transpose()?;
         let bounds = Count { at_least: asked.at_least, at_most: asked.at_most, equals: None };
-        let (era, kind) = (self.era(asked.since.as_ref())?, asked.kind.map(read_kind));
+        let era = self.era(asked.since.as_ref())?;
+        let kind = asked.kind.map(read_kind);
         let count = self.sim.observer().requests.reads(|sort| {
             sort.era >= era
                 && at.as_ref().is_none_or(|at| at.contains(&sort.node))

@@ -78,13 +78,15 @@ impl Evaluator<'_> {
         let commands = asked.are.as_ref().unwrap_or(&asked.end_with);
         let count = asked.are.as_ref().map(|all| all.len() as u64).or(asked.count);
         for node in self.running(&asked.of, explain)? {
-            let (state, what) = (self.node(node), index_name(asked.which));
+            let state = self.node(node);
+            let what = index_name(asked.which);
             let end = index_of(asked.which, state);
             // Steps that wait ask at every event, so most answers must not cost a pass over the log.
             if !explain && count.is_some_and(|count| end < count) {
                 return Err(Reason::default());
             }
-            let (mut wanted, mut found) = (commands.iter().rev(), 0);
+            let mut wanted = commands.iter().rev();
+            let mut found = 0;
             let first = 1 + u64::from(self.kinds[node].declaration().differs(Difference::Bootstraps));
             for index in (first..=end).rev() {
                 if count.map_or_else(|| wanted.len() == 0, |count| !explain && found > count) {
@@ -143,7 +145,8 @@ impl Evaluator<'_> {
                 Ok::<_, String>(mark.map(|mark| mark.indexes[asked.which as usize]))
             }
         };
-        let (at_least, at_most) = (bound(&asked.at_least)?, bound(&asked.at_most)?);
+        let at_least = bound(&asked.at_least)?;
+        let at_most = bound(&asked.at_most)?;
         let bounds = Count { at_least, at_most, equals: bound(&asked.equals)? };
         for node in self.running(&asked.of, explain)? {
             let index = index_of(asked.which, self.node(node));
@@ -158,7 +161,8 @@ impl Evaluator<'_> {
     pub(super) fn last_entry(&self, asked: &LastEntry, explain: bool) -> Evaluation {
         for node in self.running(&asked.of, explain)? {
             let log = &self.node(node).log;
-            let (index, term) = (log.last_index(), log.last_term());
+            let index = log.last_index();
+            let term = log.last_term();
             if asked.index.is_some_and(|wanted| wanted != index)
                 || asked.term.is_some_and(|wanted| wanted != term)
             {
@@ -175,7 +179,8 @@ impl Evaluator<'_> {
 
     /// Returns the index at which a node applied a command.
     fn applied(&self, node: ProcessId, command: Hash64) -> Option<u64> {
-        let (memo, mirror) = (&self.memory.memo, self.node(node));
+        let memo = &self.memory.memo;
+        let mirror = self.node(node);
         memo.find(node, &mirror.log, mirror.applied, command).or_else(|| {
             // A snapshot covers it.
             let covered = mirror.log.base().min(mirror.applied);
@@ -226,7 +231,8 @@ impl Evaluator<'_> {
         self.all_equal(&nodes, explain, "logs", log, |one, other| self.how_logs_differ(one, other))?;
         let done = |node: ProcessId| (self.node(node).commit, self.node(node).applied);
         let how = |one, other| {
-            let (own, others) = (done(one), done(other));
+            let own = done(one);
+            let others = done(other);
             let (verb, own, others) =
                 if own.0 == others.0 { ("applied", own.1, others.1) } else { ("committed", own.0, others.0) };
             format!("node {one} has {verb} up to index {own}, but node {other} up to index {others}")

@@ -122,7 +122,8 @@ mod tests {
 
     #[test]
     fn a_continued_search_finds_what_a_new_one_finds() {
-        let (memo, mut log) = (Memo::default(), LogState::default());
+        let memo = Memo::default();
+        let mut log = LogState::default();
         let command = |number: u64| Hash64::of_command(&number.to_le_bytes());
         let mut draws = RandomStream::new(7, "memo", 0);
         for _ in 0..2_000 {
@@ -142,7 +143,8 @@ mod tests {
 
     #[test]
     fn the_client_that_was_busy_last_is_asked_first() {
-        let (memo, asked) = (Memo::default(), Cell::new(0));
+        let memo = Memo::default();
+        let asked = Cell::new(0);
         let busy = |client: ProcessId| {
             asked.set(asked.get() + 1);
             client.0 == 900

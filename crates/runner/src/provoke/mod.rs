@@ -198,7 +198,8 @@ impl<'r, 's> Chain<'r, 's> {
         let deadline = self.sim().now().after(limit);
         while !holds(self.sim()) {
             self.send_traffic()?;
-            let (traffic, focus) = (&self.traffic, self.focus);
+            let traffic = &self.traffic;
+            let focus = self.focus;
             let has_stopped = self
                 .executor
                 .driver

@@ -59,7 +59,8 @@ impl Chain<'_, '_> {
             Reaction::Suspect => self.on_several(node, |them| Step::Campaign(them.nodes), None),
             Reaction::Clock => self.skew_clocks(node),
             Reaction::Heal => {
-                let (has_repaired, all) = (self.repair_one()?, self.draws.coin());
+                let has_repaired = self.repair_one()?;
+                let all = self.draws.coin();
                 while all && self.repair_one()? {}
                 Ok(has_repaired)
             }
@@ -97,7 +98,9 @@ impl Chain<'_, '_> {
         for (from, to) in
             [inward.then_some((&rest[..], side)), outward.then_some((side, &rest[..]))].into_iter().flatten()
         {
-            let (from, to, capture) = (target(from), target(to), !self.one_in(3));
+            let from = target(from);
+            let to = target(to);
+            let capture = !self.one_in(3);
             if self.draws.coin() {
                 let links = Held::OneWay { from, to };
                 self.fault(

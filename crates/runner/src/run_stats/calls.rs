@@ -145,7 +145,8 @@ mod tests {
 
     #[test]
     fn a_mark_cuts_a_gap() {
-        let (mut meter, name) = (CallMeter::default(), "m".parse().unwrap());
+        let mut meter = CallMeter::default();
+        let name = "m".parse().unwrap();
         meter.call(at(0), A);
         meter.mark(&name, at(300));
         assert_eq!(meter.longest_gap(Some(&name), at(310)), Span::from_millis(10));

@@ -65,7 +65,8 @@ mod tests {
         let mut draws = RandomStream::new(1, "latencies", 0);
         for bits in 1..63 {
             let mut nanos: Vec<u64> = (0..200).map(|_| draws.below(1 << bits)).collect();
-            let (mut all, mut rest) = (Latencies::default(), Latencies::default());
+            let mut all = Latencies::default();
+            let mut rest = Latencies::default();
             nanos[..50].iter().for_each(|one| all.record(Span::from_nanos(*one)));
             nanos[50..].iter().for_each(|one| rest.record(Span::from_nanos(*one)));
             all.merge(&rest);

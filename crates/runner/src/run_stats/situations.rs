@@ -131,7 +131,8 @@ impl Situations {
         let named = |bits: usize| {
             (0..).zip(CIRCUMSTANCES).filter(move |(bit, _)| bits >> bit & 1 == 1).map(|(_, name)| name)
         };
-        let (mut alone, mut pairs) = (Vec::new(), Vec::new());
+        let mut alone = Vec::new();
+        let mut pairs = Vec::new();
         for (action, met) in ACTIONS.into_iter().zip(met) {
             match met {
                 None => alone.push(format!("a node {action}")),
@@ -195,9 +196,11 @@ mod tests {
     #[test]
     fn sums_in_any_grouping_equal_plain_counts_and_survive_a_file() {
         let mut stream = RandomStream::new(1, "test", 0);
-        let (mut counts, mut groups) = (vec![0; COUNT], vec![Situations::default(); 3]);
+        let mut counts = vec![0; COUNT];
+        let mut groups = vec![Situations::default(); 3];
         for _ in 0..3_000 {
-            let (mut run, situation) = (Situations::default(), stream.index(COUNT));
+            let mut run = Situations::default();
+            let situation = stream.index(COUNT);
             run.set(situation, 1);
             counts[situation] += 1;
             groups[stream.index(3)].add(&run);
@@ -214,7 +217,8 @@ mod tests {
 
     #[test]
     fn the_estimate_is_close_if_situations_are_equally_likely() {
-        let (mut stream, mut all) = (RandomStream::new(2, "test", 0), Situations::default());
+        let mut stream = RandomStream::new(2, "test", 0);
+        let mut all = Situations::default();
         for _ in 0..1_000 {
             let mut run = Situations::default();
             run.set(stream.index(4 * COMBINATIONS), 1);

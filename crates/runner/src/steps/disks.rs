@@ -41,7 +41,8 @@ impl Executor<'_> {
 
     pub(super) fn misdirect_write(&mut self, step: &Step, misdirect: &MisdirectWrite) -> Result<(), Halt> {
         for process in self.annotate_step(step, &misdirect.nodes, "")? {
-            let (file, offset) = (self.file_of(process, misdirect.file)?, offset(misdirect.at));
+            let file = self.file_of(process, misdirect.file)?;
+            let offset = offset(misdirect.at);
             self.driver.expect_damage(process, file);
             self.driver.inject(&Fault::Misdirect { process, file, offset })?;
         }
@@ -130,7 +131,8 @@ impl Executor<'_> {
     pub(super) fn rot(&mut self, step: &Step, rot: &Rot) -> Result<(), Halt> {
         let mut order = [1u8, 2, 4, 8, 16, 32, 64, 128];
         for process in self.annotate_step(step, &rot.nodes, "")? {
-            let (file, offset) = (self.file_of(process, rot.file)?, offset(rot.at));
+            let file = self.file_of(process, rot.file)?;
+            let offset = offset(rot.at);
             self.driver.draws(rot).shuffle(&mut order);
             let count = usize::try_from(rot.bits).unwrap_or(usize::MAX).min(order.len());
             let bits = order[..count].iter().fold(0, |all, bit| all | bit);

@@ -55,7 +55,8 @@ impl Executor<'_> {
             }
         }
         let state = state_of(&self.driver.sim, node);
-        let (role, term) = (state.role.name(), state.term);
+        let role = state.role.name();
+        let term = state.term;
         Err(self.driver.impossible(format!(
             "node {node} did not win {ELECTIONS_MAX} elections: it is {role} in term {term}"
         )))

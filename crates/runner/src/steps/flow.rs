@@ -51,7 +51,8 @@ impl Executor<'_> {
             Ok(subject) if held => subject,
             Ok(_) => unreachable!("the predicate did not hold a moment ago"),
             Err(Reason { text: reason, detail }) => {
-                let (predicate, within) = (text(&until.that), until.within);
+                let predicate = text(&until.that);
+                let within = until.within;
                 let facts = Facts::UntilTimedOut { predicate, within, reason, detail: Some(detail) };
                 return Err(self.driver.failed(None, facts));
             }
@@ -158,7 +159,8 @@ impl Executor<'_> {
         let at = self.driver.sim.now();
         let stats = &mut self.driver.sim.observer_mut().stats;
         stats.calls.mark(name, at);
-        let (links, elections) = (stats.links.clone().unwrap_or_default(), stats.elections());
+        let links = stats.links.clone().unwrap_or_default();
+        let elections = stats.elections();
         let mark = Marked { at, traffic, links, elections, term, indexes, era };
         self.driver.memory.marks.insert(name.clone(), mark);
         Ok(())

@@ -141,7 +141,8 @@ impl Executor<'_> {
     }
 
     pub(super) fn deliver_one(&mut self, step: &Step, one: &DeliverOne) -> Result<(), Halt> {
-        let (from, to) = (self.one(step, &one.from)?, self.one(step, &one.to)?);
+        let from = self.one(step, &one.from)?;
+        let to = self.one(step, &one.to)?;
         let kind = one.kind.map(|kind| kind.index());
         let what = kind.map_or("message", |kind| MESSAGE_KINDS[usize::from(kind)]);
         let which = Which { term: one.term, nth: one.nth };

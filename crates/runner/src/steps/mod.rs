@@ -57,7 +57,8 @@ impl<'s> Executor<'s> {
     fn annotate_step(&mut self, step: &Step, target: &Target, rest: &str) -> Result<Vec<ProcessId>, Halt> {
         let nodes = self.nodes(step, target)?;
         let kind = marks::mark_kind(step);
-        let (verb, list) = (Lazy(|| before_nodes(step)), self.listed(&nodes));
+        let verb = Lazy(|| before_nodes(step));
+        let list = self.listed(&nodes);
         match target {
             Target::Node(_) | Target::List(_) => {
                 self.driver.annotate(kind, format_args!("{verb} {list}{rest}"))

@@ -146,7 +146,8 @@ impl PredicateWords<'_> {
                 )
             }
             Predicate::LastEntry(asked) => {
-                let (index, term) = (optional(" at index ", asked.index), optional(" in term ", asked.term));
+                let index = optional(" at index ", asked.index);
+                let term = optional(" in term ", asked.term);
                 format!("the log of {} ends{index}{term}", self.nodes(&asked.of))
             }
             Predicate::LogLength(asked) => amount(asked, "log entries"),

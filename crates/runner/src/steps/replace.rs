@@ -135,7 +135,8 @@ impl Executor<'_> {
         };
         while !is_done(&self.driver.sim) {
             if let Some((leader, state)) = leader(&self.driver.sim) {
-                let (to, is_asked) = (Target::Node(leader.0), has(&state.members));
+                let to = Target::Node(leader.0);
+                let is_asked = has(&state.members);
                 // A leader commits nothing, and changes nothing, before it has an entry of its own term.
                 if state.log.last_term() < state.term {
                     let command = format!("seaworthy replace {}", state.term);

@@ -19,7 +19,8 @@ impl Executor<'_> {
             nth: stall.nth,
             span: stall.span,
         };
-        let (list, point) = (self.listed(&nodes), Lazy(|| point(&planned)));
+        let list = self.listed(&nodes);
+        let point = Lazy(|| point(&planned));
         let nth =
             Lazy(|| if stall.nth > 1 { format!(" (match {} from now)", stall.nth) } else { String::new() });
         self.driver.annotate(
@@ -34,7 +35,8 @@ impl Executor<'_> {
 
     pub(super) fn stall_randomly(&mut self, step: &Step, stall: &StallRandomly) -> Result<(), Halt> {
         let nodes = self.programs(step, &stall.nodes)?;
-        let (list, sites) = (self.listed(&nodes), stall.sites);
+        let list = self.listed(&nodes);
+        let sites = stall.sites;
         let longest = stall.longest.unwrap_or_else(|| self.driver.scenario.raft.election_timeout.1.times(2));
         match sites {
             Ratio::ZERO => {
@@ -47,7 +49,8 @@ impl Executor<'_> {
         }
         // Keyed by the verb, so that the step draws the same if its nodes are named in another way.
         let mut draws = self.driver.draws(&step.verb());
-        let (sites_seed, first) = (draws.below(u64::MAX), draws.below(u64::MAX));
+        let sites_seed = draws.below(u64::MAX);
+        let first = draws.below(u64::MAX);
         for node in nodes {
             let random = RandomStalls { sites_seed, seed: first ^ u64::from(node.0), sites, longest };
             self.driver.stalls(node).set_random((sites != Ratio::ZERO).then_some(random));

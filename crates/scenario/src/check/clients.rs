@@ -26,7 +26,9 @@ impl Checker {
 
     /// Checks that all processes fit: each client name of a call is a process, like each node and each client of the workload.
     pub(crate) fn room_for_callers(&mut self) {
-        let (nodes, clients, callers) = (self.nodes, self.clients, self.callers.len());
+        let nodes = self.nodes;
+        let clients = self.clients;
+        let callers = self.callers.len();
         if nodes > NODES_MAX || clients > Workload::CLIENTS_MAX {
             return;
         }

@@ -77,7 +77,8 @@ impl Checker {
     }
 
     fn initial_state(&mut self, state: &InitialState) {
-        let (term, seen) = (state.current_term(), state.term_seen());
+        let term = state.current_term();
+        let seen = state.term_seen();
         if let Some(term) = state.term {
             self.under("term", |c| {
                 c.between(term, 0, NUMBER_MAX);
@@ -156,7 +157,8 @@ impl Checker {
         let begins = |voter: &&u16| {
             scenario.initial.get(&NodeKey(**voter)).is_some_and(|state| holds_last_of(state, last))
         };
-        let (count, majority) = (voters.iter().filter(begins).count(), voters.len() / 2 + 1);
+        let count = voters.iter().filter(begins).count();
+        let majority = voters.len() / 2 + 1;
         self.under(&key.to_string(), |c| {
             c.under("snapshot", |c| {
                 c.wrong_if(count < majority, || {

@@ -107,7 +107,8 @@ fn whole_list<'de, V: Visitor<'de>>(array: &Array<'_>, visitor: V) -> Result<V::
     match array.elements.get(elements.next) {
         None => Ok(value),
         Some(more) => {
-            let (found, expected) = (array.elements.len(), elements.next);
+            let found = array.elements.len();
+            let expected = elements.next;
             let fault = Fault::custom(format!("found a list of {found} values: expected {expected}"));
             Err(fault.at(more.range()).within(Segment::Index(expected)))
         }

@@ -52,7 +52,9 @@ read_forms!(
 
 /// Reads an object with `that`, or a bare predicate.
 fn read_assert<'de, A: MapAccess<'de>>(mut map: A) -> Result<Assert, A::Error> {
-    let (mut that, mut bind, mut bare) = (None, None, false);
+    let mut that = None;
+    let mut bind = None;
+    let mut bare = false;
     while let Some(key) = map.next_key_seed(AssertKey { bare })? {
         match key.as_str() {
             "that" => that = Some(map.next_value()?),

@@ -41,7 +41,8 @@ on_nodes!(RestartWith, nodes, |restart, c| {
     c.wrong_if(restart.raft.is_none() && restart.version.is_none(), || {
         "this changes nothing: expected `raft` or `version`\n`reboot` restarts a node as it is".to_owned()
     });
-    let (named, found) = (restart.nodes.literal(), c.found());
+    let named = restart.nodes.literal();
+    let found = c.found();
     let is_meant = |node: &u16| named.as_ref().is_none_or(|named| named.contains(node));
     for node in (0..c.nodes).filter(is_meant) {
         if let (Some(change), Some(base)) = (&restart.raft, c.options.get(usize::from(node)).cloned())

@@ -85,7 +85,8 @@ struct Micros(u64);
 
 impl fmt::Display for Micros {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, rest) = (self.0 / 1_000, self.0 % 1_000);
+        let whole = self.0 / 1_000;
+        let rest = self.0 % 1_000;
         if rest == 0 { write!(f, "{whole}") } else { write!(f, "{whole}.{rest:03}") }
     }
 }
@@ -183,7 +184,8 @@ impl<W: Write> ChromeWriter<W> {
         name: &str,
         more: fmt::Arguments<'_>,
     ) -> io::Result<()> {
-        let (name, at) = (Value::from(name), Micros(at.nanos()));
+        let name = Value::from(name);
+        let at = Micros(at.nanos());
         write!(
             self.out,
             ",\n{{\"name\":{name},\"ph\":\"{phase}\",\"pid\":0,\"tid\":{track},\"ts\":{at},{more}}}"
@@ -253,7 +255,8 @@ impl<W: Write> ChromeWriter<W> {
 
     /// Writes a stall that has ended, or that lasts until the last record.
     fn stall(&mut self, stall: &Stalled) -> io::Result<()> {
-        let (name, track) = (stall.sentence(), stall.node.0.into());
+        let name = stall.sentence();
+        let track = stall.node.0.into();
         let common = format!("\"cat\":\"stall\",\"id\":{}", stall.begin.number);
         let frames = json!({ "frames": stall.stall.site.frames });
         self.event('b', track, stall.begin.at, &name, format_args!("{common},\"args\":{frames}"))?;
@@ -303,7 +306,9 @@ impl<W: Write> ChromeWriter<W> {
             return Ok(());
         };
         let length = next.map_or(SLICE_MAX, |next| next.since(at).nanos().min(SLICE_MAX));
-        let (length, records, track) = (Micros(length), Value::from(records), self.track(node));
+        let length = Micros(length);
+        let records = Value::from(records);
+        let track = self.track(node);
         self.event(
             'X',
             track,
@@ -339,7 +344,8 @@ impl<W: Write> ChromeWriter<W> {
             Reach::Isolated => ", cut off",
         };
         let name = format!("{} in term {}{cut}", was.standing.name(), was.term);
-        let (length, term) = (Micros(at.since(since).nanos()), was.term);
+        let length = Micros(at.since(since).nanos());
+        let term = was.term;
         self.event(
             'X',
             u32::from(node.0),

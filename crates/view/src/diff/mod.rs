@@ -212,10 +212,13 @@ fn aligned(
             };
         }
     }
-    let (mut i, mut j) = (0, 0);
+    let mut i = 0;
+    let mut j = 0;
     let mut rows = Vec::new();
-    let (mut lefts, mut rights) = (left.into_iter(), right.into_iter());
-    let (rows_left, rows_right) = (left_lines.len(), right_lines.len());
+    let mut lefts = left.into_iter();
+    let mut rights = right.into_iter();
+    let rows_left = left_lines.len();
+    let rows_right = right_lines.len();
     while i < rows_left || j < rows_right {
         let is_pair = i < rows_left && j < rows_right && left_lines[i].1 == right_lines[j].1;
         let goes_left =

@@ -7,7 +7,8 @@ use sim_core::Stamp;
 
 fn compared(one: &[(Stamp, Record)], other: &[(Stamp, Record)], shown: usize) -> Difference {
     let about = |verdict: &str| vec![("seed", "0x1".to_string()), ("verdict", verdict.to_string())];
-    let (pass, fail) = (about("PASS"), about("FAIL"));
+    let pass = about("PASS");
+    let fail = about("FAIL");
     let side = |name, lines, about| Side::whole(name, 3, about, lines);
     diff(&side("a.ndjson", one, &pass), &side("b.ndjson", other, &fail), shown)
 }
@@ -45,7 +46,8 @@ fn runs_do_not_diverge_at_their_rules() {
 
 #[test]
 fn what_happens_in_both_stands_beside_each_other() {
-    let (mut one, mut other) = (Trace::elected(), Trace::elected());
+    let mut one = Trace::elected();
+    let mut other = Trace::elected();
     let common = one.lines.len();
     one.at(400_000).mark("only here").mark("both").mark("late").crash(0, 0);
     other.at(400_000).mark("both").at(500_000).mark("late").mark("only there").crash(0, 0).mark("more");
@@ -83,7 +85,8 @@ fn what_happens_in_both_stands_beside_each_other() {
 
 #[test]
 fn what_is_of_one_kind_and_another_stands_beside_it() {
-    let (mut one, mut other) = (Trace::elected(), Trace::elected());
+    let mut one = Trace::elected();
+    let mut other = Trace::elected();
     one.election_timer(0, 150).mark("both");
     other.election_timer(0, 170).crash(1, 0).mark("both");
     let difference = compared(&one.lines, &other.lines, 40);
@@ -114,7 +117,8 @@ fn one_that_ends_early_parts_there_and_long_ones_are_cut() {
 
 #[test]
 fn no_text_of_a_run_gets_out_of_its_place() {
-    let (mut one, other) = (Trace::elected(), Trace::elected());
+    let mut one = Trace::elected();
+    let other = Trace::elected();
     one.mark("</td><script>alert(1)</script>\u{1b}[31m\n&\"");
     let difference = compared(&one.lines, &other.lines, 40);
     let page = html(&difference);

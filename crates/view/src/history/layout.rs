@@ -131,7 +131,8 @@ impl<'a> Layout<'a> {
             .map_or(first, |last| last + 1)
             .min(first + 2 * if order.end == OrderEnd::Complete { CALLS_USUAL } else { CALLS_MAX });
         shown.extend(&order.calls[first..end]);
-        let (mut values, mut position) = (vec![value(order.initial.as_ref())], 0);
+        let mut values = vec![value(order.initial.as_ref())];
+        let mut position = 0;
         order.execute(drawn.history, |_, after| {
             position += 1;
             if position == first {
@@ -146,8 +147,8 @@ impl<'a> Layout<'a> {
         let rows: Vec<String> =
             if rows.len() > PROCESSES_MAX { Vec::new() } else { rows.into_iter().map(|row| row.1).collect() };
         let bar = |id: &OperationId| {
-            let (call, conflicts) =
-                (&operations[id.0], conflict.contains(id) || order.end == OrderEnd::Blocked(*id));
+            let call = &operations[id.0];
+            let conflicts = conflict.contains(id) || order.end == OrderEnd::Blocked(*id);
             let number = if conflicts { format!("#{} ", call.call.number) } else { String::new() };
             let name = (drawn.name)(call.process);
             let row = rows.iter().position(|row| *row == name).unwrap_or(0);
@@ -188,7 +189,8 @@ impl<'a> Layout<'a> {
         stops.sort_unstable();
 
         self.values.push((0, values[0].clone()));
-        let (mut x, mut row_ends) = (0, vec![0; self.rows.len()]);
+        let mut x = 0;
+        let mut row_ends = vec![0; self.rows.len()];
         for group in
             stops.chunk_by(|(_, one), (_, next)| matches!((one, next), (Stop::Fault(_), Stop::Fault(_))))
         {

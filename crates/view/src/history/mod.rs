@@ -66,7 +66,9 @@ impl Records<'_> {
         if self.dropped().number > 0 {
             return String::new();
         }
-        let (mut oracle, mut clients, mut faults) = (Linearizability::default(), BTreeMap::new(), Vec::new());
+        let mut oracle = Linearizability::default();
+        let mut clients = BTreeMap::new();
+        let mut faults = Vec::new();
         let words = crate::describe::Words::new(self.nodes, false, false);
         for (stamp, record) in self.lines {
             oracle.observe(*stamp, record);
@@ -95,7 +97,8 @@ impl Records<'_> {
         let is_suspect = violation.is_some_and(|violation| violation.property == Property::Linearizability);
         // Other reports do not wait for a long search.
         let budget = if is_suspect { BUDGET_DEFAULT } else { BUDGET_DEFAULT / 10 };
-        let (history, model) = (oracle.history(), Model::kv());
+        let history = oracle.history();
+        let model = Model::kv();
         let name = |client| clients.get(&client).map(|process| words.name(*process)).unwrap_or_default();
         Drawn { history, checked: &check(history, &model, budget), faults: &faults, name: &name }.figures(
             &model,

@@ -57,7 +57,8 @@ pub(super) fn figure(drawn: &Drawn<'_>, order: &Order) -> String {
     };
     let part = (layout.bars.len() < layout.calls)
         .then(|| format!(" The picture has {} of {}.", layout.bars.len(), many(layout.calls as u64, "call")));
-    let (key, caption) = (escaped(&key), escaped(&(verdict + &part.unwrap_or_default())));
+    let key = escaped(&key);
+    let caption = escaped(&(verdict + &part.unwrap_or_default()));
     let names = layout.rows.iter().enumerate().map(|(row, name)| text(0, rows.top(row), "", name));
     let others = [
         ("faults", 0, !layout.faults.is_empty()),
@@ -70,7 +71,9 @@ pub(super) fn figure(drawn: &Drawn<'_>, order: &Order) -> String {
     let names_width = layout.rows.iter().map(|name| room(name)).fold(room("faults"), usize::max);
     // A picture that ends at a call opens there.
     let opens = if order.end == OrderEnd::Complete { "" } else { " at-end" };
-    let (width, height, body) = (layout.width, rows.end, body(drawn, &layout, &rows, blocked));
+    let width = layout.width;
+    let height = rows.end;
+    let body = body(drawn, &layout, &rows, blocked);
     let wrong = if blocked.is_some() {
         "<span><i class=\"swatch broken\"></i>fits nowhere</span><span>red outline: named in the verdict</span>"
     } else {
@@ -113,7 +116,8 @@ fn misfit(drawn: &Drawn<'_>, layout: &Layout<'_>, bar: &Bar<'_>) -> String {
 /// Returns the shapes of a picture, those in the background first.
 fn body(drawn: &Drawn<'_>, layout: &Layout<'_>, rows: &Rows, blocked: Option<&Bar<'_>>) -> String {
     let mut shapes = Vec::new();
-    let (top, bottom) = (rows.first - 4, rows.values + BAR + 3);
+    let top = rows.first - 4;
+    let bottom = rows.values + BAR + 3;
     if let Some(Bar { left, right, .. }) = blocked {
         shapes.push(format!(
             "<rect class=\"during\" x=\"{left}\" y=\"{top}\" width=\"{}\" height=\"{}\"/>",
@@ -122,7 +126,8 @@ fn body(drawn: &Drawn<'_>, layout: &Layout<'_>, rows: &Rows, blocked: Option<&Ba
         ));
     }
     for (x, label, all) in &layout.faults {
-        let (all, label) = (escaped(all), text(x + 4, 0, "fault", label));
+        let all = escaped(all);
+        let label = text(x + 4, 0, "fault", label);
         shapes.push(format!(
             "<g><title>{all}</title><path class=\"fault\" d=\"M{x} 3V{}\"/>{label}</g>",
             rows.values

@@ -7,8 +7,11 @@ use sim_core::{Stream, VirtualTime};
 
 /// Returns a history in which `clients` clients put and get, and whose last read is stale.
 fn stale(clients: u64, calls: u64, text: &str) -> History {
-    let (mut history, mut stream) = (History::default(), Stream::new(1, "pictures", clients));
-    let (mut open, mut held, at) = (BTreeMap::new(), None, VirtualTime::from_nanos(5));
+    let mut history = History::default();
+    let mut stream = Stream::new(1, "pictures", clients);
+    let mut open = BTreeMap::new();
+    let mut held = None;
+    let at = VirtualTime::from_nanos(5);
     for number in 0..calls {
         let client = stream.below(clients);
         open.remove(&client).into_iter().for_each(|outcome| _ = history.end(client, outcome, at).unwrap());
@@ -94,7 +97,8 @@ fn long_values_that_differ_in_their_middle_look_different() {
 
 #[test]
 fn a_picture_has_the_later_calls_of_its_verdict_and_the_earlier_faults() {
-    let (mut history, at) = (History::default(), VirtualTime::ZERO);
+    let mut history = History::default();
+    let at = VirtualTime::ZERO;
     history.number_next(5);
     for (action, outcome) in
         [(Action::Get, Outcome::Read(Some("2".into()))), (Action::Put("2".into()), Outcome::Done)]

@@ -42,7 +42,8 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
     let window = about.window.clone().unwrap_or(0..=u64::MAX);
     let violation = about.violations.first().filter(|violation| window.contains(&violation.record));
     let last = violation.map_or_else(|| *window.end(), |violation| violation.record);
-    let (start, end) = (window_start(lines, about), lines.partition_point(|(stamp, _)| stamp.number <= last));
+    let start = window_start(lines, about);
+    let end = lines.partition_point(|(stamp, _)| stamp.number <= last);
     if start >= end {
         return Vec::new();
     }

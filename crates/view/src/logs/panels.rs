@@ -101,7 +101,8 @@ const fn log_of(node: &NodeState) -> &LogState {
 
 /// Returns the columns for some indexes, with a gap wherever indexes are left out.
 fn with_gaps(indexes: &BTreeSet<u64>) -> Vec<Option<u64>> {
-    let (mut columns, mut previous) = (Vec::new(), 0);
+    let mut columns = Vec::new();
+    let mut previous = 0;
     for index in indexes {
         match index - previous {
             0 | 1 => {}

@@ -35,7 +35,8 @@ const STYLE: &str = include_str!("style.css");
 /// Returns the document. `left_out` has sentences about what it does not show.
 pub(super) fn draw(about: &About, nodes: &[ProcessId], panels: &[Panel<'_>], left_out: &[String]) -> String {
     let mut canvas = Canvas::default();
-    let (mut y, across) = (MARGIN, WIDTH - 2 * MARGIN);
+    let mut y = MARGIN;
+    let across = WIDTH - 2 * MARGIN;
     let violation = panels.last().and_then(|panel| panel.moment.violation);
     let title = match violation {
         Some(violation) => violation.headline(),
@@ -102,7 +103,8 @@ impl Grid {
         let indexes = panels.iter().flat_map(|panel| panel.columns.iter().flatten().copied());
         let narrowest = (width_of(terms.chain(indexes).max().unwrap_or(0)) + 7).max(25);
         let columns = panels.iter().map(|panel| panel.columns.len()).max().unwrap_or(0).max(1);
-        let (room, frame) = (WIDTH - MARGIN - left + GAP, ROLE + 2 * PADDING);
+        let room = WIDTH - MARGIN - left + GAP;
+        let frame = ROLE + 2 * PADDING;
         let fitting = (room / (columns * narrowest + frame + GAP)).clamp(1, 4);
         // Five panels are three and two, not four and one.
         let count = panels.len().max(1);
@@ -163,7 +165,8 @@ impl Canvas {
     fn paragraph(&mut self, class: &str, x: usize, y: usize, width: usize, text: &str) -> usize {
         let (letter, line) = if class.starts_with("head") { (10, 22) } else { (LETTER, LINE) };
         let lines = lines(text, width / letter);
-        let (width, height) = (width + GAP, lines.len() * line);
+        let width = width + GAP;
+        let height = lines.len() * line;
         let _ = writeln!(self.body, "<svg x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\">");
         for (number, text) in (1..).zip(&lines) {
             self.text(class, 0, number * line - 5, text);
@@ -183,7 +186,8 @@ impl Canvas {
             grid.panel,
             y - top - 2,
         );
-        let (left, width) = (x + PADDING, grid.column - 3);
+        let left = x + PADDING;
+        let width = grid.column - 3;
         for (column, index) in panel.columns.iter().enumerate() {
             let index = index.map_or_else(|| "…".to_string(), short);
             self.text("soft middle", left + column * grid.column + width / 2, top + LINE, &index);
@@ -196,7 +200,8 @@ impl Canvas {
             }
         }
         y += LINE;
-        let (left, width) = (x + 4, grid.panel - 4);
+        let left = x + 4;
+        let width = grid.panel - 4;
         if let Some(letter) = letter {
             self.text("letter", left, y, &format!("({letter})"));
         }
@@ -240,7 +245,8 @@ impl Canvas {
     }
 
     fn cell(&mut self, x: usize, y: usize, width: usize, cell: Cell) {
-        let (middle, baseline) = (x + width / 2, y + 18);
+        let middle = x + width / 2;
+        let baseline = y + 18;
         match cell {
             Cell::Empty => {}
             Cell::Gap => self.text("soft middle", middle, baseline, "…"),

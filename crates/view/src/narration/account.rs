@@ -127,7 +127,8 @@ fn last_record(run: Records<'_>, violation: &Violation) -> u64 {
 
 impl Finding {
     fn of(run: Records<'_>, violation: &Violation, counted: Option<String>) -> Self {
-        let (at, details) = (time(violation.at.nanos()), run.details(violation));
+        let at = time(violation.at.nanos());
+        let details = run.details(violation);
         let mut details: Vec<String> =
             details.trim_end().lines().map(|line| format!("  {}", escaped(line.trim_start()))).collect();
         match details.as_mut_slice() {

@@ -50,14 +50,17 @@ impl Named {
 
 /// Returns the numbers of the decisive records.
 pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&Counted>) -> BTreeSet<u64> {
-    let (named, calls) = (Named::by(violation), violation.conflicting_calls());
+    let named = Named::by(violation);
+    let calls = violation.conflicting_calls();
     let is_about_votes = matches!(violation.property, Property::ElectionSafety | Property::DurableVote);
     let is_named = |process: ProcessId| named.nodes.contains(&process.0.into());
     let mut found = BTreeSet::new();
     let mut machine_calls = Vec::new();
     // The first and the last record of each kind, by a name and two numbers.
-    let (mut first, mut last) = (BTreeMap::new(), BTreeMap::new());
-    let (mut open_calls, mut cause) = (BTreeSet::new(), None);
+    let mut first = BTreeMap::new();
+    let mut last = BTreeMap::new();
+    let mut open_calls = BTreeSet::new();
+    let mut cause = None;
     for (Stamp { number, .. }, record) in run.up_to(violation.record) {
         let node = record.process().map_or(0, |process| u64::from(process.0));
         let mut keep_first = |key: (&'static str, u64, u64)| _ = first.entry(key).or_insert(*number);

@@ -132,7 +132,8 @@ impl<'a> Evidence<'a> {
 
     /// Returns a sentence about the elections that were won during a stall, if any.
     fn meanwhile(&self, stall: &Stalled) -> Option<String> {
-        let (lines, past) = (self.run.up_to(self.violation.record), past_leaders(self.run.lines));
+        let lines = self.run.up_to(self.violation.record);
+        let past = past_leaders(self.run.lines);
         let during =
             lines.iter().filter(|(stamp, _)| stall.spans(stamp.number) && !past.contains(&stamp.number));
         let leaders = during.filter_map(|(_, record)| match record {

@@ -128,7 +128,8 @@ impl Listing<'_> {
 
 /// Returns the rows that a text takes if it starts in column `first`, and its further rows in column `indent`.
 pub(super) fn rows(text: &str, first: usize, indent: usize) -> usize {
-    let (mut rows, mut used) = (1, first);
+    let mut rows = 1;
+    let mut used = first;
     // A number stays with the word before it.
     let words: Vec<&str> = text.split(' ').collect();
     for group in words.chunk_by(|noun, next| {

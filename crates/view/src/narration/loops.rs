@@ -32,7 +32,8 @@ impl Loop {
         if wait.len() < WAIT_MIN {
             return None;
         }
-        let (kinds, half) = (kinds(wait), wait.len() / 2);
+        let kinds = kinds(wait);
+        let half = wait.len() / 2;
         let frequent = |routine: bool| {
             frequent((half..wait.len()).filter(|at| wait[*at].is_routine == routine).map(|at| kinds[at]))
         };

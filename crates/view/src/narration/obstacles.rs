@@ -71,8 +71,10 @@ pub(crate) struct Wait {
 impl Wait {
     /// Describes the nodes at the violation, and the obstacles from the record `since` on.
     pub(super) fn of(run: Records<'_>, violation: &Violation, since: Option<u64>) -> Self {
-        let (mut votes, mut cluster, mut traffic, mut began) =
-            (Votes::new(run), run.cluster(), Traffic::default(), None);
+        let mut votes = Votes::new(run);
+        let mut cluster = run.cluster();
+        let mut traffic = Traffic::default();
+        let mut began = None;
         for (stamp, record) in run.up_to(violation.record) {
             let reason = votes.observe(*stamp, record);
             cluster.apply(record);

@@ -121,7 +121,9 @@ impl Weight {
 /// Describes all records up to this one briefly, without what programs print and do with files unless `has_output`.
 pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words, Vec<Sentence>) {
     let mut words = run.words(false, false);
-    let (mut sentences, mut votes, mut brief) = (Vec::new(), Votes::new(run), Brief::new(run.nodes));
+    let mut sentences = Vec::new();
+    let mut votes = Votes::new(run);
+    let mut brief = Brief::new(run.nodes);
     for (stamp, record) in run.lines.iter().filter(|(stamp, _)| stamp.number <= last) {
         match note_in(record) {
             Some((_, ProgramNote::Printed(_) | ProgramNote::File(_))) if !has_output => continue,

@@ -40,7 +40,8 @@ pub(super) struct Votes {
 impl Votes {
     pub(super) fn new(run: Records<'_>) -> Self {
         let (waiting, heard, unknown_logs) = Default::default();
-        let (has_programs, shows_disks) = (run.recognition().is_some(), run.shows_disks());
+        let has_programs = run.recognition().is_some();
+        let shows_disks = run.shows_disks();
         Self {
             state: run.state_before(&[]),
             waiting,

@@ -68,7 +68,8 @@ impl<'a> Canvas<'a> {
 
     /// Returns the lanes after each row.
     pub(super) fn marks(&self, rows: &[Row]) -> Vec<Vec<Lane>> {
-        let (mut cluster, mut read) = (self.run.cluster(), 0);
+        let mut cluster = self.run.cluster();
+        let mut read = 0;
         let lanes = |row: &Row| {
             self.run.lines[read..=row.position].iter().for_each(|(_, record)| cluster.apply(record));
             read = row.position + 1;
@@ -198,7 +199,8 @@ impl<'a> Canvas<'a> {
         let mut lines = wrap(&[text.to_string()], room);
         if lines.len() > ROW_LINES {
             lines.truncate(ROW_LINES);
-            let (last, dots) = (&mut lines[ROW_LINES - 1], if self.options.ascii { "..." } else { "…" });
+            let last = &mut lines[ROW_LINES - 1];
+            let dots = if self.options.ascii { "..." } else { "…" };
             while width(last) + width(dots) > room {
                 last.pop();
             }

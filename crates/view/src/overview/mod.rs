@@ -42,9 +42,10 @@ impl Records<'_> {
             let marks = canvas.marks(&shown);
             let ends = |count: usize| {
                 // The end of a run says more than its beginning.
-                let (first, rest) = (count / 4, shown.len() - (count - count / 4));
-                let (shown, marks) =
-                    ([&shown[..first], &shown[rest..]].concat(), [&marks[..first], &marks[rest..]].concat());
+                let first = count / 4;
+                let rest = shown.len() - (count - count / 4);
+                let shown = [&shown[..first], &shown[rest..]].concat();
+                let marks = [&marks[..first], &marks[rest..]].concat();
                 canvas.draw(&shown, &marks, omitted(&shown).map(|text| (first, text)))
             };
             (0..=shown.len().min(lines_max)).rev().map(ends).find(fits).unwrap_or_default()

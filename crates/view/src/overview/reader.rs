@@ -45,7 +45,8 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
         // What the checks at the end do matters only if they fail. A waiver matters in any case.
         let has_failed =
             violation.is_some_and(|position| !matches!(lines[position].1, Record::Declared { .. }));
-        let (start, passed) = (rows[start].position, rows[passed].position);
+        let start = rows[start].position;
+        let passed = rows[passed].position;
         rows.retain(|Row { position, .. }| {
             let is_waiver = lines[*position].1.mark_kind() == Some(MarkKind::Waiver);
             *position <= start || *position == passed || *position > passed && has_failed || is_waiver
@@ -62,7 +63,8 @@ const STALLS_MAX: usize = 6;
 
 /// Adds a row for each stall, and for the end of each major one. Of many, those are major that end at the violation.
 fn add_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, is_violated: bool) {
-    let (stalls, last) = (stalls::all(lines), lines.last().filter(|_| is_violated));
+    let stalls = stalls::all(lines);
+    let last = lines.last().filter(|_| is_violated);
     for stall in &stalls {
         let end = stall.end.filter(|_| stall.has_gone_on);
         let is_last = end.zip(last).is_some_and(|(end, (last, _))| end.at == last.at);
@@ -266,7 +268,8 @@ impl Reader<'_> {
                 None
             }
             Note::Return(back) => {
-                let (call, result) = (self.calls.remove(&node)?, back.outcome.describe(self.words.ascii));
+                let call = self.calls.remove(&node)?;
+                let result = back.outcome.describe(self.words.ascii);
                 Some((Rank::Step, What::Text(format!("{}: {call} {result}", self.words.name(node)))))
             }
             _ if self.words.is_client(node) => None,
@@ -284,8 +287,8 @@ impl Reader<'_> {
             Note::Role { .. } if self.words.restores_role(self.lines[position].0) => None,
             Note::Role { role, term } => self.role(node, *role, *term),
             Note::Commit { index } if *index > self.committed => {
-                let (first, log) =
-                    (core::mem::replace(&mut self.committed, *index) + 1, &self.state.node(node)?.log);
+                let first = core::mem::replace(&mut self.committed, *index) + 1;
+                let log = &self.state.node(node)?.log;
                 let commands = few((first..=*index).map(|index| Some(log.get(index)?.command)));
                 Some((Rank::Major, What::Commits { node, first, last: *index, commands }))
             }

@@ -40,7 +40,8 @@ mod tests {
 
     fn rows_of(captions: &[&str], marks: &[&str]) -> Vec<i64> {
         let captions: Vec<String> = captions.iter().map(ToString::to_string).collect();
-        let (mut found, mut texts) = (Captions::new(&captions), Texts::of(0));
+        let mut found = Captions::new(&captions);
+        let mut texts = Texts::of(0);
         for (index, text) in marks.iter().enumerate() {
             let mut record = Record::Marked { text: (*text).into() };
             crate::upgrade_old_mark(&mut record, &captions);

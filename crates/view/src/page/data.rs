@@ -140,8 +140,11 @@ impl<'a> Data<'a> {
         }
         let mut captions = Captions::new(&about.captions);
         let mut records = Vec::with_capacity(4 * lines.len());
-        let (mut calls, mut clients) = (Calls::default(), BTreeSet::new());
-        let (mut before, mut timers, mut timed) = (0, Vec::new(), 0);
+        let mut calls = Calls::default();
+        let mut clients = BTreeSet::new();
+        let mut before = 0;
+        let mut timers = Vec::new();
+        let mut timed = 0;
         for (index, (stamp, record)) in lines.iter().enumerate() {
             words.learn(record);
             let acts = record.process();

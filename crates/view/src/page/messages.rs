@@ -76,7 +76,8 @@ impl Messages {
     fn begin(&mut self, id: MessageId, sent: i64, text: i64, facts: Option<MessageFacts>) -> usize {
         let row = self.rows.len();
         let marks = if id.copy > 0 { COPIED } else { 0 };
-        let (from, to) = (process(id.from), process(id.to));
+        let from = process(id.from);
+        let to = process(id.to);
         let numbers: [i64; WIDTH] = [from, to, i64::from(id.kind), sent, -1, UNDER_WAY, marks, text];
         self.rows.extend(numbers);
         self.facts.push(facts);

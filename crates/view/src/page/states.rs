@@ -62,7 +62,8 @@ impl States {
             disk: WrittenLog::default(),
         };
         let written = (0..nodes).map(|_| none()).collect();
-        let (current, cluster) = (run.state_before(disks), run.cluster());
+        let current = run.state_before(disks);
+        let cluster = run.cluster();
         let mut states = Self { current, cluster, written, changes: Vec::new() };
         for node in ProcessId::all(nodes) {
             states.write_changes(0, node, words, texts);
@@ -99,7 +100,8 @@ impl States {
 
     /// Writes the changes of a node since its last written state.
     fn write_changes(&mut self, at: usize, node: ProcessId, words: &Words, texts: &mut Texts) {
-        let (state, written) = (&self.current.nodes[node.index()], &mut self.written[node.index()]);
+        let state = &self.current.nodes[node.index()];
+        let written = &mut self.written[node.index()];
         let members = if written.members.as_ref() == Some(&state.members) {
             written.fields[MEMBERS]
         } else {

@@ -146,7 +146,8 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
     let mut words = Records::whole(nodes, lines).words(true, false);
     let mut fields = vec![[-1_i64; 17]; usize::from(nodes)];
     let mut logs = vec![[Log::default(), Log::default()]; usize::from(nodes)];
-    let (mut at, mut compared) = (0, 0);
+    let mut at = 0;
+    let mut compared = 0;
     for (index, (stamp, record)) in (0..).zip(lines) {
         words.learn(record);
         cluster_state.apply(*stamp, record);
@@ -172,7 +173,8 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
             }
         }
         let Some(node) = record.process().filter(|node| node.0 < nodes) else { continue };
-        let (state, fields) = (&cluster_state.nodes[node.index()], &fields[node.index()]);
+        let state = &cluster_state.nodes[node.index()];
+        let fields = &fields[node.index()];
         let vote = |vote: Option<ProcessId>| vote.map_or(-1, |vote| i64::from(vote.0));
         let wanted = [
             if state.role == Role::Follower && state.members.learners.contains(&node) {

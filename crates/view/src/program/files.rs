@@ -159,7 +159,8 @@ impl<'a> LossyCrash<'a> {
                 .map(|(cell, widest)| format!("  {cell}{:1$}", "", widest - width(cell)));
             format!("  {at:>0$}{1}", widths[0], cells.collect::<String>().trim_end())
         };
-        let (node, restart) = (self.node, restart(self.restart.number));
+        let node = self.node;
+        let restart = restart(self.restart.number);
         let heading =
             format!("Before the restart in {restart}, the crash of node {node} {}:", losses(self.unsynced));
         let more = (more > 0).then(|| format!("  and {} until the crash", many(more, "more operation")));

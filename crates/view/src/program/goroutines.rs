@@ -99,7 +99,8 @@ impl<'a> Goroutines<'a> {
                 .rev()
                 .max_by_key(|group| group.count)
                 .filter(|group| group.wait <= Wait::Send)?;
-            let (all, part) = (Group { count: count(groups), ..*largest }, largest.count);
+            let all = Group { count: count(groups), ..*largest };
+            let part = largest.count;
             let part = if part < all.count { format!(", {part} of them") } else { String::new() };
             let what = all.predicate();
             Some(escaped(&format!(

@@ -187,7 +187,8 @@ impl<'a> Picture<'a> {
         }
         self.y += 10;
         for node in ProcessId::all(self.run.nodes) {
-            let (x, y) = (self.x(node), self.y + LINE - 4);
+            let x = self.x(node);
+            let y = self.y + LINE - 4;
             let name = if self.across > 50 { format!("node {node}") } else { node.to_string() };
             let _ = writeln!(self.texts, "<text class=\"name\" x=\"{x}\" y=\"{y}\">{name}</text>");
         }
@@ -221,7 +222,8 @@ impl<'a> Picture<'a> {
     /// Draws a stall that ends at a height as a line next to its lane, unless it is over before the first row.
     fn stall(&mut self, stall: &stalls::Stalled, y: u32) {
         let Some(since) = self.stalled.remove(&stall.begin.number).filter(|since| *since < y) else { return };
-        let (x, title) = (self.x(stall.node) + BAR / 2 + 3, escaped(&stall.sentence()));
+        let x = self.x(stall.node) + BAR / 2 + 3;
+        let title = escaped(&stall.sentence());
         let _ =
             writeln!(self.bars, "<path class=\"stall\" d=\"M{x},{since}V{y}\"><title>{title}</title></path>");
     }
@@ -229,7 +231,8 @@ impl<'a> Picture<'a> {
     /// Draws a row that begins with the record at `first`. Returns the index after its last record.
     fn row(&mut self, row: &Row, first: usize, about: &About) -> usize {
         let last = row.notes.last().or_else(|| row.heads.last()).copied().unwrap_or(first).max(first);
-        let (begin, end) = (self.run.lines[first].0, self.run.lines[last].0);
+        let begin = self.run.lines[first].0;
+        let end = self.run.lines[last].0;
         if self.open.is_empty() {
             self.open = self.cluster.marks().map(|mark| (mark, self.y - ABOVE)).collect();
         }
@@ -238,7 +241,8 @@ impl<'a> Picture<'a> {
             && *record <= end.number
         {
             self.is_before = false;
-            let (y, right) = (self.y, self.right());
+            let y = self.y;
+            let right = self.right();
             let height = self.text("sooner", right, y, COLUMNS, text);
             let line = y + height / 2;
             let _ = writeln!(self.arrows, "<path class=\"sooner\" d=\"M{LEFT},{line}H{}\"/>", right - 8);
@@ -268,7 +272,8 @@ impl<'a> Picture<'a> {
             let what =
                 about.violations.first().map(|violation| violation.property.name()).unwrap_or_default();
             self.y += self.text("wrong", right, self.y, COLUMNS, &format!("✗ This violates {what}."));
-            let (width, height) = (self.width(), self.y - top + 4);
+            let width = self.width();
+            let height = self.y - top + 4;
             let _ = writeln!(
                 self.bars,
                 "<rect class=\"wrong\" y=\"{}\" width=\"{width}\" height=\"{height}\"/>",
@@ -311,7 +316,8 @@ impl<'a> Picture<'a> {
             let (stamp, record) = &self.run.lines[*index];
             texts.push(match record {
                 Record::Delivered { id, facts } => {
-                    let (from, to) = (self.words.name(id.from), self.words.name(id.to));
+                    let from = self.words.name(id.from);
+                    let to = self.words.name(id.to);
                     ("soft", format!("{from} → {to}: {}", self.words.facts(facts)))
                 }
                 Record::Dropped { id, .. } => ("soft", self.losses(id.from, &row.heads)),
@@ -355,7 +361,8 @@ impl<'a> Picture<'a> {
             Record::Crashed { process, .. } | Record::Panicked { process, .. }
                 if process.0 < self.run.nodes =>
             {
-                let (x, y) = (self.x(*process) - 6, y - 6);
+                let x = self.x(*process) - 6;
+                let y = y - 6;
                 let _ = writeln!(self.arrows, "<path class=\"cross\" d=\"M{x},{y}l12,12m0,-12l-12,12\"/>");
                 return;
             }
@@ -365,13 +372,17 @@ impl<'a> Picture<'a> {
             return;
         }
         let begin = self.sent.get(&id.original()).copied().unwrap_or(y).min(y);
-        let (from, to) = (self.x(id.from), self.x(id.to));
+        let from = self.x(id.from);
+        let to = self.x(id.to);
         let edge = |own: u32, other: u32| if other > own { own + BAR / 2 } else { own - BAR / 2 };
-        let (x1, x2) = (edge(from, to), edge(to, from));
+        let x1 = edge(from, to);
+        let x2 = edge(to, from);
         if is_lost {
-            let (x, middle) = ((x1 + x2) / 2, (begin + y) / 2);
+            let x = (x1 + x2) / 2;
+            let middle = (begin + y) / 2;
             let _ = writeln!(self.arrows, "<path class=\"arrow{class}\" d=\"M{x1},{begin}L{x},{middle}\"/>");
-            let (x, y) = (x - 4, middle - 4);
+            let x = x - 4;
+            let y = middle - 4;
             let _ = writeln!(self.arrows, "<path class=\"cross\" d=\"M{x},{y}l8,8m0,-8l-8,8\"/>");
         } else {
             let _ = writeln!(
@@ -387,7 +398,8 @@ impl<'a> Picture<'a> {
         if was.standing == Standing::Absent || since >= y {
             return;
         }
-        let (x, height) = (self.x(node) - BAR / 2, y - since - 1);
+        let x = self.x(node) - BAR / 2;
+        let height = y - since - 1;
         let class = was.standing.name();
         let _ = writeln!(
             self.bars,
@@ -430,7 +442,8 @@ impl<'a> Picture<'a> {
         );
         self.y += GAP;
         self.y += self.text("soft", 8, self.y, 120, &legend);
-        let (width, height) = (self.width(), self.y + GAP);
+        let width = self.width();
+        let height = self.y + GAP;
         let label = escaped(&format!("{}: {}", about.name, about.verdict));
         let Self { bars, arrows, texts, .. } = self;
         format!(

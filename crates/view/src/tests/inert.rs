@@ -124,7 +124,8 @@ pub(super) fn anything(nodes: u16, records: u64, seed: u64) -> Trace {
     let mut now = 0;
     for _ in 0..records {
         now += dice.below(3) * dice.below(40_000);
-        let (node, term) = (dice.node(nodes), dice.below(1_500));
+        let node = dice.node(nodes);
+        let term = dice.below(1_500);
         let other = (node + 1 + dice.node(nodes - 1)) % nodes;
         let hash = Hash64(dice.below(20));
         trace.at(now);
@@ -181,7 +182,8 @@ fn no_line_is_wider_than_the_terminal() {
         for columns in 40..=200 {
             let detail = if columns % 2 == 0 { Detail::Folded } else { Detail::Full };
             let violation = (columns % 3 == 0).then_some(77);
-            let (color, ascii) = (columns % 5 == 0, columns % 7 == 0);
+            let color = columns % 5 == 0;
+            let ascii = columns % 7 == 0;
             let options = TableOptions { width: columns, color, ascii, detail, window: None, violation };
             for line in stripped(&draw(&trace, &options)).lines() {
                 assert!(line.width() <= columns, "{} columns of {columns}: {line}", line.width());

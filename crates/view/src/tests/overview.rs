@@ -95,7 +95,8 @@ fn no_records_make_it_longer_or_wider_than_it_may_be() {
             (32..=130).step_by(7).zip([0, 1, 2, 3, 5, 8, 13, 21, 36, 44].into_iter().cycle())
         {
             for violation in [None, Some(1), Some(seed * 37), Some(u64::MAX)] {
-                let (color, ascii) = (columns % 2 == 0, columns % 3 == 0);
+                let color = columns % 2 == 0;
+                let ascii = columns % 3 == 0;
                 let options = TableOptions { color, ascii, violation, ..options(columns) };
                 let drawn = stripped(&overview(&trace, &options, lines_max));
                 assert!(drawn.lines().count() <= lines_max, "{lines_max}:\n{drawn}");

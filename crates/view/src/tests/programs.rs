@@ -84,7 +84,8 @@ fn late_leader(printed: &str) -> (Trace, Violation) {
 
 /// Returns every view of a failed run, by name.
 fn views(trace: &Trace, violation: &Violation) -> Vec<(&'static str, String)> {
-    let (run, about) = (trace.records(), About { violations: vec![violation.clone()], ..About::default() });
+    let run = trace.records();
+    let about = About { violations: vec![violation.clone()], ..About::default() };
     let table =
         |detail| draw(trace, &TableOptions { detail, violation: Some(violation.record), ..options(200) });
     let verbose = ExplainOptions { is_verbose: true, ..ExplainOptions::default() };

@@ -233,7 +233,8 @@ fn of_a_long_run_the_sentences_fit_a_screen_and_say_what_they_leave_out() {
         }
         crate::narrative(3, &trace.lines, None)
     };
-    let (whole, cut) = (narrated(50), narrated(1_000));
+    let whole = narrated(50);
+    let cut = narrated(1_000);
     assert!(!whole.contains("skip") && whole.lines().count() == 51, "{whole}");
     assert_eq!(cut.lines().count(), 54, "{cut}");
     assert_eq!(cut.lines().next(), Some("These are 52 of 1000 events; the numbers skip the others."));

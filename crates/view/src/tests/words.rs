@@ -93,7 +93,8 @@ fn a_crash_mode_names_what_it_keeps() {
 
 #[test]
 fn a_retry_that_had_its_effect_before_is_marked() {
-    let (command, state) = (Hash64::of_command(b"x"), Hash64(1));
+    let command = Hash64::of_command(b"x");
+    let state = Hash64(1);
     for (effect, verb) in [
         (Effect::Done, "applies index 1"),
         (Effect::Repeated, "skips a retry at index 1"),

@@ -68,7 +68,8 @@ impl Program {
         host::define(&mut linker)?;
         wasi::define(&mut linker, module)?;
         let linked = linker.instantiate_pre(module)?;
-        let (no_symbols, sites) = (Symbols::new(Box::default(), Vec::new()), Arc::new(Sites::new()));
+        let no_symbols = Symbols::new(Box::default(), Vec::new());
+        let sites = Arc::new(Sites::new());
         let unused = Machine::new(&linked, Host::new(Arc::new(no_symbols), sites.clone()))?;
         let data = &unused.memory()[..unused.memory().len().saturating_sub(SPARE)];
         let symbols = Arc::new(Symbols::new(data.into(), own));

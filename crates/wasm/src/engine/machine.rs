@@ -130,7 +130,8 @@ impl Machine {
     /// Returns the current state. It shares what has not changed with an `earlier` one.
     pub(super) fn save(&mut self, tracker: &Tracker, earlier: &Snapshot) -> Snapshot {
         let globals = self.globals.iter().map(|global| global.get(&mut self.store)).collect();
-        let (memory, host) = (self.memory(), self.store.data());
+        let memory = self.memory();
+        let host = self.store.data();
         let pages = Pages::save(memory, &tracker.written(memory), &host.walker.symbols.data, &earlier.pages);
         Snapshot { size: memory.len(), pages, globals, kept: host.kept.clone() }
     }

@@ -33,7 +33,8 @@ impl Tracker {
     #[cfg(unix)]
     fn private(&self, memory: &[u8]) -> Option<Vec<usize>> {
         use std::os::unix::fs::FileExt;
-        let (present_or_swapped, from_file) = (0b1100_0000, 0b0010_0000);
+        let present_or_swapped = 0b1100_0000;
+        let from_file = 0b0010_0000;
         let mut entries = vec![0; memory.len() / SIZE * 8];
         self.page_table
             .as_ref()?

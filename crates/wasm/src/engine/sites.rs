@@ -57,7 +57,8 @@ struct Known {
 impl Known {
     fn walk(walker: &mut Walker, memory: &[u8], Visit { point, cursor, .. }: Visit) -> Option<Self> {
         let counts = |stack: &Stack| stack.inner.iter().all(|name| point.counts_inside(name));
-        let (mut path, mut stack) = (Vec::new(), Stack::default());
+        let mut path = Vec::new();
+        let mut stack = Stack::default();
         walker.walk(memory, cursor, |outer, place| {
             path.extend((outer.sp - cursor.sp).checked_sub(8).map(|distance| (distance, outer.pc)));
             stack.extend(&place.calls);

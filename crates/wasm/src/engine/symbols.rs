@@ -99,7 +99,8 @@ impl Symbols {
         let [_, name, _, _, sizes, files, lines, table_count, unit, _, kinds] =
             std::array::from_fn(|index| half(&self.data, function + 4 * index as u64).map(u64::from));
         let [kind, flags, _, data_count] = (kinds? as u32).to_le_bytes();
-        let (table_count, position) = (table_count?, pc & 0xffff);
+        let table_count = table_count?;
+        let position = pc & 0xffff;
         let extra = |index: u64| half(&self.data, function + 44 + 4 * index).map(u64::from);
         let inlining =
             if table_count > 2 && data_count > 3 { extra(2).zip(extra(table_count + 3)) } else { None };
@@ -128,7 +129,8 @@ impl Symbols {
 
     /// Returns the address of the description of the function at this offset in the text.
     fn function(&self, layout: &Layout, offset: u64) -> Option<u64> {
-        let (mut low, mut high) = (0, layout.function_count);
+        let mut low = 0;
+        let mut high = layout.function_count;
         while low < high {
             let middle = low.midpoint(high);
             let row = layout.functions + 8 * middle;
@@ -179,7 +181,8 @@ impl Symbols {
             }
             None
         };
-        let (mut value, mut end) = (-1_i32, 0);
+        let mut value = -1_i32;
+        let mut end = 0;
         while end <= position {
             let change = number().filter(|change| *change != 0 || end == 0)?;
             value = value.wrapping_add((change >> 1).cast_signed() ^ -(change & 1).cast_signed());

@@ -41,7 +41,8 @@ fn sources(directory: &Path) -> Vec<(PathBuf, String)> {
 
 /// Returns a source without its comments and white space.
 fn code(source: &str) -> String {
-    let (mut code, mut rest) = (String::new(), source);
+    let mut code = String::new();
+    let mut rest = source;
     while let Some(first) = rest.chars().next() {
         let through =
             |start: usize, end: &str| rest[start..].find(end).map_or(rest.len(), |at| start + at + end.len());
@@ -132,7 +133,8 @@ impl Solution {
             };
             let (course, own): (Vec<String>, Vec<String>) =
                 all.iter().map(|(_, text)| code(text)).partition(is_course);
-            let (own, course) = (own.concat(), course.concat());
+            let own = own.concat();
+            let course = course.concat();
             let part = chosen.unwrap_or_else(|| last_part(&own));
             let is_raft = own.contains("funcMake(") && own.contains("typeRaftstruct") && !has_adapter(&all);
             is_raft.then_some(Self { directory, own, course, part, is_chosen: chosen.is_some() })

@@ -119,7 +119,8 @@ struct Build<'a> {
 
 impl<'a> Build<'a> {
     fn new(named: &'a Path, cache: &'a Cache, busy: Busy<'_>) -> Result<Self, String> {
-        let (directory, scratch) = (directory(named)?, cache.scratch()?);
+        let directory = directory(named)?;
+        let scratch = cache.scratch()?;
         let mut go = Toolchain::find(&directory, busy)?;
         go.leave_module_cache(scratch.path()).map_err(|error| cache.unusable(&error))?;
         let modules = modules::add(&mut go, &directory, scratch.path(), busy);
@@ -207,7 +208,8 @@ impl<'a> Build<'a> {
     /// Returns the program. The cache has the previous one as `name`, which saves Go the linking if it is up to date.
     fn compile(&self, target: &str, name: &str, is_lab: bool, busy: Busy<'_>) -> Result<Vec<u8>, String> {
         let unusable = |error: io::Error| self.cache.unusable(&error);
-        let (output, mut previous) = (self.scratch.path().join("program.wasm"), Vec::new());
+        let output = self.scratch.path().join("program.wasm");
+        let mut previous = Vec::new();
         if self.cache.find(name).is_some_and(|mut file| file.read_to_end(&mut previous).is_ok()) {
             fs::write(&output, &previous).map_err(unusable)?;
         }

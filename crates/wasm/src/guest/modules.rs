@@ -130,10 +130,8 @@ pub(super) fn add(
     let environment = &go.environment;
     let parent = |file: &Path| file.parent().unwrap_or(file).to_path_buf();
     let workspace = environment.workspace().map(Path::to_path_buf);
-    let (ours, root) = (
-        parent(&environment.gomod).join(DIRECTORY),
-        parent(workspace.as_ref().unwrap_or(&environment.gomod)),
-    );
+    let ours = parent(&environment.gomod).join(DIRECTORY);
+    let root = parent(workspace.as_ref().unwrap_or(&environment.gomod));
     let list = read(&root.join("vendor/modules.txt")).ok().filter(|list| {
         environment.flag("mod").is_none_or(|mode| mode == "vendor")
             && list.starts_with("## workspace") == workspace.is_some()
@@ -145,7 +143,8 @@ pub(super) fn add(
     let sources = MODULE.iter().filter(|(name, _)| *name != "go.mod");
     let mut overlay: Overlay = sources.map(|(name, text)| (ours.join(name), (*text).to_string())).collect();
     // Without a `go` line, it asks for no newer Go than the user's module does.
-    let (mut own_manifest, mut replacements) = (format!("module {NAME}\n"), String::new());
+    let mut own_manifest = format!("module {NAME}\n");
+    let mut replacements = String::new();
     // No overlay can add a module to a vendor directory, so each vendored module becomes a replacement.
     for (path, version, language) in vendored(list.as_deref().unwrap_or_default()) {
         let language = language.map(|language| format!("go {language}\n")).unwrap_or_default();

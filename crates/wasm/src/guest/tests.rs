@@ -19,7 +19,8 @@ fn holds(guest: &Guest, text: &str) -> bool {
 
 /// Builds a package, and checks that no file of the user changes. The cache is new, unless one is given.
 fn built(files: &Files, directory: &str, cache: Option<&Cache>) -> Result<Guest, String> {
-    let (before, parent) = (files.files(), Files::new(&[]));
+    let before = files.files();
+    let parent = Files::new(&[]);
     let own = Cache::open_in(parent.path()).expect("the directory is ours");
     let guest = build(&files.path().join(directory), None, cache.unwrap_or(&own), "app.wasm", &mut || ());
     assert!(files.files() == before, "the build changed the user's files");
@@ -93,7 +94,8 @@ fn an_edit_of_a_dependency_is_noticed_and_the_place_of_the_files_does_not_matter
 #[test]
 fn an_adapter_disturbs_neither_tidy_nor_vendor_and_vendored_code_is_used() {
     let files = with_library("\nreplace example.com/libraft => ../lib\n");
-    let (app, before) = (files.path().join("app"), files.files());
+    let app = files.path().join("app");
+    let before = files.files();
     go(&app, "mod tidy");
     assert!(files.files() == before);
     go(&app, "mod vendor");

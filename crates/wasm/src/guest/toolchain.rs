@@ -128,7 +128,8 @@ pub(super) fn run(command: &mut Command, busy: Busy<'_>) -> Result<String, Strin
                 errors += &format!("{}\n", line.trim_end());
             }
         }
-        let (status, mut bytes) = (child.wait()?, Vec::new());
+        let status = child.wait()?;
+        let mut bytes = Vec::new();
         output.rewind()?;
         output.read_to_end(&mut bytes)?;
         io::Result::Ok((status, String::from_utf8_lossy(&bytes).into_owned()))

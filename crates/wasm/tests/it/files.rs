@@ -37,8 +37,8 @@ fn random_calls_give_the_same_results_as_on_linux() {
     let mut native = std::process::Command::new("go");
     let native =
         Ran::of(native.args(["run", "./native"]).arg(directory.path()).current_dir(root().join(FILES)));
-    let (expected, found) =
-        (native.ends(0, &["ENOTEMPTY", "EISDIR", "EOF"]).stdout, printed(&command("calls")));
+    let expected = native.ends(0, &["ENOTEMPTY", "EISDIR", "EOF"]).stdout;
+    let found = printed(&command("calls"));
     assert_eq!(found[0], "found [] after stat /: No such device");
     for (expected, found) in expected.lines().zip(&found[1..]) {
         assert_eq!(found, expected);
@@ -48,7 +48,8 @@ fn random_calls_give_the_same_results_as_on_linux() {
 
 #[test]
 fn each_fault_of_a_disk_reaches_the_files() {
-    let (a, b) = (command("aaaa"), command("bbbb"));
+    let a = command("aaaa");
+    let b = command("bbbb");
     for (before, after, found) in [
         (r#""heal""#, r#""heal""#, "aaaabbbb"),
         (r#"{ "hold_writes": 0 }"#, r#""heal""#, "aaaa"),

@@ -161,7 +161,8 @@ fn a_state_machine_of_the_user_gets_its_commands_and_is_compared_after_a_restore
                 {{ "sleep": "2s" }}, {snapshot} {{ "sleep": "100ms" }}, {{ "reboot": 1 }}] }}"#
         )
     };
-    let (log, snapshot) = (scenario(""), scenario(r#"{ "snapshot": 1 },"#));
+    let log = scenario("");
+    let snapshot = scenario(r#"{ "snapshot": 1 },"#);
     let package = module("", &[("seaworthy.go", COUNTER), ("log.json", &log), ("snapshot.json", &snapshot)]);
     package.write(
         "change.json",

@@ -123,7 +123,8 @@ fn a_dependency_that_needs_an_operating_system_or_cgo_is_named_with_its_importer
 
 #[test]
 fn a_hashicorp_raft_that_lacks_what_the_adapter_needs_is_named() {
-    let (package, mut manifest) = (Package::new(&[]), MANIFEST.1.to_string());
+    let package = Package::new(&[]);
+    let mut manifest = MANIFEST.1.to_string();
     for (name, declared) in [("raft", "raft"), ("go-hclog", "hclog")] {
         let path = format!("github.com/hashicorp/{name}");
         manifest += &format!("require {path} v1.1.0\nreplace {path} => ./{name}\n");

@@ -31,7 +31,8 @@ impl Package {
 
     /// Returns all files with their contents.
     pub(crate) fn files(&self) -> BTreeMap<PathBuf, Vec<u8>> {
-        let (mut files, mut directories) = (BTreeMap::new(), vec![self.path().to_path_buf()]);
+        let mut files = BTreeMap::new();
+        let mut directories = vec![self.path().to_path_buf()];
         while let Some(directory) = directories.pop() {
             for path in
                 directory.read_dir().expect("it is ours").map(|entry| entry.expect("it is ours").path())

@@ -39,7 +39,8 @@ fn write(count: u64, together: u64) -> Written {
 
 /// Returns the frames of a file by number: the position of each, and the frame that it records as durable.
 fn frames(bytes: &[u8]) -> BTreeMap<u64, (Range<usize>, u64)> {
-    let (mut at, mut frames) = (HEADER_BYTES, BTreeMap::new());
+    let mut at = HEADER_BYTES;
+    let mut frames = BTreeMap::new();
     while let Some((frame, len)) = DecodedFrame::decode(SALT, &bytes[at..]) {
         frames.insert(frame.seq, (at..at + len, frame.durable));
         at += len;
@@ -52,7 +53,8 @@ fn frames(bytes: &[u8]) -> BTreeMap<u64, (Range<usize>, u64)> {
 fn a_frame_that_is_damaged_in_both_copies_is_reported_if_another_frame_records_it_as_durable() {
     for (count, together, expected) in [(8, 1, 7), (8, 3, 6), (9, 3, 6), (8, 100, 1)] {
         let Written { files, states } = write(count, together);
-        let (log, tail) = (frames(files.read(File::Log)), frames(files.read(File::Tail)));
+        let log = frames(files.read(File::Log));
+        let tail = frames(files.read(File::Tail));
         let mut reported = 0;
         for (seq, (range, _)) in log.iter().skip(1) {
             let mut files = files.clone();
@@ -85,8 +87,10 @@ fn a_frame_that_is_damaged_in_both_copies_is_reported_if_another_frame_records_i
 fn a_misdirected_write_is_never_mistaken_for_a_torn_end() {
     for together in [1, 3, 100] {
         let Written { files, states } = write(8, together);
-        let (log, tail) = (frames(files.read(File::Log)), frames(files.read(File::Tail)));
-        let (mut repaired, mut reported) = (0_u32, 0_u32);
+        let log = frames(files.read(File::Log));
+        let tail = frames(files.read(File::Tail));
+        let mut repaired = 0_u32;
+        let mut reported = 0_u32;
         for (seq, (in_log, _)) in log.iter().skip(1) {
             let in_tail = &tail[seq].0;
             let elsewhere =
@@ -118,7 +122,8 @@ fn a_misdirected_write_is_never_mistaken_for_a_torn_end() {
 #[test]
 fn a_misdirected_write_in_the_tail_is_detected_if_the_log_is_damaged() {
     let Written { files, states } = write(8, 100);
-    let (log, tail) = (frames(files.read(File::Log)), frames(files.read(File::Tail)));
+    let log = frames(files.read(File::Log));
+    let tail = frames(files.read(File::Tail));
     let mut reported = 0;
     for (seq, (in_log, _)) in log.iter().skip(2) {
         let in_tail = &tail[seq].0;
@@ -263,8 +268,10 @@ fn a_log_keeps_its_first_salt() {
 fn a_torn_end_is_cut_even_if_one_byte_at_the_start_of_the_tail_is_damaged() {
     for (together, bits) in [(1, 1_u8), (3, 0xff), (100, 0x18)] {
         let Written { files, states } = write(8, together);
-        let (log, tail) = (frames(files.read(File::Log)), frames(files.read(File::Tail)));
-        let (first, last) = (tail.values().next().unwrap().0.clone(), log.values().last().unwrap().0.clone());
+        let log = frames(files.read(File::Log));
+        let tail = frames(files.read(File::Tail));
+        let first = tail.values().next().unwrap().0.clone();
+        let last = log.values().last().unwrap().0.clone();
         let before = &states[states.len() - 2];
         for at in 0..first.end {
             for left in [0, 1, last.len() / 2, last.len() - 1] {
@@ -293,7 +300,8 @@ fn a_torn_end_is_cut_even_if_one_byte_at_the_start_of_the_tail_is_damaged() {
 #[test]
 fn more_than_one_damaged_byte_at_the_start_of_the_tail_is_not_repaired() {
     let Written { files, .. } = write(8, 100);
-    let (log, tail) = (frames(files.read(File::Log)), frames(files.read(File::Tail)));
+    let log = frames(files.read(File::Log));
+    let tail = frames(files.read(File::Tail));
     let (seq, first) = tail.iter().map(|(seq, (range, _))| (*seq, range.clone())).next().unwrap();
     let last = log.values().last().unwrap().0.clone();
     for at in first.start..first.end - 1 {

@@ -128,7 +128,9 @@ impl History {
 
     /// Returns how many operations were issued, syncs done and writes reported as durable before a moment.
     fn at(&self, moment: usize) -> (usize, usize, usize) {
-        let (mut issued, mut done, mut durable) = (0, 0, 0);
+        let mut issued = 0;
+        let mut done = 0;
+        let mut durable = 0;
         for event in &self.events[..moment] {
             match event {
                 Event::Issued => issued += 1,

@@ -86,7 +86,8 @@ fn a_repaired_log_can_be_continued_and_recovered_again() {
 /// Flips each bit, after a clean stop and after a crash.
 #[test]
 fn a_flipped_bit_is_repaired_or_reported() {
-    let (mut repaired, mut reported) = (0_u32, 0_u32);
+    let mut repaired = 0_u32;
+    let mut reported = 0_u32;
     for seed in 0..24 {
         let history = History::draw(seed, WRITES);
         let mut rng = Rng(seed ^ 99);
@@ -301,7 +302,9 @@ fn the_tail_is_replaced_only_if_that_frees_space() {
         let mut wal = recover(&files.files).unwrap().wal;
         wal.start(&mut files);
         files.files.settle(&mut wal);
-        let (mut requested, mut bytes, mut rounds) = (0, 0, 0);
+        let mut requested = 0;
+        let mut bytes = 0;
+        let mut rounds = 0;
         while requested < 3000 || !wal.is_idle() {
             rounds += 1;
             // Keep that many writes in progress, and finish one sync at a time.

@@ -108,7 +108,8 @@ impl Chaos {
         for id in view.membership.members() {
             let other = self.hosts[usize::from(id.0)].view();
             if (other.last_log_index, other.applied_index, other.term) != (last, last, view.term) {
-                let (at, applied) = (other.last_log_index, other.applied_index);
+                let at = other.last_log_index;
+                let applied = other.applied_index;
                 return Some(format!("{id} is at {at}, has applied {applied}, and the leader is at {last}"));
             }
         }

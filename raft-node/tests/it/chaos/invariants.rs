@@ -27,7 +27,8 @@ impl Chaos {
     pub(super) fn check_step(&mut self, node: usize, before: &Before, by_clock: bool, out: &Outputs) {
         let id = self.hosts[node].config.id;
         let view = self.hosts[node].view();
-        let (term, commit) = (view.term, view.commit_index);
+        let term = view.term;
+        let commit = view.commit_index;
         if term < before.term {
             self.violate(format!("monotonic_durable_term: {id} goes from term {} to {term}", before.term));
         }
@@ -95,7 +96,8 @@ impl Chaos {
         if before.role != RoleKind::Leader || before.term != view.term {
             return;
         }
-        let (id, term) = (view.id, view.term);
+        let id = view.id;
+        let term = view.term;
         let entry = match at.0.checked_sub(view.base.0.0 + 1) {
             Some(offset) => view.log[usize::try_from(offset).expect("an index fits")].clone(),
             None => return,
@@ -116,7 +118,8 @@ impl Chaos {
         match self.applied.get(slot) {
             Some(first) if first == entry => {}
             Some(first) => {
-                let (ours, theirs) = (entry.term, first.term);
+                let ours = entry.term;
+                let theirs = first.term;
                 self.violate(format!("state_machine_safety: {id} applies {at}/{ours}, not {at}/{theirs}"));
             }
             None => self.first_applied(at, entry),
@@ -173,7 +176,8 @@ impl Chaos {
 
     fn check_leader_completeness(&mut self, node: usize) {
         let view = self.hosts[node].view();
-        let (id, term) = (view.id, view.term);
+        let id = view.id;
+        let term = view.term;
         let base = usize::try_from(view.base.0.0).expect("an index fits");
         let earlier = self.applied.iter().take_while(|entry| entry.term < term);
         let missing = earlier.skip(base).zip(view.log).filter(|(applied, ours)| applied != ours).count();
@@ -186,7 +190,8 @@ impl Chaos {
     /// Checks that a restarted node has its durable term and vote.
     pub(super) fn check_restart(&mut self, node: usize) {
         let host = &self.hosts[node];
-        let (id, term) = (host.config.id, host.term());
+        let id = host.config.id;
+        let term = host.term();
         if host.disk.hard != (raft_node::HardState { term: host.view().term, vote: host.view().vote }) {
             self.violate(format!("monotonic_durable_term: {id} restarts in term {term}"));
         }

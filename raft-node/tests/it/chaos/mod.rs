@@ -377,11 +377,14 @@ pub(crate) fn mixed_chaos(
 
 /// Runs many clusters, checks that they converge, and adds up what happened.
 fn run_many(seeds: std::ops::Range<u64>, steps: u32) -> (Counts, usize, usize) {
-    let (mut sum, mut committed, mut elected) = (Counts::default(), 0, 0);
+    let mut sum = Counts::default();
+    let mut committed = 0;
+    let mut elected = 0;
     for seed in seeds {
         let (mut chaos, broken) = mixed_chaos(seed, steps, |options| options);
         assert_eq!(broken, None, "seed {seed}");
-        let (applied, leaders) = (chaos.applied.len(), chaos.leaders.len());
+        let applied = chaos.applied.len();
+        let leaders = chaos.leaders.len();
         assert_eq!(chaos.check_convergence(), None, "seed {seed}");
         let Counts { installed, taken, reads, lease_reads, changes, joint, handed_over } = chaos.counts;
         sum.installed += installed;
@@ -398,7 +401,8 @@ fn run_many(seeds: std::ops::Range<u64>, steps: u32) -> (Counts, usize, usize) {
 
 #[test]
 fn chaos_breaks_no_invariant_and_the_cluster_converges() {
-    let (mut committed, mut elected) = (0, 0);
+    let mut committed = 0;
+    let mut elected = 0;
     for seed in 0..300 {
         let draw = &mut setup_rng(seed, 2);
         let faults = Faults { nodes: one_of(&[3, 5, 4, 1, 7], draw), ..DEFAULT_FAULTS };

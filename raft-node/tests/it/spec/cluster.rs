@@ -198,7 +198,8 @@ impl Cluster {
             host.disk.apply(write);
         }
         let stored = server.images[kept].clone();
-        let (id, voters) = (host.config.id, server.voters.clone());
+        let id = host.config.id;
+        let voters = server.voters.clone();
         *server = Server::start(id, voters, host.config.options.noop_on_election, stored);
         *requested = host.disk.clone();
         reported.clear();
@@ -305,7 +306,8 @@ impl Cluster {
     /// committed entries.
     fn check_cluster(&mut self, node: usize) -> Result<(), String> {
         let Member { server, .. } = &self.members[node];
-        let (id, term) = (NodeId(u16::try_from(node).unwrap_or(u16::MAX)), server.now.hard.term);
+        let id = NodeId(u16::try_from(node).unwrap_or(u16::MAX));
+        let term = server.now.hard.term;
         if matches!(server.role, Role::Leader { .. }) {
             if !self.leaders.contains_key(&term) {
                 self.counts.elected += 1;

@@ -210,7 +210,8 @@ impl Server {
     /// Not in the figure, where writes take no time: a heartbeat is answered at once with the durable part of
     /// the log. The full answer follows, unless the last waiting message already covers it.
     fn respond(&mut self, to: NodeId, round: u64, result: AppendResult, is_heartbeat: bool) {
-        let (term, safe) = (self.term(), index(self.safe()));
+        let term = self.term();
+        let safe = index(self.safe());
         let response = |result| (to, Message::AppendEntriesResponse { term, round, holds: false, result });
         let full = response(result);
         if self.images[0].hard != self.now.hard {

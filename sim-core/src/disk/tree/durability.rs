@@ -56,7 +56,8 @@ impl Tree {
     fn with_earlier(&self, mut chosen: Vec<bool>) -> Vec<bool> {
         let mut names: BTreeSet<&Entry> = BTreeSet::new();
         // A directory is emptied before its removal, and has its name before a file moves into it.
-        let (mut removed, mut homes) = (BTreeSet::new(), BTreeSet::new());
+        let mut removed = BTreeSet::new();
+        let mut homes = BTreeSet::new();
         for (one, is_chosen) in self.pending.iter().zip(&mut chosen).rev() {
             let [from, to] = one.change.entries();
             let is_home = to.is_some() && homes.contains(&one.inode);
@@ -129,7 +130,9 @@ impl Tree {
     fn tear(&mut self, write: &Pending, bytes: usize, pads: bool) -> Survival {
         let Change::Write { offset, bytes: all } = &write.change else { unreachable!("only writes tear") };
         let file = self.durable.file(write.inode);
-        let (size, whole, mut end) = (file.size(), offset + all.len() as u64, offset + bytes as u64);
+        let size = file.size();
+        let whole = offset + all.len() as u64;
+        let mut end = offset + bytes as u64;
         if end < size {
             end = (end - end % SECTOR).max(*offset);
         }

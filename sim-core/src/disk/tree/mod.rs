@@ -107,7 +107,8 @@ impl Image {
 
     /// Returns all that can be reached from these inodes, themselves included.
     fn reachable(&self, from: impl IntoIterator<Item = Inode>) -> BTreeSet<Inode> {
-        let (mut seen, mut next) = (BTreeSet::new(), Vec::from_iter(from));
+        let mut seen = BTreeSet::new();
+        let mut next = Vec::from_iter(from);
         while let Some(inode) = next.pop() {
             if seen.insert(inode)
                 && let Some(Contents::Directory(names)) = self.0.get(&inode)

@@ -66,7 +66,8 @@ impl Desk {
     }
 
     fn crashed(&self, seed: u64, mode: CrashMode) -> Self {
-        let (mut copy, chance) = (self.clone(), Chance::new(seed));
+        let mut copy = self.clone();
+        let chance = Chance::new(seed);
         copy.0
             .crash(&Crash { chance: &chance, process: ProcessId(0), life: 1, torn: None, kept: None }, mode);
         copy.0.reload();
@@ -237,10 +238,12 @@ fn memory_stays_bounded() {
 #[test]
 fn random_changes_survive_as_promised_and_in_the_same_way_twice() {
     for seed in 0..300 {
-        let (mut desk, stream) = (Desk::new(), &mut RandomStream::new(seed, "tree", 0));
+        let mut desk = Desk::new();
+        let stream = &mut RandomStream::new(seed, "tree", 0);
         let mut files: BTreeMap<&str, Inode> = BTreeMap::new();
         for _ in 0..30 {
-            let (name, other) = (*stream.pick(&["a", "b", "c"]), *stream.pick(&["a", "b", "c"]));
+            let name = *stream.pick(&["a", "b", "c"]);
+            let other = *stream.pick(&["a", "b", "c"]);
             match (files.get(name).copied(), stream.below(6)) {
                 (None, _) => _ = files.insert(name, desk.create(Inode::ROOT, name, false)),
                 (Some(file), 0 | 1) => desk.write(file, stream.below(4), other),

@@ -302,7 +302,8 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
         if log.last_index() == index
             && let Some(cell) = log.get(index)
         {
-            let (term, prefix) = (cell.term, cell.prefix);
+            let term = cell.term;
+            let prefix = cell.prefix;
             self.prefixes.entry((index, term)).or_insert(prefix);
             self.write(at, node, None, Some((index, 1)));
         }
@@ -332,7 +333,8 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     }
 
     fn snapshot(&mut self, at: VirtualTime, node: ProcessId, covered: &Covered, installs: bool) {
-        let (own, committed) = (&self.node(node).log, self.judge.committed_log());
+        let own = &self.node(node).log;
+        let committed = self.judge.committed_log();
         let own = own.prefix_at(covered.index).filter(|_| !installs);
         let known = self.prefixes.get(&(covered.index, covered.term)).copied();
         // If the event has no configuration, the current one applies.
@@ -358,7 +360,8 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     /// Removes a range at the beginning or the end of a log.
     fn delete(&mut self, at: VirtualTime, node: ProcessId, from: u64, to: u64) -> Result<(), String> {
         let known = self.node(node);
-        let (first, last) = (known.log.base() + 1, known.log.last_index());
+        let first = known.log.base() + 1;
+        let last = known.log.last_index();
         if to < last && from > first && self.header.records(EventKind::Append) {
             let expected = format!("a range at the beginning or the end of the log, which ends at {last}");
             return Err(format!("`to`: found {to}, expected {expected}"));

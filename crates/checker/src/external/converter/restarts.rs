@@ -83,7 +83,8 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
 
     /// A state machine that survives a restart is like a snapshot of the applied entries that leaves the log unchanged.
     fn keep_state(&mut self, node: ProcessId, applied: u64) {
-        let (committed, known) = (self.judge.committed_log(), self.node(node));
+        let committed = self.judge.committed_log();
+        let known = self.node(node);
         let covered = known.durable.snapshot.as_ref().map_or(0, |facts| facts.index);
         let (Some(term), Some(log)) = (committed.term_at(applied), committed.prefix_at(applied)) else {
             return;

@@ -24,7 +24,8 @@ pub(super) fn count_after(text: &str, name: &str) -> Option<u64> {
 pub(super) fn entries_after(text: &str, name: &str) -> Option<Vec<Entry>> {
     let rest = text[text.rfind(name)? + name.len()..].strip_prefix('[')?;
     let mut entries = Vec::new();
-    let (mut depth, mut begin) = (0_usize, 0);
+    let mut depth = 0_usize;
+    let mut begin = 0;
     for (offset, c) in rest.char_indices() {
         match c {
             '{' => {

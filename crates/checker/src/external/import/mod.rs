@@ -227,7 +227,9 @@ fn convert(mut test: Test, name: &str) -> Result<Imported, EventError> {
 
 /// Returns how many sentences are known, how many are not, and the first of those.
 fn understanding(said: &[Said]) -> (u64, u64, Vec<(u64, String)>) {
-    let (mut understood, mut unknown, mut examples) = (0, 0, Vec::new());
+    let mut understood = 0;
+    let mut unknown = 0;
+    let mut examples = Vec::new();
     for Said { line, is_deed, text, .. } in said {
         let lower = sentences::without_dots(text).to_ascii_lowercase();
         if *is_deed && sentences::is_known_deed(&lower) || !is_deed && sentences::is_known(&lower) {

@@ -68,8 +68,9 @@ pub(super) fn time_of_day(text: &str) -> Option<u64> {
         if fits { text.parse().ok() } else { None }
     };
     let mut parts = whole.split(':');
-    let (hour, minute, second) =
-        (digits(parts.next()?, 2)?, digits(parts.next()?, 2)?, digits(parts.next()?, 2)?);
+    let hour = digits(parts.next()?, 2)?;
+    let minute = digits(parts.next()?, 2)?;
+    let second = digits(parts.next()?, 2)?;
     if parts.next().is_some() || hour > 23 || minute > 59 || second > 60 {
         return None;
     }

@@ -333,7 +333,8 @@ impl<'a> Listener<'a> {
     /// Converts a leader's sentence about a response: the oldest one of its term with the same result.
     fn answered(&mut self, here: Here, lower: &str) {
         let Some(from) = self.node_after(lower, "from ") else { return };
-        let (term, says_yes) = (self.known(here.node).term, !lower.contains("!success"));
+        let term = self.known(here.node).term;
+        let says_yes = !lower.contains("!success");
         let Some(answers) = self.answers.get_mut(&(from, here.node)) else { return };
         let is_it = |facts: &MessageFacts| {
             facts.term() == term && matches!(facts, MessageFacts::AppendEntriesAccepted { .. }) == says_yes

@@ -353,7 +353,8 @@ impl Event<'_> {
 
     /// Returns the outcome of `call` that this event reports.
     pub(super) fn outcome(&self, call: &Operation) -> Result<Outcome, Flaw> {
-        let (location, asked) = (self.location(call.call.number), asked(&call.action));
+        let location = self.location(call.call.number);
+        let asked = asked(&call.action);
         if let Some((name, range)) = &self.op
             && *name != call.action.name()
         {
@@ -401,7 +402,8 @@ impl Event<'_> {
         if is_same {
             return Ok(());
         }
-        let (location, asked) = (self.location(call.call.number), asked(&call.action));
+        let location = self.location(call.call.number);
+        let asked = asked(&call.action);
         expected(again, &format!("nothing, or the value of the call {location}: {asked}"))
     }
 }

@@ -27,7 +27,8 @@ pub(super) struct Layout {
 impl Layout {
     /// Reads a file until its events decide. A file in which every value is a list of two counts as one with keys.
     pub(super) fn find(mut events: Events<'_>) -> Self {
-        let (mut perhaps, mut keys) = (false, None);
+        let mut perhaps = false;
+        let mut keys = None;
         // Whether there are versions: if there are no keys inside, and if there are.
         let mut versions: Option<[bool; 2]> = None;
         // An error is reported when the file is read.

@@ -173,7 +173,8 @@ impl Reader {
     }
 
     fn read(&mut self, mut events: Events<'_>) -> Result<(), Stop> {
-        let (mut count, mut last) = (0, 0);
+        let mut count = 0;
+        let mut last = 0;
         while let Some(raw) = events.next()? {
             count += 1;
             if raw.line == last && self.known.numbered == Numbered::Lines {

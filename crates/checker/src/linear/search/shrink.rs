@@ -108,7 +108,8 @@ fn beginning<'h>(items: &[Item<'h>], shrinker: &mut Shrinker<'_>) -> Vec<Item<'h
     let mut ends: Vec<u64> = items.iter().map(|item| item.end).filter(|end| *end != NEVER).collect();
     ends.sort_unstable();
     // The beginning with `impossible` returns is impossible. The one with `possible` returns is not known to be.
-    let (mut possible, mut impossible) = (0, ends.len());
+    let mut possible = 0;
+    let mut impossible = ends.len();
     let mut left = relevant(items);
     while possible + 1 < impossible {
         let middle = possible + (impossible - possible) / 2;

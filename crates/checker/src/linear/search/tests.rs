@@ -57,7 +57,8 @@ fn hard(history: &mut History, key: &str, processes: u64) {
         let text = format!("{}", char::from(b'a' + u8::try_from(process - processes).unwrap()));
         history.call(process, key.into(), Action::Append(text.as_str().into()), at).unwrap();
     }
-    let (asks, last) = (processes + 30, processes + 24);
+    let asks = processes + 30;
+    let last = processes + 24;
     for process in processes..last {
         history.end(process, Outcome::Done, at).unwrap();
     }

@@ -132,7 +132,10 @@ impl<'h> Search<'h> {
     /// Searches for about `budget` steps. Returns the valid order that gets furthest, and the operation whose return ends it.
     pub(crate) fn furthest(&mut self, budget: u64) -> (Vec<usize>, Option<usize>) {
         // `shared` operations at the beginning of `best` are still executed, so only the others are copied.
-        let (mut best, mut shared, mut reach, mut blocked) = (Vec::new(), 0, (0, 0), None);
+        let mut best = Vec::new();
+        let mut shared = 0;
+        let mut reach = (0, 0);
+        let mut blocked = None;
         while self.progress == Progress::Open && self.steps() < budget {
             if let (false, Event::Return(operation)) = (self.fresh, self.events[self.cursor])
                 && (self.cursor, self.taken.len()) > reach
@@ -222,14 +225,16 @@ impl<'h> Search<'h> {
     }
 
     fn unlink(&mut self, at: usize) {
-        let (previous, next) = (self.previous[at], self.next[at]);
+        let previous = self.previous[at];
+        let next = self.next[at];
         self.next[previous] = next;
         self.previous[next] = previous;
     }
 
     /// Puts back the event that was removed last.
     fn link(&mut self, at: usize) {
-        let (previous, next) = (self.previous[at], self.next[at]);
+        let previous = self.previous[at];
+        let next = self.next[at];
         self.next[previous] = at;
         self.previous[next] = at;
     }

@@ -126,7 +126,9 @@ impl Judge<'_, '_> {
     }
 
     fn fork(&self, before: State, one: State, two: State) -> Stop {
-        let (base, one_name, two_name) = (self.name(before), self.name(one), self.name(two));
+        let base = self.name(before);
+        let one_name = self.name(one);
+        let two_name = self.name(two);
         let what = if before == self.items.len() { "the initial value" } else { "the value of " };
         let base = if before == self.items.len() { String::new() } else { base };
         let why = format!("{one_name} and {two_name} both replaced {what}{base}, which can be replaced once");
@@ -135,7 +137,8 @@ impl Judge<'_, '_> {
 
     /// `late` is in a later cluster of the chain than `early`, but returned before `early` was called.
     fn chain(&self, early: usize, late: usize) -> Stop {
-        let (early_name, late_name) = (self.name(early), self.name(late));
+        let early_name = self.name(early);
+        let late_name = self.name(late);
         let why = format!(
             "{late_name} returned before {early_name} began, but the values show that {early_name} came first"
         );

@@ -192,8 +192,10 @@ impl Tracer<'_, '_> {
             }
             Some(other) if other == before => Ok(()),
             Some(_) => {
-                let (call, first) = (self.items[state].call, self.origins.witness[state]);
-                let (one, two) = (self.items[first].call, self.items[witness].call);
+                let call = self.items[state].call;
+                let first = self.origins.witness[state];
+                let one = self.items[first].call;
+                let two = self.items[witness].call;
                 let why = format!("#{one} and #{two} saw different values right before #{call}");
                 Err(Stop::conflict(&self.origins.with_context(&[state, first, witness]), why))
             }

@@ -148,7 +148,8 @@ fn check_change(
     committed: &CommittedLog,
     report: Report<'_>,
 ) {
-    let (commit, is_cautious) = (node.commit, keeps_quorums(before, members));
+    let commit = node.commit;
+    let is_cautious = keeps_quorums(before, members);
     if last > commit {
         let is_settled = committed.covers(&node.log, last)
             || (!before.is_joint()

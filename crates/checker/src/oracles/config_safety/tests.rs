@@ -146,7 +146,8 @@ fn entries_covered_by_a_snapshot_hold_no_configuration() {
 #[test]
 fn the_initial_configuration_survives_restarts() {
     let run = ready().crash(1);
-    let (last, hash) = (run.node(1).durable.log.last_index(), run.node(1).durable.log.last_prefix());
+    let last = run.node(1).durable.log.last_index();
+    let hash = run.node(1).durable.log.last_prefix();
     let reported = |ids| Note::Members { index: 0, members: Box::new(voters(ids)) };
     run.clone().boot_with(1, last, hash).note(1, reported(&[0, 1, 2])).holds();
     run.boot_with(1, last, hash).note(1, reported(&[0, 1])).breaks_only(ConfigSafety);

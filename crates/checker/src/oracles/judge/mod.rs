@@ -296,7 +296,9 @@ impl Judge {
     #[inline]
     fn durable(&mut self, stamp: Stamp, record: &Record, process: ProcessId) {
         let Some(log) = self.cluster.node(process).map(|node| &node.durable.log) else { return };
-        let (base, last, prefix) = (log.base(), log.last_index(), log.last_prefix());
+        let base = log.base();
+        let last = log.last_index();
+        let prefix = log.last_prefix();
         self.cluster.apply(stamp, record);
         show!(self, stamp, record, AfterWrite);
         let log = &self.cluster.nodes[process.index()].durable.log;

@@ -56,7 +56,9 @@ fn the_judge_needs_no_deliveries_and_timers() {
 
 /// Runs a cluster that compacts for `rounds` rounds. Returns the judge, and how much it remembered after each round.
 fn long_run(rounds: u64) -> (Judge, Vec<usize>) {
-    let (mut judge, mut sizes, mut seen) = (Judge::new(3), Vec::new(), 0);
+    let mut judge = Judge::new(3);
+    let mut sizes = Vec::new();
+    let mut seen = 0;
     let mut cluster = run(3).boot_all().begin(&[0, 1, 2]).elect(0, 1, &[1]);
     for round in 0..rounds {
         let leader = u16::try_from(round % 2).unwrap();
@@ -94,7 +96,8 @@ fn memory_is_bounded_if_the_cluster_compacts() {
     assert_eq!(judge.violations(), []);
     assert_eq!(judge.committed_log().last_index(), 12_000);
     assert!(judge.committed_log().base() >= 11_950, "{}", judge.committed_log().base());
-    let (early, late) = (sizes[100..200].iter().max(), sizes[500..].iter().max());
+    let early = sizes[100..200].iter().max();
+    let late = sizes[500..].iter().max();
     assert!(late <= early, "{early:?} things after 200 rounds, {late:?} after 600");
     assert!(late.is_some_and(|size| *size < 2_000), "{late:?}");
 }

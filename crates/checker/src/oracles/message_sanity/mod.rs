@@ -144,15 +144,16 @@ impl MessageSanity {
         seen: Seen<'_>,
         mut report: impl FnMut(Facts, bool),
     ) {
-        let (term, durable) = (facts.term(), node.durable.log.last_index());
+        let term = facts.term();
+        let durable = node.durable.log.last_index();
         if term > node.durable.term && binds(facts) {
             report(
                 Facts::TermNotDurable { to, term, durable_term: node.durable.term },
                 !promises(node, facts),
             );
         }
-        let (leads, has_won) =
-            (node.leader_of == Some(term) && node.leads(), seen.mirror.winner(term) == Some(from));
+        let leads = node.leader_of == Some(term) && node.leads();
+        let has_won = seen.mirror.winner(term) == Some(from);
         let not_leader = || Facts::SenderNotLeader {
             to,
             message: MESSAGE_KINDS[usize::from(facts.kind())].to_string(),

@@ -139,7 +139,8 @@ fn culprit(run: &Run, kind: IllegalMove, a: u16, y: u64) -> u16 {
 pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) -> Run {
     let a = culprit(&run, kind, a, y);
     let node = run.node(a).clone();
-    let (last, term) = (node.log.last_index(), node.term);
+    let last = node.log.last_index();
+    let term = node.term;
     let off = |base: u64| (base + x).saturating_sub(1);
     match kind {
         IllegalMove::Lead => run.role(a, Role::Leader, term + x / 2),
@@ -193,7 +194,8 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
         }
         IllegalMove::Refuse => {
             let term = off(node.durable.term);
-            let (prev_index, conflict_index) = (last + 1, last);
+            let prev_index = last + 1;
+            let conflict_index = last;
             let facts =
                 MessageFacts::AppendEntriesRefused { term, prev_index, conflict_index, conflict_term: None };
             run.send(a, b, facts)
@@ -237,7 +239,8 @@ pub(super) fn go(run: Run, kind: IllegalMove, a: u16, b: u16, x: u64, y: u64) ->
             run.note(a, Note::Members { index: if x == 0 { 0 } else { index }, members })
         }
         IllegalMove::Serve => {
-            let (read, index) = (y, node.commit.saturating_sub(x));
+            let read = y;
+            let index = node.commit.saturating_sub(x);
             run.note(a, Note::ReadAsked { read, kind: ReadKind::ReadIndex })
                 .note(a, Note::ReadReady { read, index })
         }

@@ -128,7 +128,8 @@ impl Plan {
         let mut walk = Walk::new(self.nodes, self.voters);
         for (k, step) in self.moves.iter().enumerate() {
             for (_, rogue) in self.rogues.iter().filter(|(at, _)| at.index(self.moves.len()) == k) {
-                let (a, b) = (rogue.a % self.nodes, rogue.b % self.nodes);
+                let a = rogue.a % self.nodes;
+                let b = rogue.b % self.nodes;
                 walk.go(|run| illegal_moves::go(run, rogue.kind, a, b, rogue.x, rogue.y));
             }
             walk.legal(step);
@@ -180,7 +181,8 @@ impl Walk {
             Some(count) => run.begin(&(0..count.min(nodes)).collect::<Vec<_>>()),
             None => run,
         };
-        let (effects, done) = (BTreeMap::new(), BTreeSet::new());
+        let effects = BTreeMap::new();
+        let done = BTreeSet::new();
         Self { run, candidacies: Vec::new(), effects, done, reads: Vec::new(), committed: 0 }
     }
 
@@ -199,7 +201,8 @@ impl Walk {
 
     fn legal(&mut self, step: &Move<LegalMove>) {
         let nodes = self.run.nodes();
-        let (mut a, b) = (step.a % nodes, step.b % nodes);
+        let mut a = step.a % nodes;
+        let b = step.b % nodes;
         if matches!(
             step.kind,
             LegalMove::Propose
@@ -214,7 +217,8 @@ impl Walk {
             // These are a leader's moves: the chosen node makes them, or the next one that leads.
             a = (a..nodes).chain(0..a).find(|node| self.run.node(*node).leads()).unwrap_or(a);
         }
-        let (from, to) = (self.run.node(a).clone(), self.run.node(b).clone());
+        let from = self.run.node(a).clone();
+        let to = self.run.node(b).clone();
         if matches!(step.kind, LegalMove::Boot) {
             if !from.up {
                 // The move decides how many of the pending writes survive.
@@ -327,9 +331,11 @@ impl Walk {
 
     /// Makes a leader send its snapshot, if the follower can use it.
     fn install(&mut self, leader: u16, to: u16, at_once: bool) {
-        let (from, node) = (self.run.node(leader), self.run.node(to));
+        let from = self.run.node(leader);
+        let node = self.run.node(to);
         let Some(facts) = from.snapshot.as_deref().cloned() else { return };
-        let (term, index) = (from.term, facts.index);
+        let term = from.term;
+        let index = facts.index;
         let has_it = node.log.term_at(index) == Some(facts.term);
         if index <= node.commit || has_it || from.durable.snapshot.as_deref() != Some(&facts) {
             return;
@@ -461,7 +467,8 @@ impl Walk {
 
 /// Returns the last index up to which two logs are known to be equal.
 fn shared(from: &NodeState, to: &NodeState) -> Option<u64> {
-    let (low, high) = (from.log.base().max(to.log.base()), from.log.last_index().min(to.log.last_index()));
+    let low = from.log.base().max(to.log.base());
+    let high = from.log.last_index().min(to.log.last_index());
     (low..=high).rfind(|index| from.log.prefix_at(*index) == to.log.prefix_at(*index))
 }
 

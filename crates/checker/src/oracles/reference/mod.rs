@@ -320,7 +320,8 @@ impl Moment<'_> {
     }
 
     fn is_inconsistent(&self, facts: &SnapshotFacts) -> bool {
-        let (world, index) = (self.before, facts.index);
+        let world = self.before;
+        let index = facts.index;
         // If nodes reached different states, which is another violation, the first one counts.
         let first = self.past.notes().find_map(|(_, note)| match note {
             Note::Apply { index: i, state, .. } if *i == index => Some(*state),
@@ -443,7 +444,8 @@ impl Moment<'_> {
     }
 
     fn is_bad_commit(&self, node: &Node, index: u64) -> bool {
-        let (world, log) = (self.before, &node.log);
+        let world = self.before;
+        let log = &node.log;
         let done = world.committed.length();
         if index > log.length() || !world.agrees(log, index.min(done)) {
             return true;
@@ -467,7 +469,8 @@ fn places_found(log: &Log, last: u64) -> Vec<(u64, u64, Hash64)> {
 }
 
 fn has_lost_term_or_vote(before: &Node, after: &Node) -> bool {
-    let (old, new) = (&before.disk, &after.disk);
+    let old = &before.disk;
+    let new = &after.disk;
     new.term < old.term || (new.term == old.term && old.vote.is_some() && new.vote != old.vote)
 }
 

@@ -96,9 +96,12 @@ impl Node {
 
     /// Returns what a crash leaves of the node.
     fn after_crash(&self, life: u32) -> Self {
-        let (reported, initial, snapshot_members) =
-            (self.reported.clone(), self.initial.clone(), self.snapshot_members.clone());
-        let (disk, has_reported, failed) = (self.disk.clone(), self.has_reported, self.failed);
+        let reported = self.reported.clone();
+        let initial = self.initial.clone();
+        let snapshot_members = self.snapshot_members.clone();
+        let disk = self.disk.clone();
+        let has_reported = self.has_reported;
+        let failed = self.failed;
         let found = self.repair.iter().flat_map(|(_, found)| found);
         let writes = found.chain(&self.writes).cloned().collect();
         Self {

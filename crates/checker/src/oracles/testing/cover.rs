@@ -46,7 +46,8 @@ impl Run {
         let term = self.node(node).term;
         let name = format!("{members:?}");
         let mut run = self.append(node, term, &name);
-        let (index, prefix) = (run.node(node).log.last_index(), run.node(node).log.last_prefix());
+        let index = run.node(node).log.last_index();
+        let prefix = run.node(node).log.last_prefix();
         run.configurations.push((index, prefix, members.clone()));
         run.note(node, Note::Members { index, members: Box::new(members) })
     }
@@ -54,8 +55,10 @@ impl Run {
     /// Takes a snapshot of what the node has applied.
     pub fn snapshot(self, node: u16) -> Self {
         let of = self.node(node);
-        let (index, state) = (of.applied, of.state);
-        let (term, log) = (of.log.term_at(index).unwrap_or(0), of.log.prefix_at(index).unwrap_or_default());
+        let index = of.applied;
+        let state = of.state;
+        let term = of.log.term_at(index).unwrap_or(0);
+        let log = of.log.prefix_at(index).unwrap_or_default();
         let members =
             self.members_in(node, index).map_or_else(|| (*of.members).clone(), |(_, members)| members);
         self.takes(node, SnapshotFacts { index, term, log, state, members })

@@ -102,7 +102,8 @@ impl Run {
 
     pub fn send(self, from: u16, to: u16, facts: MessageFacts) -> Self {
         let kind = facts.kind();
-        let (from, to) = (ProcessId(from), ProcessId(to));
+        let from = ProcessId(from);
+        let to = ProcessId(to);
         let id = MessageId { from, to, kind, copy: 0, ordinal: 0, epoch: facts.term() };
         self.record(Record::Sent { id, facts, bytes: 100 })
     }
@@ -135,7 +136,8 @@ impl Run {
 
     fn find_keeping(self, node: u16, kept: usize) -> Self {
         let disk = self.node(node).disk_after(kept);
-        let (last, hash) = (disk.log.last_index(), disk.log.last_prefix());
+        let last = disk.log.last_index();
+        let hash = disk.log.last_prefix();
         let snapshot = disk.snapshot.as_deref().cloned();
         let base = disk.log.base();
         let run = if base > 0 { self.note(node, Note::RecoveredBase { base }) } else { self };
@@ -307,7 +309,9 @@ impl Run {
     fn apply_next(self, node: u16, effect: Effect) -> Self {
         let index = self.node(node).applied + 1;
         let cell = *self.node(node).log.get(index).unwrap();
-        let (term, command, state) = (cell.term, cell.command, cell.prefix);
+        let term = cell.term;
+        let command = cell.command;
+        let state = cell.prefix;
         self.note(node, Note::Apply { index, term, command, state, effect })
     }
 }
@@ -364,13 +368,15 @@ impl Run {
     /// Makes a follower copy the leader's log up to `upto`, durably, and confirm it.
     pub fn replicate(self, leader: u16, follower: u16, upto: u64) -> Self {
         let run = self.receive(leader, follower, upto).durable(follower).durable(follower);
-        let (term, last) = (run.node(leader).term, upto);
+        let term = run.node(leader).term;
+        let last = upto;
         run.send(follower, leader, accepted(term, last))
     }
 
     /// Does the same in memory, without sending a confirmation.
     pub fn receive(self, leader: u16, follower: u16, upto: u64) -> Self {
-        let (term, leaders) = (self.node(leader).term, self.node(leader).log.clone());
+        let term = self.node(leader).term;
+        let leaders = self.node(leader).log.clone();
         let commit = self.node(leader).commit;
         let mut run = self.send(leader, follower, heartbeat(term, commit)).follows(follower, term);
         if run.node(follower).durable.term < term {

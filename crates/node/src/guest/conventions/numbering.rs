@@ -27,8 +27,8 @@ struct Shift {
 
 impl Numbering {
     pub(super) fn new(node: &Declaration, nodes: u16) -> Self {
-        let (ids, indexes) =
-            (node.follows(Convention::IdsFromOne).into(), node.follows(Convention::FoundingEntry).into());
+        let ids = node.follows(Convention::IdsFromOne).into();
+        let indexes = node.follows(Convention::FoundingEntry).into();
         Self {
             to_node: Shift { ids, indexes, nodes },
             to_host: Shift { ids: -ids, indexes: -indexes, nodes },
@@ -48,7 +48,8 @@ impl Numbering {
         if self.is_same() {
             return Cow::Borrowed(start);
         }
-        let (shift, mut own) = (self.to_node, start.clone());
+        let shift = self.to_node;
+        let mut own = start.clone();
         let founders = shift.configuration(&Arc::new(own.configuration));
         (own.id, own.configuration) = (shift.id(own.id), (*founders).clone());
         own.entry_fields =

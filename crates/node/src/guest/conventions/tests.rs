@@ -62,7 +62,8 @@ impl Rig {
     }
 
     fn from(conventions: &[Convention], react: React, start: &Start, life: u32) -> Self {
-        let (seen, mut host) = (Seen::default(), Actions::default());
+        let seen = Seen::default();
+        let mut host = Actions::default();
         let node = Declaration::new("probe", "1")
             .with_features([Feature::Reads, Feature::Snapshots, Feature::ConfigurationChanges])
             .with_conventions(conventions.iter().copied());
@@ -422,7 +423,8 @@ fn the_fields_of_an_entry_last_as_long_as_the_entry() {
         }
         _ => out.push(write(3, &[command("d")])),
     };
-    let (mut rig, mut start) = (Rig::new(&[], react), first_start());
+    let mut rig = Rig::new(&[], react);
+    let mut start = first_start();
     for (event, expected) in [(Event::Campaign, &[1_u64, 2, 3][..]), (Event::Timer(Timer::Batch), &[1, 2])] {
         for action in rig.handle(event) {
             match action {

@@ -83,7 +83,8 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String>
         }
     };
     for setting in field(9).items() {
-        let (name, values) = (setting.at(&[0]).text(), texts(setting.at(&[1])));
+        let name = setting.at(&[0]).text();
+        let values = texts(setting.at(&[1]));
         if values.is_empty() {
             return Err(format!("the setting `{}` has no values", escaped(&name)));
         }
@@ -115,12 +116,14 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String>
     if declaration.name() == BUILTIN {
         return Err(format!("the name `{BUILTIN}` belongs to Seaworthy's own node"));
     }
-    let (shift, has_strict_files) = (field(3).is_true().into(), field(11).number() == 2);
+    let shift = field(3).is_true().into();
+    let has_strict_files = field(11).number() == 2;
     Ok(Implementation::of_program(declaration, Connected { module, methods, shift, shows, has_strict_files }))
 }
 
 fn describe(module: &dyn Module) -> Result<Vec<Output>, Death> {
-    let (mut frames, mut outputs) = (Vec::new(), Vec::new());
+    let mut frames = Vec::new();
+    let mut outputs = Vec::new();
     ToProgram::Describe.write(&mut frames, []);
     module.start(0)?.step(
         Input { now: 0, random: 0, frames: &frames },

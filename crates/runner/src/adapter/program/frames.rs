@@ -122,7 +122,8 @@ impl<'a> FromProgram<'a> {
     /// Reads a frame. `shift` is 1 if the program counts entries from 0, else 0.
     pub(super) fn read(frame: &'a Value<'a>, shift: i64) -> Option<Self> {
         let field = |position: usize| frame.at(&[position]);
-        let (number, index) = (field(1).number(), field(1).shifted(shift));
+        let number = field(1).number();
+        let index = field(1).shifted(shift);
         Some(match field(0).number() {
             0 => Self::Description(field(1)),
             1 => Self::Call {
@@ -160,7 +161,8 @@ impl<'a> FromProgram<'a> {
 impl Stored {
     fn read(meaning: &Value<'_>, shift: i64) -> Option<Self> {
         let field = |position: usize| meaning.at(&[position]);
-        let (term, index) = (field(1).number(), field(1).shifted(shift));
+        let term = field(1).number();
+        let index = field(1).shifted(shift);
         let nodes = |position: usize| {
             let mut nodes = field(position).items().iter().map(node).collect::<Option<Vec<_>>>()?;
             nodes.sort_unstable();

@@ -67,7 +67,9 @@ impl Contents {
 
     fn read_record(&mut self, mut rest: &[u8], shift: i64) -> Option<()> {
         let mut word = || Some(u64::from_le_bytes(rest.split_off(..8)?.try_into().ok()?));
-        let (length, sum, number) = (word()?, word()?, word()?);
+        let length = word()?;
+        let sum = word()?;
+        let number = word()?;
         let frame =
             rest.get(..usize::try_from(length).ok()?).filter(|frame| checksum(number, frame) == sum)?;
         let value = Value::parse(frame)?;
@@ -153,8 +155,8 @@ mod tests {
     use super::*;
 
     fn write(number: u64, key: &str, value: Option<&str>) -> Vec<u8> {
-        let (pair, mut frame) =
-            (Value::list([key.into(), value.map_or(Value::Nil, Value::from)]), Vec::new());
+        let pair = Value::list([key.into(), value.map_or(Value::Nil, Value::from)]);
+        let mut frame = Vec::new();
         Value::list([Value::from(3), Value::from(9), Value::list([pair])]).write(&mut frame);
         record(number, &frame)
     }

@@ -106,7 +106,8 @@ impl ProgramConfig {
 
     /// Writes the frame that starts the node with these contents of its storage.
     pub(super) fn start(&self, stored: &Pairs, out: &mut Vec<u8>) {
-        let (options, founders) = (&self.node.raft.options, self.founders());
+        let options = &self.node.raft.options;
+        let founders = self.founders();
         let numbers = [
             self.node.raft.id.0.into(),
             self.kind.nodes.into(),
@@ -173,7 +174,8 @@ impl NodeKind for ProgramKind {
     }
 
     fn recover(&self, _: Files<'_>, _: Members, known: &NodeState) -> Option<Recovered> {
-        let (log, configuration) = (&known.durable.log, (known.members_index, (*known.members).clone()));
+        let log = &known.durable.log;
+        let configuration = (known.members_index, (*known.members).clone());
         Some(Recovered { configuration, unapplied: Vec::new(), last: (log.last_term(), log.last_index()) })
     }
 }

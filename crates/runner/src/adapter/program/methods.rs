@@ -71,7 +71,8 @@ impl<'a> Fields<'a> {
         let mut all = vec![Field { name: String::new(), path: Path::new(), of }];
         let mut next = 0;
         while let Some(outer) = all.get(next) {
-            let (path, of) = (outer.path.clone(), outer.of);
+            let path = outer.path.clone();
+            let of = outer.of;
             let inner = of.at(&[1]).items().iter().enumerate().filter(|_| of.at(&[0]).number() == STRUCT);
             all.extend(inner.map(|(position, field)| Field {
                 name: field.at(&[0]).text(),
@@ -193,8 +194,10 @@ impl Method {
     /// A description has the name, and the types of the arguments and of the reply.
     fn new(description: &Value<'_>) -> Self {
         let name = description.at(&[0]).text();
-        let (asked, reply) = (Fields::of(description.at(&[1])), Fields::of(description.at(&[2])));
-        let (word, entries) = (plain(&name), asked.find(LIST, ENTRIES));
+        let asked = Fields::of(description.at(&[1]));
+        let reply = Fields::of(description.at(&[2]));
+        let word = plain(&name);
+        let entries = asked.find(LIST, ENTRIES);
         let entry = entries.map(|field| Fields::of(field.of.at(&[1])));
         let has = |names| asked.find(NUMBER, names).is_some();
         let is_named_vote = word.contains("vote") && !word.contains("prevote");
@@ -276,11 +279,13 @@ impl Method {
     /// Returns what a call says. `shift` is 1 if the program counts entries from 0, else 0.
     pub(super) fn call(&self, arguments: &Value<'_>, shift: i64) -> Said {
         let get = |path: &Option<Path>| field(arguments, path);
-        let (term, entries) = (get(&self.term).number(), get(&self.entries).items());
+        let term = get(&self.term).number();
+        let entries = get(&self.entries).items();
         // A log that counts from 1 may begin with a placeholder at index 0.
         let is_before_start = matches!(get(&self.position.0), Value::Number(index) if *index < -shift);
         let entries = entries.get(usize::from(is_before_start)..).unwrap_or_default();
-        let (index, its_term) = (get(&self.position.0).shifted(shift), get(&self.position.1).number());
+        let index = get(&self.position.0).shifted(shift);
+        let its_term = get(&self.position.1).number();
         let facts = match self.kind {
             Kind::Vote if !get(&self.is_pre_vote).is_true() => {
                 let transfer = get(&self.is_transfer).is_true();
@@ -310,7 +315,8 @@ impl Method {
     /// Returns what the reply to a call says. A reply that agrees is in the term of the call, whatever its own field says.
     pub(super) fn reply(&self, call: MessageFacts, reply: &Value<'_>, shift: i64) -> MessageFacts {
         let get = |path: &Option<Path>| field(reply, path);
-        let (own, agrees) = (get(&self.reply_term).number(), get(&self.is_granted).is_true());
+        let own = get(&self.reply_term).number();
+        let agrees = get(&self.is_granted).is_true();
         let term = if agrees { call.term() } else { own };
         match call {
             MessageFacts::RequestVote { .. } => MessageFacts::RequestVoteResponse { term, granted: agrees },

@@ -223,7 +223,9 @@ impl ProgramProcess {
         // Keyed by the time, so that the program draws the same after an earlier event is removed.
         let random = fx.draw(RANDOM, self.now ^ self.steps.reverse_bits(), u64::MAX);
         self.steps += 1;
-        let (id, true_time, mut outputs) = (fx.id(), fx.now().nanos(), Vec::new());
+        let id = fx.id();
+        let true_time = fx.now().nanos();
+        let mut outputs = Vec::new();
         let stalls = fx.notebook::<Notebook>().stalls(id);
         stalls.set_time(true_time);
         let result = self.instance.get().step(
@@ -263,11 +265,13 @@ impl ProgramProcess {
     }
 
     fn act(&mut self, bytes: &[u8], fx: Fx<'_, '_>) {
-        let (value, shift) = (Value::parse(bytes), self.config.kind.program.shift);
+        let value = Value::parse(bytes);
+        let shift = self.config.kind.program.shift;
         let Some(frame) = value.as_ref().and_then(|value| FromProgram::read(value, shift)) else {
             invalid("a frame cannot be read, or names a node that cannot exist", fx)
         };
-        let (before, leader_term) = (self.machine.state(), self.calls.leader_term());
+        let before = self.machine.state();
+        let leader_term = self.calls.leader_term();
         match frame {
             FromProgram::Description(_) => {}
             FromProgram::Call { number, to, method, after, arguments } => {
@@ -287,7 +291,8 @@ impl ProgramProcess {
             }
             FromProgram::Applied { index, command: Some(command), state } => {
                 let (effect, response) = self.machine.apply(index, &command, state);
-                let (hash, after) = (Hash64::of_command(&command), self.machine.state());
+                let hash = Hash64::of_command(&command);
+                let after = self.machine.state();
                 self.hear(fx, |node| node.applies((index, hash), (before, after), effect, leader_term));
                 self.machine.answer(hash, &Answer::Done(response), index, fx);
             }
@@ -302,7 +307,8 @@ impl ProgramProcess {
                 if !self.machine.restore(snapshot, state) {
                     invalid("the node restores a snapshot that no state machine wrote", fx);
                 }
-                let (state, id) = (self.machine.state(), fx.id());
+                let state = self.machine.state();
+                let id = fx.id();
                 let own = known(fx).log.term_at(index);
                 self.hear(fx, |node| node.restores(index, state, leader_term));
                 let has_conflict = own.is_some() && own != known(fx).log.term_at(index);
@@ -435,7 +441,8 @@ impl ProgramProcess {
     /// Runs the program's clock ahead until it asks for votes. Does nothing if the node leads, is no voter, or is blocked.
     pub(super) fn campaign(&mut self, fx: Fx<'_, '_>) {
         self.is_to_campaign = self.is_writing();
-        let (before, longest) = (self.campaigns, self.config.node.raft.options.election_timeout_ns.1);
+        let before = self.campaigns;
+        let longest = self.config.node.raft.options.election_timeout_ns.1;
         let end = self.read_clock(fx).saturating_add(longest.saturating_mul(3));
         while self.campaigns == before && !known(fx).leads() && !fx.has_stopped() && !self.is_writing() {
             let Some(next) = self.timer.filter(|next| *next <= end) else { break };

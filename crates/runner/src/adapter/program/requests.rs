@@ -132,7 +132,8 @@ impl ProgramProcess {
     fn read(&mut self, reader: Reader, kind: ReadKind, fx: Fx<'_, '_>) {
         fx.note(Note::ReadAsked { read: self.asked.last + 1, kind });
         if kind == ReadKind::Local {
-            let (number, applied) = (self.asked.add(Open::Read(reader)), known(fx).applied);
+            let number = self.asked.add(Open::Read(reader));
+            let applied = known(fx).applied;
             self.on_read_ready(number, applied, fx);
             self.machine.serve(applied, fx);
         } else {

@@ -102,7 +102,8 @@ impl Script {
     ) -> Self {
         // The simulator ignores fields that the description lacks.
         arguments.extend([Value::List(numbers(reply)), late.into()]);
-        let (arguments, number) = (bytes(&Value::List(arguments)), self.acts.len() as u64 + 1);
+        let arguments = bytes(&Value::List(arguments));
+        let number = self.acts.len() as u64 + 1;
         self.frame(from, [1.into(), number.into(), to.into(), method.into(), 0.into(), arguments[..].into()])
     }
 
@@ -170,7 +171,8 @@ impl Script {
             self.steps.join(",")
         );
         let scenario = Scenario::parse("script.json", &text).expect("the scenario is valid");
-        let (program, mut records) = (self.connect().expect("the program is valid"), Vec::new());
+        let program = self.connect().expect("the program is valid");
+        let mut records = Vec::new();
         let run = Run::new(&scenario).observer(&mut records);
         let run = (0..nodes).fold(run, |run, node| run.implementation(node, program.clone()));
         let outcome = run.run().expect("the program fits the scenario");

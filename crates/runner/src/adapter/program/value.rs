@@ -165,7 +165,8 @@ mod tests {
     fn a_value_is_read_as_it_was_written_and_no_part_of_it_is_one() {
         for seed in 0..500 {
             let mut stream = RandomStream::new(seed, "values", 0);
-            let (value, mut bytes) = (draw(&mut stream, 0), Vec::new());
+            let value = draw(&mut stream, 0);
+            let mut bytes = Vec::new();
             value.write(&mut bytes);
             assert_eq!(Value::parse(&bytes), Some(value));
             let cut = usize::try_from(stream.below(bytes.len() as u64)).unwrap();

@@ -57,7 +57,8 @@ fn nodes_agree_if_term_log_state_and_disk_are_those_of_the_leader() {
     let leadership = Leadership::of(sim, &core, &[], &[]).unwrap();
     assert_eq!(leadership.agrees(sim, 1), Ok(()));
     assert_eq!(leadership.agrees(sim, 2), Err(Pending::Command));
-    let (leader, term) = (leadership.leader, leadership.term);
+    let leader = leadership.leader;
+    let term = leadership.term;
     let state = state_of(sim, leader).state;
     for node in leadership.followers(sim) {
         let other = Hash64::of_command(b"other");

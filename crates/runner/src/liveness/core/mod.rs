@@ -97,7 +97,8 @@ impl Survey {
 
     /// Whether `one` would vote for `other`, as far as logs and priorities decide.
     fn votes_for(&self, one: ProcessId, other: ProcessId) -> bool {
-        let (one, other) = (self.facts(one), self.facts(other));
+        let one = self.facts(one);
+        let other = self.facts(other);
         one.last < other.last || (one.last == other.last && one.priority <= other.priority)
     }
 

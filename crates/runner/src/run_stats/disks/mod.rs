@@ -111,7 +111,8 @@ impl Disks {
             Record::WriteIssued { process, write } => {
                 let Some(disk) = self.disks.get_mut(process.index()) else { return };
                 disk.syncs.push_back((*write, disk.lies));
-                let (is_slow, is_stalled) = (disk.is_slow, disk.is_stalled);
+                let is_slow = disk.is_slow;
+                let is_stalled = disk.is_stalled;
                 self.add(Counted::Slow, u64::from(is_slow));
                 self.add(Counted::Held, u64::from(is_stalled));
             }

@@ -156,7 +156,8 @@ fn of_tagged(parent: &Object<'_>, expected: &[&str]) -> Option<String> {
         ["\"type\": \"info\"", "\"type\": \"invoke\""].contains(&&*entry(property))
     };
     let rest = parent.properties.iter().filter(|other| other.range != tag.range && !is_type(other));
-    let (verb, rest) = (quoted(word), rest.collect::<Vec<_>>());
+    let verb = quoted(word);
+    let rest = rest.collect::<Vec<_>>();
     Some(match rest.as_slice() {
         [] => verb,
         [only] if is_plain(only, word) => {
@@ -168,7 +169,8 @@ fn of_tagged(parent: &Object<'_>, expected: &[&str]) -> Option<String> {
 
 /// Returns JSON to write instead of the value at `site`.
 fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
-    let (value, key) = (site.last().value, site.key().unwrap_or_default());
+    let value = site.last().value;
+    let key = site.key().unwrap_or_default();
     if let Clue::Missing(field) = flaw.clue {
         return completed(site, field).into_iter().collect();
     }

@@ -136,7 +136,8 @@ impl<'r> Advisor<'r> {
     /// Fixes the step or the field around `flaw`, one of `count`, and returns the help with it.
     fn fixed_line(&mut self, text: &str, flaw: &Flaw, mut count: usize) -> Option<String> {
         let mut unit = site::unit(text, &flaw.range)?;
-        let (mut text, mut flaw) = (text.to_owned(), flaw.clone());
+        let mut text = text.to_owned();
+        let mut flaw = flaw.clone();
         // A list of steps lacks the other fields of a scenario.
         let mut adds_values = text.trim_start().starts_with('[');
         for _ in 0..FIXES_MAX {
@@ -146,7 +147,8 @@ impl<'r> Advisor<'r> {
             };
             let fixes = fixes::of(&text, &flaw);
             let fixed = fixes.into_iter().find_map(|edit| self.reread(&text, edit).filter(helps))?;
-            let (old, new) = (&fixed.edit.range, fixed.edit.new_range());
+            let old = &fixed.edit.range;
+            let new = fixed.edit.new_range();
             unit = unit.start.min(old.start)..unit.end.max(old.end) + new.len() - old.len();
             let Some(next) = fixed.flaws.iter().find(|flaw| unit.contains(&flaw.range.start)) else {
                 let verb = if adds_values { "for example" } else { "write" };

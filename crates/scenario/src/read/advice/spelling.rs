@@ -97,7 +97,8 @@ pub(super) fn of(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<Edit> {
     let value = site.last().value;
     let mut spellings = match value {
         Value::StringLit(literal) => {
-            let (source, lower) = (&*literal.value, literal.value.to_lowercase());
+            let source = &*literal.value;
+            let lower = literal.value.to_lowercase();
             vec![
                 words::same(source, expected).map(quoted),
                 (source.parse::<u64>().is_ok() || lower == "true" || lower == "false").then_some(lower),

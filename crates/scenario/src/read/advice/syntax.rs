@@ -8,7 +8,8 @@ use crate::read::{Flaw, Stage};
 pub(super) fn line(text: &str, flaw: &Flaw) -> Option<String> {
     parse(text)?;
     let range = line_around(text, &flaw.range);
-    let (line, after) = (text[range.clone()].trim_end_matches(','), text[range.end..].trim_start());
+    let line = text[range.clone()].trim_end_matches(',');
+    let after = text[range.end..].trim_start();
     // What the line leaves open is closed for reading, and opened again.
     let closed = ["", "]", "}", "}]", "]}", "]}]"].iter().find_map(|closing| {
         let whole = format!("{line}{closing}");

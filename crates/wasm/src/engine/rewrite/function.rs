@@ -146,7 +146,8 @@ fn plain_call(code: &[Operator<'_>]) -> Option<(i64, u32)> {
 fn entries(code: &[Operator<'_>], table: &Table) -> (Vec<bool>, bool) {
     let mut is_entry = vec![false; table.last() as usize + 1];
     let mut enter = |segment: u32| is_entry.get_mut(segment as usize).map(|is_entry| *is_entry = true);
-    let (mut nesting, mut repeats) = (Nesting::default(), false);
+    let mut nesting = Nesting::default();
+    let mut repeats = false;
     enter(0);
     for (index, operator) in code.iter().enumerate() {
         if let Some(target) = table.jump(&code[index..]).filter(|target| nesting.label(*target).is_none()) {
@@ -243,7 +244,8 @@ impl Writer<'_> {
 
     /// Copies an instruction, and counts it if it can take long.
     fn counted(&mut self, index: usize) {
-        let (fuel, length) = (self.context.fuel, self.length);
+        let fuel = self.context.fuel;
+        let length = self.length;
         match self.code[..=index] {
             [.., I32Const { value }, MemoryCopy { .. } | MemoryFill { .. }] => {
                 self.count((value >> BYTES_SHIFT).into())
@@ -288,7 +290,9 @@ impl Writer<'_> {
             .br_table(table.segments.iter().map(kept).collect::<Vec<_>>(), kept(&table.last()))
             .end();
 
-        let (mut nesting, mut index, mut on_nil) = (Nesting::default(), first, None);
+        let mut nesting = Nesting::default();
+        let mut index = first;
+        let mut on_nil = None;
         while index < self.code.len() - 1 {
             let code = &self.code[index..];
             let forward = |code| table.jump(code).and_then(|segment| nesting.label(segment));

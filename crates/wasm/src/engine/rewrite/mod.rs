@@ -96,7 +96,8 @@ fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
     let (Some(refuel), true) = (survey.refuel, survey.has_step) else {
         return Err("it was not built with Seaworthy's overlay and its Go module".into());
     };
-    let (mut module, mut copier) = (wasm_encoder::Module::new(), RoundtripReencoder);
+    let mut module = wasm_encoder::Module::new();
+    let mut copier = RoundtripReencoder;
     for payload in payloads {
         match payload {
             Payload::TypeSection(old) => {
@@ -112,8 +113,8 @@ fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
             }
             Payload::MemorySection(old) => {
                 let old = old.into_iter().next().ok_or("it has no memory")??;
-                let (minimum, maximum) =
-                    (old.initial.saturating_add(SPARE as u64 >> 16), SIZE_MAX as u64 >> 16);
+                let minimum = old.initial.saturating_add(SPARE as u64 >> 16);
+                let maximum = SIZE_MAX as u64 >> 16;
                 if minimum > maximum {
                     return Err(
                         format!("its variables need more than {} MiB", (SIZE_MAX - SPARE) >> 20).into()
@@ -153,8 +154,10 @@ fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
 }
 
 fn code(wasm: &[u8], survey: &Survey<'_>, refuel: u32) -> Result<(BranchHints, CodeSection), Error> {
-    let (mut hints, mut code) = (BranchHints::new(), CodeSection::new());
-    let (imports, fuel) = (survey.imports, survey.globals);
+    let mut hints = BranchHints::new();
+    let mut code = CodeSection::new();
+    let imports = survey.imports;
+    let fuel = survey.globals;
     let ask = imports + survey.bodies.len() as u32;
     for ((index, body), signature) in (0..).zip(&survey.bodies).zip(&survey.function_types) {
         let parameters = *survey.parameters.get(*signature as usize).ok_or("a function has no type")?;

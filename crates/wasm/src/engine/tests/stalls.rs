@@ -10,7 +10,8 @@ fn anywhere(nth: u32) -> PlannedStall {
 
 /// Stalls a command at each of its points, and returns their sites.
 fn sites(node: &mut Node, command: &str) -> Vec<Site> {
-    let (mut sites, mut command) = (Vec::new(), command.to_string());
+    let mut sites = Vec::new();
+    let mut command = command.to_string();
     loop {
         node.stalls = Default::default();
         node.stalls.plan(anywhere(1));

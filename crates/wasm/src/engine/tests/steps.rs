@@ -99,7 +99,8 @@ fn a_copy_continues_like_its_original() {
 #[test]
 fn collections_do_not_change_the_order_of_goroutines() {
     let module = load();
-    let (mut tidy, mut untidy) = (Node::of(&module), Node::of(&module));
+    let mut tidy = Node::of(&module);
+    let mut untidy = Node::of(&module);
     untidy.ask("more");
     for random in 0..8 {
         (tidy.random, untidy.random) = (random, random);

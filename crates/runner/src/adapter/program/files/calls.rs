@@ -49,7 +49,9 @@ impl<'a> Call<'a> {
     /// Reads the number of the call, the descriptor, two numbers and two texts.
     pub(in crate::adapter::program) fn read(fields: &[Value<'a>]) -> Option<(u64, Self)> {
         let [call, descriptor, Value::Number(signed), second, text, other] = fields else { return None };
-        let (offset, second, text) = (u64::try_from(*signed).ok(), second.number(), text.bytes());
+        let offset = u64::try_from(*signed).ok();
+        let second = second.number();
+        let text = text.bytes();
         let first = offset.unwrap_or(0);
         let call = match call.number() {
             0 => Self::Close,

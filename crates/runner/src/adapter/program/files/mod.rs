@@ -88,8 +88,8 @@ impl Files {
             matches!(call, Call::Sync) || (matches!(call, Call::Write { .. }) && open.flags.has(Flags::SYNCS))
         });
         if let (Ok((result, _)), Some(&Descriptor { inode, .. })) = (&returned, synced) {
-            let (operation, term) =
-                (self.record(FileAction::Sync, paths::of_inode(fx.tree(), inode), fx), known(fx).term);
+            let operation = self.record(FileAction::Sync, paths::of_inode(fx.tree(), inode), fx);
+            let term = known(fx).term;
             let sync = fx.sync_only(Scope { inode, is_strict: self.is_strict }, term);
             self.syncs.insert(sync, (waiter, *result, operation));
             None
@@ -118,7 +118,8 @@ impl Files {
 
     fn record(&self, action: FileAction, path: String, fx: Fx<'_, '_>) -> FileOperation {
         let operation = FileOperation { number: fx.next_operation(), action, path, at: self.at.clone() };
-        let (id, oldest) = (fx.id(), fx.tree().oldest_pending().unwrap_or(operation.number));
+        let id = fx.id();
+        let oldest = fx.tree().oldest_pending().unwrap_or(operation.number);
         fx.notebook::<Notebook>().file_operations.entry(id).or_default().add(&operation, oldest);
         fx.note(ProgramNote::File(operation.clone()).into());
         operation
@@ -126,7 +127,8 @@ impl Files {
 
     fn change(&mut self, inode: Inode, change: Change, fx: Fx<'_, '_>) -> Result<(), Errno> {
         let tree = fx.tree();
-        let (of_entry, own) = (|entry| paths::of_entry(tree, entry), || paths::of_inode(tree, inode));
+        let of_entry = |entry| paths::of_entry(tree, entry);
+        let own = || paths::of_inode(tree, inode);
         let (action, path) = match &change {
             Change::Create { entry, is_directory: true } => (FileAction::MakeDirectory, of_entry(entry)),
             Change::Create { entry, .. } => (FileAction::Create, of_entry(entry)),
@@ -149,7 +151,8 @@ impl Files {
             fx.begin_read().inspect_err(|_| self.has_failed = true)?;
         }
         let open = self.open.get_mut(&number).ok_or(Errno::BadDescriptor)?;
-        let (inode, tree) = (open.inode, fx.tree());
+        let inode = open.inode;
+        let tree = fx.tree();
         let contents = tree.contents(inode);
         let allows = |flag| if open.flags.has(flag) { Ok(()) } else { Err(Errno::BadDescriptor) };
         match call {
@@ -267,7 +270,8 @@ impl Files {
     }
 
     fn move_file(&mut self, from: Found, to: Found, is_link: bool, fx: Fx<'_, '_>) -> Result<(), Errno> {
-        let (tree, inode) = (fx.tree(), from.existing()?);
+        let tree = fx.tree();
+        let inode = from.existing()?;
         let is_directory = matches!(tree.contents(inode), Contents::Directory(_));
         match to.inode {
             Some(_) if is_link => return Err(Errno::Exists),

@@ -17,7 +17,8 @@ impl Hearing<'_> {
             return;
         }
         self.note(Note::Commit { index });
-        let (log, committed) = (&self.all.cluster.nodes[self.id.index()].log, &mut self.all.committed);
+        let log = &self.all.cluster.nodes[self.id.index()].log;
+        let committed = &mut self.all.committed;
         let last = committed.last_index();
         if log.prefix_at(last) == Some(committed.last_prefix()) {
             log.run(last + 1, index.saturating_sub(last))
@@ -136,7 +137,8 @@ impl Hearing<'_> {
         self.note(Note::Snapshot(self.snapshot_facts(index, state)));
         let floor = self.all.cluster.floor().saturating_sub(OLD_ENTRIES);
         if floor > self.all.committed.base() {
-            let (all, committed) = (&mut self.all.configurations, &mut self.all.committed);
+            let all = &mut self.all.configurations;
+            let committed = &mut self.all.committed;
             all.retain(|(index, term), _| {
                 *index > floor || committed.term_at(*index).is_none_or(|its| its == *term)
             });

@@ -177,7 +177,8 @@ impl Hearing<'_> {
         if disk.log.base() > 0 {
             self.note(Note::RecoveredBase { base: disk.log.base() });
         }
-        let (last_index, last_hash) = (disk.log.last_index(), disk.log.last_prefix());
+        let last_index = disk.log.last_index();
+        let last_hash = disk.log.last_prefix();
         let snapshot = disk.snapshot.map(|facts| Box::new((*facts).clone()));
         self.note(Note::Recovered { term: disk.term, vote: disk.vote, last_index, last_hash, snapshot });
         let (index, members) = self.configuration();
@@ -228,7 +229,8 @@ impl Hearing<'_> {
     /// The node leads `term`, or did. With `is_now`, it still does, unless it is known to be in a later term.
     fn leads(&mut self, term: u64, is_now: bool) {
         self.uses_term(term);
-        let (before, is_now) = (self.node().role, is_now && term >= self.node().term);
+        let before = self.node().role;
+        let is_now = is_now && term >= self.node().term;
         let is_new = !self.other().led.contains(&term);
         if self.node().leader_of == Some(term) || !(is_new || is_now) {
             return;
@@ -266,7 +268,8 @@ impl Hearing<'_> {
 
     /// Makes the log equal to the committed one up to `index`. Returns false if that lacks entries for it.
     fn adopt_committed(&mut self, index: u64) -> bool {
-        let (own, committed) = (&self.node().log, &self.all.committed);
+        let own = &self.node().log;
+        let committed = &self.all.committed;
         if index <= own.base() {
             return true;
         }

@@ -41,7 +41,8 @@ impl Hearing<'_> {
 
     fn has_removed(&mut self, first: u64, last: u64) {
         let covered = self.covered();
-        let (base, end) = (self.node().log.base(), self.node().log.last_index());
+        let base = self.node().log.base();
+        let end = self.node().log.last_index();
         if last >= end && first.max(covered + 1) <= end {
             self.note(Note::Truncate { from: first.max(covered + 1) });
             self.follow_configuration();
