@@ -32,6 +32,7 @@ mod latency;
 mod mark;
 pub mod network;
 mod notebook;
+mod observer;
 mod ordinals;
 mod panics;
 mod pending;
@@ -84,7 +85,7 @@ pub use {
         DiskStatus, Due, EventKind, LinkStatus, PendingEvent, ProcessStatus, Stats, TimerControl, Traffic,
     },
     network::{Fate, MessagePin},
-    record::{DropReason, Interest, PanicReport, RecordKind},
+    record::{DeathKind, DropReason, Interest, PanicReport, RecordKind},
 };
 
 // These are rarely needed.

@@ -3,11 +3,12 @@
 use crate::{Fault, Record};
 
 /// What a mark stands for. Observers decide by this, so that any caption can be reworded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]
 pub enum MarkKind {
     /// A text of the user, as in every [`Record::Marked`].
+    #[default]
     Note,
     /// A step that has no other kind.
     Action,
@@ -74,6 +75,25 @@ impl<F, N> Record<F, N> {
     #[must_use]
     pub fn mark_kind(&self) -> Option<MarkKind> {
         self.mark().map(|(kind, _)| kind)
+    }
+}
+
+/// Writes every mark as `marked`, with a `kind` unless it is a note: scripts find all marks by that name.
+#[cfg(feature = "serde")]
+impl<F: serde::Serialize, N: serde::Serialize> serde::Serialize for Record<F, N> {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        // `remote = "Self"` derives this function, and the one below, without the trait.
+        Self::serialize(self, serializer)
+    }
+}
+
+#[cfg(feature = "serde")]
+impl<'de, F: serde::Deserialize<'de>, N: serde::Deserialize<'de>> serde::Deserialize<'de> for Record<F, N> {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(match Self::deserialize(deserializer)? {
+            Self::Captioned { kind: MarkKind::Note, text } => Self::Marked { text },
+            record => record,
+        })
     }
 }
 

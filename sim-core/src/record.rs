@@ -1,8 +1,10 @@
 //! The records of a run, and the observers that receive them.
 
 pub use crate::mark::{FaultKind, MarkKind};
+pub use crate::network::DropReason;
+pub use crate::observer::{Interest, Observer, RecordKind, Stamp};
+pub use crate::panics::{DeathKind, PanicReport};
 use crate::{Digest, DiskError, Encode, Fault, FileId, MessageId, ProcessId, TimerId, VirtualTime, WriteId};
-pub use crate::{network::DropReason, panics::PanicReport};
 
 /// Something that happened in a run.
 ///
@@ -10,6 +12,7 @@ pub use crate::{network::DropReason, panics::PanicReport};
 /// ([`Process::Note`](crate::Process::Note)).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[cfg_attr(feature = "serde", serde(remote = "Self"))]
 pub enum Record<F, N> {
     /// A process started.
     Booted {
@@ -134,6 +137,7 @@ pub enum Record<F, N> {
     },
     /// The caller added a mark ([`Simulation::mark`](crate::Simulation::mark) or
     /// [`Simulation::caption`](crate::Simulation::caption)).
+    #[cfg_attr(feature = "serde", serde(skip_deserializing))]
     Marked {
         /// The text of the mark.
         text: String,
@@ -165,143 +169,14 @@ pub enum Record<F, N> {
     },
     /// The caller marked a step ([`Simulation::caption_as`](crate::Simulation::caption_as)). For an [`Interest`], this is a
     /// [`RecordKind::Marked`].
+    #[cfg_attr(feature = "serde", serde(rename = "marked"))]
     Captioned {
         /// What the step does.
+        #[cfg_attr(feature = "serde", serde(default))]
         kind: MarkKind,
         /// The caption, which is only for readers.
         text: String,
     },
-}
-
-/// The kinds of [`Record`], for use in an [`Interest`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[repr(u8)]
-#[expect(missing_docs, reason = "each variant is the record of the same name")]
-pub enum RecordKind {
-    Booted,
-    Crashed,
-    Paused,
-    Resumed,
-    Panicked,
-    Sent,
-    Delivered,
-    Dropped,
-    Duplicated,
-    Held,
-    Released,
-    TimerSet,
-    TimerFired,
-    WriteIssued,
-    WriteDurable,
-    Noted,
-    Injected,
-    Marked,
-    WriteFailed,
-    OperationFailed,
-    Declared,
-}
-
-/// The kinds of record that an observer wants to receive. The others cost almost nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Interest(u32);
-
-impl Interest {
-    /// No records.
-    pub const NONE: Self = Self(0);
-    /// All records.
-    pub const ALL: Self = Self(u32::MAX);
-
-    /// Creates a set of these kinds.
-    #[must_use]
-    pub const fn of(kinds: &[RecordKind]) -> Self {
-        let mut bits = 0;
-        let mut k = 0;
-        while k < kinds.len() {
-            bits |= 1 << kinds[k] as u32;
-            k += 1;
-        }
-        Self(bits)
-    }
-
-    /// Returns whether the set contains `kind`.
-    #[inline]
-    #[must_use]
-    pub const fn has(self, kind: RecordKind) -> bool {
-        self.0 & (1 << kind as u32) != 0
-    }
-
-    /// Returns the kinds that are in either set.
-    #[must_use]
-    pub const fn union(self, other: Self) -> Self {
-        Self(self.0 | other.0)
-    }
-}
-
-/// The position of a record in its run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Stamp {
-    /// The number of the record, from 1.
-    pub number: u64,
-    /// The time at which it happened.
-    pub at: VirtualTime,
-}
-
-/// Receives the records of a run as they happen, for example to check invariants or to write a trace. It cannot
-/// affect the run.
-///
-/// `Vec<(Stamp, Record<F, N>)>` is an observer that stores all records, and `()` is one that ignores them. A tuple
-/// combines two observers.
-pub trait Observer<F, N> {
-    /// Returns the kinds of record to receive. The simulation asks once, at the beginning.
-    fn interest(&self) -> Interest {
-        Interest::ALL
-    }
-
-    /// Receives a record.
-    fn observe(&mut self, stamp: Stamp, record: &Record<F, N>);
-}
-
-/// Ignores all records.
-impl<F, N> Observer<F, N> for () {
-    fn interest(&self) -> Interest {
-        Interest::NONE
-    }
-
-    fn observe(&mut self, _: Stamp, _: &Record<F, N>) {}
-}
-
-/// Stores all records.
-impl<F: Clone, N: Clone> Observer<F, N> for Vec<(Stamp, Record<F, N>)> {
-    fn observe(&mut self, stamp: Stamp, record: &Record<F, N>) {
-        self.push((stamp, record.clone()));
-    }
-}
-
-/// Passes each record to both observers.
-impl<F, N, A: Observer<F, N>, B: Observer<F, N>> Observer<F, N> for (A, B) {
-    fn interest(&self) -> Interest {
-        self.0.interest().union(self.1.interest())
-    }
-
-    fn observe(&mut self, stamp: Stamp, record: &Record<F, N>) {
-        let kind = record.kind();
-        if self.0.interest().has(kind) {
-            self.0.observe(stamp, record);
-        }
-        if self.1.interest().has(kind) {
-            self.1.observe(stamp, record);
-        }
-    }
-}
-
-impl<F, N, O: Observer<F, N> + ?Sized> Observer<F, N> for &mut O {
-    fn interest(&self) -> Interest {
-        (**self).interest()
-    }
-
-    fn observe(&mut self, stamp: Stamp, record: &Record<F, N>) {
-        (**self).observe(stamp, record);
-    }
 }
 
 impl<F: Encode, N: Encode> Record<F, N> {

@@ -3,11 +3,12 @@
 use super::{on_node, title};
 use crate::execute::{Outcome, Verdict};
 use crate::fuzz::{Strategy, Warnings};
+use crate::record::DeathKind;
 use crate::record::Recognition;
 use crate::scenario::{Scenario, Seed};
 use crate::text::{escaped, time};
 use crate::view::{self, Records};
-use crate::violation::{Facts, RuleId, Violation};
+use crate::violation::{RuleId, Violation};
 
 /// Returns the verdict of a run and its replay line as text.
 #[must_use]
@@ -102,9 +103,7 @@ fn failure(
     lines.extend(gist(scenario, outcome, violation));
     lines.extend(location.map(|location| format!("  the step is at {location}")));
     lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
-    if outcome.recognition.is_none()
-        && matches!(violation.facts.as_deref(), Some(Facts::Panicked { message, .. }) if message.starts_with("invalid action"))
-    {
+    if outcome.recognition.is_none() && violation.death_kind() == Some(DeathKind::InvalidAction) {
         lines.push("  this is a mistake in the adapter: `seaworthy check-node` says what to change".into());
     }
     let others: Vec<&str> =

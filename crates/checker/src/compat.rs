@@ -90,3 +90,9 @@ pub(crate) mod oracles {
 pub(crate) mod testing {
     pub use crate::oracles::testing::run as story;
 }
+
+/// Finds the kind of a death from its message. `death_phrase` takes the kind.
+#[must_use]
+pub fn death(message: &str, tense: crate::record::wording::Tense) -> String {
+    crate::record::wording::death_phrase(None, message, tense)
+}

@@ -6,12 +6,12 @@
 use crate::affinity;
 use crate::child::{Child, Fault};
 use crate::console::details;
-use crate::loss::{LOSSES_MAX, Loss};
+use crate::loss::{Death, LOSSES_MAX};
 use crate::pipeline::Pipeline;
 use crate::program::{Problem, Program, Worker, lock};
 use crate::wire::{self, Answer, Message, excerpt};
 use seaworthy_node::{Event, Host, MessageFacts, Node, NodeId, Start, Term};
-use sim_core::{Digest, PanicReport};
+use sim_core::{DeathKind, Digest, PanicReport};
 use std::sync::{Arc, Mutex};
 
 /// A node with more bytes of events forgets them, and can no longer be rebuilt.
@@ -39,7 +39,7 @@ pub(crate) struct ProcessNode {
 /// An event without a valid answer.
 struct Failed {
     problem: Problem,
-    loss: Loss,
+    kind: DeathKind,
     /// Whether something else than this node may be the cause.
     is_doubtful: bool,
 }
@@ -48,19 +48,23 @@ impl ProcessNode {
     fn step(&mut self, event: &str, host: &mut impl Host<Message>) {
         let answer = match &self.pipeline {
             // The caller of the pipeline discards a run with this message.
-            Some(pipeline) => pipeline.ask(&self.line(event)).ok_or_else(|| "the pipeline failed".into()),
+            Some(pipeline) => pipeline.ask(&self.line(event)).ok_or_else(|| Death {
+                kind: DeathKind::Disconnected,
+                message: "the pipeline failed".into(),
+            }),
             None => self.ask_once(event),
         };
         match answer.and_then(|(answer, errors)| self.unless_panicked(answer, event, &errors)) {
             Ok(answer) => self.leader = answer.perform(host),
-            Err(message) => {
-                std::panic::resume_unwind(Box::new(PanicReport { message, place: location(event) }))
+            Err(Death { kind, message }) => {
+                let report = PanicReport { message, place: location(event), kind: Some(kind) };
+                std::panic::resume_unwind(Box::new(report))
             }
         }
     }
 
     /// Asks, unless these events have cost a process before. Keeps the event.
-    fn ask_once(&mut self, event: &str) -> Result<(Answer, Vec<u8>), String> {
+    fn ask_once(&mut self, event: &str) -> Result<(Answer, Vec<u8>), Death> {
         self.history.text(event);
         let known = lock(&self.program.losses).get(&self.history.value()).cloned();
         let answer = known.map_or_else(|| self.ask(event), Err)?;
@@ -71,8 +75,8 @@ impl ProcessNode {
         Ok(answer)
     }
 
-    /// Returns the answer to an event and the standard error, or the text of the finding.
-    fn ask(&mut self, event: &str) -> Result<(Answer, Vec<u8>), String> {
+    /// Returns the answer to an event and the standard error, or how the node died.
+    fn ask(&mut self, event: &str) -> Result<(Answer, Vec<u8>), Death> {
         let mut result = self.attempt(event);
         if self.journal.is_some()
             && let Err(Failed { problem: (what, details), is_doubtful: true, .. }) = result
@@ -86,28 +90,30 @@ impl ProcessNode {
                 );
             }
         }
-        result.map_err(|Failed { problem: (what, details), loss, .. }| {
+        result.map_err(|Failed { problem: (message, details), kind, .. }| {
+            let death = Death { kind, message };
+
             // The run ends with the error of the program, so this is no finding.
             if self.program.is_out() {
-                return what;
+                return death;
             }
-            loss.report(&what);
-            self.show(&what, event, &details);
+
+            self.show(&death.message, event, &details);
             let mut losses = lock(&self.program.losses);
             if losses.len() < LOSSES_MAX {
-                losses.insert(self.history.value(), what.clone());
+                losses.insert(self.history.value(), death.clone());
             }
-            what
+            death
         })
     }
 
-    /// Shows the standard error of an event. Returns the answer, or the text of its panic.
-    fn unless_panicked(&self, answer: Answer, event: &str, errors: &[u8]) -> Result<Answer, String> {
+    /// Shows the standard error of an event. Returns the answer, or its panic.
+    fn unless_panicked(&self, answer: Answer, event: &str, errors: &[u8]) -> Result<Answer, Death> {
         if let Some(message) = answer.panic() {
             if !errors.is_empty() {
                 self.show(&format!("panicked: {message}"), event, &details(&[], errors));
             }
-            return Err(message);
+            return Err(Death { kind: DeathKind::Panic, message });
         }
         if !errors.is_empty() {
             lock(&self.program.console).ordinary(&format!("node {}", self.id), errors);
@@ -122,7 +128,7 @@ impl ProcessNode {
             Some(child) => child,
             None => self.program.spawn().map_err(|problem| Failed {
                 problem,
-                loss: Loss::Other,
+                kind: DeathKind::Disconnected,
                 is_doubtful: false,
             })?,
         };
@@ -146,8 +152,9 @@ impl ProcessNode {
                         (line.as_slice(), self.slot == 0 && self.journal.as_deref() == Some(""))
                     }
                 };
-                let loss = if matches!(fault, Fault::Hang) { Loss::Hang } else { Loss::Other };
-                Err(Failed { problem: (fault.message(), details(output, &errors)), loss, is_doubtful })
+                let kind =
+                    if matches!(fault, Fault::Hang) { DeathKind::NoAnswer } else { DeathKind::Disconnected };
+                Err(Failed { problem: (fault.message(), details(output, &errors)), kind, is_doubtful })
             }
         }
     }

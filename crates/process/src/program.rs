@@ -2,6 +2,7 @@
 
 use crate::child::{Child, Fault};
 use crate::console::{Console, details};
+use crate::loss::Death;
 use crate::node::ProcessNode;
 use crate::pipeline::Pipeline;
 use crate::wire::{self, Greeting};
@@ -31,7 +32,7 @@ pub struct Program {
     pub(crate) console: Mutex<Console>,
     /// The findings that cost a process, by the digest of the node's events. A report repeats a run several times, and need not
     /// wait for the same hang again.
-    pub(crate) losses: Mutex<BTreeMap<u64, String>>,
+    pub(crate) losses: Mutex<BTreeMap<u64, Death>>,
     /// The number of lost processes, by cause.
     lost: Mutex<BTreeMap<String, u64>>,
     /// Why no further process can be started.

@@ -1,6 +1,7 @@
 //! What an engine offers: instances of a compiled program that run one step at a time.
 
 use crate::{Frame, Stall, Stalls, Thread};
+use sim_core::DeathKind;
 
 /// A compiled program.
 pub trait Module: Send + Sync {
@@ -78,31 +79,6 @@ pub struct Death {
     pub message: String,
     /// The program's own frames of the thread that was running, innermost first.
     pub stack: Vec<Frame>,
-}
-
-/// How a program ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum DeathKind {
-    /// It has asked to exit.
-    Exit,
-    /// It has panicked with a value of its own.
-    Panic,
-    /// Its runtime has panicked, for example at a send on a closed channel.
-    RuntimeError,
-    /// Its runtime or the simulator has ended it, for example in an endless loop or without memory.
-    Fatal,
-}
-
-impl DeathKind {
-    /// Returns whether a program can choose to end in this way.
-    #[must_use]
-    pub const fn is_on_purpose(self) -> bool {
-        match self {
-            Self::Exit | Self::Panic => true,
-            Self::RuntimeError | Self::Fatal => false,
-        }
-    }
 }
 
 impl Death {

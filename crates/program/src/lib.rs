@@ -7,6 +7,7 @@ mod engine;
 mod site;
 mod stalls;
 
-pub use engine::{Death, DeathKind, Input, Instance, Module, Output};
+pub use engine::{Death, Input, Instance, Module, Output};
+pub use sim_core::DeathKind;
 pub use site::{Frame, Site, Thread};
 pub use stalls::{PlannedStall, RandomStalls, Stall, Stalls};

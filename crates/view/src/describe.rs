@@ -6,7 +6,7 @@ use crate::past::Past;
 use crate::phrase::Phrase;
 use crate::program::is_stall;
 use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT, WAKE};
-use seaworthy_checker::record::wording::{Fields, Tense, death, named_kind, named_processes};
+use seaworthy_checker::record::wording::{Fields, Tense, death_phrase, named_kind, named_processes};
 use seaworthy_checker::record::{Hash64, MessageFacts, Note, Record};
 use seaworthy_text::{columns, inert, quoted, time, width};
 use sim_core::{DropReason, InFlight, MessageId, ProcessId, Span, Stamp, TimerId, VirtualTime, WriteId};
@@ -253,7 +253,7 @@ impl Words {
                 let place = inert(&report.place, self.ascii);
                 // For a child process, the place is "on the event …".
                 let at = if place.starts_with("on ") { "" } else { "at " };
-                format!("{} ({at}{place})", death(&message, Tense::Present))
+                format!("{} ({at}{place})", death_phrase(report.kind, &message, Tense::Present))
             }
             Record::Sent { id, facts, .. } => {
                 let after = format!(": {}", self.facts(facts));

@@ -3,7 +3,10 @@
 //! If panics abort (as on wasm without unwinding), they cannot be caught and end the program. The previous panic hook
 //! still runs then.
 
+mod death;
 mod location;
+
+pub use death::DeathKind;
 
 use std::any::Any;
 use std::cell::Cell;
@@ -19,6 +22,9 @@ pub struct PanicReport {
     pub message: String,
     /// The location, as `file:line:column`.
     pub place: String,
+    /// How the process died. `None` if only the message is known, as in older traces.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "Option::is_none"))]
+    pub kind: Option<DeathKind>,
 }
 
 thread_local! {
@@ -107,7 +113,7 @@ fn report_of(payload: &(dyn Any + Send), place: Option<String>) -> PanicReport {
     }
 
     let place = place.unwrap_or_else(|| UNKNOWN_LOCATION.to_string());
-    PanicReport { message: message_of(payload), place }
+    PanicReport { message: message_of(payload), place, kind: Some(DeathKind::Panic) }
 }
 
 fn message_of(payload: &(dyn Any + Send)) -> String {
@@ -176,7 +182,7 @@ mod tests {
 
     #[test]
     fn a_panic_may_bring_its_own_report() {
-        let report = PanicReport { message: "KeyError".into(), place: "node.py:7".into() };
+        let report = PanicReport { message: "KeyError".into(), place: "node.py:7".into(), kind: None };
         assert_eq!(catch::<()>(|| panic::resume_unwind(Box::new(report.clone()))), Err(report));
     }
 

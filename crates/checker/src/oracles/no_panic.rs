@@ -34,10 +34,7 @@ impl Oracle for NoPanic {
     fn observe(&mut self, stamp: Stamp, record: &Record, _: Seen<'_>, violations: &mut Violations) {
         violations.count_check(Self::PROPERTY);
         if let Record::Panicked { process, report, .. } = record {
-            violations.add(Self::PROPERTY, stamp, *process, || Facts::Panicked {
-                message: report.message.clone(),
-                location: report.place.clone(),
-            });
+            violations.add(Self::PROPERTY, stamp, *process, || Facts::from(&**report));
         }
     }
 }

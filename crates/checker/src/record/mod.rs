@@ -23,6 +23,7 @@ pub use program::{
     FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, Thread, Unsynced,
     UnsyncedOperation,
 };
+pub use sim_core::DeathKind;
 
 use core::fmt;
 use core::str::FromStr;

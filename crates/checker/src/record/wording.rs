@@ -1,9 +1,13 @@
 //! The words for nodes, messages and calls, which all output shares.
 
+#[doc(hidden)]
+pub use crate::compat::death;
+
 use crate::record::{Action, Bytes, Call, MESSAGE_KINDS, MessageFacts, Outcome, ReadKind, Reply};
 use crate::violation::node_list;
+use crate::violation::old_texts;
 use seaworthy_text::{inert, quoted, short};
-use sim_core::ProcessId;
+use sim_core::{DeathKind, ProcessId};
 
 /// The most items that a list spells out.
 const LISTED_MAX: usize = 7;
@@ -29,27 +33,37 @@ pub enum Tense {
     Past,
 }
 
-/// How the message of a program begins if its end is no panic, and the words for that in each [`Tense`].
-const DEATHS: [(&str, [&str; 2]); 5] = [
-    ("fatal error: ", ["dies of a fatal error: ", "died of a fatal error: "]),
-    ("exit with status ", ["exits with status ", "exited with status "]),
-    ("endless or busy loop: ", ["hangs in an endless or busy loop: ", "hung in an endless or busy loop: "]),
-    ("out of memory: ", ["runs out of memory: ", "ran out of memory: "]),
-    ("panic: the tester ", ["fails the lab's tester, which ", "failed the lab's tester, which "]),
-];
-
-/// Returns whether a process that ends with this message has panicked.
-pub(crate) fn is_panic(message: &str) -> bool {
-    !DEATHS.iter().any(|(start, _)| message.starts_with(start))
+/// Returns the label that begins the message of a death, and the words that replace it in each [`Tense`].
+/// `None` if reports call such a death a panic.
+const fn death_words(kind: DeathKind) -> Option<(&'static str, [&'static str; 2])> {
+    Some(match kind {
+        DeathKind::Fatal => ("fatal error: ", ["dies of a fatal error: ", "died of a fatal error: "]),
+        DeathKind::Exit => ("exit with status ", ["exits with status ", "exited with status "]),
+        DeathKind::Hang => (
+            "endless or busy loop: ",
+            ["hangs in an endless or busy loop: ", "hung in an endless or busy loop: "],
+        ),
+        DeathKind::OutOfMemory => ("out of memory: ", ["runs out of memory: ", "ran out of memory: "]),
+        DeathKind::FailedTester => {
+            ("panic: the tester ", ["fails the lab's tester, which ", "failed the lab's tester, which "])
+        }
+        _ => return None,
+    })
 }
 
-/// Says how a process ends with this message, after its name.
+/// Returns whether reports call such a death a panic.
+pub(crate) const fn is_panic(kind: DeathKind) -> bool {
+    death_words(kind).is_none()
+}
+
+/// Says how a process dies, after its name. `kind` is `None` for a death in an older file.
 #[must_use]
-pub fn death(message: &str, tense: Tense) -> String {
-    let other = DEATHS.iter().find_map(|(start, verbs)| Some((*verbs, message.strip_prefix(start)?)));
-    let (verbs, rest) = other
-        .unwrap_or_else(|| (["panics: ", "panicked: "], message.strip_prefix("panic: ").unwrap_or(message)));
-    [verbs[tense as usize], rest].concat()
+pub fn death_phrase(kind: Option<DeathKind>, message: &str, tense: Tense) -> String {
+    let kind = kind.unwrap_or_else(|| old_texts::death_kind(message));
+    let (label, verbs) = death_words(kind).unwrap_or(("panic: ", ["panics: ", "panicked: "]));
+    let detail = message.strip_prefix(label).unwrap_or(message);
+
+    [verbs[tense as usize], detail].concat()
 }
 
 /// Like [`node_list`], but counts the rest of a long list.

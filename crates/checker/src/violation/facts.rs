@@ -13,7 +13,7 @@ use crate::record::{Effect, Hash64, ReadKind};
 use core::fmt;
 use core::str::FromStr;
 use serde::{Deserialize, Serialize};
-use sim_core::{ProcessId, Span, VirtualTime};
+use sim_core::{DeathKind, PanicReport, ProcessId, Span, VirtualTime};
 
 macro_rules! rules {
     ($($property:ident {
@@ -276,8 +276,8 @@ rules! {
         InvalidHistory "invalid_history" Safety { error: String }
     }
     NoPanic {
-        /// The node panicked with this `message` at this `location`.
-        Panicked "panicked" Liveness { message: String, location: String }
+        /// The node died with this `message` at this `location`. `death` says how.
+        Panicked "panicked" Liveness { message: String, location: String, death: Option<DeathKind> }
     }
     Convergence {
         /// The healed cluster did not reach a `goal` `within` this time. `obstacle` describes what was missing.
@@ -363,6 +363,12 @@ rules! {
     }
 }
 
+impl From<&PanicReport> for Facts {
+    fn from(report: &PanicReport) -> Self {
+        Self::Panicked { message: report.message.clone(), location: report.place.clone(), death: report.kind }
+    }
+}
+
 impl Facts {
     /// Returns the facts without the explanations that neither a signature nor a replay depends on.
     pub(super) fn without_prose(&self) -> Self {
@@ -384,6 +390,7 @@ impl Facts {
             Self::NotLinearizable { operations, applied, .. } => {
                 (*operations, *applied) = (String::new(), None)
             }
+            Self::Panicked { death, .. } => *death = None,
             Self::Undecided { applied, .. } => *applied = None,
             Self::InvalidHistory { error: text } | Self::NoProgress { obstacle: text, .. } => text.clear(),
             // The format of a number or a time may change.

@@ -2,7 +2,7 @@
 
 use super::signature::{Kind, word};
 use super::{Facts, Goal, Mark, RuleId, Violation, first_line};
-use crate::record::wording::{Tense, death, is_panic};
+use crate::record::wording::{Tense, death_phrase, is_panic};
 
 const ONE_VOTE: &str = "A node votes for at most one candidate in a term, also after a restart (Raft §5.2).";
 const RECOVERY: &str = "A node restarts with everything that was durable on its disk (Raft Figure 2).";
@@ -172,8 +172,9 @@ impl Violation {
         let kind = self.kind();
         match (kind.as_ref().map(|kind| (kind.rule, wording(kind).0)), self.facts.as_deref()) {
             // Only its message says what a panic is about.
-            (Some(_), Some(Facts::Panicked { message, location })) => {
-                let line = first_line(&format!("{subject} {} ({location})", death(message, Tense::Past)));
+            (Some(_), Some(Facts::Panicked { message, location, death })) => {
+                let died = death_phrase(*death, message, Tense::Past);
+                let line = first_line(&format!("{subject} {died} ({location})"));
                 line.trim_end_matches(':').to_string()
             }
             (None | Some((RuleId::Panicked, _)), _) => {
@@ -189,9 +190,7 @@ impl Violation {
     /// Returns the rule that was broken, with its source. Of the rules of the property, it is the one for this node's role.
     #[must_use]
     pub fn rule(&self) -> &'static str {
-        if let Some(Facts::Panicked { message, .. }) = self.facts.as_deref()
-            && !is_panic(message)
-        {
+        if self.death_kind().is_some_and(|kind| !is_panic(kind)) {
             return "No process dies, exits, loops for ever or runs out of memory.";
         }
         let rule = self.kind().map(|kind| wording(&kind).1).filter(|rule| !rule.is_empty());

@@ -33,7 +33,7 @@
 mod facts;
 mod headline;
 mod necessity;
-mod old_texts;
+pub(crate) mod old_texts;
 mod parts;
 mod phrases;
 mod property;
@@ -54,7 +54,7 @@ pub use signature::Signature;
 
 use serde::{Deserialize, Serialize};
 use signature::Kind;
-use sim_core::{ProcessId, Stamp, VirtualTime};
+use sim_core::{DeathKind, ProcessId, Stamp, VirtualTime};
 
 /// A violation of a property.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -123,6 +123,13 @@ impl Violation {
     #[must_use]
     pub fn signature(&self) -> Signature {
         self.kind().map_or_else(|| Signature::new(old_texts::signature(self)), |kind| kind.signature())
+    }
+
+    /// Returns how the node died, if the violation is its death.
+    #[must_use]
+    pub fn death_kind(&self) -> Option<DeathKind> {
+        let Facts::Panicked { message, death, .. } = self.facts.as_deref()? else { return None };
+        Some(death.unwrap_or_else(|| old_texts::death_kind(message)))
     }
 
     /// Returns whether a step did not get what it expects. Such a failure depends on the steps as they are written.

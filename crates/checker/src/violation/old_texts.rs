@@ -6,6 +6,7 @@
 use super::signature::{Kind, without_numbers};
 use super::{Property, RuleId, Violation};
 use crate::record::Note;
+use sim_core::DeathKind;
 
 impl Note {
     /// The prefix of the reason in [`Note::StorageFailed`] with which older traces record [`Note::InvalidSnapshot`].
@@ -237,4 +238,19 @@ fn matches<'a>(pattern: &str, text: &'a str) -> Option<(Vec<&'a str>, Vec<&'a st
         }
     }
     rest.is_empty().then_some((words, quoted))
+}
+
+/// Returns the kind of a death of which a file has only the message.
+pub(crate) fn death_kind(message: &str) -> DeathKind {
+    const PREFIXES: [(&str, DeathKind); 6] = [
+        ("fatal error: ", DeathKind::Fatal),
+        ("exit with status ", DeathKind::Exit),
+        ("endless or busy loop: ", DeathKind::Hang),
+        ("out of memory: ", DeathKind::OutOfMemory),
+        ("invalid action: ", DeathKind::InvalidAction),
+        ("panic: the tester ", DeathKind::FailedTester),
+    ];
+
+    let found = PREFIXES.iter().find(|(prefix, _)| message.starts_with(prefix));
+    found.map_or(DeathKind::Panic, |(_, kind)| *kind)
 }

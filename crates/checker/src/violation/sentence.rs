@@ -6,7 +6,7 @@ use super::{
     Data, DiskVote, Facts, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Property, Quorum,
     Response, SecondLeader, SnapshotSource, Violation, duration, node_list,
 };
-use crate::record::wording::{Tense, death};
+use crate::record::wording::{Tense, death_phrase};
 use crate::record::{Effect, ReadKind};
 use seaworthy_text::time;
 use sim_core::ProcessId;
@@ -233,7 +233,8 @@ impl Facts {
                 text.clone(),
             Undecided { steps, .. } => format!("undecided after {steps} steps: neither a pass nor a violation"),
 
-            Panicked { message, location } => format!("{node} {} ({location})", death(message, Tense::Past)),
+            Panicked { message, location, death } =>
+                format!("{node} {} ({location})", death_phrase(*death, message, Tense::Past)),
 
             NoProgress { goal, within, obstacle } => {
                 let failed = match goal {

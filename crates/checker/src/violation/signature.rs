@@ -177,7 +177,7 @@ fn words(facts: &Facts) -> Vec<String> {
 
 fn quoted(facts: &Facts) -> String {
     match facts {
-        Facts::Panicked { message, location } => format!("{message} ({location})"),
+        Facts::Panicked { message, location, .. } => format!("{message} ({location})"),
         Facts::AssertFailed { predicate: first, reason: second, .. }
         | Facts::UntilTimedOut { predicate: first, reason: second, .. }
         | Facts::AlwaysFailed { predicate: first, reason: second, .. }

@@ -5,6 +5,7 @@ use crate::{
     Action, Configuration, EntryKind, Envelope, LogIndex, MessageFacts, NodeId, Refusal, Report, Snapshot,
     Start, Timer, Write,
 };
+use seaworthy_checker::record::DeathKind;
 
 /// The most starts of a timer in a row with a delay far below the heartbeat interval. Such a run would seem to hang.
 const SHORT_DELAYS_MAX: u32 = 100;
@@ -16,7 +17,7 @@ const IDS_HINT: &str = " (if its ids start at 1, declare the convention `ids_fro
 #[cold]
 #[track_caller]
 pub(super) fn invalid(what: &str) -> ! {
-    panic!("invalid action: the node {what}");
+    DeathKind::InvalidAction.raise(format!("invalid action: the node {what}"))
 }
 
 /// What the checks must remember.

@@ -210,10 +210,9 @@ impl Node for Guest {
             Phase::Repairing(_) => None,
             Phase::Running(node) => node.leader().inspect(|leader| {
                 let last = self.settings.nodes - 1;
-                assert!(
-                    leader.0 <= last,
-                    "invalid action: the node names the leader {leader}, but the last node is {last}"
-                );
+                if leader.0 > last {
+                    contract::invalid(&format!("names the leader {leader}, but the last node is {last}"));
+                }
             }),
         }
     }

@@ -12,7 +12,7 @@ use seaworthy_node::{
     Durable, Entry, Host, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Role,
     Snapshot, Term, TimeoutRange, Timer, Write,
 };
-use sim_core::{DiskView, Effects, Span, TimerId};
+use sim_core::{DeathKind, DiskView, Effects, Span, TimerId};
 use std::sync::Arc;
 
 /// A server without its Raft node.
@@ -259,9 +259,9 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
                 notes::rare(self.fx, Note::Installed(Box::new(facts)));
                 self.server.service.install(contents, self.fx);
             }
-            Err(what) if self.server.is_guest => {
-                panic!("invalid action: the node installs a snapshot that no state machine wrote: {what}")
-            }
+            Err(what) if self.server.is_guest => DeathKind::InvalidAction.raise(format!(
+                "invalid action: the node installs a snapshot that no state machine wrote: {what}"
+            )),
             Err(what) => {
                 notes::rare(self.fx, Note::InvalidSnapshot { what: what.into() });
                 self.fx.stop();

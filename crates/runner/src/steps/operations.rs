@@ -101,9 +101,7 @@ impl Executor<'_> {
         // The state machine of a test runs here, outside its node.
         let founded =
             sim_core::catch_panic(|| kind.founding_state(files, node, empty, replicas.as_deref_mut()));
-        let founded = founded.map_err(|panic| {
-            self.driver.failed(Some(node), Facts::Panicked { message: panic.message, location: panic.place })
-        })?;
+        let founded = founded.map_err(|panic| self.driver.failed(Some(node), Facts::from(&panic)))?;
         let Some((old, new)) = kind.contents(files).zip(founded) else {
             return Err(self
                 .driver

@@ -8,7 +8,7 @@ use crate::program::{is_bookkeeping, note_in};
 use crate::records::Records;
 use core::mem::{Discriminant, discriminant};
 use seaworthy_checker::record::timers::{HEARTBEAT, WAKE};
-use seaworthy_checker::record::wording::{Tense, death};
+use seaworthy_checker::record::wording::{Tense, death_phrase};
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, Role};
 use seaworthy_text::inert;
 use sim_core::record::MarkKind;
@@ -226,7 +226,7 @@ pub(super) fn describe(
         }
         Record::Crashed { process, .. } => begin(format!("{} crashes", name(process)), None, true),
         Record::Panicked { process, report, .. } => {
-            let death = death(&inert(&report.message, words.ascii), Tense::Present);
+            let death = death_phrase(report.kind, &inert(&report.message, words.ascii), Tense::Present);
             begin(format!("{} {death}", name(process)), None, true);
         }
         Record::Paused { process } => begin(format!("{} is paused", name(process)), None, true),

@@ -171,8 +171,10 @@ fn the_text_of_a_program_stays_text() {
     let site = Site { call: hostile.into(), is_after: true, frames: frames.clone() };
     trace.stall(1, site.clone(), 1).does(1, ProgramNote::Continued(site));
     trace.does(1, ProgramNote::Stack(frames.clone())).panic(1, hostile);
-    let violation =
-        trace.violates(Some(1), Facts::Panicked { message: "boom".into(), location: "a.go:1".into() });
+    let violation = trace.violates(
+        Some(1),
+        Facts::Panicked { message: "boom".into(), location: "a.go:1".into(), death: None },
+    );
     let threads = ["Lock", hostile].map(|call| Thread { waits_in: call.into(), frames: frames.clone() });
     trace.does(2, ProgramNote::Threads(threads.into()));
     for (name, text) in views(&trace, &violation) {
@@ -197,8 +199,10 @@ fn each_kind_of_end_has_its_own_verb_and_its_stack() {
     ] {
         let mut trace = Trace::of_programs();
         trace.wake(5, 1).does(1, ProgramNote::Stack(frames(&[12, 3]))).panic(1, message);
-        let violation = trace
-            .violates(Some(1), Facts::Panicked { message: message.into(), location: "raft.go:12".into() });
+        let violation = trace.violates(
+            Some(1),
+            Facts::Panicked { message: message.into(), location: "raft.go:12".into(), death: None },
+        );
         let text = trace.records().narrative(Some(&violation));
         assert!(
             text.contains(&format!("node 1 {now}")) && text.contains(&format!("Node 1 {past} (raft.go:12)")),
@@ -281,8 +285,10 @@ fn a_late_message_of_a_former_leader_is_no_election() {
     let mut trace = Trace::of_programs();
     trace.wake(5, 1).role(1, Role::Follower, 5).role(1, Role::Candidate, 5).stall(1, site(9), 9);
     trace.wake(6, 1).role(1, Role::Leader, 2).role(1, Role::Candidate, 5).panic(0, "boom");
-    let violation =
-        trace.violates(Some(0), Facts::Panicked { message: "boom".into(), location: "a.go:1".into() });
+    let violation = trace.violates(
+        Some(0),
+        Facts::Panicked { message: "boom".into(), location: "a.go:1".into(), death: None },
+    );
     for (name, text) in
         views(&trace, &violation).into_iter().filter(|(name, _)| !["chrome", "gist"].contains(name))
     {

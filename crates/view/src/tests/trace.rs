@@ -99,7 +99,8 @@ impl Trace {
     }
 
     pub(crate) fn panic(&mut self, node: u16, message: &str) -> &mut Self {
-        let report = PanicReport { message: message.to_string(), place: "raft.rs:7:1".to_string() };
+        let report =
+            PanicReport { message: message.to_string(), place: "raft.rs:7:1".to_string(), kind: None };
         self.push(Record::Panicked { process: p(node), report: Box::new(report), synced_lost: 0 })
     }
 

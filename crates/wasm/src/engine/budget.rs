@@ -101,7 +101,7 @@ impl Budget {
     fn endless(&self) -> Death {
         let frames = self.loops.values().next().into_iter().flatten();
         Death {
-            kind: DeathKind::Fatal,
+            kind: DeathKind::Hang,
             message: death::ENDLESS_LOOP.into(),
             stack: frames.rev().take(FRAMES_MAX).cloned().collect(),
         }

@@ -21,8 +21,14 @@ pub(super) fn fatal(text: &str, stack: Stack) -> Death {
     // Go has several texts for this, depending on what it needed the memory for.
     if message.starts_with("fatal error: ") && message.contains("out of memory") {
         message = format!("{}: the program needs more than {} MiB", Death::OUT_OF_MEMORY, SIZE_MAX >> 20);
+        return Death { kind: DeathKind::OutOfMemory, message, stack: stack.frames };
     }
     Death { kind: DeathKind::Fatal, message, stack: stack.frames }
+}
+
+/// Returns the death of a program that has used up the time for one step.
+pub(super) fn hang(stack: Stack) -> Death {
+    Death { kind: DeathKind::Hang, ..fatal(ENDLESS_LOOP, stack) }
 }
 
 /// Returns the death by `os.Exit`. A logger's `Fatal` has printed the reason as `last_line`.
@@ -39,7 +45,7 @@ pub(super) fn reported(code: u32, text: &str, stack: Stack) -> Death {
     let kind = match code {
         1 => DeathKind::Panic,
         2 => DeathKind::RuntimeError,
-        _ => DeathKind::Fatal,
+        _ => return fatal(text, stack),
     };
     Death { kind, ..fatal(text, stack) }
 }

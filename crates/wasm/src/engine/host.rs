@@ -122,7 +122,7 @@ fn stop(caller: &mut Caller<'_, Host>, reason: Stop) -> wasmtime::Error {
     host.death = Some(match reason {
         Stop::BadAddress => death::fatal(death::BAD_ADDRESS, stack),
         Stop::Exit(status) => death::exit(status, &host.console.last_line(), stack),
-        Stop::Overdrawn => death::fatal(death::ENDLESS_LOOP, stack),
+        Stop::Overdrawn => death::hang(stack),
         Stop::Death(death) => death,
     });
     wasmtime::Error::msg("the program has died")

@@ -205,8 +205,11 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
             What::Crash => self.crash(at, node),
             What::Panic { text } => {
                 self.forget(node);
-                let report =
-                    PanicReport { message: text.to_string(), place: "reported by the node".to_string() };
+                let report = PanicReport {
+                    message: text.to_string(),
+                    place: "reported by the node".to_string(),
+                    kind: None,
+                };
                 self.emit(at, &Record::Panicked { process: node, report: Box::new(report), synced_lost: 0 });
             }
             What::Role { role, term } => {

@@ -198,8 +198,11 @@ impl Run {
 
     pub fn panic(mut self, node: u16) -> Self {
         self.writes[usize::from(node)].clear();
-        let report =
-            PanicReport { message: "no progress for 3".to_string(), place: "leader.rs:7:1".to_string() };
+        let report = PanicReport {
+            message: "no progress for 3".to_string(),
+            place: "leader.rs:7:1".to_string(),
+            kind: None,
+        };
         self.record(Record::Panicked { process: ProcessId(node), report: Box::new(report), synced_lost: 0 })
     }
 

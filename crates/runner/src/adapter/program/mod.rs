@@ -36,8 +36,8 @@ pub use process::ProgramProcess;
 #[cfg(doc)]
 use seaworthy_program::Module;
 
-use seaworthy_checker::violation::{Facts, Violation};
-use seaworthy_program::{Death, PlannedStall, Stalls};
+use seaworthy_checker::violation::Violation;
+use seaworthy_program::{DeathKind, PlannedStall, Stalls};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 use witness::Witness;
@@ -45,8 +45,7 @@ use witness::Witness;
 /// Returns whether a program has run until it reached its limit of time or memory, which takes long.
 #[must_use]
 pub fn has_run_away(violation: &Violation) -> bool {
-    let Some(Facts::Panicked { message, .. }) = violation.facts.as_deref() else { return false };
-    [Death::ENDLESS_LOOP, Death::OUT_OF_MEMORY].iter().any(|kind| message.starts_with(kind))
+    matches!(violation.death_kind(), Some(DeathKind::Hang | DeathKind::OutOfMemory))
 }
 
 /// What outlasts the crashes of the programs in a run, besides their disks.

@@ -82,17 +82,24 @@ impl fmt::Debug for Running {
 }
 
 /// Ends the process with a panic in the program's code.
-fn die(Death { message, stack, .. }: Death, fx: Fx<'_, '_>) -> ! {
+fn die(Death { kind, message, stack }: Death, fx: Fx<'_, '_>) -> ! {
     let place = stack.first().map_or_else(|| "unknown location".to_string(), ToString::to_string);
     if !stack.is_empty() {
         fx.note(ProgramNote::Stack(stack).into());
     }
-    std::panic::resume_unwind(Box::new(PanicReport { message, place }))
+    std::panic::resume_unwind(Box::new(PanicReport { message, place, kind: Some(kind) }))
 }
 
 /// Ends the process because the program has done what its package `sim` never does.
 fn invalid(what: &str, fx: Fx<'_, '_>) -> ! {
-    die(Death { kind: DeathKind::Fatal, message: format!("invalid action: {what}"), stack: Vec::new() }, fx)
+    die(
+        Death {
+            kind: DeathKind::InvalidAction,
+            message: format!("invalid action: {what}"),
+            stack: Vec::new(),
+        },
+        fx,
+    )
 }
 
 fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
@@ -200,7 +207,7 @@ impl ProgramProcess {
             } else if step == STEPS_MAX {
                 die(
                     Death {
-                        kind: DeathKind::Fatal,
+                        kind: DeathKind::Hang,
                         message: Death::ENDLESS_LOOP.into(),
                         stack: Vec::from_iter(self.files.at.take()),
                     },
