@@ -1,10 +1,11 @@
 //! What an implementation says about itself: its name, its features and conventions, and how it differs from the Raft paper.
 
-use crate::{BUILTIN, Program, Transition};
+use crate::{Abilities, BUILTIN, Program, Recognition, Setting, TimeoutRange, Transition};
 #[cfg(doc)]
 use crate::{Event, Host, Options, Start};
 use core::fmt;
 use core::str::FromStr;
+use seaworthy_checker::violation::Property;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 
@@ -203,6 +204,7 @@ pub struct Declaration {
     features: Vec<Feature>,
     conventions: Vec<Convention>,
     differences: Vec<Difference>,
+    abilities: Abilities,
     program: Option<Program>,
     previous: Option<String>,
 }
@@ -240,6 +242,7 @@ impl Declaration {
             features,
             conventions,
             differences,
+            abilities: Abilities::default(),
             program: None,
             previous: None,
         })
@@ -266,11 +269,19 @@ impl Declaration {
         self
     }
 
-    /// Declares the node to be a whole program.
+    /// Adds what a whole program declares, and sets the abilities that follow from it.
     #[doc(hidden)]
     #[must_use]
     pub fn with_program(self, program: Program) -> Self {
-        Self { program: Some(program), ..self }
+        Self { abilities: program.abilities(), program: Some(program), ..self }
+    }
+
+    /// Changes the abilities.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_abilities(mut self, change: impl FnOnce(&mut Abilities)) -> Self {
+        change(&mut self.abilities);
+        self
     }
 
     /// Returns what a whole program declares, or `None` if the node is a state machine.
@@ -351,5 +362,72 @@ impl Declaration {
     #[must_use]
     pub fn differs(&self, difference: Difference) -> bool {
         self.differences.contains(&difference)
+    }
+}
+
+/// What the runner and the searches ask. Each question has an answer for every node.
+#[doc(hidden)]
+impl Declaration {
+    /// Returns how the node is run.
+    #[must_use]
+    pub const fn abilities(&self) -> Abilities {
+        self.abilities
+    }
+
+    /// Returns what the checks can know about the node, if its records are inferred.
+    #[must_use]
+    pub fn recognition(&self) -> Option<&Recognition> {
+        static EMPTY: Recognition = Recognition { recognised: Vec::new(), unchecked: Vec::new() };
+        let declared = self.program.as_ref().map_or(&EMPTY, |program| &program.recognition);
+        self.abilities.has_inferred_records.then_some(declared)
+    }
+
+    /// Returns whether the node shows enough for a property to be checked.
+    #[must_use]
+    pub fn checks(&self, property: Property) -> bool {
+        !self.abilities.has_inferred_records
+            || self.program.as_ref().is_none_or(|program| program.checks(property))
+    }
+
+    /// Returns its own settings, which scenarios set and the search varies.
+    #[must_use]
+    pub fn settings(&self) -> &[Setting] {
+        self.program.as_ref().map_or(&[], |program| &program.settings)
+    }
+
+    /// Returns the name and description of each of [its own injected bugs](Abilities::owns_bugs).
+    #[must_use]
+    pub fn bugs(&self) -> &[(String, String)] {
+        self.program.as_ref().map_or(&[], |program| &program.bugs)
+    }
+
+    /// Returns its heartbeat interval in nanoseconds and its election timeouts, if no scenario can set them.
+    #[must_use]
+    pub fn fixed_timing(&self) -> Option<(u64, TimeoutRange)> {
+        self.program.as_ref()?.timing
+    }
+
+    /// Returns whether it only elects leaders.
+    #[must_use]
+    pub fn lacks_commands(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.lacks_commands)
+    }
+
+    /// Returns whether it loses its state in a crash.
+    #[must_use]
+    pub fn lacks_persistence(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.lacks_persistence)
+    }
+
+    /// Returns whether it need only survive [the faults that courses assume](Program::has_course_faults).
+    #[must_use]
+    pub fn has_course_faults(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.has_course_faults)
+    }
+
+    /// Returns whether the expectations of scenarios wait as long as a course's tester does.
+    #[must_use]
+    pub fn is_lab(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.is_lab)
     }
 }

@@ -57,6 +57,7 @@
 //! | [`Tampering`] | bugs to inject around your node, to see that the search finds them |
 //! | [`Actions`] | a host that only records, for unit tests and for async code |
 
+mod abilities;
 mod actions;
 mod builtin;
 mod declaration;
@@ -92,6 +93,7 @@ pub use seaworthy_checker::record::MessageFacts;
 // For the runner.
 #[doc(hidden)]
 pub use {
+    abilities::{Abilities, Storage},
     builtin::{Builtin, BuiltinSettings},
     guest::{Guest, GuestSettings},
     implementation::Envelope,

@@ -1,6 +1,6 @@
 //! What a Raft that runs as a whole program declares besides its features.
 
-use crate::TimeoutRange;
+use crate::{Abilities, Storage, TimeoutRange};
 pub use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 
@@ -29,6 +29,22 @@ pub struct Program {
 }
 
 impl Program {
+    /// Returns how the program is run. Only this function derives abilities from a kind of node.
+    pub(crate) const fn abilities(&self) -> Abilities {
+        Abilities {
+            can_stall: true,
+            has_inferred_records: true,
+            is_costly: true,
+            is_sensitive_to_edits: true,
+            makes_calls: true,
+            needs_three_voters: true,
+            owns_bugs: true,
+            owns_state_machine: true,
+            owns_timers: true,
+            storage: if self.has_files { Storage::OwnFiles } else { Storage::OwnKeys },
+        }
+    }
+
     /// Returns whether the program shows enough for a property to be checked.
     #[must_use]
     pub fn checks(&self, property: Property) -> bool {

@@ -2,7 +2,9 @@
 
 use crate::UserCode;
 use core::fmt;
-use seaworthy_node::{BUILTIN, Convention, Declaration, Difference, Feature, Implementation, Tampering};
+use seaworthy_node::{
+    Abilities, BUILTIN, Convention, Declaration, Difference, Feature, Implementation, Tampering,
+};
 use seaworthy_scenario::Scenario;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
@@ -131,6 +133,12 @@ pub fn implementation(scenario: &Scenario) -> Result<Option<Implementation>, Una
     let look_up = |label| node_of(scenario).map_or_else(|| named_implementation(label), Ok);
     let named = scenario.implementation.as_deref().map(look_up).transpose()?;
     Ok(named.filter(|named| named.declaration().name() != BUILTIN))
+}
+
+/// Returns the abilities of the node that a scenario names. An unknown node has those of the built-in one.
+#[must_use]
+pub fn abilities(scenario: &Scenario) -> Abilities {
+    node_of(scenario).map(|node| node.declaration().abilities()).unwrap_or_default()
 }
 
 /// Returns whether the nodes of a scenario are whole programs.

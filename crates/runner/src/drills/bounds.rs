@@ -33,7 +33,8 @@ const NOISE: u64 = 120;
 impl HealthyCluster<'_, '_> {
     pub(super) fn slow_state_machine(&mut self) -> Result<(), Abort> {
         let node = self.follower(Self::can_spare, SPARE)?;
-        require(!self.executor.driver.is_program(node), "a state machine that can be held")?;
+        let abilities = self.executor.driver.kinds[node].abilities();
+        require(!abilities.owns_state_machine, "a state machine that can be held")?;
         let max = self.options(node).unapplied_entries.unwrap_or(u64::MAX);
         require(max <= UNAPPLIED_MAX, &format!("`unapplied_entries` of at most {UNAPPLIED_MAX}"))?;
         self.on(node, Step::HoldApplies)?;

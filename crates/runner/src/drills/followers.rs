@@ -32,7 +32,7 @@ impl HealthyCluster<'_, '_> {
     pub(super) fn refill(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Refill)?;
         let node = self.follower(Self::can_spare, SPARE)?;
-        require(!self.executor.driver.is_program(node), "files that can be copied")?;
+        require(!self.executor.driver.kinds[node].abilities().owns_storage(), "files that can be copied")?;
         let is_wiped = self.executor.driver.draws(&"drill").coin();
         if !is_wiped {
             self.on(node, Step::Backup)?;

@@ -11,7 +11,7 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
-use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_node::{Abilities, Declaration, Difference, Feature};
 use seaworthy_scenario::{File, Scenario};
 use sim_core::{FileId, ProcessId};
 use std::sync::Arc;
@@ -23,6 +23,11 @@ pub(crate) type Files<'a> = &'a dyn Fn(FileId) -> &'a [u8];
 pub(crate) trait NodeKind: Send + Sync {
     /// Returns its name, features and differences.
     fn declaration(&self) -> &Declaration;
+
+    /// Returns how it is run.
+    fn abilities(&self) -> Abilities {
+        self.declaration().abilities()
+    }
 
     /// Returns what it does without a record of it, reported or inferred. The oracles that need those are left out.
     fn unreported(&self) -> &[EventKind];

@@ -1,0 +1,56 @@
+//! How a node is run: what it does by itself, and what the simulator can do to it and know about it.
+//!
+//! Other code asks for the one ability that it depends on, and never for the kind of a node. Must not
+//! depend on any such kind.
+
+/// How a node is run. Each field is independent of the others.
+///
+/// The default is a [`Node`](crate::Node), whose host does everything for it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Abilities {
+    /// It has threads, which steps can stall and reports can show. A thread waits for its own writes.
+    pub can_stall: bool,
+    /// It reports nothing. Its records are inferred, and may be late or missing.
+    pub has_inferred_records: bool,
+    /// To run or copy it costs so much that searches make few runs.
+    pub is_costly: bool,
+    /// Any edit of its code can change the run of a seed, and the source lines in a capsule.
+    pub is_sensitive_to_edits: bool,
+    /// It sends calls that the simulator encodes, pairs with their replies and times out.
+    pub makes_calls: bool,
+    /// It may not be written for one or two voters, so shrinking keeps three.
+    pub needs_three_voters: bool,
+    /// It has only the injected bugs that it declares, and switches them on itself.
+    pub owns_bugs: bool,
+    /// It applies entries at its own pace, to a state machine that a test cannot replace.
+    pub owns_state_machine: bool,
+    /// It draws and runs its timers, so no step can hold, fire or pin them.
+    pub owns_timers: bool,
+    /// Where it keeps its durable state.
+    pub storage: Storage,
+}
+
+impl Abilities {
+    /// Returns whether the node has its own format on disk, and compacts its log by itself.
+    #[must_use]
+    pub const fn owns_storage(self) -> bool {
+        match self.storage {
+            Storage::HostLog => false,
+            Storage::OwnKeys | Storage::OwnFiles => true,
+        }
+    }
+}
+
+/// Where a node keeps its durable state.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Storage {
+    /// In the host's write-ahead log, which a scenario can fill, inspect and damage.
+    #[default]
+    HostLog,
+    /// In values of its own format, which the simulator stores by key and never damages.
+    OwnKeys,
+    /// In files of its own format, which a scenario can damage.
+    OwnFiles,
+}
