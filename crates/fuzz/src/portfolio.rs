@@ -3,7 +3,7 @@
 //! Owns their names and shares. No strategy knows about injected bugs.
 
 use crate::{
-    aimed, crashes, explore, operations, priority, programs, race, reactive, sizes, splice, stream_for, swarm,
+    aimed, crashes, dense, explore, operations, priority, race, reactive, sizes, splice, stream_for, swarm,
 };
 use core::fmt;
 use core::str::FromStr;
@@ -150,7 +150,7 @@ pub(crate) fn draw_sized(strategy: Strategy, seed: u64, nodes: Option<u16>) -> S
     scenario
 }
 
-/// Draws the scenario of a seed for a node, without what that node cannot do. For a whole program, the portfolio has scenarios of
+/// Draws the scenario of a seed for a node, without what that node cannot do. For a costly node, the portfolio has scenarios of
 /// its own. For a node with a previous version, three of four scenarios have a rolling upgrade or downgrade.
 #[must_use]
 pub fn draw_for(strategy: Strategy, seed: u64, node: &Declaration) -> Scenario {
@@ -166,9 +166,9 @@ pub(crate) fn draw_sized_for(
 ) -> Scenario {
     let is_unwanted =
         matches!(strategy.of(seed), Strategy::Sizes | Strategy::Operations) && !node.has(Feature::Operations);
-    let mut scenario = match node.program() {
-        Some(program) if strategy == Strategy::Portfolio => programs::draw(seed, nodes, node, program),
-        None if strategy == Strategy::Portfolio && is_unwanted => draw_sized(Strategy::Swarm, seed, nodes),
+    let mut scenario = match strategy {
+        Strategy::Portfolio if node.abilities().is_costly => dense::draw(seed, nodes, node),
+        Strategy::Portfolio if is_unwanted => draw_sized(Strategy::Swarm, seed, nodes),
         _ => draw_sized(strategy, seed, nodes),
     };
     if node.previous().is_some() && stream_for(seed, "versions").below(4) > 0 {

@@ -32,6 +32,12 @@ pub struct Abilities {
 }
 
 impl Abilities {
+    /// Returns whether the simulator decides the order of all that the node does, as `explore` requires.
+    #[must_use]
+    pub const fn can_be_explored(self) -> bool {
+        !self.owns_timers && !self.can_stall
+    }
+
     /// Returns whether the node has its own format on disk, and compacts its log by itself.
     #[must_use]
     pub const fn owns_storage(self) -> bool {

@@ -1,4 +1,4 @@
-//! What the runner does only to nodes that are whole programs.
+//! Reads and changes the [`Notebook`] of a run: the stalls of threads, and what inferred records have shown.
 
 use crate::adapter::Request;
 use crate::adapter::program::{Installs, Notebook};
@@ -9,7 +9,7 @@ use sim_core::ProcessId;
 /// How often a healed node must install one snapshot to count as stuck. A few late copies may arrive after the healing.
 const INSTALLS_MAX: u32 = 50;
 
-/// Returns a program that keeps installing one snapshot. Such a loop costs seconds until the time
+/// Returns a node that keeps installing one snapshot. Such a loop costs seconds until the time
 /// limit, and has other causes than a cluster that stands still.
 pub(crate) fn snapshot_loop(sim: &Cluster<'_>) -> Option<(ProcessId, Installs)> {
     sim.notebook::<Notebook>()?.installs().find(|(_, installs)| installs.count >= INSTALLS_MAX)
@@ -48,7 +48,7 @@ impl Driver<'_> {
     /// Draws the random stalls from now on with another seed. The sites stay, because a step has chosen them.
     pub(crate) fn reseed_stalls(&mut self, seed: u64) {
         for node in all_nodes(&self.sim) {
-            if self.is_program(node) {
+            if self.kinds[node].abilities().can_stall {
                 self.stalls(node).reseed(seed);
             }
         }
@@ -56,17 +56,20 @@ impl Driver<'_> {
 
     /// Ends the stalls of a node, those to come and those in progress, and counts its snapshots from now on.
     pub(crate) fn heal_program(&mut self, node: ProcessId) {
-        if self.is_program(node) {
-            self.stalls(node).end();
+        let abilities = self.kinds[node].abilities();
+        if abilities.has_inferred_records {
             self.sim.notebook_mut::<Notebook>().forget_installs();
+        }
+        if abilities.can_stall {
+            self.stalls(node).end();
             self.sim.request(node, Request::EndStalls);
         }
     }
 
-    /// Records what the threads of each running program do, to show why the run is stuck.
+    /// Records what the threads of each running node do, to show why the run is stuck.
     pub(crate) fn show_threads(&mut self) {
         for node in all_nodes(&self.sim) {
-            if self.is_program(node) && !self.sim.is_paused(node) {
+            if self.kinds[node].abilities().can_stall && !self.sim.is_paused(node) {
                 self.sim.request(node, Request::ShowThreads);
             }
         }

@@ -118,8 +118,8 @@ pub(crate) fn node_config(
 pub(crate) fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) -> NodeRules {
     let node = kind.declaration();
     NodeRules {
-        is_lenient: (!is_strict && node.name() != BUILTIN) || node.program().is_some(),
-        program: node.program().map(|program| program.recognition.clone()),
+        is_lenient: (!is_strict && node.name() != BUILTIN) || node.abilities().has_inferred_records,
+        program: node.recognition().cloned(),
         unreported: kind.unreported().to_vec(),
         differences: Differences {
             configuration_on_apply: node.differs(Difference::ConfigurationOnApply),

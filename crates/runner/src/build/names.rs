@@ -48,14 +48,14 @@ pub fn injected_bug(name: &str) -> Result<Bug, Unavailable> {
     bug.map_err(|message| Unavailable { name: name.to_owned(), message })
 }
 
-/// Returns the injected bug that a scenario names, if its node can have it. A program has only its own bugs, and switches them on
-/// itself.
+/// Returns the injected bug that a scenario names, if its node can have it. Returns `None` for a bug that
+/// the node switches on itself.
 pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
     if let Some(name) = &scenario.mutation
         && let Some(node) = implementation(scenario)?
-        && let Some(program) = node.declaration().program()
+        && node.declaration().abilities().owns_bugs
     {
-        let names = || program.bugs.iter().map(|(name, _)| name.as_str());
+        let names = || node.declaration().bugs().iter().map(|(name, _)| name.as_str());
         if names().any(|own| own == name) {
             return Ok(None);
         }

@@ -59,11 +59,12 @@ impl<'s> Course<'s> {
     ///
     /// # Errors
     ///
-    /// If the scenario names a node or an injected bug that this build does not have, or a whole program.
+    /// If the scenario names a node or an injected bug that this build does not have, or a node with
+    /// its own timers or threads.
     pub fn of(scenario: &'s Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         let mut dangers = Dangers::default();
         let kinds = build::kinds(scenario, &BTreeMap::new())?;
-        if let Some(node) = kinds.declarations().find(|node| node.program().is_some()) {
+        if let Some(node) = kinds.declarations().find(|node| !node.abilities().can_be_explored()) {
             let message = format!(
                 "{} is a whole program: `explore` cannot hold its timers, or try each order of its threads\n\
                  `fuzz` varies them at random",

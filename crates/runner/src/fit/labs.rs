@@ -2,7 +2,7 @@
 
 use super::steps::for_each_block;
 use seaworthy_checker::violation::Property;
-use seaworthy_node::{Declaration, Program};
+use seaworthy_node::Declaration;
 use seaworthy_scenario::{Answer, Assert, Predicate, Scenario, Step, Until, Which};
 use sim_core::Span;
 
@@ -11,17 +11,17 @@ const PATIENCE: Span = Span::from_secs(10);
 
 /// Makes each expectation wait as the course's tester does, and leaves out those about the size of a log.
 pub(super) fn relax(scenario: &mut Scenario, node: &Declaration) {
-    if let Some(program) = node.program().filter(|program| program.is_lab) {
-        relax_steps(&mut scenario.steps, program);
+    if node.is_lab() {
+        relax_steps(&mut scenario.steps, node);
     }
 }
 
-fn relax_steps(steps: &mut Vec<Step>, program: &Program) {
+fn relax_steps(steps: &mut Vec<Step>, node: &Declaration) {
     for step in steps {
         // Only its log shows that a leader has accepted a command.
         if let Step::Propose(propose) = step
             && propose.expect == Answer::Accepted
-            && !program.checks(Property::LogMatching)
+            && !node.checks(Property::LogMatching)
         {
             propose.expect = Answer::Any;
         }
@@ -32,7 +32,7 @@ fn relax_steps(steps: &mut Vec<Step>, program: &Program) {
             *within = PATIENCE.max(*within);
             leave_out_sizes(that);
         }
-        for_each_block(step, |steps| relax_steps(steps, program));
+        for_each_block(step, |steps| relax_steps(steps, node));
     }
 }
 

@@ -1,8 +1,8 @@
 //! Fits a scenario to the declaration of a node, or says why it cannot hold for that node.
 
+mod abilities;
 mod labs;
 mod options;
-mod programs;
 mod steps;
 #[cfg(test)]
 mod tests;
@@ -48,8 +48,8 @@ fn remove_lacking(scenario: &mut Scenario, node: &Declaration) {
     for feature in lacking(node) {
         options::remove(scenario, feature, node);
     }
-    if let Some(program) = node.program() {
-        programs::CHANGES.iter().for_each(|change| (change.apply)(scenario, program));
+    for change in abilities::changes(node) {
+        (change.apply)(scenario, node);
     }
     steps::retain(&mut scenario.steps, node);
 }
@@ -82,8 +82,8 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     // What was drawn or shrunk for this node has run on its transport.
     let needs_disorder = !is_for(scenario, node) && steps::needs_disorder(scenario);
     let mut excluded = excluded.chain(needs_disorder.then_some(Convention::OrderedTransport));
-    // A thread of a program waits for its write, mostly with a lock.
-    let blocks = |convention| convention == Convention::BlockingStorage && node.program().is_some();
+    // A thread waits for its write, mostly with a lock.
+    let blocks = |convention| convention == Convention::BlockingStorage && node.abilities().can_stall;
     if let Some(convention) = excluded.find(|convention| node.follows(*convention) || blocks(*convention)) {
         return Some(format!("{name} has {convention}"));
     }
@@ -120,11 +120,10 @@ fn lacking_option(with: &Scenario, node: &Declaration) -> Option<Lack> {
                 is_spoiled(with, is_tuning, |scenario| options::remove(scenario, *feature, node))
             });
         feature.map(Lack::Feature).or_else(|| {
-            let program = node.program()?;
-            let mut changes = programs::CHANGES.iter().filter(|change| change.is_tuning == is_tuning);
+            let mut changes = abilities::changes(node).filter(|change| change.is_tuning == is_tuning);
             let change =
-                changes.find(|change| is_spoiled(with, is_tuning, |file| (change.apply)(file, program)))?;
-            Some(Lack::Program(change.why))
+                changes.find(|change| is_spoiled(with, is_tuning, |file| (change.apply)(file, node)))?;
+            Some(Lack::Ability(change.why))
         })
     })
 }
@@ -137,7 +136,7 @@ fn in_words(lack: Lack, node: &Declaration) -> String {
         }
         Lack::Feature(feature) => format!("{name} lacks {feature}"),
         Lack::Threads => format!("{name} is not a whole program, and has no threads to stall"),
-        Lack::Program(does) => format!("{name} is a whole program, which {does}"),
+        Lack::Ability(does) => format!("{name} is a whole program, which {does}"),
         Lack::Other(does) => format!("{name} {does}"),
     }
 }
@@ -162,10 +161,11 @@ fn lacks_bug(scenario: &Scenario, node: &Declaration) -> Option<String> {
 fn without_builtin_bug(scenario: &Scenario, node: &Declaration) -> Option<Scenario> {
     let name = scenario.mutation.as_ref()?;
     let is_builtin_bug = !name.starts_with("tamper_")
-        && match node.program() {
-            // A bug of a program may have the name of a built-in one.
-            Some(_) => !is_for(scenario, node) && build::injected_bug(name).is_ok(),
-            None => lacks_bug(scenario, node).is_some(),
+        && if node.abilities().owns_bugs {
+            // One of its own bugs may have the name of a built-in one.
+            !is_for(scenario, node) && build::injected_bug(name).is_ok()
+        } else {
+            lacks_bug(scenario, node).is_some()
         };
     (is_builtin_bug && scenario.expect != Expect::Pass && node.name() != BUILTIN).then(|| Scenario {
         mutation: None,

@@ -1,6 +1,6 @@
 //! What each step needs of a node.
 
-use super::programs;
+use super::abilities;
 use seaworthy_node::{Convention, Declaration, Feature, Transition as NodeTransition};
 use seaworthy_scenario::{
     Always, Assert, Call, Change, Fate, If, MemberChange, Pin, Predicate, Read, ReadKind, Scenario, Step,
@@ -11,19 +11,19 @@ use seaworthy_scenario::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lack {
     Feature(Feature),
-    /// It is a state machine.
+    /// It cannot stall.
     Threads,
-    /// It is a whole program, which does this.
-    Program(&'static str),
+    /// Another of its abilities rules it out: it does this.
+    Ability(&'static str),
     /// It does this.
     Other(&'static str),
 }
 
 /// Returns why a node cannot do the step itself.
 pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
-    let by_kind = match node.program() {
-        Some(program) => programs::against_step(step, program).map(Lack::Program),
-        None => matches!(step, Step::Stall(_) | Step::StallRandomly(_)).then_some(Lack::Threads),
+    let by_ability = match step {
+        Step::Stall(_) | Step::StallRandomly(_) if !node.abilities().can_stall => Some(Lack::Threads),
+        _ => abilities::against_step(step, node).map(Lack::Ability),
     };
     let other = match step {
         Step::RestartWith(restart) if restart.version.is_some() && node.previous().is_none() => {
@@ -34,7 +34,7 @@ pub(crate) fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
         }
         _ => None,
     };
-    lacking_feature(step, node).map(Lack::Feature).or(by_kind).or(other)
+    lacking_feature(step, node).map(Lack::Feature).or(by_ability).or(other)
 }
 
 fn lacking_feature(step: &Step, node: &Declaration) -> Option<Feature> {
@@ -146,7 +146,7 @@ pub(super) fn retain(steps: &mut Vec<Step>, node: &Declaration) {
     if let Some((lack, verb)) = removed.filter(|_| steps.is_empty()) {
         steps.push(Step::Note(match lack {
             Lack::Feature(feature) => format!("left out: {feature}"),
-            Lack::Threads | Lack::Program(_) | Lack::Other(_) => format!("left out: `{verb}`"),
+            Lack::Threads | Lack::Ability(_) | Lack::Other(_) => format!("left out: `{verb}`"),
         }));
     }
 }

@@ -1,7 +1,7 @@
-//! Fitting scenarios to whole programs, and scenarios for programs to other nodes.
+//! Fitting scenarios to the abilities and differences of a node.
 
 use super::*;
-use seaworthy_node::{Builtin, Program, TimeoutRange};
+use seaworthy_node::{Abilities, Builtin, Program, Storage, TimeoutRange};
 use sim_core::Span;
 
 fn scenario(fields: &str) -> Scenario {
@@ -112,4 +112,37 @@ fn a_scenario_is_skipped_if_the_builtin_node_fails_it_with_a_difference_of_the_n
         let own = Scenario { implementation: Some("whole".into()), ..isolated(last) };
         assert_eq!(skip_reason(&own, &node), None);
     }
+}
+
+#[test]
+fn each_ability_rules_out_only_the_scenarios_that_depend_on_it() {
+    let scenarios = [
+        ("stall", r#""steps": [{ "stall": { "nodes": 0, "for": "1s" } }]"#),
+        ("timers", r#""steps": [{ "hold_timers": 0 }]"#),
+        ("pin", r#""pins": [{ "election_timeout": { "node": 0, "delays": ["150ms"] } }]"#),
+        ("applies", r#""steps": [{ "hold_applies": 0 }]"#),
+        ("initial", r#""initial": { "0": { "log": [1] } }"#),
+        ("rot", r#""steps": [{ "rot": { "nodes": 0, "file": "log" } }]"#),
+    ];
+    let skipped = |change: fn(&mut Abilities)| {
+        let node =
+            Declaration::new("mixed", "1").with_features(Feature::ALL.iter().copied()).with_abilities(change);
+        let skipped = scenarios.iter().filter(|(_, fields)| skip_reason(&scenario(fields), &node).is_some());
+        skipped.map(|(name, _)| *name).collect::<Vec<_>>()
+    };
+
+    assert_eq!(skipped(|it| it.can_stall = true), [""; 0]);
+    assert_eq!(skipped(|it| it.is_costly = true), ["stall"]);
+    assert_eq!(skipped(|it| it.has_inferred_records = true), ["stall"]);
+    assert_eq!(skipped(|it| it.owns_timers = true), ["stall", "timers", "pin"]);
+    assert_eq!(skipped(|it| it.owns_state_machine = true), ["stall", "applies"]);
+    assert_eq!(skipped(|it| it.storage = Storage::OwnFiles), ["stall", "initial"]);
+    assert_eq!(skipped(|it| it.storage = Storage::OwnKeys), ["stall", "initial", "rot"]);
+}
+
+#[test]
+fn a_program_that_leaves_its_timers_to_the_simulator_can_have_them_held() {
+    let node = program(None).with_abilities(|it| it.owns_timers = false);
+    assert_eq!(skip_reason(&scenario(r#""steps": [{ "hold_timers": 0 }]"#), &node), None);
+    assert!(skip_reason(&scenario(r#""steps": [{ "hold_applies": 0 }]"#), &node).is_some());
 }

@@ -1,4 +1,4 @@
-//! Draws scenarios for a whole program. It knows no program, only what each declares.
+//! Draws scenarios that are dense with faults, for a costly node. Knows only what the node declares.
 //!
 //! Such a run costs a hundred times as much as one of a state machine, so it has more faults, and a short liveness check. Its
 //! bugs need a goroutine that stalls, or a call that is late, for as long as an election takes. All times are multiples of the
@@ -8,7 +8,7 @@ use crate::swarm::work::{self, if_any, if_follows, if_led};
 use crate::swarm::{faults, members};
 use crate::timeline::Timeline;
 use crate::{random_node, step_of, stream_for};
-use seaworthy_node::{Declaration, Feature, Program};
+use seaworthy_node::{Declaration, Feature, Storage};
 use seaworthy_scenario::{
     Answer, Change, Crash, DiskOperation, End, FailWrite, Isolate, Keep, Live, MemberChange, MemberChanges,
     NetworkOptions, Nodes, Propose, Scenario, Seed, StallRandomly, Step, StorageOptions, Target, Transfer,
@@ -51,13 +51,14 @@ const HAPPENINGS: [(Happening, Option<Feature>); 13] = [
 ];
 
 impl Happening {
-    /// Returns whether it tells anything about a program, and is among the faults that the program has to survive.
-    const fn suits(self, program: &Program) -> bool {
+    /// Returns whether it tells anything about a node, and is among the faults that the node has to survive.
+    fn suits(self, node: &Declaration) -> bool {
+        let has_files = node.abilities().storage == Storage::OwnFiles;
         match self {
-            Self::CutOneWay | Self::Pause | Self::Campaign => !program.has_course_faults,
-            Self::Crash | Self::CrashInWrite => !program.lacks_persistence,
-            Self::PowerLoss => program.has_files || (program.has_course_faults && !program.lacks_persistence),
-            Self::DiskError => program.has_files,
+            Self::CutOneWay | Self::Pause | Self::Campaign => !node.has_course_faults(),
+            Self::Crash | Self::CrashInWrite => !node.lacks_persistence(),
+            Self::PowerLoss => has_files || (node.has_course_faults() && !node.lacks_persistence()),
+            Self::DiskError => has_files,
             Self::Partition | Self::Isolate | Self::Heal | Self::Transfer | Self::Change | Self::Snapshot => {
                 true
             }
@@ -72,25 +73,27 @@ struct Drawing {
 }
 
 /// Draws the scenario of a seed.
-pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, program: &Program) -> Scenario {
+pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration) -> Scenario {
     let mut stream = stream_for(seed, "program");
     let nodes = nodes.unwrap_or_else(|| *stream.pick(&[3, 3, 5]));
     let mut scenario = Scenario::new("fuzz_portfolio", nodes);
     scenario.seed = Seed(seed);
-    if let Some((heartbeat, timeout)) = program.timing {
+    if let Some((heartbeat, timeout)) = node.fixed_timing() {
         scenario.raft.heartbeat = Span::from_nanos(heartbeat);
         scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
     }
     let mut drawing = Drawing { stream, scenario, timeline: Timeline::default() };
     let horizon = drawing.between(1_500, 3_500);
-    drawing.options(program);
-    drawing.environment(program);
-    drawing.stalls();
-    if !program.lacks_commands {
+    drawing.options(node);
+    drawing.environment(node);
+    if node.abilities().can_stall {
+        drawing.stalls();
+    }
+    if !node.lacks_commands() {
         drawing.commands(horizon);
     }
-    drawing.happenings(node, program, horizon);
-    // A program may retry less and less often while the faults last.
+    drawing.happenings(node, horizon);
+    // A node may retry less and less often while the faults last.
     let within = Some(horizon.times(2).plus(drawing.percent(6_000)));
     let end = End::Live(Live { within, stable_for: Some(drawing.percent(100)), ..Live::default() });
     Scenario { steps: drawing.timeline.steps(horizon), end, ..drawing.scenario }
@@ -116,12 +119,13 @@ impl Drawing {
         random_node(&mut self.stream, self.scenario.nodes)
     }
 
-    fn options(&mut self, program: &Program) {
+    fn options(&mut self, node: &Declaration) {
         let call_timeout = self.one_of(&[100, 100, 300, 800]);
         let Self { stream, scenario, .. } = self;
-        scenario.program.call_timeout =
-            Some(call_timeout).filter(|span| *span != scenario.raft.election_timeout.0);
-        for setting in &program.settings {
+        if node.abilities().makes_calls && call_timeout != scenario.raft.election_timeout.0 {
+            scenario.program.call_timeout = Some(call_timeout);
+        }
+        for setting in node.settings() {
             if setting.values.len() > 1 && stream.below(5) < 2 {
                 scenario
                     .program
@@ -137,8 +141,8 @@ impl Drawing {
         raft.snapshot_keep = *stream.pick(&[0, 1, 3, 10]) * u64::from(raft.snapshot_after.is_some());
     }
 
-    fn environment(&mut self, program: &Program) {
-        let usual = self.one_of(if program.has_course_faults { &[1, 3, 6] } else { &[1, 3, 10, 25] });
+    fn environment(&mut self, node: &Declaration) {
+        let usual = self.one_of(if node.has_course_faults() { &[1, 3, 6] } else { &[1, 3, 10, 25] });
         let least = Span::from_micros(100);
         let slow = self.percent(350);
         let write = self.one_of(&[1, 3, 8]);
@@ -154,10 +158,10 @@ impl Drawing {
         let latency = mostly(usual, slow, &[0, 1, 4, 15]);
         scenario.storage.write = mostly(write, slow_write, &[0, 1, 3]);
         scenario.storage.crash = *stream.pick(&[Keep::Lose, Keep::Prefix]);
-        if program.has_files {
+        if node.abilities().storage == Storage::OwnFiles {
             (scenario.storage.crash, scenario.storage.torn) =
                 (*stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any]), stream.coin());
-        } else if program.has_course_faults {
+        } else if node.has_course_faults() {
             scenario.storage =
                 StorageOptions { write: Latency::Constant(Span::from_micros(1)), ..Default::default() };
         }
@@ -199,9 +203,9 @@ impl Drawing {
         }
     }
 
-    fn happenings(&mut self, node: &Declaration, program: &Program, horizon: Span) {
+    fn happenings(&mut self, node: &Declaration, horizon: Span) {
         let weights = HAPPENINGS.map(|(happening, needs)| match happening {
-            _ if needs.is_some_and(|feature| !node.has(feature)) || !happening.suits(program) => 0,
+            _ if needs.is_some_and(|feature| !node.has(feature)) || !happening.suits(node) => 0,
             Happening::Heal => *self.stream.pick(&[4, 8, 16]),
             _ => *self.stream.pick(&[0, 0, 1, 2, 8]),
         });
@@ -367,6 +371,19 @@ mod tests {
                 _ => None,
             });
             assert!(sleeps.fold(Span::ZERO, Span::plus) >= Span::from_secs(50));
+        }
+    }
+
+    #[test]
+    fn a_node_that_is_only_costly_gets_these_scenarios_without_stalls_or_calls() {
+        let node = Declaration::new("some", "1").with_abilities(|it| it.is_costly = true);
+        for seed in 0..20 {
+            let mut dense = super::draw(seed, None, &node);
+            assert!(!dense.steps.iter().any(|step| matches!(step, Step::StallRandomly(_))));
+            assert_eq!(dense.program.call_timeout, None);
+
+            seaworthy_runner::adapt(&mut dense, &node);
+            assert_eq!(draw_for(Strategy::Portfolio, seed, &node), dense);
         }
     }
 }

@@ -1,0 +1,156 @@
+//! The steps and settings that the abilities of a node rule out, such as holding a timer that it runs itself.
+
+use super::steps::predicate_of;
+use seaworthy_checker::violation::Property;
+use seaworthy_node::{Declaration, Storage};
+use seaworthy_scenario::{File, MisdirectWrite, Pin, Predicate, RaftChange, Rot, Scenario, Step, Which};
+use sim_core::Span;
+
+const TIMERS: &str = "runs its own timers";
+const FILES: &str = "has no files that a scenario can fill, damage or inspect";
+const FORMAT: &str = "has its own format on disk";
+const COMMANDS: &str = "does not replicate commands yet";
+const APPLIES: &str = "applies entries at its own pace";
+
+/// Returns why a node cannot do a step.
+pub(super) fn against_step(step: &Step, node: &Declaration) -> Option<&'static str> {
+    let abilities = node.abilities();
+    match step {
+        Step::HoldTimers(_) | Step::ReleaseTimers(_) | Step::Tick(_) | Step::Pin(Pin::ElectionTimeout(_)) => {
+            abilities.owns_timers.then_some(TIMERS)
+        }
+        Step::HoldApplies(_) | Step::CompleteApply(_) | Step::ReleaseApplies(_) => {
+            abilities.owns_state_machine.then_some(APPLIES)
+        }
+        Step::Compact(_) => abilities.owns_storage().then_some("compacts its log by itself"),
+        Step::Backup(_) | Step::Restore(_) | Step::LoseFile(_) | Step::ForceNewCluster(_) => {
+            abilities.owns_storage().then_some(FORMAT)
+        }
+        Step::Redirect(_) => {
+            abilities.makes_calls.then_some("takes an answer for that of the node that it has called")
+        }
+        Step::Rot(_) | Step::MisdirectWrite(_) | Step::LieAboutFsync(_) | Step::FailRead(_)
+            if abilities.storage == Storage::OwnKeys =>
+        {
+            Some(FILES)
+        }
+        Step::Rot(Rot { file, .. }) | Step::MisdirectWrite(MisdirectWrite { file, .. })
+            if abilities.storage == Storage::OwnFiles =>
+        {
+            (*file != File::Log).then_some("has all its files under the name `log`")
+        }
+        Step::Propose(_) | Step::Call(_) | Step::Read(_) if node.lacks_commands() => Some(COMMANDS),
+        Step::Crash(_)
+        | Step::CrashAt(_)
+        | Step::Reboot(_)
+        | Step::RestartWith(_)
+        | Step::Shutdown(_)
+        | Step::FailWrite(_)
+        | Step::FillDisk(_)
+            if node.lacks_persistence() =>
+        {
+            Some("does not persist its state yet")
+        }
+        _ => against_predicate(predicate_of(step)?, node),
+    }
+}
+
+fn against_predicate(predicate: &Predicate, node: &Declaration) -> Option<&'static str> {
+    // Only its writes show what a node removes from its log.
+    let compacted =
+        || (!node.checks(Property::NoTruncationBelowCommit)).then_some("does not show what it compacts");
+    match predicate {
+        Predicate::DiskBytes(_) | Predicate::StorageOperations(_) => {
+            node.abilities().owns_storage().then_some(FORMAT)
+        }
+        Predicate::LogLength(_) => compacted(),
+        Predicate::Index(index) if index.which == Which::Base => compacted(),
+        Predicate::Entries(entries)
+            if entries.which == Which::Last && !node.checks(Property::LogMatching) =>
+        {
+            Some("does not show its log")
+        }
+        Predicate::BuiltinOnly(_) => None,
+        _ => predicate.parts().iter().find_map(|part| against_predicate(part, node)),
+    }
+}
+
+/// A change to the settings of a scenario that a node needs.
+pub(super) struct Change {
+    /// What the node does.
+    pub(super) why: &'static str,
+    /// Whether a scenario with such settings is usually about something else.
+    pub(super) is_tuning: bool,
+    is_needed: fn(&Declaration) -> bool,
+    pub(super) apply: fn(&mut Scenario, &Declaration),
+}
+
+/// Returns the changes that a node needs.
+pub(super) fn changes(node: &Declaration) -> impl Iterator<Item = &'static Change> {
+    CHANGES.iter().filter(|change| (change.is_needed)(node))
+}
+
+const CHANGES: &[Change] = &[
+    Change {
+        why: FORMAT,
+        is_tuning: false,
+        is_needed: |node| node.abilities().owns_storage(),
+        apply: |scenario, _| remove_initial_state(scenario),
+    },
+    Change {
+        why: FILES,
+        is_tuning: false,
+        is_needed: |node| node.abilities().storage == Storage::OwnKeys,
+        apply: |scenario, _| remove_capacities(scenario),
+    },
+    Change {
+        why: COMMANDS,
+        is_tuning: false,
+        is_needed: Declaration::lacks_commands,
+        apply: |scenario, _| scenario.workload = None,
+    },
+    Change {
+        why: TIMERS,
+        is_tuning: false,
+        is_needed: |node| node.abilities().owns_timers,
+        apply: |scenario, _| scenario.pins.retain(|pin| !matches!(pin, Pin::ElectionTimeout(_))),
+    },
+    Change {
+        why: APPLIES,
+        is_tuning: true,
+        is_needed: |node| node.abilities().owns_state_machine,
+        apply: |scenario, _| remove_apply_delay(scenario),
+    },
+    Change {
+        why: "has fixed timeouts",
+        is_tuning: true,
+        is_needed: |node| node.fixed_timing().is_some(),
+        apply: set_timing,
+    },
+];
+
+fn remove_initial_state(scenario: &mut Scenario) {
+    scenario.initial.clear();
+    scenario.past = None;
+}
+
+/// A number of bytes means nothing for storage whose format is the simulator's.
+fn remove_capacities(Scenario { storage, .. }: &mut Scenario) {
+    storage.capacity = None;
+    storage.nodes.retain(|_, disk| disk.capacity.take().is_none() || *disk != Default::default());
+}
+
+fn remove_apply_delay(scenario: &mut Scenario) {
+    scenario.raft.apply_delay = None;
+    scenario.node_options.retain(|_, own| own.apply_delay.take().is_none() || *own != RaftChange::default());
+}
+
+fn set_timing(scenario: &mut Scenario, node: &Declaration) {
+    let Some((heartbeat, timeout)) = node.fixed_timing() else { return };
+    scenario.raft.heartbeat = Span::from_nanos(heartbeat);
+    scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
+    scenario.node_options.retain(|_, own| {
+        let was_set = own.heartbeat.take().is_some() | own.election_timeout.take().is_some();
+        !was_set || *own != RaftChange::default()
+    });
+}
