@@ -40,13 +40,6 @@ pub(crate) fn side_target(directory: &str) -> PathBuf {
     target().join("tasks").join(directory)
 }
 
-/// Makes clippy the compiler of a workspace's members. `cargo clippy` would compile all their dependencies once more.
-pub(crate) fn compile_with_clippy(command: &mut Command, flags: &[String]) {
-    // This is how `cargo clippy` hands flags to its driver.
-    let flags: String = flags.iter().map(|flag| format!("__CLIPPY_HACKERY__{flag}")).collect();
-    command.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver").env("CLIPPY_ARGS", format!("-Dwarnings{flags}"));
-}
-
 /// Returns what Cargo knows about the members of the workspace.
 pub(crate) fn members(job: &Job) -> Result<Vec<Value>> {
     let metadata = output(&mut job.command("cargo", "metadata --no-deps --format-version 1"))?;
@@ -70,102 +63,62 @@ pub(crate) fn test_arguments() -> Result<String> {
     Ok(line.context("README.md has no test command")?["cargo ".len()..].to_string())
 }
 
-/// A build of the root package.
-pub(crate) struct Build {
-    pub(crate) program: PathBuf,
-    rlib: PathBuf,
-    /// The library of `crates/program`.
-    program_rlib: PathBuf,
+/// Runs Cargo in the main workspace, and returns the program that it has built.
+fn build_program(job: &Job, arguments: &str) -> Result<PathBuf> {
+    job.say(format!("$ cargo {arguments}"));
+    let mut command = job.command("cargo", arguments);
+    program_in(&output(command.arg("--message-format=json-render-diagnostics"))?)
 }
 
-impl Build {
-    fn make(job: &Job, arguments: &str) -> Result<Self> {
-        job.say(format!("$ cargo {arguments}"));
-        let mut command = job.command("cargo", arguments);
-        Self::from_messages(&output(command.arg("--message-format=json-render-diagnostics"))?)
-    }
+/// Finds the program `seaworthy` in Cargo's messages.
+fn program_in(messages: &str) -> Result<PathBuf> {
+    let messages: Vec<Value> = messages.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
+    let is_program = |message: &&Value| {
+        let target = &message["target"];
+        target["name"] == "seaworthy" && target["kind"][0] == "bin" && message["profile"]["test"] == false
+    };
 
-    fn from_messages(messages: &str) -> Result<Self> {
-        let messages: Vec<Value> = messages.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
-        let file = |name: &str, kind: &str| {
-            let is_wanted = |message: &&Value| {
-                let target = &message["target"];
-                target["name"] == name && target["kind"][0] == kind && message["profile"]["test"] == false
-            };
-            let path = messages.iter().find(is_wanted).and_then(|message| message["filenames"][0].as_str());
-            path.map(PathBuf::from).with_context(|| format!("Cargo has built no {kind} of {name}"))
-        };
-        Ok(Self {
-            program: file("seaworthy", "bin")?,
-            rlib: file("seaworthy", "lib")?,
-            program_rlib: file("seaworthy_program", "lib")?,
-        })
-    }
-
-    /// Makes Cargo lint a workspace, and link these libraries in place of the dependencies behind its default features.
-    fn lend_to(&self, command: &mut Command) {
-        let flags = [
-            format!("--extern=seaworthy={}", self.rlib.display()),
-            format!("--extern=seaworthy_program={}", self.program_rlib.display()),
-            format!("-Ldependency={}", self.program.with_file_name("deps").display()),
-        ];
-        compile_with_clippy(command.arg("--no-default-features"), &flags);
-    }
+    let path = messages.iter().find(is_program).and_then(|message| message["filenames"][0].as_str());
+    path.map(PathBuf::from).context("Cargo has not built the program")
 }
 
-/// Returns the build of the README's test command.
-pub(crate) fn debug(job: &Job) -> Result<&'static Build> {
-    static BUILD: Shared<Build> = Shared::new();
-    BUILD.get(|| Build::make(job, &format!("{} --locked --no-run", test_arguments()?)))
+/// Returns the program of the README's test command.
+pub(crate) fn debug(job: &Job) -> Result<&'static PathBuf> {
+    static BUILD: Shared<PathBuf> = Shared::new();
+    BUILD.get(|| build_program(job, &format!("{} --locked --no-run", test_arguments()?)))
 }
 
-/// Returns the build for the job's size: that of the tests, a release build, or one with the `campaign` profile.
-pub(crate) fn sized(job: &Job) -> Result<&'static Build> {
-    static BUILD: Shared<Build> = Shared::new();
+/// Returns the program for the job's size, with the profile `test`, `release` or `campaign`.
+pub(crate) fn sized(job: &Job) -> Result<&'static PathBuf> {
+    static BUILD: Shared<PathBuf> = Shared::new();
     match job.size {
         Size::Gate => debug(job),
-        Size::Night => BUILD.get(|| Build::make(job, "build --locked --release")),
-        Size::Full => BUILD.get(|| Build::make(job, "build --locked --profile campaign")),
+        Size::Night => BUILD.get(|| build_program(job, "build --locked --release")),
+        Size::Full => BUILD.get(|| build_program(job, "build --locked --profile campaign")),
     }
 }
 
 /// Returns a Cargo command for the workspace of the examples.
-///
-/// Cargo cannot share crates between workspaces. So the examples leave out their dependency on Seaworthy, and link the library
-/// of [`sized`]. Only the full size builds them as users do.
-pub(crate) fn cargo_for_examples(job: &Job, subcommand: &str) -> Result<Command> {
+pub(crate) fn cargo_for_examples(job: &Job, subcommand: &str) -> Command {
     let profile = job.size.pick(["dev", "release", "release"]);
     let arguments =
         format!("{subcommand} --quiet --locked --profile {profile} --manifest-path examples/Cargo.toml");
-    let mut command = cargo_in(job, "examples", &arguments);
-    if job.size != Size::Full && subcommand != "clean" {
-        sized(job)?.lend_to(&mut command);
-    }
-    Ok(command)
+    cargo_in(job, "examples", &arguments)
 }
 
-/// Returns a Cargo command for `crates/wasm`. The gate links the library of its tests, as it does for the examples.
+/// Returns a Cargo command for `crates/wasm`.
 ///
-/// All sizes have the release profile: they share one build of wasmtime, which is too slow without optimisation.
-pub(crate) fn cargo_for_go(job: &Job, subcommand: &str) -> Result<Command> {
+/// All sizes have the release profile, because wasmtime is too slow without optimisation.
+pub(crate) fn cargo_for_go(job: &Job, subcommand: &str) -> Command {
     let arguments = format!("{subcommand} --quiet --locked --release --manifest-path crates/wasm/Cargo.toml");
-    let mut command = cargo_in(job, "go", &arguments);
-    if job.size == Size::Gate && subcommand != "clean" {
-        tools::component(job, "clippy", "clippy")?;
-        debug(job)?.lend_to(&mut command);
-    }
-    Ok(command)
+    cargo_in(job, "go", &arguments)
 }
 
 /// Returns the program `seaworthy-go`.
 pub(crate) fn seaworthy_go(job: &Job) -> Result<&'static PathBuf> {
     static BUILD: Shared<PathBuf> = Shared::new();
     BUILD.get(|| {
-        if job.size == Size::Gate {
-            // Cargo does not know the libraries, so it would not notice a change of them.
-            output(cargo_for_go(job, "clean")?.arg("-pseaworthy-go"))?;
-        }
-        job.run(&mut cargo_for_go(job, "build")?)?;
+        job.run(&mut cargo_for_go(job, "build"))?;
         Ok(side_target("go").join(format!("release/seaworthy-go{EXE_SUFFIX}")))
     })
 }
@@ -177,7 +130,7 @@ fn built(job: &Job, name: &str) -> Option<PathBuf> {
 
 /// Returns the program that runs the examples in other languages.
 pub(crate) fn seaworthy(job: &Job) -> Result<PathBuf> {
-    built(job, "seaworthy").map_or_else(|| Ok(sized(job)?.program.clone()), Ok)
+    built(job, "seaworthy").map_or_else(|| sized(job).cloned(), Ok)
 }
 
 /// Returns the program of an example in Rust.
@@ -187,13 +140,7 @@ pub(crate) fn example(job: &Job, name: &str) -> Result<PathBuf> {
         return Ok(program);
     }
     tools::program(job, "protoc", "protobuf-compiler")?;
-    tools::component(job, "clippy", "clippy")?;
-    BUILD.get(|| {
-        // Cargo does not know the library, so it would not notice a change of it.
-        let members = ["-pseaworthy-noraft", "-pseaworthy-openraft", "-pseaworthy-raft-rs", "-psmall-raft"];
-        output(cargo_for_examples(job, "clean")?.args(members))?;
-        job.run(&mut cargo_for_examples(job, "build")?).map(drop)
-    })?;
+    BUILD.get(|| job.run(&mut cargo_for_examples(job, "build")).map(drop))?;
     let directory = job.size.pick(["debug", "release", "release"]);
     Ok(side_target("examples").join(directory).join(format!("{name}{EXE_SUFFIX}")))
 }
@@ -239,11 +186,7 @@ mod tests {
             ("seaworthy", "bin", false, "program"),
         ]
         .map(message);
-        let build = Build::from_messages(&messages.concat()).unwrap();
-        assert_eq!(
-            [build.program, build.rlib, build.program_rlib],
-            ["program", "rlib", "other"].map(PathBuf::from)
-        );
-        assert!(Build::from_messages(&messages[..3].concat()).is_err());
+        assert_eq!(program_in(&messages.concat()).unwrap(), PathBuf::from("program"));
+        assert!(program_in(&messages[..3].concat()).is_err());
     }
 }

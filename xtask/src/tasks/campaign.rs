@@ -11,7 +11,7 @@ use std::io::{BufWriter, Write};
 pub(crate) fn correct_node(job: &Job) -> Result<()> {
     let runs = job.options.runs.unwrap_or(job.size.pick([2_000, 100_000, 10_000_000]));
     let seed = job.size.pick([1, 1, 3]);
-    let program = Program::new(job, &builds::sized(job)?.program);
+    let program = Program::new(job, builds::sized(job)?);
     let report =
         program.passes(&format!("--quiet fuzz --seed {seed} --runs {runs} --format json"))?.json()?;
     job.say(format!("{:#}", report["tally"]));
@@ -50,7 +50,7 @@ fn gaps(tally: &Value, runs: u64) -> Result<Vec<String>> {
 
 /// Repeats one chunk of a results file up to 1.1 GB, which must not change the report.
 pub(crate) fn large_results(job: &Job) -> Result<()> {
-    let program = Program::new(job, &builds::sized(job)?.program);
+    let program = Program::new(job, builds::sized(job)?);
     program.passes("--quiet fuzz --seed 5 --runs 256 --results $TMP/small")?;
     let small = read(job.temporary("small"))?;
     let lines: Vec<&str> = small.split_inclusive('\n').collect();

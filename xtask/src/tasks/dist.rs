@@ -19,7 +19,7 @@ const GENERATED: [(&str, &str); 5] = [
 ];
 
 pub(crate) fn run(job: &Job) -> Result<()> {
-    let built = &builds::sized(job)?.program;
+    let built = builds::sized(job)?;
     let compiler = output(&mut job.command("rustc", "-vV"))?;
     let host =
         compiler.lines().find_map(|line| line.strip_prefix("host: ")).context("rustc names no host")?;

@@ -3,6 +3,7 @@
 use crate::builds;
 use crate::job::{Job, output, root};
 use crate::options::Size;
+use crate::tasks::lints;
 use crate::tools;
 use anyhow::{Result, ensure};
 use std::ffi::OsStr;
@@ -28,7 +29,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     job.run(vet.env("GOOS", "wasip1").env("GOARCH", "wasm"))?;
 
     let program = builds::seaworthy_go(job)?;
-    let mut tests = builds::cargo_for_go(job, "test")?;
+    let mut tests = builds::cargo_for_go(job, "test");
     if job.size >= Size::Night {
         tests.env("SEAWORTHY_FULL_TESTS", "1");
     }
@@ -36,7 +37,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     if job.size >= Size::Night {
         try_on_example(job, program, &tools::path_with(&tools::oldest_go(job)?)?)?;
     }
-    Ok(())
+
+    lints::deny_warnings(job, builds::cargo_for_go(job, "clippy"))
 }
 
 /// Runs a scenario on the threaded Raft, with the first Go in `path` and an empty cache.

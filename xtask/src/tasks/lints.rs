@@ -4,6 +4,7 @@ use crate::builds;
 use crate::job::{Job, output, root};
 use crate::tools;
 use anyhow::{Result, ensure};
+use std::process::Command;
 
 /// The directories of all Cargo workspaces.
 const WORKSPACES: [&str; 7] =
@@ -17,11 +18,16 @@ pub(crate) fn format(job: &Job) -> Result<()> {
     Ok(())
 }
 
-pub(crate) fn clippy(job: &Job) -> Result<()> {
+/// Runs a `cargo clippy` command on all targets. A warning fails it.
+pub(crate) fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
     tools::component(job, "clippy", "clippy")?;
+    job.run(clippy.args(["--all-targets", "--", "-D", "warnings"])).map(drop)
+}
+
+pub(crate) fn clippy(job: &Job) -> Result<()> {
     // Cargo locks its target directory, and more tasks wait for the build than for the lints.
     builds::debug(job)?;
-    job.cargo("clippy --quiet --locked --workspace --all-targets --all-features -- -D warnings")
+    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace --all-features"))
 }
 
 pub(crate) fn features(job: &Job) -> Result<()> {
@@ -36,19 +42,22 @@ pub(crate) fn rustdoc(job: &Job) -> Result<()> {
 }
 
 pub(crate) fn xtask(job: &Job) -> Result<()> {
-    tools::component(job, "clippy", "clippy")?;
-    let mut command = job.command("cargo", "test --quiet --locked --manifest-path xtask/Cargo.toml");
-    builds::compile_with_clippy(&mut command, &[]);
-    job.run(&mut command).map(drop)
+    let options = "--quiet --locked --manifest-path xtask/Cargo.toml";
+    job.cargo(&format!("test {options}"))?;
+    deny_warnings(job, job.command("cargo", &format!("clippy {options}")))
 }
 
 pub(crate) fn peers(job: &Job) -> Result<()> {
-    tools::component(job, "clippy", "clippy")?;
     tools::program(job, "protoc", "protobuf-compiler")?;
     tools::program(job, "python3-config", "python3-dev")?;
-    let mut command = builds::cargo_in(job, "peers", "test --quiet --locked");
-    builds::compile_with_clippy(command.current_dir(root().join("benches/peers")), &[]);
-    job.run(&mut command).map(drop)
+
+    let cargo = |subcommand: &str| {
+        let mut command = builds::cargo_in(job, "peers", &format!("{subcommand} --quiet --locked"));
+        command.current_dir(root().join("benches/peers"));
+        command
+    };
+    job.run(&mut cargo("test"))?;
+    deny_warnings(job, cargo("clippy"))
 }
 
 /// Scripts that are not linted. Add none: the list only shrinks.

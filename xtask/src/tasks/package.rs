@@ -49,7 +49,7 @@ fn replay_failed_tests(job: &Job, source: &str) -> Result<()> {
 /// Writes the package of `init --proptest`, with the tests of `tests/library/failing.rs`.
 fn write_failing_tests(job: &Job, name: &str, source: &str) -> Result<()> {
     let directory = job.temporary(name);
-    Program::new(job, &builds::sized(job)?.program).passes(&format!("init --proptest $TMP/{name}"))?;
+    Program::new(job, builds::sized(job)?).passes(&format!("init --proptest $TMP/{name}"))?;
 
     let serde =
         "[dev-dependencies]\nserde = { version = \"1\", features = [\"derive\"] }\nserde_json = \"1\"";
@@ -90,7 +90,7 @@ fn failure_of(job: &Job, package: &str, command: &str) -> Result<String> {
 /// Builds the package with another `source` of Seaworthy than the checkout.
 fn build_and_run(job: &Job, name: &str, source: &str, patches: &str) -> Result<()> {
     let directory = job.temporary(name);
-    let ours = Program::new(job, &builds::sized(job)?.program);
+    let ours = Program::new(job, builds::sized(job)?);
     ours.passes(&format!("init --adapter rust $TMP/{name}"))?;
     let manifest = read(directory.join("Cargo.toml"))?;
     let checkout = format!("path = {}", json!(root()));

@@ -34,7 +34,7 @@ const GATE_TESTS: [&str; 10] = [
 pub(crate) fn wasm(job: &Job) -> Result<()> {
     let node = tools::program(job, "node", "nodejs")?;
     let mut command = job.command(node, "tests/wasm/check.mjs");
-    command.arg(builds::wasm_module(job)?).arg(&builds::sized(job)?.program);
+    command.arg(builds::wasm_module(job)?).arg(builds::sized(job)?);
     job.run(command.args((job.size >= Size::Night).then_some("long"))).map(drop)
 }
 
@@ -53,7 +53,7 @@ fn test_runner(job: &Job) -> Result<Command> {
         job.run(&mut job.command(npm, "ci --prefix tests/browser --prefer-offline --no-audit --no-fund"))
     })?;
     let mut command = job.command("node", "--test --test-concurrency=1 --test-reporter=tap");
-    command.env("SEAWORTHY_BROWSER", browser).env("SEAWORTHY", &builds::sized(job)?.program);
+    command.env("SEAWORTHY_BROWSER", browser).env("SEAWORTHY", builds::sized(job)?);
     // The tests leave their pages behind.
     command.env("TMPDIR", job.temporary(""));
     Ok(command)

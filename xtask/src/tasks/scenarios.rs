@@ -7,18 +7,17 @@ use anyhow::{Context, Result};
 
 pub(crate) fn many_seeds(job: &Job) -> Result<()> {
     let seeds = job.size.pick([2, 100, 1_000]);
-    let ran = Program::new(job, &builds::sized(job)?.program)
-        .passes(&format!("run scenarios --seeds 0..{seeds}"))?;
+    let ran = Program::new(job, builds::sized(job)?).passes(&format!("run scenarios --seeds 0..{seeds}"))?;
     job.say(format!("{} scenarios pass with {seeds} seeds", ran.lines("PASS").count()));
     Ok(())
 }
 
 /// The tests compare the debug build with the committed digests, so these hold for the optimised build too.
 pub(crate) fn determinism(job: &Job) -> Result<()> {
-    let program = Program::new(job, &builds::sized(job)?.program);
+    let program = Program::new(job, builds::sized(job)?);
     let arguments = format!("run scenarios --seeds 0..{}", job.size.pick([1, 30, 100]));
     let optimised = program.repeats(&arguments)?;
-    let debug = Program::new(job, &builds::debug(job)?.program).passes(&format!("{arguments} -v"))?;
+    let debug = Program::new(job, builds::debug(job)?).passes(&format!("{arguments} -v"))?;
     same(&optimised.stdout, &debug.stdout).context("the debug build gives other digests")?;
     job.say("the debug build gives the same digests");
     let runs = job.size.pick([100, 10_000, 100_000]);

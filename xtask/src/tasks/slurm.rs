@@ -33,7 +33,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     let directory = job.temporary("");
     fs::create_dir(directory.join("bin"))?;
     fs::create_dir(directory.join("state"))?;
-    fs::copy(&builds::sized(job)?.program, directory.join("bin/seaworthy"))?;
+    fs::copy(builds::sized(job)?, directory.join("bin/seaworthy"))?;
     fs::copy(root().join("docs/campaign.sbatch"), directory.join("campaign.sbatch"))?;
     let name = directory.to_string_lossy();
     write(
