@@ -4,6 +4,7 @@
 //!
 //! A field that only explains is an `Option`, because older files lack it, and `without_prose` removes it.
 
+use super::as_value::Fields;
 use super::signature::without_numbers;
 use super::{
     Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, Necessity, NodeAction, Property,
@@ -27,8 +28,8 @@ macro_rules! rules {
         }
 
         /// A broken rule with its nodes, terms and indexes. "The node" is [`Violation::node`](super::Violation::node).
-        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-        #[serde(tag = "rule", deny_unknown_fields)]
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+        #[serde(tag = "rule")]
         #[non_exhaustive]
         #[expect(missing_docs, reason = "the sentence of each variant explains its fields")]
         pub enum Facts {
@@ -71,6 +72,16 @@ macro_rules! rules {
             pub const fn rule_id(&self) -> RuleId {
                 match self {
                     $($(Self::$rule { .. } => RuleId::$rule,)*)*
+                }
+            }
+
+            #[cfg_attr(not(feature = "precompiled-readers"), inline)]
+            pub(super) fn from_fields(rule: RuleId, fields: &Fields<'_>) -> serde_json::Result<Self> {
+                match rule {
+                    $($(RuleId::$rule => {
+                        fields.allow_only(&[$(stringify!($field)),*])?;
+                        Ok(Self::$rule { $($field: fields.get(stringify!($field))?),* })
+                    })*)*
                 }
             }
         }
@@ -434,48 +445,3 @@ impl FromStr for RuleId {
 /// The facts of a violation, inside a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokenRule(pub Box<Facts>);
-
-impl Serialize for BrokenRule {
-    fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        as_value::to_value(Some(&self.0)).serialize(to)
-    }
-}
-
-impl<'de> Deserialize<'de> for BrokenRule {
-    fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        as_value::deserialize(from)?.map(Self).ok_or_else(|| serde::de::Error::missing_field("rule"))
-    }
-}
-
-/// Reads and writes facts through a JSON value, so that the code for all rules is compiled once, not for every format.
-pub(super) mod as_value {
-    use super::{Facts, RuleId};
-    use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
-    use serde_json::Value;
-
-    pub(super) fn to_value(facts: Option<&Facts>) -> Value {
-        serde_json::to_value(facts).expect("text, numbers, lists and objects only")
-    }
-
-    #[cfg_attr(not(feature = "precompiled-readers"), inline)]
-    fn from_value(value: Value) -> serde_json::Result<Option<Box<Facts>>> {
-        // The usual error would list every rule.
-        if let Some(rule) =
-            value["rule"].as_str().filter(|rule| RuleId::ALL.iter().all(|known| known.name() != *rule))
-        {
-            let rule = seaworthy_text::short(rule);
-            return Err(de::Error::custom(format!(
-                "unknown rule `{rule}`: a later version may have written this file"
-            )));
-        }
-        serde_json::from_value(value)
-    }
-
-    pub(crate) fn serialize<S: Serializer>(facts: &Option<Box<Facts>>, to: S) -> Result<S::Ok, S::Error> {
-        to_value(facts.as_deref()).serialize(to)
-    }
-
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Box<Facts>>, D::Error> {
-        from_value(Value::deserialize(from)?).map_err(de::Error::custom)
-    }
-}

@@ -30,6 +30,7 @@
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.
 
+mod as_value;
 mod facts;
 mod headline;
 mod necessity;
@@ -76,7 +77,7 @@ pub struct Violation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<Box<str>>,
     /// The rule and what broke it. `None` if only the text is known: in older files, and after [`Violation::new`].
-    #[serde(default, skip_serializing_if = "Option::is_none", with = "facts::as_value")]
+    #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "as_value::serialize")]
     pub facts: Option<Box<Facts>>,
 }
 
