@@ -40,7 +40,7 @@ impl Oracle for CandidateIsVoter {
         else {
             return;
         };
-        let Some(node) = seen.mirror.node(*process) else { return };
+        let Some(node) = seen.cluster().node(*process) else { return };
         violations.count_check(Self::PROPERTY);
         let index = node.members_index;
         if node.members.is_voter(*process) {
@@ -49,10 +49,10 @@ impl Oracle for CandidateIsVoter {
         if index <= node.commit {
             violations
                 .add(Self::PROPERTY, stamp, *process, || Facts::CandidateNotVoter { term: *term, index });
-        } else if seen.canon.agrees(&node.log, node.commit)
-            && seen.canon.members_at(node.commit).is_some_and(|members| !members.is_voter(*process))
+        } else if seen.committed_log().agrees(&node.log, node.commit)
+            && seen.committed_log().members_at(node.commit).is_some_and(|members| !members.is_voter(*process))
             && seen
-                .canon
+                .committed_log()
                 .configurations_in(&node.log, node.commit)
                 .all(|(_, members)| !members.is_voter(*process))
         {

@@ -42,7 +42,7 @@ impl Oracle for CommitLegality {
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note: Note::Commit { index } } = record else { return };
-        let Some(node) = seen.mirror.node(*process) else { return };
+        let Some(node) = seen.cluster().node(*process) else { return };
         // Commit monotonic checks a commit index that decreases.
         if *index <= node.commit {
             return;
@@ -50,7 +50,7 @@ impl Oracle for CommitLegality {
         violations.count_check(Self::PROPERTY);
         if let Err(breach) = check(node, *index, seen) {
             let is_inherited =
-                matches!(breach, Breach::OtherTerm { .. }) && *index <= seen.canon.last_index();
+                matches!(breach, Breach::OtherTerm { .. }) && *index <= seen.committed_log().last_index();
             if is_inherited && node.differences.inherited_commit_index {
                 return;
             }
@@ -77,13 +77,14 @@ pub(super) fn is_legal(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {
 fn is_on_every_voter(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {
     let prefix = node.log.prefix_at(index);
     let mut voters = node.members.voters.iter().chain(&node.members.outgoing);
-    voters.all(|voter| seen.mirror.node(*voter).is_some_and(|voter| holds(voter, index, prefix)))
+    voters.all(|voter| seen.cluster().node(*voter).is_some_and(|voter| holds(voter, index, prefix)))
 }
 
 /// Returns whether no leader can replace the node's entries up to `index` any more: a quorum stores them, in logs that are more
 /// up to date than every log without them.
 #[cold]
-fn is_final(node: &NodeState, index: u64, Seen { mirror: cluster, .. }: Seen<'_>) -> bool {
+fn is_final(node: &NodeState, index: u64, seen: Seen<'_>) -> bool {
+    let cluster = seen.cluster();
     let prefix = node.log.prefix_at(index);
     let end = |log: &LogState| (log.last_term(), log.last_index());
     let rivals = cluster.nodes.iter().flat_map(|other| {
@@ -107,11 +108,9 @@ enum Breach {
 }
 
 #[inline]
-fn check(
-    node: &NodeState,
-    index: u64,
-    Seen { mirror: cluster, canon: committed }: Seen<'_>,
-) -> Result<(), Breach> {
+fn check(node: &NodeState, index: u64, seen: Seen<'_>) -> Result<(), Breach> {
+    let cluster = seen.cluster();
+    let committed = seen.committed_log();
     if index > node.log.last_index() {
         return Err(Breach::BeyondLog);
     }
@@ -145,12 +144,9 @@ fn holds(node: &NodeState, index: u64, prefix: Option<Hash64>) -> bool {
 
 impl Breach {
     #[cold]
-    fn facts(
-        &self,
-        index: u64,
-        node: &NodeState,
-        Seen { mirror: cluster, canon: committed }: Seen<'_>,
-    ) -> Facts {
+    fn facts(&self, index: u64, node: &NodeState, seen: Seen<'_>) -> Facts {
+        let cluster = seen.cluster();
+        let committed = seen.committed_log();
         let prefix = node.log.prefix_at(index);
         let holds = |process| cluster.node(process).is_some_and(|node| holds(node, index, prefix));
         let disks = Quorum::of(&node.members, holds);

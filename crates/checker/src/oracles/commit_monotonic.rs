@@ -31,7 +31,7 @@ impl Oracle for CommitMonotonic {
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note: Note::Commit { index } } = record else { return };
-        let Some(node) = seen.mirror.node(*process) else { return };
+        let Some(node) = seen.cluster().node(*process) else { return };
         violations.count_check(Self::PROPERTY);
         if *index < node.commit {
             violations.add(Self::PROPERTY, stamp, *process, || Facts::CommitDecreased {

@@ -66,11 +66,14 @@ impl Durability {
 
     /// Remembers if a restarted node is about to remove a committed entry that it does not know to be committed.
     fn note_truncation(&mut self, process: ProcessId, index: u64, seen: Seen<'_>) {
-        let Some(node) = seen.mirror.node(process) else { return };
-        let is_settled = seen.canon.committed_in(index).is_some_and(|term| term <= node.term);
-        if node.life > 1 && index > node.commit && is_settled && seen.canon.agrees(&node.log, index) {
+        let Some(node) = seen.cluster().node(process) else { return };
+        let is_settled = seen.committed_log().committed_in(index).is_some_and(|term| term <= node.term);
+        if node.life > 1 && index > node.commit && is_settled && seen.committed_log().agrees(&node.log, index)
+        {
             // Other nodes have committed what conflicts with this log, so a quorum of them stores all before it too.
-            let conflicts = !seen.canon.agrees(&node.log, node.log.last_index().min(seen.canon.last_index()));
+            let conflicts = !seen
+                .committed_log()
+                .agrees(&node.log, node.log.last_index().min(seen.committed_log().last_index()));
             self.removed
                 .insert(process, (index, conflicts || late_truncation::may_be_gone(process, index, seen)));
         }
@@ -86,7 +89,7 @@ impl Durability {
         violations: &mut Violations,
     ) {
         if let Some((index, is_harmless)) = self.removed.remove(&process)
-            && seen.mirror.node(process).is_some_and(|node| !seen.canon.agrees(&node.log, index))
+            && seen.cluster().node(process).is_some_and(|node| !seen.committed_log().agrees(&node.log, index))
         {
             violations.add_case(stamp, process, Facts::DroppedAfterRestart { index }, is_harmless);
         }
@@ -147,7 +150,8 @@ impl Oracle for Durability {
 
 impl Durability {
     fn check_disks(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
-        let Seen { mirror: cluster, canon: committed } = seen;
+        let cluster = seen.cluster();
+        let committed = seen.committed_log();
         let process = match record {
             Record::Noted { process, note: Note::Truncate { from } } => {
                 return self.note_truncation(*process, (*from).max(1), seen);

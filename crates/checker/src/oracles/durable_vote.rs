@@ -205,14 +205,14 @@ impl Oracle for DurableVote {
                     facts @ (MessageFacts::RequestVote { .. }
                     | MessageFacts::RequestVoteResponse { granted: true, .. }),
                 ..
-            } => (id.from, self.give(id, facts, seen.mirror, violations.is_lenient(id.from))),
+            } => (id.from, self.give(id, facts, seen.cluster(), violations.is_lenient(id.from))),
             Record::Noted { process, note: Note::Vote { term, candidate } } => {
                 let is_lenient = violations.is_lenient(*process);
-                (*process, self.decide(*process, *term, *candidate, seen.mirror, is_lenient))
+                (*process, self.decide(*process, *term, *candidate, seen.cluster(), is_lenient))
             }
             Record::WriteDurable { process, .. }
             | Record::Noted { process, note: Note::Recovered { .. } | Note::Program(_) } => {
-                let Some(durable) = seen.mirror.node(*process).map(|node| &node.durable) else { return };
+                let Some(durable) = seen.cluster().node(*process).map(|node| &node.durable) else { return };
                 // A term without a vote needs a ballot only if a vote was removed.
                 let last = self.ballots[process.index()].list.last();
                 if last.is_some_and(|last| (last.term, last.durable) == (durable.term, durable.vote)) {

@@ -56,9 +56,9 @@ impl Oracle for ElectionSafety {
         let Record::Noted { process, note } = record else { return };
         match *note {
             Note::Vote { term, candidate } | Note::Recovered { term, vote: Some(candidate), .. } => {
-                let life = seen.mirror.node(*process).map_or(0, |node| node.life);
+                let life = seen.cluster().node(*process).map_or(0, |node| node.life);
                 let voter = *process;
-                let winner = seen.mirror.winner(term);
+                let winner = seen.cluster().winner(term);
                 if violations.is_lenient(voter) {
                     if winner != Some(voter) && candidate != voter {
                         self.votes.withdraw(term, voter);
@@ -81,11 +81,11 @@ impl Oracle for ElectionSafety {
                 if first != *process {
                     violations.add(Self::PROPERTY, stamp, *process, || {
                         let why =
-                            votes.explain(term, [first, *process], seen.mirror).filter(|_| !ignores_votes);
+                            votes.explain(term, [first, *process], seen.cluster()).filter(|_| !ignores_votes);
                         Facts::TwoLeaders { term, first, since, why }
                     });
                 } else if !ignores_votes
-                    && let Some(node) = seen.mirror.node(*process)
+                    && let Some(node) = seen.cluster().node(*process)
                     && !votes.are_enough(term, *process, node)
                 {
                     let others = Some(votes.not_counting(term, *process, &node.members));
@@ -100,7 +100,7 @@ impl Oracle for ElectionSafety {
                             votes.has_voted(term, voter, *process) || (voter == *process && is_undecided)
                         })
                     };
-                    let is_harmless = seen.mirror.winner(term) == Some(*process)
+                    let is_harmless = seen.cluster().winner(term) == Some(*process)
                         || elects(&node.members)
                         || late_truncation::may_use(*process, seen, elects);
                     violations.add_case(stamp, *process, facts, is_harmless);
@@ -330,7 +330,7 @@ mod tests {
         let terms = Oracle::TERMS_MAX as u64 + 1;
         let run = (1..=terms).fold(run(2).boot_all(), |run, term| run.role(0, Leader, term));
         let judge = run.judge();
-        let seen = Seen { mirror: judge.cluster(), canon: judge.committed_log() };
+        let seen = Seen::new(judge.cluster(), judge.committed_log());
         run.history.iter().for_each(|(stamp, record)| oracle.observe(*stamp, record, seen, &mut found));
         assert!(oracle.leaders.keys().copied().eq(2..=terms));
     }

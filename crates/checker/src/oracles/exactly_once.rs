@@ -69,10 +69,10 @@ impl Oracle for ExactlyOnce {
         let Record::Noted { process, note: Note::Apply { index, command, effect, .. } } = record else {
             return;
         };
-        if seen.mirror.node(*process).is_none() {
+        if seen.cluster().node(*process).is_none() {
             return;
         }
-        let first = seen.canon.applied(*index);
+        let first = seen.committed_log().applied(*index);
         if *effect == Effect::Carried && first.is_none_or(|first| first.effect == Effect::Carried) {
             return;
         }
@@ -84,7 +84,9 @@ impl Oracle for ExactlyOnce {
                 first: first.effect,
             }
             .into()),
-            None if *effect == Effect::Done && *index >= seen.canon.base() => self.finish(*index, *command),
+            None if *effect == Effect::Done && *index >= seen.committed_log().base() => {
+                self.finish(*index, *command)
+            }
             Some(_) | None => Ok(()),
         };
         violations.record_check(Self::PROPERTY, stamp, *process, verdict);

@@ -9,11 +9,9 @@ use sim_core::ProcessId;
 
 /// Returns whether a leader may have made a node drop its entry at `index`: another node led a term after that of the entry, and
 /// before the entry was committed.
-pub(super) fn may_be_gone(
-    process: ProcessId,
-    index: u64,
-    Seen { mirror: cluster, canon: committed }: Seen<'_>,
-) -> bool {
+pub(super) fn may_be_gone(process: ProcessId, index: u64, seen: Seen<'_>) -> bool {
+    let cluster = seen.cluster();
+    let committed = seen.committed_log();
     let Some(node) = cluster.node(process) else { return false };
     let Some(entry) = node.log.get(index) else { return false };
     let committed_in = committed.covers(&node.log, index).then(|| committed.committed_in(index).unwrap_or(0));
@@ -23,10 +21,10 @@ pub(super) fn may_be_gone(
 
 /// Returns whether `holds` is true of a configuration that a node returns to if such entries are gone.
 pub(super) fn may_use(process: ProcessId, seen: Seen<'_>, holds: impl Fn(&Members) -> bool) -> bool {
-    let Some(log) = seen.mirror.node(process).map(|node| &node.log) else { return false };
-    let latest_first = || seen.canon.configurations_in(log, log.base());
+    let Some(log) = seen.cluster().node(process).map(|node| &node.log) else { return false };
+    let latest_first = || seen.committed_log().configurations_in(log, log.base());
     let previous =
-        latest_first().skip(1).map(|(_, members)| members).chain(seen.canon.members_at(log.base()));
+        latest_first().skip(1).map(|(_, members)| members).chain(seen.committed_log().members_at(log.base()));
     let removable = latest_first().take_while(|(index, _)| may_be_gone(process, *index, seen));
     removable.zip(previous).any(|(_, members)| holds(members))
 }

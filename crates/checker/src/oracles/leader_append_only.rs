@@ -35,7 +35,7 @@ impl Oracle for LeaderAppendOnly {
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note } = record else { return };
-        let Some(node) = seen.mirror.node(*process) else { return };
+        let Some(node) = seen.cluster().node(*process) else { return };
         let last = node.log.last_index();
         let (change, index) = match note {
             Note::Truncate { from } => (LogChange::Truncate, *from),
@@ -48,7 +48,7 @@ impl Oracle for LeaderAppendOnly {
         let index = index.max(1);
         if index <= last && node.leads() {
             // Leader completeness has relied on the entries that were committed before the election.
-            let is_due = index <= seen.canon.last_index_committed_below(node.term);
+            let is_due = index <= seen.committed_log().last_index_committed_below(node.term);
             let is_harmless = change != LogChange::Install
                 && node.log.last_term() < node.term
                 && !is_due

@@ -34,13 +34,13 @@ impl Oracle for LeaderCompleteness {
 
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note: Note::Role { role: Role::Leader, term } } = record else { return };
-        let Some(node) = seen.mirror.node(*process) else { return };
+        let Some(node) = seen.cluster().node(*process) else { return };
         violations.count_check(Self::PROPERTY);
-        let due = seen.canon.last_index_committed_below(*term);
-        if !seen.canon.agrees(&node.log, due) {
+        let due = seen.committed_log().last_index_committed_below(*term);
+        if !seen.committed_log().agrees(&node.log, due) {
             violations.add(Self::PROPERTY, stamp, *process, || {
-                let lacks = seen.canon.first_difference(&node.log, due).unwrap_or(due);
-                let committed_in = seen.canon.committed_in(lacks).unwrap_or(0);
+                let lacks = seen.committed_log().first_difference(&node.log, due).unwrap_or(due);
+                let committed_in = seen.committed_log().committed_in(lacks).unwrap_or(0);
                 Facts::LeaderLacksEntry { term: *term, index: lacks, committed_in }
             });
         }

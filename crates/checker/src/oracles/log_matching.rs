@@ -211,23 +211,23 @@ impl Oracle for LogMatching {
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note } = record else { return };
-        let Some(node) = seen.mirror.node(*process) else { return };
+        let Some(node) = seen.cluster().node(*process) else { return };
         let verdict = match *note {
             Note::Append { index, .. } => {
-                return self.appended(stamp, *process, index, seen.mirror, violations);
+                return self.appended(stamp, *process, index, seen.cluster(), violations);
             }
             Note::Recovered { last_index: 0, .. } => Ok(()),
             // If a node wrote only part of what it had changed, its disk holds a log that never existed in memory.
             Note::Recovered { last_index, .. } => {
                 match (node.log.term_at(last_index), node.log.prefix_at(last_index)) {
                     (Some(term), Some(prefix)) => {
-                        self.check_last_entry(*process, (last_index, term), prefix, seen.mirror)
+                        self.check_last_entry(*process, (last_index, term), prefix, seen.cluster())
                     }
                     _ => Ok(()),
                 }
             }
             Note::Installed(ref facts) => {
-                self.check_last_entry(*process, (facts.index, facts.term), facts.log, seen.mirror)
+                self.check_last_entry(*process, (facts.index, facts.term), facts.log, seen.cluster())
             }
             Note::Role { role: Role::Leader, .. } => Ok(()),
             _ => return,
@@ -458,7 +458,7 @@ mod tests {
         let run = two_equal_logs().append_at(0, 4, 1, "d");
         let (stamp, record) = run.history.last().unwrap();
         let judge = run.judge();
-        let seen = Seen { mirror: &run.mirror, canon: judge.committed_log() };
+        let seen = Seen::new(&run.mirror, judge.committed_log());
         let mut found = Violations::default();
         Oracle::default().observe(*stamp, record, seen, &mut found);
         assert_eq!(found.violations(), [run.breaks(LogMatching)]);

@@ -167,10 +167,31 @@ properties!(export);
 // The names of the fields are older than those of their types. A field cannot have an alias for earlier programs.
 #[derive(Clone, Copy, Debug)]
 pub struct Seen<'a> {
-    /// The cluster, before or after the record: see [`Moment`].
+    /// See [`Self::cluster`].
     pub mirror: &'a ClusterState,
-    /// What was committed before the record.
+    /// See [`Self::committed_log`].
     pub canon: &'a CommittedLog,
+}
+
+impl<'a> Seen<'a> {
+    #[inline]
+    pub(crate) const fn new(cluster: &'a ClusterState, committed_log: &'a CommittedLog) -> Self {
+        Self { mirror: cluster, canon: committed_log }
+    }
+
+    /// Returns the cluster, before or after the record: see [`Moment`].
+    #[inline]
+    #[must_use]
+    pub const fn cluster(self) -> &'a ClusterState {
+        self.mirror
+    }
+
+    /// Returns what was committed before the record.
+    #[inline]
+    #[must_use]
+    pub const fn committed_log(self) -> &'a CommittedLog {
+        self.canon
+    }
 }
 
 /// A property that is checked record by record.

@@ -46,7 +46,7 @@ impl Oracle for MonotonicDurableTerm {
         else {
             return;
         };
-        let Some(durable) = seen.mirror.node(*process).map(|node| &node.durable) else { return };
+        let Some(durable) = seen.cluster().node(*process).map(|node| &node.durable) else { return };
         let now = (durable.term, durable.vote);
         let before = core::mem::replace(&mut self.before[process.index()], now);
         violations.count_check(Self::PROPERTY);
@@ -61,7 +61,7 @@ impl Oracle for MonotonicDurableTerm {
         } else if let (true, Some(vote)) = (now.0 == before.0, before.1) {
             let (term, after) = now;
             // The log of every candidate of the term is older than one with an entry of that term.
-            let is_harmless = may_move(*process, term, (vote, after), seen.mirror)
+            let is_harmless = may_move(*process, term, (vote, after), seen.cluster())
                 || (after.is_none() && durable.log.last_term() == term);
             violations.add_case(
                 stamp,

@@ -37,7 +37,7 @@ impl Oracle for NoTruncationBelowCommit {
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note } = record else { return };
-        let Some(node) = seen.mirror.node(*process) else { return };
+        let Some(node) = seen.cluster().node(*process) else { return };
         let commit = node.commit;
         match note {
             // Index 0 is before the first entry: truncating from there removes everything.

@@ -70,7 +70,7 @@ impl Oracle for ReadSafety {
                     if asked.len() == Self::READS_MAX {
                         asked.pop_front();
                     }
-                    asked.push_back((*read, seen.canon.last_index()));
+                    asked.push_back((*read, seen.committed_log().last_index()));
                 }
             }
             Record::Noted { process, note: Note::ReadReady { read, index } } => {

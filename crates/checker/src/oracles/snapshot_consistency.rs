@@ -29,7 +29,8 @@ impl SnapshotConsistency {
     }
 }
 
-fn check(source: SnapshotSource, facts: &SnapshotFacts, Seen { canon: committed, .. }: Seen<'_>) -> Check {
+fn check(source: SnapshotSource, facts: &SnapshotFacts, seen: Seen<'_>) -> Check {
+    let committed = seen.committed_log();
     let SnapshotFacts { index, term, log, state, ref members } = *facts;
     if index > committed.last_index() {
         return Err(Facts::SnapshotUncommitted { source, index, committed: committed.last_index() }.into());
@@ -61,7 +62,7 @@ impl Oracle for SnapshotConsistency {
 
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note } = record else { return };
-        if seen.mirror.node(*process).is_none() {
+        if seen.cluster().node(*process).is_none() {
             return;
         }
         let (source, facts) = match note {

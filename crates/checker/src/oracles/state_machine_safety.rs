@@ -39,23 +39,24 @@ impl Oracle for StateMachineSafety {
         let Record::Noted { process, note: Note::Apply { index, term, command, state, .. } } = record else {
             return;
         };
-        let Some(node) = seen.mirror.node(*process) else { return };
+        let Some(node) = seen.cluster().node(*process) else { return };
         let index = *index;
         let due = node.applied.saturating_add(1);
         violations.count_check(Self::PROPERTY);
         if index == due && index > node.commit {
             let facts = Facts::AppliedUncommitted { index, commit: node.commit };
-            violations.add_case(stamp, *process, facts, index <= seen.canon.last_index());
+            violations.add_case(stamp, *process, facts, index <= seen.committed_log().last_index());
         }
         let facts = if index != due {
             Facts::AppliedOutOfOrder { index, next: due }
         } else if let Some(entry) =
-            seen.canon.get(index).filter(|entry| (entry.term, entry.command) != (*term, *command))
+            seen.committed_log().get(index).filter(|entry| (entry.term, entry.command) != (*term, *command))
         {
             let committed_term = entry.term;
             let committed = entry.command;
             Facts::AppliedOtherCommand { index, term: *term, command: *command, committed_term, committed }
-        } else if let Some(first) = seen.canon.applied(index).filter(|first| first.state != *state) {
+        } else if let Some(first) = seen.committed_log().applied(index).filter(|first| first.state != *state)
+        {
             Facts::StatesDiffer { index, state: *state, other: first.by, other_state: first.state }
         } else {
             return;

@@ -58,7 +58,7 @@ impl Oracle for StateOrder {
 
     #[inline]
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
-        let Some(node) = record.process().and_then(|process| seen.mirror.node(process)) else { return };
+        let Some(node) = record.process().and_then(|process| seen.cluster().node(process)) else { return };
         let Some(process) = record.process() else { return };
         match record {
             Record::Noted {
@@ -72,7 +72,7 @@ impl Oracle for StateOrder {
                 violations.count_check(Self::PROPERTY);
                 for pair in marks(node).windows(2).filter(|pair| pair[0].1 > pair[1].1) {
                     let ((lower, low), (upper, up)) = (pair[0].clone(), pair[1].clone());
-                    let is_harmless = lower == Mark::Applied && low <= seen.canon.last_index();
+                    let is_harmless = lower == Mark::Applied && low <= seen.committed_log().last_index();
                     violations.add_case(
                         stamp,
                         process,

@@ -123,10 +123,12 @@ impl ConfigSafety {
         report: Report<'_>,
     ) {
         if node.differences.configuration_on_apply {
-            return on_apply::check_action(node, action, seen.canon, report);
+            return on_apply::check_action(node, action, seen.committed_log(), report);
         }
-        let expected =
-            self.starting_points.get(process.index()).and_then(|start| start.expected(node, seen.canon));
+        let expected = self
+            .starting_points
+            .get(process.index())
+            .and_then(|start| start.expected(node, seen.committed_log()));
         if let Some((_, expected)) = expected.filter(|(_, expected)| **expected != *node.members) {
             let is_used = |members: &Members| has_same_voters(members, &node.members);
             let is_harmless = is_used(expected)
@@ -185,14 +187,14 @@ impl Oracle for ConfigSafety {
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         let Record::Noted { process, note } = record else { return };
         let (Some(node), Some(start)) =
-            (seen.mirror.node(*process), self.starting_points.get_mut(process.index()))
+            (seen.cluster().node(*process), self.starting_points.get_mut(process.index()))
         else {
             return;
         };
         let report = &mut |facts, is_harmless| violations.add_case(stamp, *process, facts, is_harmless);
         let verdict = match note {
             Note::Members { index, members } => {
-                self.check_report(*process, node, (*index, members), seen.canon, report)
+                self.check_report(*process, node, (*index, members), seen.committed_log(), report)
             }
             Note::Role { role: Role::Candidate | Role::Leader, .. } if start.has_reported => {
                 self.check_action(*process, node, NodeAction::Election, seen, report);

@@ -69,7 +69,7 @@ impl Judge {
             node.differences = rules.differences;
         }
         for program in nodes.iter().filter_map(|rules| rules.program.as_ref()) {
-            self.has_programs = true;
+            self.has_inferred_records = true;
             self.violations.take_no_notes();
             for (properties, because) in &program.unchecked {
                 self.waive(properties, Cause::MissingReports, because);

@@ -27,7 +27,7 @@ impl Judge {
     /// index too, and later leaders must have it.
     #[inline]
     pub(super) fn imply_commit(&mut self, process: ProcessId, index: u64) {
-        if index > self.committed.last_index() && !self.has_programs {
+        if index > self.committed.last_index() && !self.has_inferred_records {
             self.imply_own_commit(process, index);
         }
     }
@@ -39,7 +39,7 @@ impl Judge {
         else {
             return;
         };
-        let seen = Seen { mirror: &self.cluster, canon: &self.committed };
+        let seen = Seen::new(&self.cluster, &self.committed);
         let own = (index.max(node.log.base())..=node.log.last_index())
             .find(|index| node.log.term_at(*index) == Some(node.term));
         if let Some(own) = own.filter(|own| commit_legality::is_legal(node, *own, seen)) {

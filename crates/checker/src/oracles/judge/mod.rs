@@ -28,14 +28,14 @@ pub struct Judge {
     /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
     invalid_snapshot: Option<(Stamp, ProcessId)>,
     findings: Findings,
-    /// Whether the nodes are whole programs, whose commits the runner infers together with their logs.
-    has_programs: bool,
+    /// Whether the runner infers the records of the nodes. It then infers commits together with logs.
+    has_inferred_records: bool,
 }
 
 /// Shows a record to the oracles that asked for this moment.
 macro_rules! show {
     ($judge:ident, $stamp:ident, $record:ident, $moment:ident) => {{
-        let seen = Seen { mirror: &$judge.cluster, canon: &$judge.committed };
+        let seen = Seen::new(&$judge.cluster, &$judge.committed);
         $judge.oracles.show::<{ Moment::$moment as u8 }>($stamp, $record, seen, &mut $judge.violations);
     }};
 }
@@ -69,7 +69,7 @@ impl Judge {
             losses: Losses::default(),
             invalid_snapshot: None,
             findings: Findings::default(),
-            has_programs: false,
+            has_inferred_records: false,
         }
     }
 

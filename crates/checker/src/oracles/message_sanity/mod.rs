@@ -129,7 +129,7 @@ impl MessageSanity {
         seen: Seen<'_>,
     ) -> bool {
         let MessageFacts::AppendEntries { commit, .. } = &mut facts else { return false };
-        core::mem::take(commit) <= seen.canon.last_index()
+        core::mem::take(commit) <= seen.committed_log().last_index()
             && (self.is_sane(process, node, &facts)
                 || (node.differences.late_sends && self.is_only_late(process, node, &facts)))
     }
@@ -153,7 +153,7 @@ impl MessageSanity {
             );
         }
         let leads = node.leader_of == Some(term) && node.leads();
-        let has_won = seen.mirror.winner(term) == Some(from);
+        let has_won = seen.cluster().winner(term) == Some(from);
         let not_leader = || Facts::SenderNotLeader {
             to,
             message: MESSAGE_KINDS[usize::from(facts.kind())].to_string(),
@@ -170,7 +170,7 @@ impl MessageSanity {
                 if index > node.commit {
                     report(
                         Facts::AnnouncedUncommitted { to, index, commit: node.commit },
-                        index <= seen.canon.last_index(),
+                        index <= seen.committed_log().last_index(),
                     );
                 }
             }
@@ -184,7 +184,7 @@ impl MessageSanity {
             MessageFacts::ClientReply { reply: Reply::Done(index), .. } if index > node.applied => {
                 report(
                     Facts::AnswerBeforeApply { to, index, applied: node.applied },
-                    index <= seen.canon.last_index(),
+                    index <= seen.committed_log().last_index(),
                 );
             }
             MessageFacts::RequestVote { last_index: index, .. } => {
@@ -250,7 +250,7 @@ impl Oracle for MessageSanity {
     fn observe(&mut self, stamp: Stamp, record: &Record, seen: Seen<'_>, violations: &mut Violations) {
         match record {
             Record::Sent { id, facts, .. } => {
-                let Some(node) = seen.mirror.node(id.from) else { return };
+                let Some(node) = seen.cluster().node(id.from) else { return };
                 violations.count_check(Self::PROPERTY);
                 let is_sane = self.is_sane(id.from, node, facts)
                     || (node.differences.late_sends && self.is_only_late(id.from, node, facts))
@@ -263,11 +263,11 @@ impl Oracle for MessageSanity {
                 }
             }
             Record::Noted { process, note: Note::Role { role: Role::Candidate, term } } => {
-                let Some(node) = seen.mirror.node(*process) else { return };
+                let Some(node) = seen.cluster().node(*process) else { return };
                 self.add_candidacy(*process, node, *term);
             }
             Record::Noted { process, note: Note::Role { role: Role::Leader, term } } => {
-                let Some(node) = seen.mirror.node(*process) else { return };
+                let Some(node) = seen.cluster().node(*process) else { return };
                 self.of_this_life(*process, node).led = Some(*term);
             }
             _ => {}
