@@ -61,9 +61,9 @@ mod write;
 
 pub use answer::Answer;
 pub use bounds::{Count, IndexRef, TermRef};
-pub use check::{InvalidScenario, SPAN_MAX};
 #[doc(hidden)]
-pub use check::{STEPS_MAX, Validator};
+pub use check::{Finding, STEPS_MAX, Validator};
+pub use check::{InvalidScenario, SPAN_MAX};
 pub use clocks::{ClockOptions, Periodic, SetClock};
 pub use document::{EVENTS_MAX, Expect, NODES_MAX, Scenario};
 pub use drill::Drill;
@@ -83,7 +83,7 @@ pub use predicate::{
 pub use program::ProgramOptions;
 pub use raft::{RaftChange, RaftOptions};
 pub use read::SIZE_MAX;
-pub use read::{ExtraCheck, Spelling, document, line_of_step, without_mark};
+pub use read::{ExtraCheck, Spelling, document, index_of_step, line_of_step, without_mark};
 pub use reference::{LibraryFile, reference};
 pub use round::InRounds;
 pub use schema::schema;

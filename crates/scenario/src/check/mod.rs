@@ -26,12 +26,12 @@ use std::collections::BTreeSet;
 
 /// Something wrong in a scenario, and where.
 #[derive(Clone, Debug)]
-pub(crate) struct Finding {
+pub struct Finding {
     pub(crate) path: Path,
     /// Whether the key is wrong, not the value.
     pub(crate) at_key: bool,
     /// The first line says what is wrong; further lines are help.
-    pub(crate) message: String,
+    pub message: String,
 }
 
 impl Finding {

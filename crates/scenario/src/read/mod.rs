@@ -7,11 +7,11 @@ mod located;
 mod step_line;
 mod syntax;
 
-pub use step_line::line_of_step;
+pub use step_line::{index_of_step, line_of_step};
 
 use crate::check;
 use crate::document::Scenario;
-use crate::read::advice::{Advisor, Respelt};
+use crate::read::advice::{Advisor, Help, Respelt};
 use crate::{Predicate, ScenarioError, Step};
 use core::ops::Range;
 use jsonc_parser::ast::Value;
@@ -81,16 +81,18 @@ impl Flaw {
     }
 
     /// Adds help. A line to write makes general advice superfluous.
-    fn helped(mut self, help: Option<String>) -> Self {
+    fn helped(mut self, help: Option<Help>) -> Self {
         const GENERAL: [&str; 5] =
             ["`seaworthy schema", "text needs", "did you mean", "bind it before", "put `"];
         let Some(help) = help else { return self };
         let mut lines = self.message.lines();
         let mut message = format!("{}\n{help}", lines.next().unwrap_or_default());
         let is_useful = |line: &&str| {
-            help.starts_with("for example ") || !GENERAL.iter().any(|start| line.starts_with(start))
+            matches!(help, Help::Example(_)) || !GENERAL.iter().any(|start| line.starts_with(start))
         };
-        lines.filter(is_useful).for_each(|line| message.extend(["\n", line]));
+        for line in lines.filter(is_useful) {
+            message.extend(["\n", line]);
+        }
         self.message = message;
         self
     }
@@ -203,8 +205,15 @@ impl Scenario {
     ///
     /// The problems that [`Scenario::parse`] would report.
     pub fn check(&self) -> Result<(), Vec<String>> {
-        let (findings, _) = check::check(self);
+        let findings = self.findings();
         if findings.is_empty() { Ok(()) } else { Err(findings.iter().map(ToString::to_string).collect()) }
+    }
+
+    /// Returns the problems of [`Scenario::check`] as data.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn findings(&self) -> Vec<check::Finding> {
+        check::check(self).0
     }
 }
 

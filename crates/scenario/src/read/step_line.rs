@@ -9,6 +9,23 @@ use crate::path::{Path, Segment};
 pub fn line_of_step(text: &str, step: &str) -> Option<usize> {
     let text = without_mark(text);
     let tree = syntax::parse(text, lexical::DEPTH_MAX).ok()?;
+    let path = parse(step)?;
+    let (range, written) = path.locate(&tree, false);
+    let before = text[..range.start].replace("\r\n", "\n");
+    (written.0.last() == path.0.last()).then(|| 1 + before.matches(['\n', '\r']).count())
+}
+
+/// Returns the index in `Scenario::steps` of the step that is at such a path, or contains it.
+#[doc(hidden)]
+#[must_use]
+pub fn index_of_step(step: &str) -> Option<usize> {
+    match parse(step)?.0.as_slice() {
+        [Segment::Key(key), Segment::Index(index), ..] if key == "steps" => Some(*index),
+        _ => None,
+    }
+}
+
+fn parse(step: &str) -> Option<Path> {
     let mut path = Path::default();
     for part in step.split('.') {
         let (name, rest) = part.split_at(part.find(['[', '(']).unwrap_or(part.len()));
@@ -22,14 +39,18 @@ pub fn line_of_step(text: &str, step: &str) -> Option<usize> {
             path.0.push(Segment::Index(index.strip_suffix(']')?.parse().ok()?));
         }
     }
-    let (range, written) = path.locate(&tree, false);
-    let before = text[..range.start].replace("\r\n", "\n");
-    (written.0.last() == path.0.last()).then(|| 1 + before.matches(['\n', '\r']).count())
+    Some(path)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::line_of_step;
+    use super::{index_of_step, line_of_step};
+
+    #[test]
+    fn a_nested_step_has_the_index_of_the_outermost_one() {
+        assert_eq!(index_of_step("steps[12].repeat(2).steps[0]"), Some(12));
+        assert_eq!(index_of_step("end"), None);
+    }
 
     #[test]
     fn nested_steps_are_found_with_every_line_end() {

@@ -16,9 +16,30 @@ pub(super) use spelling::Respelt;
 pub(super) use words::{best, listed};
 
 use crate::read::{Clue, Flaw, Stage};
+use core::fmt;
 use core::ops::Range;
 use jsonc_parser::common::Ranged;
 use site::Site;
+
+/// Advice about one flaw.
+pub(super) enum Help {
+    /// A valid line with the user's values and no others.
+    Write(String),
+    /// A valid line with values that the user must replace.
+    Example(String),
+    /// A sentence about text that is not JSON.
+    Syntax(String),
+}
+
+impl fmt::Display for Help {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Write(line) => write!(f, "write {line}"),
+            Self::Example(line) => write!(f, "for example {line}"),
+            Self::Syntax(sentence) => f.write_str(sentence),
+        }
+    }
+}
 
 /// A replacement of a part of the text.
 #[derive(Clone, Debug)]
@@ -111,7 +132,7 @@ impl<'r> Advisor<'r> {
     }
 
     /// Returns help for a flaw: the step or the field as it should be written, or else an example of it.
-    pub(super) fn help(&mut self, text: &str, flaws: &[Flaw], index: usize) -> Option<String> {
+    pub(super) fn help(&mut self, text: &str, flaws: &[Flaw], index: usize) -> Option<Help> {
         let flaw = &flaws[index];
         if flaw.stage == Stage::Syntax {
             // A key appears twice, and only the user knows which value is meant.
@@ -122,7 +143,7 @@ impl<'r> Advisor<'r> {
                 .or_else(|| syntax::other_format(text, flaw))
                 .or_else(|| syntax::split_number(text, flaw));
             if let Some(help) = help.or_else(|| syntax::line(text, flaw)) {
-                return Some(help);
+                return Some(Help::Syntax(help));
             }
         }
         let lacks_top_field = matches!(flaw.clue, Clue::Missing(_)) && flaw.label.is_empty();
@@ -130,11 +151,11 @@ impl<'r> Advisor<'r> {
             return Some(line);
         }
         let tree = site::parse(text).filter(|_| flaw.stage == Stage::Types)?;
-        Site::find(&tree, &flaw.range).example(flaw.clue).map(|line| format!("for example {line}"))
+        Site::find(&tree, &flaw.range).example(flaw.clue).map(Help::Example)
     }
 
     /// Fixes the step or the field around `flaw`, one of `count`, and returns the help with it.
-    fn fixed_line(&mut self, text: &str, flaw: &Flaw, mut count: usize) -> Option<String> {
+    fn fixed_line(&mut self, text: &str, flaw: &Flaw, mut count: usize) -> Option<Help> {
         let mut unit = site::unit(text, &flaw.range)?;
         let mut text = text.to_owned();
         let mut flaw = flaw.clone();
@@ -151,8 +172,8 @@ impl<'r> Advisor<'r> {
             let new = fixed.edit.new_range();
             unit = unit.start.min(old.start)..unit.end.max(old.end) + new.len() - old.len();
             let Some(next) = fixed.flaws.iter().find(|flaw| unit.contains(&flaw.range.start)) else {
-                let verb = if adds_values { "for example" } else { "write" };
-                return site::one_line(&fixed.text[unit]).map(|line| format!("{verb} {line}"));
+                let help = if adds_values { Help::Example } else { Help::Write };
+                return site::one_line(&fixed.text[unit]).map(help);
             };
             (flaw, count, text) = (next.clone(), fixed.flaws.len(), fixed.text);
         }
