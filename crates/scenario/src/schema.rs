@@ -10,7 +10,16 @@ use serde_json::Value;
 pub fn schema() -> Value {
     let mut schema = schemars::schema_for!(Scenario);
     RecursiveTransform(limit).transform(&mut schema);
+    RecursiveTransform(join_lines).transform(&mut schema);
     schema.to_value()
+}
+
+/// Puts each paragraph of a description on one line, so that the width of doc comments does not matter.
+fn join_lines(schema: &mut Schema) {
+    if let Some(Value::String(description)) = schema.get_mut("description") {
+        let paragraphs: Vec<String> = description.split("\n\n").map(|text| text.replace('\n', " ")).collect();
+        *description = paragraphs.join("\n\n");
+    }
 }
 
 /// Adds the maximum of a 32-bit number, which validators do not take from its format.
