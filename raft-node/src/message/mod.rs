@@ -2,9 +2,12 @@
 //! §9.6), and their responses, as one-way messages.
 
 mod kind;
+mod round;
 mod text;
 
 pub use kind::MessageKind;
+pub(crate) use round::FlaggedRound;
+pub use round::{NO_ROUND, STUCK, SUCCESSION, WITHOUT_QUORUM};
 
 use std::sync::Arc;
 
@@ -12,27 +15,6 @@ use crate::entry::Entries;
 use crate::payload::Payload;
 use crate::storage::SnapshotMeta;
 use crate::types::{LogIndex, ReadId, Term};
-
-/// The round in a response to a request of an earlier term.
-///
-/// Each term numbers its rounds from 1. If the response repeated the request's round, a node that leads again
-/// could take it for one of its own, and base a read or a lease on it.
-pub const NO_ROUND: u64 = 0;
-
-/// The bit that a leader sets in the round of its messages while it has not heard from a quorum. Responses
-/// repeat the round without it.
-///
-/// A leader with [`crate::Options::check_quorum`] steps down instead. Voters with that option vote and
-/// campaign as if a leader that sets the bit were silent, because it never steps down by itself.
-pub const WITHOUT_QUORUM: u64 = 1 << 63;
-
-/// The bit that a leader sets in the round of a heartbeat while it looks for a successor. A follower sets it
-/// in a further response once it has stored and applied everything that the leader had committed.
-pub const SUCCESSION: u64 = 1 << 62;
-
-/// The bit that a follower sets in the round of its response to a heartbeat while its disk or its state
-/// machine is stuck. It is the lowest of the bits that are no part of the number.
-pub const STUCK: u64 = 1 << 61;
 
 /// A message from one node to another. An invalid message never makes a node panic.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

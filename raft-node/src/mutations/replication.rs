@@ -124,7 +124,7 @@ impl Mutation {
                 let holds = node.options.lease_reads;
                 node.send_in_term(
                     *from,
-                    Message::AppendEntriesResponse { term, round: *round, holds, result },
+                    Message::AppendEntriesResponse { term, round: round.bits(), holds, result },
                     out,
                 );
                 Some(())

@@ -2,7 +2,7 @@
 
 use super::RaftNode;
 use crate::entry::Entries;
-use crate::message::{AppendResult, Conflict, Message, NO_ROUND, SUCCESSION, WITHOUT_QUORUM};
+use crate::message::{AppendResult, Conflict, FlaggedRound, Message};
 use crate::role::Role;
 use crate::step::{Output, Outputs, make_room};
 use crate::types::{LogIndex, NodeId, Term};
@@ -11,7 +11,7 @@ use crate::types::{LogIndex, NodeId, Term};
 #[derive(Clone)]
 pub(crate) struct AppendRequest {
     pub(crate) from: NodeId,
-    pub(crate) round: u64,
+    pub(crate) round: FlaggedRound,
     /// The index and term of the entry before `entries`.
     pub(crate) prev: (LogIndex, Term),
     pub(crate) entries: Entries,
@@ -23,9 +23,9 @@ impl RaftNode {
     pub(super) fn on_append_entries(&mut self, term: Term, request: &mut AppendRequest, out: &mut Outputs) {
         bug_hook!(self.on_append_entries(term, request, out));
         if term < self.hard_state.term {
-            self.reject_earlier_term(request.from, request.prev.0, NO_ROUND, out);
+            self.reject_earlier_term(request.from, request.prev.0, FlaggedRound::NONE, out);
         } else if self.follow(request.from, &mut request.round, out) {
-            if request.round >= SUCCESSION {
+            if request.round.seeks_successor() {
                 self.note_search(request);
             }
             if request.entries.is_empty() {
@@ -43,31 +43,37 @@ impl RaftNode {
     /// Answers the leader without taking what it sent. Unlike a rejection, this does not make the leader send
     /// it again: that happens when the node has room, and rejects a heartbeat.
     #[cold]
-    pub(super) fn stall(&mut self, leader: NodeId, round: u64, out: &mut Outputs) {
+    pub(super) fn stall(&mut self, leader: NodeId, round: FlaggedRound, out: &mut Outputs) {
         // Every leader has the committed entries.
         let match_index = self.commit_index.min(self.durability.durable_index());
         self.respond(leader, round, AppendResult::Accepted { match_index }, out);
     }
 
     /// Tells the leader of an earlier term that its term is over.
-    pub(crate) fn reject_earlier_term(&mut self, to: NodeId, prev: LogIndex, round: u64, out: &mut Outputs) {
+    pub(crate) fn reject_earlier_term(
+        &mut self,
+        to: NodeId,
+        prev: LogIndex,
+        round: FlaggedRound,
+        out: &mut Outputs,
+    ) {
         // The logs were not compared, so there is no conflict to name but the end of this log.
         let conflict = Conflict { term: None, index: self.log.last_index().next() };
         self.respond(to, round, AppendResult::Rejected { prev_log_index: prev, conflict }, out);
     }
 
     /// Follows the sender as the leader of the current term (Raft §5.2). Returns false if this node is that
-    /// leader itself: then the message is invalid. Removes [`WITHOUT_QUORUM`] from the round.
+    /// leader itself: then the message is invalid. Removes [`crate::WITHOUT_QUORUM`] from the round.
     #[inline]
-    pub(crate) fn follow(&mut self, leader: NodeId, round: &mut u64, out: &mut Outputs) -> bool {
+    pub(crate) fn follow(&mut self, leader: NodeId, round: &mut FlaggedRound, out: &mut Outputs) -> bool {
         if matches!(self.role, Role::Leader(_)) {
             return false;
         }
-        let has_quorum = *round & WITHOUT_QUORUM == 0;
+        let has_quorum = round.has_quorum();
         if has_quorum {
             self.leader_heard_at = Some(self.now);
         }
-        *round &= !WITHOUT_QUORUM;
+        round.clear_without_quorum();
         bug_hook!(self.follow(leader, out));
         self.become_follower(Some(leader), out);
         // This node may have the only log that can win against a leader without a quorum.
@@ -130,7 +136,7 @@ impl RaftNode {
     /// Acknowledges what is durable now, and the rest up to `match_index` later. So a slow disk neither
     /// delays reads nor makes the leader think that it is cut off.
     #[cold]
-    fn acknowledge_now(&mut self, to: NodeId, round: u64, match_index: LogIndex, out: &mut Outputs) {
+    fn acknowledge_now(&mut self, to: NodeId, round: FlaggedRound, match_index: LogIndex, out: &mut Outputs) {
         let durable = self.durability.durable_index();
         if durable < match_index && self.is_term_durable() {
             self.respond(to, round, AppendResult::Accepted { match_index: durable }, out);
@@ -162,10 +168,16 @@ impl RaftNode {
 
     // Inlined, so that the kind of result is known and the response is built in place.
     #[inline(always)]
-    pub(crate) fn respond(&mut self, to: NodeId, round: u64, result: AppendResult, out: &mut Outputs) {
+    pub(crate) fn respond(
+        &mut self,
+        to: NodeId,
+        round: FlaggedRound,
+        result: AppendResult,
+        out: &mut Outputs,
+    ) {
         let term = self.hard_state.term;
-        let holds = self.options.lease_reads && round != NO_ROUND;
-        let response = || Message::AppendEntriesResponse { term, round, holds, result };
+        let holds = self.options.lease_reads && round != FlaggedRound::NONE;
+        let response = || Message::AppendEntriesResponse { term, round: round.bits(), holds, result };
         if matches!(result, AppendResult::Accepted { match_index } if match_index > self.durability.durable_index())
             || !self.is_term_durable()
         {

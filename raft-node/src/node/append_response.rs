@@ -3,7 +3,7 @@
 use super::RaftNode;
 use super::replicate::Content;
 use crate::log::Log;
-use crate::message::{AppendResult, Conflict, NO_ROUND, STUCK};
+use crate::message::{AppendResult, Conflict, FlaggedRound, NO_ROUND};
 use crate::progress::Progress;
 use crate::role::{Doubt, Leader, Role};
 use crate::step::Outputs;
@@ -20,9 +20,10 @@ impl RaftNode {
         out: &mut Outputs,
     ) {
         let Some(position) = self.note_response(from, term, round) else {
-            // A mark makes the round look later than any.
-            if round >= STUCK {
-                self.on_marked_response((from, term), (round, holds), result, out);
+            // A flag makes the round look later than any, so the common case needs no test for flags.
+            let round = FlaggedRound::from_bits(round);
+            if round.has_flags() {
+                self.on_flagged_response((from, term), (round, holds), result, out);
             }
             return;
         };

@@ -2,7 +2,7 @@
 
 use super::RaftNode;
 use super::append::AppendRequest;
-use crate::message::{AppendResult, STUCK, SUCCESSION};
+use crate::message::{AppendResult, FlaggedRound};
 use crate::step::Outputs;
 use crate::types::{LocalTime, LogIndex, NodeId};
 
@@ -36,7 +36,7 @@ impl Watch {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Offer {
     to: NodeId,
-    round: u64,
+    round: FlaggedRound,
     index: LogIndex,
     is_sent: bool,
 }
@@ -49,11 +49,11 @@ impl RaftNode {
         [self.durability.waits_after().map(|write| write.0), is_applying.then_some(self.host_applied_index.0)]
     }
 
-    /// Looks at the disk and the state machine, and marks the round of a heartbeat if one of them is stuck.
+    /// Looks at the disk and the state machine, and flags the round of a heartbeat if one of them is stuck.
     #[inline]
-    pub(super) fn watch_health(&mut self, round: &mut u64) {
+    pub(super) fn watch_health(&mut self, round: &mut FlaggedRound) {
         if self.unfinished() != [None; 2] && self.look_at_health() {
-            *round |= STUCK;
+            round.set_stuck();
         }
     }
 
@@ -82,11 +82,11 @@ impl RaftNode {
         self.is_machine_stuck() || incoming.is_some_and(|incoming| incoming.index() > self.commit_index)
     }
 
-    /// Notes that the leader looks for a successor, and removes [`SUCCESSION`] from the round.
+    /// Notes that the leader looks for a successor, and removes [`crate::SUCCESSION`] from the round.
     #[cold]
     #[inline(never)]
     pub(super) fn note_search(&mut self, request: &mut AppendRequest) {
-        request.round &= !SUCCESSION;
+        request.round.clear_succession();
         let AppendRequest { from: to, round, leader_commit: index, .. } = *request;
         self.health.offer = Some(Offer { to, round, index, is_sent: false });
     }
@@ -102,11 +102,12 @@ impl RaftNode {
     #[cold]
     #[inline(never)]
     fn send_offer(&mut self, out: &mut Outputs) {
-        let Some(Offer { to, round, index, is_sent: false }) = self.health.offer else { return };
+        let Some(Offer { to, mut round, index, is_sent: false }) = self.health.offer else { return };
         let applied = if self.options.needs_applied() { self.host_applied_index } else { self.applied_index };
         if applied >= index && self.durability.durable_index() >= index {
             self.health.offer = Some(Offer { to, round, index, is_sent: true });
-            self.respond(to, round | SUCCESSION, AppendResult::Accepted { match_index: index }, out);
+            round.set_succession();
+            self.respond(to, round, AppendResult::Accepted { match_index: index }, out);
         }
     }
 }

@@ -32,7 +32,7 @@ use crate::durability::Durability;
 use crate::entry::{Entries, EntryKind};
 use crate::log::Log;
 use crate::membership::{ConfigurationHistory, MemberIndex};
-use crate::message::Message;
+use crate::message::{FlaggedRound, Message};
 use crate::role::{Follower, Role};
 use crate::step::{Event, Input, Output, Outputs, ReadRefusal, TimeoutRange, Timer, make_room};
 use crate::storage::{HardState, Snapshot};
@@ -160,7 +160,7 @@ impl RaftNode {
         {
             let mut request = AppendRequest {
                 from,
-                round: *round,
+                round: FlaggedRound::from_bits(*round),
                 prev: (*prev_log_index, *prev_log_term),
                 entries: core::mem::take(entries),
                 leader_commit: *leader_commit,
@@ -201,6 +201,7 @@ impl RaftNode {
                 self.on_pre_vote_response(from, term, granted, out);
             }
             Message::InstallSnapshot { term, round, meta, offset, total, chunk } => {
+                let round = FlaggedRound::from_bits(round);
                 self.on_install_snapshot(from, term, round, Chunk { meta, offset, total, bytes: chunk }, out);
             }
             Message::InstallSnapshotResponse { term, round, index, received, done } => {

@@ -7,7 +7,7 @@ use crate::config::Options;
 use crate::entry::{Entries, Entry, EntryKind};
 use crate::log::Log;
 use crate::membership::MemberIndex;
-use crate::message::{Message, WITHOUT_QUORUM};
+use crate::message::{FlaggedRound, Message};
 use crate::payload::Payload;
 use crate::progress::{InFlightMax, Progress, ProgressState};
 use crate::role::{Leader, Role};
@@ -82,8 +82,7 @@ impl RaftNode {
             members,
             term: hard_state.term,
             commit_index: *commit_index,
-            round: leader.round,
-            round_mark: if leader.lacks_quorum { WITHOUT_QUORUM } else { 0 },
+            round: FlaggedRound::of_leader(leader.round, leader.lacks_quorum),
             log,
             snapshot: snapshot.as_ref(),
             options,
@@ -112,8 +111,7 @@ pub(crate) struct Sender<'a> {
     members: &'a MemberIndex,
     term: Term,
     commit_index: LogIndex,
-    pub(super) round: u64,
-    pub(super) round_mark: u64,
+    pub(super) round: FlaggedRound,
     pub(super) log: &'a Log,
     snapshot: Option<&'a Arc<Snapshot>>,
     options: &'a Options,
@@ -183,7 +181,7 @@ impl Sender<'_> {
         make_room(out);
         let term = self.term;
         let leader_commit = self.commit_index;
-        let round = self.round | self.round_mark;
+        let round = self.round.bits();
         let message =
             Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, round };
         out.push(Output::Send { to, message });
@@ -258,7 +256,7 @@ impl Sender<'_> {
     pub(super) fn send_chunk(&self, position: usize, progress: &mut Progress, out: &mut Outputs) {
         let Some(transfer) = &mut progress.snapshot else { return };
         transfer.is_overdue = false;
-        progress.retry_round = self.round + 1;
+        progress.retry_round = self.round.number() + 1;
         bug_hook!(self.send_chunk());
         let data = &transfer.snapshot.data;
         let start = usize::try_from(transfer.offset).unwrap_or(usize::MAX).min(data.len());
@@ -266,7 +264,7 @@ impl Sender<'_> {
         let chunk = &data[start..data.len().min(start.saturating_add(len))];
         let message = Message::InstallSnapshot {
             term: self.term,
-            round: self.round | self.round_mark,
+            round: self.round.bits(),
             meta: Arc::clone(&transfer.meta),
             offset: transfer.offset,
             total: data.len() as u64,

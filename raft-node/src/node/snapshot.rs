@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::RaftNode;
 use crate::membership::{Configuration, ConfigurationHistory};
-use crate::message::{Message, NO_ROUND};
+use crate::message::{FlaggedRound, Message, NO_ROUND};
 use crate::payload::Payload;
 use crate::step::{Event, Output, Outputs, ReadRefusal, Refusal};
 use crate::storage::{Snapshot, SnapshotMeta};
@@ -62,7 +62,7 @@ impl RaftNode {
         &mut self,
         from: NodeId,
         term: Term,
-        mut round: u64,
+        mut round: FlaggedRound,
         chunk: Chunk,
         out: &mut Outputs,
     ) {
@@ -83,7 +83,7 @@ impl RaftNode {
             self.receive(from, chunk, out)
         };
         let term = self.hard_state.term;
-        let round = if is_stale { NO_ROUND } else { round };
+        let round = if is_stale { NO_ROUND } else { round.bits() };
         let response = Message::InstallSnapshotResponse { term, round, index, received, done };
         if done {
             self.send_when_durable(from, response, out);

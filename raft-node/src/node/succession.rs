@@ -6,7 +6,7 @@
 use super::RaftNode;
 use super::replicate::Content;
 use crate::entry::{Entries, Entry, EntryKind};
-use crate::message::{AppendResult, STUCK, SUCCESSION};
+use crate::message::{AppendResult, FlaggedRound};
 use crate::role::{Leader, Role, Search};
 use crate::step::{Output, Outputs, Refusal};
 use crate::types::{NodeId, Term};
@@ -59,25 +59,25 @@ impl RaftNode {
         }
         let asked: Vec<usize> = search.among.iter().filter_map(|node| self.members.position(*node)).collect();
         let Some((mut sender, followers)) = self.replication() else { return };
-        sender.round_mark |= SUCCESSION;
+        sender.round.set_succession();
         for position in asked {
             sender.send(position, &mut followers[position], Content::Nothing, out);
         }
     }
 
-    /// Handles a response whose round has the bit [`STUCK`] or [`SUCCESSION`].
+    /// Handles a response whose round has the bit [`crate::STUCK`] or [`crate::SUCCESSION`].
     #[cold]
     #[inline(never)]
-    pub(super) fn on_marked_response(
+    pub(super) fn on_flagged_response(
         &mut self,
         (from, term): (NodeId, Term),
-        (marked, holds): (u64, bool),
+        (flagged, holds): (FlaggedRound, bool),
         result: AppendResult,
         out: &mut Outputs,
     ) {
-        let round = marked & (STUCK - 1);
+        let round = flagged.number();
         let Some(position) = self.note_response(from, term, round) else { return };
-        let is_offer = marked & SUCCESSION != 0;
+        let is_offer = flagged.offers_to_lead();
         if let Role::Leader(leader) = &mut self.role
             && round == leader.progress[position].round
         {
