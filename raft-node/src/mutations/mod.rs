@@ -8,9 +8,10 @@
 
 /// Defines [`Mutation`] from the rows of the catalogue.
 macro_rules! catalogue {
-    ($($set:ident {
-        $($(#[$doc:meta])+ $bug:ident $name:literal breaks $property:literal: $what:literal, $source:literal;)*
-    })*) => {
+    ($(
+        $(#[$doc:meta])+
+        $bug:ident $name:literal in $set:ident breaks $property:literal: $what:literal, $source:literal;
+    )*) => {
         /// A published bug that a node can have, to test that a tester finds it. Chosen by
         /// [`crate::Options`].
         ///
@@ -18,57 +19,48 @@ macro_rules! catalogue {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[cfg_attr(feature = "mutations", repr(u8))]
         pub enum Mutation {
-            $($(
-                #[doc = concat!("Injected bug: ", $what, ". Breaks `", $property, "`. Source: ", $source, ".")]
+            $(
+                #[doc = concat!("Injected bug: ", $what, ". Breaks `", $property, "`.")]
+                #[doc = concat!("Source: ", $source, ".")]
                 #[doc = ""]
                 $(#[$doc])+
                 $bug,
-            )*)*
+            )*
         }
 
         impl Mutation {
-            $(
-                /// A set of injected bugs, in the order of their numbers.
-                ///
-                /// `ALL` has those that a search must find. `FRESH` and `HELD_OUT` have others, which measure a
-                /// search; `HELD_OUT` must not be used to tune it. `SECOND_FRESH` adds bugs of storage, snapshots,
-                /// flow control and operations. So does `SECOND_HELD_OUT`, which must not be used for tuning either.
-                pub const $set: [Self; <[&str]>::len(&[$($name),*])] = [$(Self::$bug),*];
-            )*
+            /// The bug of each row.
+            pub(super) const BUGS: &[Self] = &[$(Self::$bug),*];
+
+            /// The set of each row.
+            pub(super) const SETS: &[super::Set] = &[$(super::Set::$set),*];
 
             /// The name, in `snake_case`, as read by [`Mutation::from_str`](core::str::FromStr::from_str).
             #[must_use]
             pub const fn name(self) -> &'static str {
-                match self { $($(Self::$bug => $name,)*)* }
+                match self { $(Self::$bug => $name,)* }
             }
 
             /// The name of a property that the bug breaks. It may break others too, or earlier.
             #[must_use]
             pub const fn breaks(self) -> &'static str {
-                match self { $($(Self::$bug => $property,)*)* }
+                match self { $(Self::$bug => $property,)* }
             }
 
             /// What is wrong, as a sentence without a full stop.
             #[must_use]
             pub const fn what(self) -> &'static str {
-                match self { $($(Self::$bug => $what,)*)* }
+                match self { $(Self::$bug => $what,)* }
             }
 
             /// Where the bug was reported, or the rule that it breaks.
             #[must_use]
             pub const fn source(self) -> &'static str {
-                match self { $($(Self::$bug => $source,)*)* }
+                match self { $(Self::$bug => $source,)* }
             }
         }
     };
 }
-
-#[cfg(feature = "mutations")]
-#[macro_use]
-mod second_fresh;
-#[cfg(feature = "mutations")]
-#[macro_use]
-mod second_held_out;
 
 mod catalogue;
 #[cfg(feature = "mutations")]
@@ -119,6 +111,66 @@ macro_rules! bug_hook {
     ($($rule:tt)*) => {};
 }
 
+impl Mutation {
+    /// The bugs that a search must find, in the order of their numbers.
+    pub const ALL: [Self; Set::Known.len()] = Set::Known.bugs();
+
+    /// Other bugs, which measure a search.
+    pub const FRESH: [Self; Set::Fresh.len()] = Set::Fresh.bugs();
+
+    /// Bugs like [`Self::FRESH`] that must not be used to tune the search.
+    pub const HELD_OUT: [Self; Set::HeldOut.len()] = Set::HeldOut.bugs();
+
+    /// More bugs that measure a search: of storage, snapshots, flow control and operations.
+    pub const SECOND_FRESH: [Self; Set::SecondFresh.len()] = Set::SecondFresh.bugs();
+
+    /// Bugs like [`Self::SECOND_FRESH`] that must not be used to tune the search.
+    pub const SECOND_HELD_OUT: [Self; Set::SecondHeldOut.len()] = Set::SecondHeldOut.bugs();
+}
+
+/// The column of the catalogue that says what a bug is used for.
+#[derive(Clone, Copy)]
+enum Set {
+    Known,
+    Fresh,
+    HeldOut,
+    SecondFresh,
+    SecondHeldOut,
+}
+
+impl Set {
+    const fn has_row(self, row: usize) -> bool {
+        Mutation::SETS[row] as u8 == self as u8
+    }
+
+    const fn len(self) -> usize {
+        let mut count = 0;
+        let mut row = 0;
+        while row < Mutation::SETS.len() {
+            count += self.has_row(row) as usize;
+            row += 1;
+        }
+        count
+    }
+
+    /// Returns the first `N` bugs of the set.
+    const fn bugs<const N: usize>(self) -> [Mutation; N] {
+        // These are placeholders. `[bug; N]` needs a bug, and without the feature `mutations` there is none.
+        let mut bugs = *Mutation::BUGS.first_chunk().expect("a set is a part of the catalogue");
+
+        let mut count = 0;
+        let mut row = 0;
+        while count < N {
+            if self.has_row(row) {
+                bugs[count] = Mutation::BUGS[row];
+                count += 1;
+            }
+            row += 1;
+        }
+        bugs
+    }
+}
+
 impl fmt::Display for Mutation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(self.name())
@@ -147,13 +199,7 @@ impl FromStr for Mutation {
     fn from_str(name: &str) -> Result<Self, Self::Err> {
         // Files of earlier versions have this name.
         let name = if name == "later_term_not_told" { "higher_term_not_sent" } else { name };
-        let named = Self::ALL
-            .into_iter()
-            .chain(Self::FRESH)
-            .chain(Self::HELD_OUT)
-            .chain(Self::SECOND_FRESH)
-            .chain(Self::SECOND_HELD_OUT)
-            .find(|mutation| mutation.name() == name);
+        let named = Self::BUGS.iter().copied().find(|mutation| mutation.name() == name);
         named.ok_or_else(|| UnknownMutation(name.to_owned()))
     }
 }
