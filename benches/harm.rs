@@ -1,7 +1,8 @@
 //! For how many injected bugs the search for harm has a result.
 //!
-//! `cargo bench --bench harm` prints the table of docs/contributing/harm.md. With names of bugs as arguments, it measures only
-//! those; `known`, `fresh` and `held_out` name a whole list. All results except the times are the same on every machine.
+//! `cargo bench --bench harm` prints the table of docs/contributing/harm.md. With names of bugs as arguments,
+//! it measures only those; `known`, `fresh` and `held_out` name a whole list. All results except the times
+//! are the same on every machine.
 
 #![expect(
     clippy::print_stdout,
@@ -48,7 +49,8 @@ fn first_failure(bug: Mutation, campaign: u64) -> Option<Capsule> {
     })
 }
 
-/// Returns the result of a campaign in words, and whether a search found harm. Adds the time of that search to `times`.
+/// Returns the result of a campaign in words, and whether a search found harm. Adds the time of that search
+/// to `times`.
 fn measure(bug: Mutation, campaign: u64, times: &mut Vec<Duration>) -> (String, Option<Harm>) {
     let Some(failure) = first_failure(bug, campaign) else { return ("bug not found".to_string(), None) };
     if !harm::is_worth_a_search(&failure) {
@@ -67,6 +69,7 @@ fn main() {
     let is_named = |name: &str| names.is_empty() || names.iter().any(|named| named == name);
     let lists =
         [("known", &Mutation::ALL[..]), ("fresh", &Mutation::FRESH), ("held_out", &Mutation::HELD_OUT)];
+
     let mut times = Vec::new();
     let mut totals = Vec::new();
     println!("| bug | list | campaign 1 | campaign 2 | campaign 3 |\n|---|---|---|---|---|");
@@ -87,10 +90,12 @@ fn main() {
             at_least(1)
         ));
     }
+
     println!(
         "\n| list | bugs | harm in all 3 campaigns | in at least 2 | in at least 1 |\n|---|---|---|---|---|"
     );
     println!("{}", totals.join("\n"));
+
     times.sort_unstable();
     if let (Some(median), Some(longest)) = (times.get(times.len() / 2), times.last()) {
         println!(

@@ -1,9 +1,10 @@
 //! Speed and correctness of linearizability checks.
 //!
-//! `cargo bench --bench linear` prints a table of speeds. `-- --check` measures the two guaranteed ones, and fails if one is too
-//! slow. `-- compare 10000000` writes that number of random histories as files, reads them like the program, and compares the
-//! verdict of every method with the definition; it also compares a thousandth as many long ones with each other. With `drawn`
-//! after the number, histories are compared without files.
+//! `cargo bench --bench linear` prints a table of speeds. `-- --check` measures the two guaranteed ones, and
+//! fails if one is too slow. `-- compare 10000000` writes that number of random histories as files, reads
+//! them like the program, and compares the verdict of every method with the definition; it also compares a
+//! thousandth as many long ones with each other. With `drawn` after the number, histories are compared
+//! without files.
 #![expect(
     clippy::print_stdout,
     clippy::print_stderr,
@@ -138,6 +139,7 @@ fn comparisons(count: u64, source: Source) {
         }
     }
     println!("{count} histories ({source:?}) against the definition, no disagreement: {tally:?}");
+
     let long = count / 1_000;
     let mut decided = 0u64;
     let mut zones = 0u64;
@@ -147,9 +149,10 @@ fn comparisons(count: u64, source: Source) {
         zones += u64::from(applied);
         linearizable += u64::from(truth);
     }
+
     println!(
-        "{long} long histories, methods against each other, no disagreement: {decided} decided by search, {zones} of them \
-         by zones, {linearizable} linearizable"
+        "{long} long histories, methods against each other, no disagreement: {decided} decided by search, \
+         {zones} of them by zones, {linearizable} linearizable"
     );
     println!("{} s", begin.elapsed().as_secs());
 }
@@ -180,6 +183,7 @@ fn main() -> ExitCode {
     // `cargo bench` adds `--bench`.
     let arguments: Vec<String> = std::env::args().skip(1).filter(|argument| argument != "--bench").collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
+
     match Task::of(&words) {
         Some(Task::Speeds) => {
             speeds();

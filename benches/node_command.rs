@@ -1,8 +1,8 @@
 //! What a node in a child process costs: the processor time of a campaign, against that of the program alone.
 //!
-//! `cargo bench --profile release --bench node_command -- "COMMAND"` records the events of a campaign with `tee`. It then
-//! alternates between the campaign and the program that reads those events from a file, and prints the medians.
-//! Further arguments are other builds of `seaworthy` to measure afterwards.
+//! `cargo bench --profile release --bench node_command -- "COMMAND"` records the events of a campaign with
+//! `tee`. It then alternates between the campaign and the program that reads those events from a file, and
+//! prints the medians. Further arguments are other builds of `seaworthy` to measure afterwards.
 #![expect(clippy::print_stdout, reason = "a benchmark prints its results")]
 
 #[cfg(unix)]

@@ -1,7 +1,7 @@
 //! Runs a program once, and measures its time and memory.
 //!
-//! The system reports the peak memory of all children together. So a second process of this benchmark runs each program, and has
-//! no other child.
+//! The system reports the peak memory of all children together. So a second process of this benchmark runs
+//! each program, and has no other child.
 
 use nix::sys::resource::{UsageWho, getrusage};
 use std::io::{self, Write as _};

@@ -17,7 +17,8 @@ A command refuses input beyond its limits, and names the limit.
 const COSTS: &str = "
 ## Time and memory of each command
 
-Each command with input of a usual size, and with 10 and 100 times as much: wall time and peak memory on a 2-core AMD EPYC. This
+Each command with input of a usual size, and with 10 and 100 times as much: wall time and peak memory on a \
+2-core AMD EPYC. This
 command prints this section and the one above:
 
     cargo bench --profile release --bench limits

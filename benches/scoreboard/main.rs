@@ -1,5 +1,5 @@
-//! How many runs the search takes to find each injected bug, how long that takes on one core, and how small the minimal
-//! reproductions are.
+//! How many runs the search takes to find each injected bug, how long that takes on one core, and how small
+//! the minimal reproductions are.
 //!
 //! `cargo bench --bench scoreboard` prints the tables of docs/contributing/scoreboard.md.
 //!
@@ -16,9 +16,9 @@
 //! | `--print` | Print the minimal reproductions too |
 //! | `--jobs N` | Threads (default 1) |
 //!
-//! Sizes are compared with the shortest known reproduction that violates the same property, of these or of the shrunk scenario
-//! in `scenarios/mutations/`. All results except the times are the same on every machine. Times count only while the thread was
-//! busy, if the system reports that.
+//! Sizes are compared with the shortest known reproduction that violates the same property, of these or of
+//! the shrunk scenario in `scenarios/mutations/`. All results except the times are the same on every machine.
+//! Times count only while the thread was busy, if the system reports that.
 //!
 //! Without the feature `mutations` there is nothing to find, and the program does nothing.
 
@@ -81,6 +81,7 @@ mod scoreboard {
             bugs: Mutation::ALL.to_vec(),
             prints: false,
         };
+
         let mut arguments = std::env::args().skip(1);
         while let Some(option) = arguments.next() {
             let mut next = || arguments.next();
@@ -112,20 +113,20 @@ mod scoreboard {
         Ok(settings)
     }
 
-    /// Limits that a minimal reproduction should not exceed: its size relative to the shortest known, in hundredths; faults and
-    /// commands; and the time to shrink.
+    /// Limits that a minimal reproduction should not exceed: its size relative to the shortest known, in
+    /// hundredths; faults and commands; and the time to shrink.
     const RATIO_MAX: u64 = 300;
     const OPERATIONS_MAX: u64 = 12;
     const TOOK_MAX: Duration = Duration::from_secs(2);
 
-    /// A start time, by the processor time of this thread where the system reports it, as Linux does, so that other programs
-    /// have no effect.
-    struct Begin {
+    /// A start time, by the processor time of this thread where the system reports it, as Linux does, so that
+    /// other programs have no effect.
+    struct Stopwatch {
         clock: Instant,
         busy: Option<Duration>,
     }
 
-    impl Begin {
+    impl Stopwatch {
         fn now() -> Self {
             Self { clock: Instant::now(), busy: Self::busy() }
         }
@@ -162,7 +163,7 @@ mod scoreboard {
 
     impl Reproduction {
         fn of(scenario: &Scenario) -> Option<Self> {
-            let begin = Begin::now();
+            let begin = Stopwatch::now();
             let Shrunk { scenario, outcome, size, is_minimal, .. } =
                 shrink(scenario, scenario.seed.0, LIMITS).expect("the build has the bug")?;
             let property = outcome.violation()?.property;
@@ -197,7 +198,7 @@ mod scoreboard {
     }
 
     fn campaign(settings: &Settings, mutation: Mutation, number: u64) -> Campaign {
-        let begin = Begin::now();
+        let begin = Stopwatch::now();
         let found = settings.field.search(mutation, number);
         let took = begin.elapsed();
         let shrunk = found.as_ref().filter(|_| number < settings.reproductions);
@@ -225,6 +226,7 @@ mod scoreboard {
                 return ExitCode::FAILURE;
             }
         };
+
         let bugs = &settings.bugs;
         let nodes =
             settings.field.nodes.map_or_else(|| "of every size".to_string(), |nodes| format!("of {nodes}"));
@@ -233,9 +235,11 @@ mod scoreboard {
             settings.campaigns, settings.field.runs, settings.field.strategy
         );
         println!(
-            "| bug | found | runs, median | runs, p90 | runs, most | events, median | shortest known | ratio |"
+            "| bug | found | runs, median | runs, p90 | runs, most | events, median | \
+             shortest known | ratio |"
         );
         println!("|---|---|---|---|---|---|---|---|");
+
         let mut all: Vec<(Mutation, Vec<Campaign>)> = Vec::new();
         let examples: BTreeMap<&str, Reproduction> = if settings.reproductions > 0 {
             bugs.iter().map(|bug| (bug.name(), example(*bug))).collect()
@@ -246,12 +250,14 @@ mod scoreboard {
             let bug = bugs[usize::try_from(index / settings.campaigns).expect("an index fits")];
             Some(campaign(&settings, bug, index % settings.campaigns))
         };
+
         let count = bugs.len() as u64 * settings.campaigns;
         in_order(count, settings.jobs, work, |index, result| {
             let bug = bugs[usize::try_from(index / settings.campaigns).expect("an index fits")];
             if index % settings.campaigns == 0 {
                 all.push((bug, Vec::new()));
             }
+
             let (_, campaigns) = all.last_mut().expect("the bug has a list");
             campaigns.push(result);
             if campaigns.len() as u64 == settings.campaigns {
@@ -269,6 +275,7 @@ mod scoreboard {
             }
             Flow::Continue
         });
+
         times(&settings, &all);
         reproductions(&all, &examples);
         let found_all =
@@ -288,14 +295,14 @@ mod scoreboard {
         format!("{} | {} | {}", shown(percentile(&events, 50)), shown(shortest), shown(ratio))
     }
 
-    /// A minimal reproduction and its size relative to the shortest known for the same property, in hundredths.
-    struct Rated<'a> {
+    /// A minimal reproduction and its size relative to the shortest known for its property, in hundredths.
+    struct RatedReproduction<'a> {
         campaign: usize,
         reproduction: &'a Reproduction,
         ratio: u64,
     }
 
-    fn rated<'a>(example: Option<&'a Reproduction>, campaigns: &'a [Campaign]) -> Vec<Rated<'a>> {
+    fn rated<'a>(example: Option<&'a Reproduction>, campaigns: &'a [Campaign]) -> Vec<RatedReproduction<'a>> {
         let reproductions = || {
             campaigns
                 .iter()
@@ -309,7 +316,8 @@ mod scoreboard {
                 .filter(|reproduction| reproduction.property == property);
             same.map(Reproduction::events).min().unwrap_or(1)
         };
-        let rate = |(campaign, reproduction): (usize, &'a Reproduction)| Rated {
+
+        let rate = |(campaign, reproduction): (usize, &'a Reproduction)| RatedReproduction {
             campaign,
             reproduction,
             ratio: reproduction.events() * 100 / shortest(reproduction.property),
@@ -323,12 +331,13 @@ mod scoreboard {
             let rated = rated(examples.get(bug.name()), campaigns);
             rated.into_iter().map(|one| (bug.name(), one))
         };
-        let reproductions: Vec<(&str, Rated<'_>)> = all.iter().flat_map(of_bug).collect();
+        let reproductions: Vec<(&str, RatedReproduction<'_>)> = all.iter().flat_map(of_bug).collect();
+
         println!(
             "\n| {} minimal reproductions | median | p90 | most |\n|---|---|---|---|",
             reproductions.len()
         );
-        let row = |name: &str, value: &dyn Fn(&Rated<'_>) -> u64, show: fn(u64) -> String| {
+        let row = |name: &str, value: &dyn Fn(&RatedReproduction<'_>) -> u64, show: fn(u64) -> String| {
             let mut values: Vec<u64> = reproductions.iter().map(|(_, one)| value(one)).collect();
             values.sort_unstable();
             let show = |hundredths| shown(percentile(&values, hundredths).map(show));
@@ -338,20 +347,23 @@ mod scoreboard {
         row("faults and commands", &|one| one.reproduction.operations(), |count| count.to_string());
         row("faults, commands and timers", &|one| one.reproduction.externals, |count| count.to_string());
         row("seconds to shrink", &|one| hundredths(one.reproduction.took), with_hundredths);
+
         let minimal = reproductions.iter().filter(|(_, one)| one.reproduction.is_minimal).count();
         println!("\n{minimal} of {} are 1-minimal; for the others, the budget ran out", reproductions.len());
-        let is_beyond = |one: &Rated<'_>| {
+
+        let is_beyond = |one: &RatedReproduction<'_>| {
             !one.reproduction.is_minimal
                 || one.ratio > RATIO_MAX
                 || one.reproduction.operations() > OPERATIONS_MAX
                 || one.reproduction.took > TOOK_MAX
         };
         println!("\nMinimal reproductions beyond the limits:\n");
-        for (bug, Rated { campaign, reproduction, ratio }) in
+        for (bug, RatedReproduction { campaign, reproduction, ratio }) in
             reproductions.iter().filter(|(_, one)| is_beyond(one))
         {
             println!(
-                "- {bug} in campaign {campaign}: {} events, {} times the shortest, {} of them faults and commands, in {} s ({})",
+                "- {bug} in campaign {campaign}: {} events, {} times the shortest, {} of them faults and \
+                 commands, in {} s ({})",
                 reproduction.events(),
                 with_hundredths(*ratio),
                 reproduction.operations(),

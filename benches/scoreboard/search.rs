@@ -1,5 +1,5 @@
-//! Searches for an injected bug in campaigns. The results are the same on every machine, so tests compare them with the
-//! committed tables.
+//! Searches for an injected bug in campaigns. The results are the same on every machine, so tests compare
+//! them with the committed tables.
 
 use seaworthy::adapter::Mutation;
 use seaworthy::execute::Run;
@@ -74,6 +74,7 @@ impl Field {
         let mut done = 0;
         let mut index = 0;
         let mut guide = self.is_guided.then(|| Guide::new(number));
+
         while done < self.runs {
             let seed = run_seed(number, index);
             index += 1;
@@ -83,12 +84,14 @@ impl Field {
             if self.nodes.is_some_and(|nodes| nodes != scenario.nodes) {
                 continue;
             }
+
             done += 1;
             if let Some(guide) = &mut guide {
                 scenario = guide.vary(seed, scenario);
             }
             scenario.mutation = Some(mutation.name().to_string());
             scenario = explored(self.strategy, seed, scenario);
+
             let outcome = if let Some(guide) = &mut guide {
                 let mut coverage = Coverage::new(scenario.nodes);
                 let outcome = Run::unchecked(&scenario)
@@ -102,6 +105,7 @@ impl Field {
             } else {
                 Run::unchecked(&scenario).seed(seed).limits(LIMITS).run().expect("the build has the bug")
             };
+
             if !outcome.verdict.as_expected() {
                 return Some(Found { run: done, scenario });
             }
@@ -121,8 +125,8 @@ pub(crate) fn shown<T: ToString>(value: Option<T>) -> String {
     value.map_or_else(|| "-".to_string(), |value| value.to_string())
 }
 
-/// Writes how many campaigns found the bug, and in which runs: median, 90th percentile and maximum. Campaigns without a result
-/// count as the slowest.
+/// Writes how many campaigns found the bug, and in which runs: median, 90th percentile and maximum. Campaigns
+/// without a result count as the slowest.
 pub(crate) fn row(found: &[Option<u64>]) -> String {
     let mut runs: Vec<u64> = found.iter().map(|run| run.unwrap_or(u64::MAX)).collect();
     runs.sort_unstable();

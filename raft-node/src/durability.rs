@@ -198,6 +198,7 @@ impl Durability {
         }
         let snapshot = self.new_snapshot.take();
         let compact = core::mem::take(&mut self.compacted);
+
         self.requested = self.requested.next();
         self.in_progress.push_back(WriteInProgress { last_index, done: false });
         make_room(out);
@@ -215,6 +216,7 @@ impl Durability {
     pub(crate) fn on_persisted(&mut self, id: PersistId, term: Term, out: &mut Outputs) -> bool {
         let durable = self.durable;
         let repairing = self.repairing;
+
         if id == PersistId(0) {
             if let Some(last_index) = self.repairing.take() {
                 self.durable_index = last_index;
@@ -229,6 +231,7 @@ impl Durability {
             };
             write.done = true;
         }
+
         if self.repairing.is_some() {
             return false;
         }
@@ -237,6 +240,7 @@ impl Durability {
             self.durable = self.durable.next();
             self.durable_index = self.durable_index.max(write.last_index);
         }
+
         while self.waiting.front().is_some_and(|waiting| waiting.after <= self.durable) {
             let WaitingMessage { to, message, .. } =
                 self.waiting.pop_front().expect("the front was just checked");
@@ -273,6 +277,7 @@ mod tests {
             &[(2, &[]), (2, &[3, 3]), (3, &[4])],
             &[(1, &[2, 2, 2]), (4, &[2]), (2, &[])],
         ];
+
         for changes in rows {
             let mut durable = Durable { log: entries(&[1, 1, 1]), ..Durable::default() };
             let mut log = Log::new(durable.base, durable.log.clone());
@@ -286,6 +291,7 @@ mod tests {
                 log.append(&entries(new));
                 durability.log_appended(first, Entries::from(entries(new)));
             }
+
             let mut out = Vec::new();
             durability.flush(durable.hard, &log, &mut out);
             let Some(Output::Persist { id, write }) = out.pop() else { panic!("no write was requested") };

@@ -108,14 +108,16 @@ impl Log {
         let Some(term) = self.term_at(base) else { return };
         if let Some(position) = self.position(base) {
             self.entries.drain(..=position);
-            (self.base, self.base_term) = (base, term);
+            self.base = base;
+            self.base_term = term;
         }
     }
 
     /// Drops all entries, and starts again after `base`.
     pub(crate) fn reset(&mut self, base: LogIndex, term: Term) {
         self.entries.clear();
-        (self.base, self.base_term) = (base, term);
+        self.base = base;
+        self.base_term = term;
     }
 
     /// Returns how many of `entries`, which follow `prev`, are already in the log. An entry with the same

@@ -18,7 +18,7 @@ enum Bytes {
     Shared(Arc<[u8]>),
 }
 
-/// A short command, as three whole words. Unaligned pieces would stall the processor at each later move of an entry.
+/// A short command, as three whole words. Unaligned pieces would stall the processor when an entry moves.
 #[derive(Clone, Copy)]
 #[repr(C, align(8))]
 struct Inline {

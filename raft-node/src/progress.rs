@@ -117,17 +117,21 @@ impl Progress {
         if let Some(in_flight) = &mut self.in_flight {
             in_flight.arrived(index);
         }
+
         // For a probe, even the index that is known already is news: the probe has arrived.
         if index < self.matched || (index == self.matched && self.state == ProgressState::Replicate) {
             return false;
         }
+
         let advanced = index > self.matched;
         self.matched = index;
         if advanced && let Some(in_flight) = &mut self.in_flight {
             in_flight.widen();
         }
+
         match self.state {
-            // The member's disk is behind its log, or the response is old: the probe's answer is still to come.
+            // The member's disk is behind its log, or the response is old: the probe's answer is still to
+            // come.
             ProgressState::Probe if index < self.next.prev() => {}
             ProgressState::Probe => {
                 self.state = ProgressState::Replicate;
@@ -193,7 +197,8 @@ impl Progress {
         self.probe_at(snapshot.index.next());
         self.state = ProgressState::Snapshot;
         self.needed_snapshot = true;
-        let (snapshot, meta) = (Arc::clone(snapshot), Arc::new(snapshot.meta()));
+        let snapshot = Arc::clone(snapshot);
+        let meta = Arc::new(snapshot.meta());
         self.snapshot = Some(Box::new(SnapshotTransfer { snapshot, meta, offset: 0, is_overdue: false }));
     }
 
@@ -399,8 +404,10 @@ mod tests {
             }
             sent
         };
+
         let mut progress = progress(4, 3, ProgressState::Replicate);
         assert_eq!(fill(&mut progress), 5);
+
         progress.rejected(LogIndex(7), LogIndex(5));
         assert!(progress.accepted(LogIndex(4)));
         assert_eq!(fill(&mut progress), 2);
@@ -411,10 +418,12 @@ mod tests {
             assert!(progress.accepted(LogIndex(arrived)));
             assert_eq!(fill(&mut progress), sent, "after {arrived}");
         }
+
         progress.rejected(LogIndex(14), LogIndex(12));
         progress.caught_up();
         progress.state = ProgressState::Replicate;
         assert_eq!(fill(&mut progress), 5);
+
         // The window counts messages even if only bytes are limited.
         progress.rejected(LogIndex(14), LogIndex(12));
         let bytes = InFlightMax { messages: 0, bytes: 1_000 };

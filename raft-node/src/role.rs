@@ -55,9 +55,9 @@ pub(crate) struct Leader {
     /// Reads that wait for their round to be confirmed, oldest first.
     pub(crate) reads: VecDeque<WaitingRead>,
     pub(crate) transfer: Option<Transfer>,
-    pub(crate) search: Option<Box<Search>>,
+    pub(crate) search: Option<Box<SuccessorSearch>>,
     /// At most one for each member.
-    pub(crate) doubts: Vec<Doubt>,
+    pub(crate) doubts: Vec<SuspectedLoss>,
     pub(crate) lease_use: LeaseUse,
     /// Whether no quorum had answered for an election timeout at the last heartbeat.
     pub(crate) lacks_quorum: bool,
@@ -103,7 +103,7 @@ pub(crate) struct Transfer {
 
 /// Follows a rejection that is either late, or shows that a member has lost data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Doubt {
+pub(crate) struct SuspectedLoss {
     pub(crate) member: NodeId,
     /// A round that began after the member had acknowledged that index.
     pub(crate) since: u64,
@@ -112,7 +112,7 @@ pub(crate) struct Doubt {
 
 /// The search for a successor.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Search {
+pub(crate) struct SuccessorSearch {
     pub(crate) among: Vec<NodeId>,
     /// The entry that a successor must store and apply.
     pub(crate) index: LogIndex,

@@ -34,9 +34,9 @@ pub enum Input {
     /// Starts an election now, as if the election timer had expired. Ignored by a leader, by a node without a
     /// vote, and by a node that supports a lease.
     Campaign,
-    /// Transfers leadership to another voter (thesis §3.10). Refused by a node that does not lead, and if `to`
-    /// is not another voter, has not answered for the longest election timeout, or is stuck. Otherwise the
-    /// leader tries for the longest election timeout, and refuses proposals meanwhile.
+    /// Transfers leadership to another voter (thesis §3.10). Refused by a node that does not lead, and if
+    /// `to` is not another voter, has not answered for the longest election timeout, or is stuck. Otherwise
+    /// the leader tries for the longest election timeout, and refuses proposals meanwhile.
     Transfer {
         /// The new leader.
         to: NodeId,
@@ -204,7 +204,7 @@ pub enum Refusal {
     NoSnapshot,
     /// The state machine lags too far behind; see [`crate::Options::unapplied_entries_max`].
     TooMuchUnapplied,
-    /// The node cannot take the request now, for a reason that has no name here. The built-in node never says this.
+    /// The node cannot take the request now, for a reason not named here. The built-in node never says this.
     Busy,
     /// No node that may become the leader answers and makes progress.
     NoSuccessor,
@@ -331,7 +331,7 @@ pub struct TimeoutRange {
 /// The list to which steps append their outputs. The host empties it.
 pub type Outputs = Vec<Output>;
 
-/// Makes room for one output. The compiler then builds the next one in place, instead of copying it from the stack.
+/// Makes room for one output. The compiler then builds the next one in place, with no copy from the stack.
 #[inline(always)]
 pub(crate) fn make_room(out: &mut Outputs) {
     // A loop, because its condition is what the compiler must know.

@@ -1,12 +1,13 @@
 //! Benchmarks of the hot path: random draws, latencies, the digest, sending a message, and a sync.
 //!
-//! `cargo bench -p sim-core --bench draws` prints the median and the minimum of nine repetitions, in nanoseconds per
-//! operation. `cargo test --benches` runs everything once and briefly, to check that it works.
+//! `cargo bench -p sim-core --bench draws` prints the median and the minimum of nine repetitions, in
+//! nanoseconds per operation. `cargo test --benches` runs everything once and briefly, to check that it
+//! works.
 //!
-//! A keyed draw must cost less than 15 ns per message. Every message needs one. Its cost is between two results:
-//! `keyed draw, independent`, where the processor overlaps several draws, and `keyed draw, chained`, where each draw
-//! waits for the one before. Links that duplicate or reorder need a second draw. Its cost is the difference between
-//! `message: 64 balls, uniform` and the same `with a second draw`.
+//! A keyed draw must cost less than 15 ns per message. Every message needs one. Its cost is between two
+//! results: `keyed draw, independent`, where the processor overlaps several draws, and `keyed draw, chained`,
+//! where each draw waits for the one before. Links that duplicate or reorder need a second draw. Its cost is
+//! the difference between `message: 64 balls, uniform` and the same `with a second draw`.
 
 #![expect(clippy::print_stdout, reason = "a benchmark prints its results")]
 #![expect(clippy::disallowed_types, reason = "a benchmark measures wall time")]
@@ -35,7 +36,7 @@ impl Encode for Ball {
 
 /// A task for a player.
 #[derive(Clone, Copy, Debug)]
-enum Asked {
+enum PlayerTask {
     Throw {
         balls: u64,
     },
@@ -54,7 +55,7 @@ impl Process for Player {
     type Message = Ball;
     type Facts = Ball;
     type Note = Ball;
-    type Request = Asked;
+    type Request = PlayerTask;
     const FILES: &'static [&'static str] = &["log"];
     const KINDS: &'static [&'static str] = &["Ball"];
 
@@ -79,14 +80,23 @@ impl Process for Player {
         Self::write(write.0, fx);
     }
 
-    fn on_request(&mut self, asked: Asked, fx: &mut Effects<'_, Self>) {
+    fn on_request(&mut self, asked: PlayerTask, fx: &mut Effects<'_, Self>) {
         match asked {
-            Asked::Write { writes } => (0..writes).for_each(|number| Self::write(number, fx)),
-            Asked::Throw { balls } => (0..balls).for_each(|number| fx.send(ProcessId(1), Ball(number))),
-            Asked::Draw { count, chained: true } => {
+            PlayerTask::Write { writes } => {
+                for number in 0..writes {
+                    Self::write(number, fx);
+                }
+            }
+            PlayerTask::Throw { balls } => {
+                for number in 0..balls {
+                    fx.send(ProcessId(1), Ball(number));
+                }
+            }
+
+            PlayerTask::Draw { count, chained: true } => {
                 black_box((0..count).fold(0, |which, _| fx.draw(0, which, u64::MAX)));
             }
-            Asked::Draw { count, chained: false } => {
+            PlayerTask::Draw { count, chained: false } => {
                 black_box((0..count).fold(0, |bits, which| bits ^ fx.draw(0, which, u64::MAX)));
             }
         }
@@ -118,7 +128,7 @@ fn uniform() -> Latency {
     Latency::Uniform(Span::from_micros(500), Span::from_micros(1_500))
 }
 
-/// Runs benchmarks. `body` receives a number of operations, and returns how many it ran and how long they took.
+/// Runs benchmarks. `body` gets a number of operations, and returns how many it ran and how long they took.
 struct Bench {
     /// Whether to measure, as `cargo bench` does, or only to run everything once.
     in_full: bool,
@@ -144,16 +154,18 @@ impl Bench {
     fn each(&self, name: &str, mut body: impl FnMut(u64)) {
         self.line(name, |count| {
             let begin = Instant::now();
-            (0..count).for_each(&mut body);
+            for number in 0..count {
+                body(number);
+            }
             (count, begin.elapsed())
         });
     }
 
-    /// Measures writes of 32 bytes by one player, with `in_progress` of them in progress. A write is one event.
+    /// Measures writes of 32 bytes by one player, `in_progress` of them in progress. A write is one event.
     fn writes(&self, name: &str, in_progress: u64) {
         self.line(name, |count| {
             let mut sim = players(LinkQuality::default(), 1);
-            sim.request(ProcessId(0), Asked::Write { writes: in_progress });
+            sim.request(ProcessId(0), PlayerTask::Write { writes: in_progress });
             let begin = Instant::now();
             while sim.stats().events < count {
                 sim.step();
@@ -171,7 +183,7 @@ impl Bench {
             if !with_digest {
                 sim.measure_without_digest();
             }
-            sim.request(ProcessId(0), Asked::Throw { balls });
+            sim.request(ProcessId(0), PlayerTask::Throw { balls });
             // Run for 10 ms first, until all buffers have their final size.
             sim.run_until(VirtualTime::ZERO.after(Span::from_millis(10)));
             let before = sim.stats().delivered;
@@ -192,7 +204,7 @@ fn main() {
         bench.line(name, |count| {
             let mut simulation = players(link(uniform()), 1);
             let begin = Instant::now();
-            simulation.request(ProcessId(0), Asked::Draw { count, chained });
+            simulation.request(ProcessId(0), PlayerTask::Draw { count, chained });
             (count, begin.elapsed())
         });
     }

@@ -1,8 +1,8 @@
-//! Keyed randomness: each random decision is a function of the seed and of what is decided, not of earlier draws.
+//! Keyed randomness: each random decision depends on the seed and on what is decided, not on earlier draws.
 //!
-//! A draw is one block of Philox 2x64 with seven rounds (Salmon, Moraes, Dror, Shaw: "Parallel random numbers: as
-//! easy as 1, 2, 3", SC'11). Six rounds are enough to pass all tests of BigCrush. The counter identifies the
-//! decision, and the key follows from the seed and the domain.
+//! A draw is one block of Philox 2x64 with seven rounds (Salmon, Moraes, Dror, Shaw: "Parallel random
+//! numbers: as easy as 1, 2, 3", SC'11). Six rounds are enough to pass all tests of BigCrush. The counter
+//! identifies the decision, and the key follows from the seed and the domain.
 
 use crate::{MessageId, ProcessId, RandomStream, TimerId, VirtualTime};
 
@@ -56,8 +56,9 @@ const fn philox<const ROUNDS: u32>(mut counter: (u64, u64), mut key: u64) -> Blo
     let mut round = 0;
     while round < ROUNDS {
         let product = counter.0 as u128 * MULTIPLIER as u128;
-        #[expect(clippy::cast_possible_truncation, reason = "the two halves of a 128-bit product")]
-        let (high, low) = ((product >> 64) as u64, product as u64);
+        let high = (product >> 64) as u64;
+        #[expect(clippy::cast_possible_truncation, reason = "the low half of a 128-bit product")]
+        let low = product as u64;
         counter = (high ^ key ^ counter.1, low);
         key = key.wrapping_add(WEYL);
         round += 1;
@@ -76,8 +77,8 @@ impl Chance {
         philox::<7>((who, which), self.keys[domain as usize])
     }
 
-    /// Returns the block of a message. Distinct messages have distinct counters while epochs and ordinals are below
-    /// 2^32.
+    /// Returns the block of a message. Distinct messages have distinct counters while epochs and ordinals are
+    /// below 2^32.
     #[inline]
     pub(crate) fn message(&self, domain: Domain, id: &MessageId) -> Block {
         let link = u64::from(id.from.0) << 48 | u64::from(id.to.0) << 32;
@@ -109,8 +110,8 @@ impl Chance {
         self.block(Domain::Notice, u64::from(process.0) << 48, phase(epoch, ordinal))
     }
 
-    /// Returns the block that decides what the crash at the end of a life does to a storage operation. Operation 0
-    /// stands for the crash as a whole.
+    /// Returns the block that decides what the crash at the end of a life does to a storage operation.
+    /// Operation 0 stands for the crash as a whole.
     pub(crate) fn crash(&self, process: ProcessId, life: u32, operation: u64) -> Block {
         self.block(Domain::Crash, u64::from(process.0) << 48 | u64::from(life), operation)
     }
@@ -126,8 +127,8 @@ impl Chance {
         self.block(Domain::Redraw, who, now.nanos()).0
     }
 
-    /// Returns the tie-break of a process's event that is due at `due`. `what` distinguishes the events of the
-    /// process.
+    /// Returns the tie-break of a process's event that is due at `due`. `what` distinguishes the events of
+    /// the process.
     #[inline]
     pub(crate) fn tie(&self, process: ProcessId, what: u32, due: VirtualTime) -> u32 {
         let who = u64::from(process.0) << 48 | u64::from(what);
@@ -211,7 +212,8 @@ mod tests {
 
     #[test]
     fn draws_of_consecutive_messages_are_uniform() {
-        // 65,536 consecutive messages in 256 bins of 256 each: a chi-squared test with 255 degrees of freedom.
+        // 65,536 consecutive messages in 256 bins of 256 each: a chi-squared test with 255 degrees of
+        // freedom.
         let chance = Chance::new(1);
         for word in 0..2 {
             let mut bins = [0i64; 256];

@@ -15,14 +15,14 @@ pub struct LocalTime(pub u64);
     serde(rename_all = "snake_case", deny_unknown_fields)
 )]
 pub enum ClockChange {
-    /// Makes the clock run at a constant rate: too fast by `ppm` parts per million, or too slow if `ppm` is negative.
-    /// With 0 it runs at the right rate again, but keeps the error that has built up.
+    /// Makes the clock run at a constant rate: too fast by `ppm` parts per million, or too slow if `ppm` is
+    /// negative. With 0 it runs at the right rate again, but keeps the error that has built up.
     Drift {
         /// The error of the rate, from -500,000 to 500,000.
         ppm: i32,
     },
-    /// Makes the clock run too fast by `ppm` parts per million in the first half of each period, and too slow by the
-    /// same amount in the second half.
+    /// Makes the clock run too fast by `ppm` parts per million in the first half of each period, and too slow
+    /// by the same amount in the second half.
     Wander {
         /// The error of the rate, at most 500,000.
         ppm: u32,
@@ -72,7 +72,7 @@ impl Encode for ClockChange {
 
 const MILLION: u128 = 1_000_000;
 
-/// Returns the quotient and the remainder. The ticks of five hours fit into 64 bits, where division is much faster.
+/// Returns the quotient and the remainder. Five hours of ticks fit in 64 bits, where division is much faster.
 #[inline]
 fn divide(dividend: u128, divisor: u128) -> (u128, u128) {
     match (u64::try_from(dividend), u64::try_from(divisor)) {
@@ -125,10 +125,10 @@ impl Rate {
 
 /// The clock of one process.
 ///
-/// It counts ticks of a millionth of a nanosecond, so that a rate in parts per million is exact. Ticks only increase,
-/// and timers run by them. Jumps change the offset, which is added to the ticks to get the reading. Only the reading
-/// is rounded, down to whole nanoseconds. A delay ends at the first nanosecond of virtual time at which the clock has
-/// counted all its ticks.
+/// It counts ticks of a millionth of a nanosecond, so that a rate in parts per million is exact. Ticks only
+/// increase, and timers run by them. Jumps change the offset, which is added to the ticks to get the reading.
+/// Only the reading is rounded, down to whole nanoseconds. A delay ends at the first nanosecond of virtual
+/// time at which the clock has counted all its ticks.
 #[derive(Clone, Debug)]
 pub(crate) struct Clock {
     rate: Rate,
@@ -139,8 +139,8 @@ pub(crate) struct Clock {
     offset: i128,
     /// The ticks at which each timer is due.
     targets: Vec<u128>,
-    /// The reading at `since` plus later jumps, so that a reading needs no division. `None` if the rate is wrong or the
-    /// value is out of range.
+    /// The reading at `since` plus later jumps, so that a reading needs no division. `None` if the rate is
+    /// wrong or the value is out of range.
     shown: Option<u64>,
 }
 
@@ -221,7 +221,10 @@ impl Clock {
                 Rate::Steady(MILLION)
             }
         };
-        (self.base, self.since, self.rate) = (self.ticks(now), now, rate);
+
+        self.base = self.ticks(now);
+        self.since = now;
+        self.rate = rate;
     }
 }
 
@@ -310,7 +313,7 @@ mod tests {
     }
 
     /// A clock that is advanced one nanosecond at a time.
-    struct Slow {
+    struct SteppedClock {
         clock: Clock,
         ticks: u128,
         /// The position within the current period.
@@ -319,7 +322,7 @@ mod tests {
         offset: i128,
     }
 
-    impl Slow {
+    impl SteppedClock {
         fn tick(&mut self) {
             self.ticks += match self.change {
                 ClockChange::Drift { ppm } => u128::try_from(1_000_000 + ppm).unwrap(),
@@ -345,10 +348,12 @@ mod tests {
                 }
                 ClockChange::Right => {
                     self.offset = i128::from(now) * 1_000_000 - ticks;
-                    (self.change, self.within) = (change, 0);
+                    self.change = change;
+                    self.within = 0;
                 }
                 ClockChange::Drift { .. } | ClockChange::Wander { .. } => {
-                    (self.change, self.within) = (change, 0);
+                    self.change = change;
+                    self.within = 0;
                 }
             }
             self.clock.change(change, at(now));
@@ -373,7 +378,7 @@ mod tests {
         for seed in 0..300 {
             let mut stream = RandomStream::new(seed, "clock", 0);
             let clock = Clock::new(1);
-            let mut slow = Slow { clock, ticks: 0, within: 0, change: ClockChange::Right, offset: 0 };
+            let mut slow = SteppedClock { clock, ticks: 0, within: 0, change: ClockChange::Right, offset: 0 };
             // The ticks at which the current delay ends.
             let mut delay: Option<u128> = None;
             for now in 0..1_000 {

@@ -1,7 +1,7 @@
 //! The digest of a run: a hash of all its records, in order.
 //!
-//! The hash function is fixed and the same on every platform: two lanes of multiply-and-rotate over 64-bit words, and
-//! an avalanche step at the end. It is fast enough to be always on. It is not cryptographic.
+//! The hash function is fixed and the same on every platform: two lanes of multiply-and-rotate over 64-bit
+//! words, and an avalanche step at the end. It is fast enough to be always on. It is not cryptographic.
 
 use crate::VirtualTime;
 
@@ -10,14 +10,15 @@ const LANE_B: u64 = 0xd6e8_feb8_6659_fd93;
 
 /// A value that can be hashed into a [`Digest`].
 ///
-/// The encoding must be unambiguous: begin each variant of an enum with its own number, and each sequence with its
-/// length.
+/// The encoding must be unambiguous: begin each variant of an enum with its own number, and each sequence
+/// with its length.
 pub trait Encode {
     /// Hashes this value into `digest`.
     fn encode(&self, digest: &mut Digest);
 
-    /// Returns whether dropping this value does nothing, so that the simulator can skip the drop. Override it for an
-    /// enum whose frequent variants own no memory. If it returns true for a value that owns memory, the memory leaks.
+    /// Returns whether dropping this value does nothing, so that the simulator can skip the drop. Override it
+    /// for an enum whose frequent variants own no memory. If it returns true for a value that owns memory,
+    /// the memory leaks.
     #[inline]
     fn owns_nothing(&self) -> bool
     where
@@ -66,16 +67,17 @@ impl Digest {
     /// Hashes two words at once. This is as strong as hashing them one after the other, and faster.
     #[inline]
     pub const fn pair(&mut self, first: u64, second: u64) {
-        // For a fixed input, each lane is a bijection of its state (xor, odd multiplication, rotation), so no input
-        // is ever lost. The lanes feed each other, so that order and position matter.
+        // For a fixed input, each lane is a bijection of its state (xor, odd multiplication, rotation), so no
+        // input is ever lost. The lanes feed each other, so that order and position matter.
         let a = (self.a ^ first).wrapping_mul(LANE_A);
         let b = (self.b ^ second).wrapping_mul(LANE_B);
         self.a = a.rotate_left(29).wrapping_add(b);
         self.b = b.rotate_left(32) ^ self.a;
     }
 
-    /// Adds two words to the next [`Self::pair`], which must follow. This is faster than a pair of their own, because the
-    /// multiplications do not wait for the state. They spread the words, so that no small change of that pair cancels them.
+    /// Adds two words to the next [`Self::pair`], which must follow. This is faster than a pair of their own,
+    /// because the multiplications do not wait for the state. They spread the words, so that no small change
+    /// of that pair cancels them.
     #[inline]
     pub(crate) const fn before_pair(&mut self, first: u64, second: u64) {
         self.a = self.a.wrapping_add(first.wrapping_mul(LANE_B));
@@ -129,8 +131,9 @@ pub struct Checkpoint {
 
 /// Digests taken during a run, at most [`Checkpoints::COUNT_MAX`] of them.
 ///
-/// At first, one is taken every 16 records. When the list is full, every other checkpoint is removed and the interval
-/// doubles. The positions depend only on the number of records, so two runs can be compared at the same positions.
+/// At first, one is taken every 16 records. When the list is full, every other checkpoint is removed and the
+/// interval doubles. The positions depend only on the number of records, so two runs can be compared at the
+/// same positions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checkpoints {
     interval: u64,

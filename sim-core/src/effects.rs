@@ -1,16 +1,16 @@
 //! What a process can do: the only way in which a protocol affects the simulated world.
 
-use crate::disk::Kind;
+use crate::disk::WriteKind;
 use crate::disk::tree::{Change, Inode, Scope, Tree};
 use crate::storage::MOUNTED;
 use crate::world::{DynObserver, World};
 use crate::{DiskError, FileId, Latency, LocalTime, Process, ProcessId, Span, TimerId, VirtualTime, WriteId};
 
-/// What a process can do while it handles an event: send messages, write files, set timers. Each call takes effect at
-/// once.
+/// What a process can do while it handles an event: send messages, write files, set timers. Each call takes
+/// effect at once.
 ///
-/// After the process has stopped, by [`Self::stop`] or at a crash point ([`Fault::CrashAt`](crate::Fault::CrashAt)),
-/// the rest of its handler still runs, but has no effect.
+/// After the process has stopped, by [`Self::stop`] or at a crash point
+/// ([`Fault::CrashAt`](crate::Fault::CrashAt)), the rest of its handler still runs, but has no effect.
 pub struct Effects<'a, P: Process> {
     pub(crate) world: &'a mut World<P>,
     pub(crate) observer: DynObserver<'a, P>,
@@ -58,8 +58,8 @@ impl<P: Process> Effects<'_, P> {
         self.set_random_timer(timer, delay, delay, 0);
     }
 
-    /// Sets a timer to a random delay from `min` to `max`, both included, measured by this process's clock. `epoch`
-    /// is the protocol's current phase, as in [`Label::epoch`](crate::Label::epoch).
+    /// Sets a timer to a random delay from `min` to `max`, both included, measured by this process's clock.
+    /// `epoch` is the protocol's current phase, as in [`Label::epoch`](crate::Label::epoch).
     pub fn set_random_timer(&mut self, timer: TimerId, min: Span, max: Span, epoch: u64) {
         self.world.set_random_timer(self.observer, self.process, timer, (min, max), epoch);
     }
@@ -77,8 +77,9 @@ impl<P: Process> Effects<'_, P> {
         self.world.timers[index].armed = false;
     }
 
-    /// Returns a process to which a link of this one has broken and works again, once for each break. Only a link that
-    /// [keeps its order](crate::Simulation::keep_order) breaks: when it loses a message, or its receiver crashes.
+    /// Returns a process to which a link of this one has broken and works again, once for each break. Only a
+    /// link that [keeps its order](crate::Simulation::keep_order) breaks: when it loses a message, or its
+    /// receiver crashes.
     #[inline]
     pub fn take_reconnected(&mut self) -> Option<ProcessId> {
         let network = &mut self.world.network;
@@ -90,16 +91,16 @@ impl<P: Process> Effects<'_, P> {
         Some(network.broken.remove(position).1)
     }
 
-    /// Returns what this process's clock shows. It is exact unless a [`Fault::SetClock`](crate::Fault::SetClock)
-    /// changed it.
+    /// Returns what this process's clock shows. It is exact unless a
+    /// [`Fault::SetClock`](crate::Fault::SetClock) changed it.
     #[inline]
     #[must_use]
     pub fn clock(&self) -> LocalTime {
         self.world.clocks.reading(self.process, self.world.now)
     }
 
-    /// Returns the true time, which no real process can know. Use it for notes only; a protocol uses its timers and
-    /// [`Self::clock`].
+    /// Returns the true time, which no real process can know. Use it for notes only; a protocol uses its
+    /// timers and [`Self::clock`].
     #[must_use]
     pub fn now(&self) -> VirtualTime {
         self.world.now
@@ -130,7 +131,8 @@ impl<P: Process> Effects<'_, P> {
         if core::mem::replace(left, left.saturating_sub(1)) == 1 { Err(DiskError::Device) } else { Ok(()) }
     }
 
-    /// Appends `bytes` to a file. They can be read at once, and are durable once a later [`Self::sync`] completes.
+    /// Appends `bytes` to a file. They are readable at once, and durable once a later [`Self::sync`]
+    /// completes.
     ///
     /// # Errors
     ///
@@ -141,11 +143,11 @@ impl<P: Process> Effects<'_, P> {
     /// If there is no such file.
     #[inline]
     pub fn append(&mut self, file: FileId, bytes: &[u8]) -> Result<(), DiskError> {
-        self.world.modify_file(self.observer, self.process, Kind::Append, file, bytes)
+        self.world.modify_file(self.observer, self.process, WriteKind::Append, file, bytes)
     }
 
-    /// Replaces the whole contents of a file atomically, like writing a new file and renaming it: after a crash, the
-    /// file has either the old contents or the new. The disk needs room for both at once.
+    /// Replaces the whole contents of a file atomically, like writing a new file and renaming it: after a
+    /// crash, the file has either the old contents or the new. The disk needs room for both at once.
     ///
     /// # Errors
     ///
@@ -156,12 +158,12 @@ impl<P: Process> Effects<'_, P> {
     /// If there is no such file.
     #[inline]
     pub fn replace(&mut self, file: FileId, bytes: &[u8]) -> Result<(), DiskError> {
-        self.world.modify_file(self.observer, self.process, Kind::Replace, file, bytes)
+        self.world.modify_file(self.observer, self.process, WriteKind::Replace, file, bytes)
     }
 
-    /// Starts to make all previous changes to this process's files durable. [`Process::on_durable`] reports that it
-    /// is done, [`Process::on_write_failed`] that it failed. `epoch` is the protocol's current phase, as in
-    /// [`Label::epoch`](crate::Label::epoch).
+    /// Starts to make all previous changes to this process's files durable. [`Process::on_durable`] reports
+    /// that it is done, [`Process::on_write_failed`] that it failed. `epoch` is the protocol's current phase,
+    /// as in [`Label::epoch`](crate::Label::epoch).
     ///
     /// If the process crashes before that, [`CrashMode`](crate::CrashMode) decides what survives.
     #[inline]
@@ -169,8 +171,8 @@ impl<P: Process> Effects<'_, P> {
         self.world.sync(self.observer, self.process, epoch)
     }
 
-    /// Returns the ID that the next [`Self::sync`] will return. A process can then note what it is about to write before
-    /// it writes, since a crash can interrupt the write.
+    /// Returns the ID that the next [`Self::sync`] will return. A process can then note what it is about to
+    /// write before it writes, since a crash can interrupt the write.
     #[inline]
     #[must_use]
     pub fn next_sync_id(&self) -> WriteId {
@@ -180,11 +182,11 @@ impl<P: Process> Effects<'_, P> {
 
 /// # Files and directories
 ///
-/// For a process that needs more than appends to fixed files. Changes and syncs are storage operations, with all their faults.
-/// All but [`Self::mount`] panic without a tree.
+/// For a process that needs more than appends to fixed files. Changes and syncs are storage operations, with
+/// all their faults. All but [`Self::mount`] panic without a tree.
 impl<P: Process> Effects<'_, P> {
-    /// Gives the disk a tree with these empty directories, unless it has one. In faults and records, the tree stands for `file`.
-    /// Returns whether the tree is new: at the first start, and after the disk was wiped.
+    /// Gives the disk a tree with these empty directories, unless it has one. In faults and records, the tree
+    /// stands for `file`. Returns whether the tree is new: at the first start, and after the disk was wiped.
     pub fn mount(&mut self, file: FileId, directories: &[&str]) -> bool {
         let tree = &mut self.world.disks[self.process.index()].tree;
         let is_new = tree.is_none();
@@ -235,15 +237,15 @@ impl<P: Process> Effects<'_, P> {
         }
     }
 
-    /// Returns a random number below `bound`: a function of the seed, this process, `purpose` and `which`. The same
-    /// arguments give the same number again.
+    /// Returns a random number below `bound`: a function of the seed, this process, `purpose` and `which`.
+    /// The same arguments give the same number again.
     #[must_use]
     pub fn draw(&self, purpose: u32, which: u64, bound: u64) -> u64 {
         self.world.draw(self.process, purpose, which, bound)
     }
 
-    /// Returns a random span from a distribution. It uses the same random bits as [`Self::draw`] with the same `purpose`
-    /// and `which`.
+    /// Returns a random span from a distribution. It uses the same random bits as [`Self::draw`] with the
+    /// same `purpose` and `which`.
     #[must_use]
     pub fn sample(&self, purpose: u32, which: u64, latency: Latency) -> Span {
         latency.sample(self.world.chance.process(self.process, purpose, which))

@@ -1,4 +1,4 @@
-//! Reads a simulation whose links are held and whose disks are stalled, for a search that picks each event itself.
+//! Reads a simulation with held links and stalled disks, for a search that picks each event itself.
 
 use crate::simulation::Simulation;
 use crate::timers::Timer;
@@ -30,7 +30,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         })
     }
 
-    /// Returns when one of the first `count` processes next gets an event that nothing holds back. Syncs do not count.
+    /// Returns when one of the first `count` processes next gets an event that nothing holds back. Syncs do
+    /// not count.
     pub fn next_unheld(&self, count: u16) -> Option<VirtualTime> {
         let timers = &self.world.timers[..usize::from(count) * P::TIMERS.len()];
         let timers = timers.iter().filter(|timer| timer.armed && !timer.held).map(|timer| timer.deadline);
@@ -44,12 +45,14 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     /// Hashes what the world keeps for a process: its status, timers, disk, and notifications of syncs.
     ///
-    /// The process must not be paused, its disk must be stalled with a constant delay of notifications, and its held timers
-    /// must stay held. Messages, scheduled requests and the settings of its clock are not hashed.
+    /// The process must not be paused, its disk must be stalled with a constant delay of notifications, and
+    /// its held timers must stay held. Messages, scheduled requests and the settings of its clock are not
+    /// hashed.
     pub fn hash_surroundings(&self, process: ProcessId, state: &mut impl Hasher) {
         let status = &self.world.status[process.index()];
         assert!(!status.paused, "the backlog of a paused process is not hashed");
         (status.up, status.life).hash(state);
+
         for timer in &self.world.timers[process.index() * P::TIMERS.len()..][..P::TIMERS.len()] {
             let Timer { armed, held, deadline, delay, ordinals, pins, queued: _, range: _, is_pinned: _ } =
                 timer;
@@ -58,6 +61,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 (armed.then_some(deadline), delay, ordinals, pins).hash(state);
             }
         }
+
         self.world.disks[process.index()].hash_stalled(state);
         let notification = |(due, scheduled): (VirtualTime, &Scheduled<P>)| match *scheduled {
             Scheduled::Synced { process: of, life, write, outcome } if of == process => {

@@ -31,17 +31,18 @@ thread_local! {
     static NAMES: Cell<Option<Arc<[Box<str>]>>> = const { Cell::new(None) };
 }
 
-/// Prints processes by these names instead of their numbers while `run` runs. For runs of other programs, whose users know the
-/// processes by name. Only texts for people change: records, digests and files have numbers.
+/// Prints processes by these names instead of their numbers while `run` runs. For runs of other programs,
+/// whose users know the processes by name. Only texts for people change: records, digests and files have
+/// numbers.
 pub fn with_names<T>(names: Arc<[Box<str>]>, run: impl FnOnce() -> T) -> T {
     /// Restores the names, also after a panic.
-    struct Before(Option<Arc<[Box<str>]>>);
-    impl Drop for Before {
+    struct NamesGuard(Option<Arc<[Box<str>]>>);
+    impl Drop for NamesGuard {
         fn drop(&mut self) {
             NAMES.set(self.0.take());
         }
     }
-    let _before = Before(NAMES.replace(Some(names)));
+    let _before = NamesGuard(NAMES.replace(Some(names)));
     run()
 }
 
@@ -79,16 +80,16 @@ impl FileId {
     }
 }
 
-/// The ID of a sync of a process, and of the writes that it makes durable. IDs start at 1 and continue after a
-/// restart.
+/// The ID of a sync of a process, and of the writes that it makes durable. IDs start at 1 and continue after
+/// a restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
 pub struct WriteId(pub u64);
 
 /// The ID of a message.
 ///
-/// Messages are numbered separately for each sender, receiver, kind and epoch, not globally. So a message keeps its
-/// ID, and with it its latency and loss, if you remove an unrelated message or fault from the run.
+/// Messages are numbered separately for each sender, receiver, kind and epoch, not globally. So a message
+/// keeps its ID, and with it its latency and loss, if you remove an unrelated message or fault from the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct MessageId {

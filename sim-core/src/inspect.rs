@@ -1,4 +1,4 @@
-//! The current state of a simulation: processes, links, disks, timers and pending events. Reading it is not recorded.
+//! The state of a simulation: processes, links, disks, timers and pending events. Reading it is not recorded.
 
 pub use crate::pending::{Due, EventKind, PendingEvent};
 pub use crate::stats::{Stats, Traffic};
@@ -56,8 +56,8 @@ pub struct DiskStatus {
     pub bytes: u64,
     /// The limit on `bytes`, if there is one ([`Fault::LimitDisk`](crate::Fault::LimitDisk)).
     pub capacity: Option<u64>,
-    /// The number of storage operations so far: appends, replacements, syncs issued and syncs completed. An operation's
-    /// number is this count right after it.
+    /// The number of storage operations so far: appends, replacements, syncs issued and syncs completed. An
+    /// operation's number is this count right after it.
     pub operations: u64,
     /// The number of syncs in progress.
     pub syncs: usize,
@@ -160,8 +160,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         newest.map(|(_, id)| id)
     }
 
-    /// Returns the number of messages in flight that match; `None` matches all. Messages that wait for a paused
-    /// receiver have arrived, so they do not count.
+    /// Returns the number of messages in flight that match; `None` matches all. Messages that wait for a
+    /// paused receiver have arrived, so they do not count.
     pub fn messages_in_flight(
         &self,
         from: Option<ProcessId>,
@@ -171,8 +171,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.find_messages(&[Stage::InFlight], matching(from, to, kind)).len()
     }
 
-    /// Returns how many more messages a process can send before [`Fault::DropAfter`](crate::Fault::DropAfter) drops
-    /// them, or `None` if that fault is not active.
+    /// Returns how many more messages a process can send before [`Fault::DropAfter`](crate::Fault::DropAfter)
+    /// drops them, or `None` if that fault is not active.
     pub fn messages_left(&self, process: ProcessId) -> Option<u32> {
         self.world.network.send_limit(process)
     }
@@ -192,7 +192,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.disks[process.index()].last_due.max(self.world.now).since(self.world.now)
     }
 
-    /// Makes a link `fifo` and free of duplicates for the rest of the run, whatever its quality is set to. It is not recorded.
+    /// Makes a link `fifo` and free of duplicates for the rest of the run, whatever its quality is set to. It
+    /// is not recorded.
     pub fn keep_order(&mut self, from: ProcessId, to: ProcessId) {
         self.world.network.link_mut(from, to).keep_order();
     }
@@ -244,7 +245,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.disks[process.index()].faults.crash
     }
 
-    /// Returns whether a process will be notified of a failed sync that is still in progress or not yet reported.
+    /// Returns whether a process will be notified of a failed sync that is in progress or not yet reported.
     pub fn sync_will_fail(&self, process: ProcessId) -> bool {
         let world = &self.world;
         let present = world.status[process.index()].life;
@@ -257,20 +258,20 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     }
 
     /// Returns how many appends to a file were written to the wrong place on disk
-    /// ([`Fault::Misdirect`](crate::Fault::Misdirect)). An append counts once it is durable, or once a crash keeps a
-    /// part of it.
+    /// ([`Fault::Misdirect`](crate::Fault::Misdirect)). An append counts once it is durable, or once a crash
+    /// keeps a part of it.
     pub fn misdirected_appends(&self, process: ProcessId, file: FileId) -> u64 {
         self.world.disks[process.index()].misdirected(file).appends
     }
 
-    /// Returns the generation of the file ([`Self::last_replacement`]) that the last misdirected append belongs to. If
-    /// the file has a newer generation, the damage is gone.
+    /// Returns the generation of the file ([`Self::last_replacement`]) that the last misdirected append
+    /// belongs to. If the file has a newer generation, the damage is gone.
     pub fn last_misdirected(&self, process: ProcessId, file: FileId) -> u64 {
         self.world.disks[process.index()].misdirected(file).generation
     }
 
-    /// Returns the generation of a file: the number of the storage operation that last replaced it durably, or 0 if it
-    /// was never replaced. A replacement removes earlier damage.
+    /// Returns the generation of a file: the number of the storage operation that last replaced it durably,
+    /// or 0 if it was never replaced. A replacement removes earlier damage.
     pub fn last_replacement(&self, process: ProcessId, file: FileId) -> u64 {
         self.world.disks[process.index()].generation(file)
     }

@@ -13,8 +13,8 @@ pub enum Latency {
     Constant(Span),
     /// Uniform between two values, both included.
     Uniform(Span, Span),
-    /// A distribution with a heavy tail (Pareto). The excess over `min` is more than 10 times the median excess for 1
-    /// in 100 samples, and more than 32 times for 1 in 1,000.
+    /// A distribution with a heavy tail (Pareto). The excess over `min` is more than 10 times the median
+    /// excess for 1 in 100 samples, and more than 32 times for 1 in 1,000.
     HeavyTail {
         /// The shortest latency.
         min: Span,
@@ -40,8 +40,8 @@ impl Default for Latency {
     }
 }
 
-/// Quantiles of the heavy tail at u = 0, 1/64, …, 63/64, in 1/1024 of the median excess: `(1 - u)^-2/3 - 1`, scaled
-/// so that the value at u = 1/2 is 1024. [`TAIL`] covers the range above 63/64.
+/// Quantiles of the heavy tail at u = 0, 1/64, …, 63/64, in 1/1024 of the median excess: `(1 - u)^-2/3 - 1`,
+/// scaled so that the value at u = 1/2 is 1024. [`TAIL`] covers the range above 63/64.
 const BODY: [u64; 64] = body();
 /// Quantiles at u = 63/64 + k/4096 for k = 0..=63, and a final value.
 const TAIL: [u64; 65] = tail();
@@ -216,8 +216,8 @@ pub struct LinkQuality {
     pub latency: Latency,
     /// The probability that a message is lost.
     pub loss: Ratio,
-    /// The probability that a message that is not lost is corrupted. The receiver's checksum detects it, so the
-    /// message is dropped on arrival.
+    /// The probability that a message that is not lost is corrupted. The receiver's checksum detects it, so
+    /// the message is dropped on arrival.
     pub corrupt: Ratio,
     /// The probability that a message is duplicated. Each copy has its own latency.
     pub duplicate: Ratio,
@@ -226,8 +226,8 @@ pub struct LinkQuality {
     /// The longest additional latency of such a message.
     pub reorder_by: Span,
     /// Whether messages arrive in the order in which they were sent, as over TCP.
-    /// [`Fault::SetQuality`](crate::Fault::SetQuality) and [`Fault::Heal`](crate::Fault::Heal) start a new stream,
-    /// which does not wait for the messages of the old one.
+    /// [`Fault::SetQuality`](crate::Fault::SetQuality) and [`Fault::Heal`](crate::Fault::Heal) start a new
+    /// stream, which does not wait for the messages of the old one.
     pub fifo: bool,
     /// How fast messages enter the link, one after the other. Their latency starts then. A new stream starts
     /// with an empty queue.

@@ -4,17 +4,18 @@
 //!
 //! - [`Process`] is the trait that a protocol implements. It acts through [`Effects`].
 //! - [`Simulation`] runs the processes. [`Settings`] describes the network and the disks.
-//! - [`Fault`] is one fault, and [`Simulation::inject`] injects it. [`FaultPlan`] draws the faults of a whole run.
-//! - [`Observer`] sees every [`Record`] of a run as it happens. Use one to check invariants or to write a trace (module
-//!   `trace`, feature `serde`).
+//! - [`Fault`] is one fault, and [`Simulation::inject`] injects it. [`FaultPlan`] draws the faults of a whole
+//!   run.
+//! - [`Observer`] sees every [`Record`] of a run as it happens. Use one to check invariants or to write a
+//!   trace (module `trace`, feature `serde`).
 //! - The other types are in the modules [`network`], [`disk`], [`clock`], [`record`] and [`inspect`].
 //!
 //! # Randomness
 //!
-//! A random decision does not depend on how many were made before it. It is a function of the seed and of what is
-//! decided: the latency of the third `Vote` message from process 1 to process 2 in epoch 7, for example. So if you
-//! remove a fault or a message from a run, all other messages keep their latency and loss. This makes it possible to
-//! shrink a failing run step by step.
+//! A random decision does not depend on how many were made before it. It is a function of the seed and of
+//! what is decided: the latency of the third `Vote` message from process 1 to process 2 in epoch 7, for
+//! example. So if you remove a fault or a message from a run, all other messages keep their latency and loss.
+//! This makes it possible to shrink a failing run step by step.
 
 mod bandwidth;
 mod chance;

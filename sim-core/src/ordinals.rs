@@ -1,16 +1,16 @@
-//! Numbering of messages, timers and writes within an epoch, so that a change in one epoch does not renumber another.
+//! Numbering of messages, timers and writes within an epoch, so a change in one does not renumber another.
 
 /// The number of past epochs that are remembered.
 const PAST_MAX: usize = 1_024;
 
-/// Counts from 0 in each epoch. If more than [`PAST_MAX`] epochs are in use, the lowest is forgotten and restarts at
-/// 0.
+/// Counts from 0 in each epoch. If more than [`PAST_MAX`] epochs are in use, the lowest is forgotten and
+/// restarts at 0.
 #[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Ordinals {
     epoch: u64,
     next: u32,
-    /// Past epochs and the next number of each, sorted. Epochs usually increase, so new entries usually go to the
-    /// end.
+    /// Past epochs and the next number of each, sorted. Epochs usually increase, so new entries usually go to
+    /// the end.
     past: Vec<(u64, u32)>,
 }
 
@@ -34,9 +34,11 @@ impl Ordinals {
             if self.next > 0 {
                 self.past.push((self.epoch, self.next));
             }
-            (self.epoch, self.next) = (epoch, 0);
+            self.epoch = epoch;
+            self.next = 0;
             return;
         }
+
         let next = match self.index(epoch) {
             Ok(index) => self.past.remove(index).1,
             Err(_) => 0,
@@ -49,7 +51,8 @@ impl Ordinals {
                 self.past.remove(0);
             }
         }
-        (self.epoch, self.next) = (epoch, next);
+        self.epoch = epoch;
+        self.next = next;
     }
 
     fn index(&self, epoch: u64) -> Result<usize, usize> {

@@ -72,6 +72,7 @@ impl<P: Process> World<P> {
         for key in self.queue.keys().filter(|key| key.what() & TAG == SLAB) {
             scheduled.extend(self.event_kind(key.what()).map(|what| (key, what)));
         }
+
         for (index, slot) in (0..).zip(&self.timers).filter(|(_, slot)| slot.armed) {
             let (process, timer) = Self::timer_at(index as usize);
             let what = EventKind::Timer { process, timer };
@@ -79,11 +80,13 @@ impl<P: Process> World<P> {
                 others.push(PendingEvent { when: Due::Released, what });
                 continue;
             }
-            // A timer that was re-armed may still have its old key in the queue. The key moves when it comes up.
+            // A timer that was re-armed may still have its old key in the queue. The key moves when it comes
+            // up.
             let queued = slot.queued.filter(|key| key.due() == slot.deadline);
             let tie = || self.chance.tie(process, TIMER | index, slot.deadline);
             scheduled.push((queued.unwrap_or_else(|| Key::new(slot.deadline, tie(), TIMER | index)), what));
         }
+
         for (process, disk) in ProcessId::all(self.count).zip(&self.disks) {
             for (position, sync) in disk.syncs.iter().enumerate() {
                 let what = EventKind::Sync { process, write: sync.id };
@@ -94,6 +97,7 @@ impl<P: Process> World<P> {
                 }
             }
         }
+
         for (from, to) in self.network.held() {
             let held = self.network.link(from, to).waiting.iter().filter_map(|slot| self.event_kind(*slot));
             others.extend(held.map(|what| PendingEvent { when: Due::Released, what }));
@@ -108,6 +112,7 @@ impl<P: Process> World<P> {
             });
             others.extend(waiting.map(|what| PendingEvent { when: Due::Resumed, what }));
         }
+
         scheduled.sort_by_key(|(key, _)| *key);
         let scheduled =
             scheduled.into_iter().map(|(key, what)| PendingEvent { when: Due::At(key.due()), what });

@@ -8,11 +8,12 @@ use core::fmt::Debug;
 pub struct Label {
     /// The kind of message, an index into [`Process::KINDS`].
     pub kind: u8,
-    /// The phase of the protocol that the message belongs to, such as a term, view, round or transaction; 0 if there are
-    /// none. Messages are numbered within their epoch, so a change in one epoch does not affect the latency or loss of
-    /// messages in another.
+    /// The phase of the protocol that the message belongs to, such as a term, view, round or transaction; 0
+    /// if there are none. Messages are numbered within their epoch, so a change in one epoch does not affect
+    /// the latency or loss of messages in another.
     ///
-    /// Numbering is exact while at most 1,024 epochs are in use on a link. Beyond that, the lowest starts again at 0.
+    /// Numbering is exact while at most 1,024 epochs are in use on a link. With more, the lowest restarts
+    /// at 0.
     pub epoch: u64,
     /// The size on the wire in bytes, for [`Stats::traffic`](crate::Stats::traffic).
     pub bytes: u32,
@@ -20,10 +21,10 @@ pub struct Label {
 
 /// A process of a protocol: a state machine that reacts to events and acts only through [`Effects`].
 ///
-/// It must be deterministic: no system clock, no randomness and no input besides its arguments. It must also be plain
-/// data, so that a clone has its own copy of the whole state.
+/// It must be deterministic: no system clock, no randomness and no input besides its arguments. It must also
+/// be plain data, so that a clone has its own copy of the whole state.
 ///
-/// The simulator catches a panic in any of these functions, records it and treats it as a crash of the process.
+/// The simulator catches a panic in these functions, records it and treats it as a crash of the process.
 pub trait Process: Clone + Debug + Sized {
     /// The configuration, which [`Self::boot`] receives at every start.
     type Config: Clone + Debug;
@@ -49,16 +50,17 @@ pub trait Process: Clone + Debug + Sized {
     /// Returns what observers and the digest see of a message.
     fn facts(message: &Self::Message) -> Self::Facts;
 
-    /// Returns the position of a message on its link, for a transport that never reorders or duplicates. The link drops a
-    /// message unless its position is above all that it has delivered. The default is 0: the message has no position.
+    /// Returns the position of a message on its link, for a transport that never reorders or duplicates. The
+    /// link drops a message unless its position is above all that it has delivered. The default is 0: the
+    /// message has no position.
     #[inline(always)]
     fn position(message: &Self::Message) -> u64 {
         let _ = message;
         0
     }
 
-    /// Returns whether a message carries data, unlike a heartbeat of the same kind. A [pin](crate::MessagePin) can be limited to
-    /// such messages. By default, all do.
+    /// Returns whether a message carries data, unlike a heartbeat of the same kind. A
+    /// [pin](crate::MessagePin) can be limited to such messages. By default, all do.
     fn carries_data(message: &Self::Message) -> bool {
         let _ = message;
         true
@@ -78,27 +80,31 @@ pub trait Process: Clone + Debug + Sized {
 
     /// Handles a timer that fired. It is no longer set. By default, nothing happens.
     fn on_timer(&mut self, timer: TimerId, fx: &mut Effects<'_, Self>) {
-        let _ = (timer, fx);
+        let _ = timer;
+        let _ = fx;
     }
 
-    /// Handles the completion of a sync: all changes made before [`Effects::sync`] are durable. By default, nothing
-    /// happens.
+    /// Handles the completion of a sync: all changes made before [`Effects::sync`] are durable. By default,
+    /// nothing happens.
     ///
-    /// Syncs complete in the order in which they were issued. They are also reported in that order, unless the disk's
-    /// [notice](crate::DiskQuality::notice) varies.
+    /// Syncs complete in the order in which they were issued. They are also reported in that order, unless
+    /// the disk's [notice](crate::DiskQuality::notice) varies.
     fn on_durable(&mut self, write: WriteId, fx: &mut Effects<'_, Self>) {
-        let _ = (write, fx);
+        let _ = write;
+        let _ = fx;
     }
 
-    /// Handles a failed sync. By default, the process stops, because a later sync may succeed without making the data
-    /// of the failed one durable ([`Unsynced`](crate::Unsynced)).
+    /// Handles a failed sync. By default, the process stops, because a later sync may succeed without making
+    /// the data of the failed one durable ([`Unsynced`](crate::Unsynced)).
     fn on_write_failed(&mut self, write: WriteId, error: DiskError, fx: &mut Effects<'_, Self>) {
-        let _ = (write, error);
+        let _ = write;
+        let _ = error;
         fx.stop();
     }
 
     /// Handles a request from outside the protocol. By default, nothing happens.
     fn on_request(&mut self, request: Self::Request, fx: &mut Effects<'_, Self>) {
-        let _ = (request, fx);
+        let _ = request;
+        let _ = fx;
     }
 }

@@ -1,12 +1,13 @@
 //! The event queue: the next events in a sorted list, and the rest in a 4-ary heap.
 //!
 //! A key packs the time (64 bits), a random tie-break (32 bits) and the event (32 bits) into one integer, so
-//! comparing two keys is one comparison. Events at the same time are ordered by the tie-break, and by the event only
-//! if the tie-breaks are equal too.
+//! comparing two keys is one comparison. Events at the same time are ordered by the tie-break, and by the
+//! event only if the tie-breaks are equal too.
 //!
-//! A small cluster has about 20 pending events. In a sorted list with the latest first, the next event is removed
-//! from the end, and an event that is due immediately is added there, such as a sync on a disk without latency. A
-//! heap would move both through all its levels. Events that do not fit into the short list go to the heap.
+//! A small cluster has about 20 pending events. In a sorted list with the latest first, the next event is
+//! removed from the end, and an event that is due immediately is added there, such as a sync on a disk
+//! without latency. A heap would move both through all its levels. Events that do not fit into the short list
+//! go to the heap.
 
 use crate::VirtualTime;
 
@@ -42,8 +43,8 @@ pub(crate) struct Queue {
     far: Heap,
 }
 
-/// The largest number of sorted keys. Inserting moves half of them on average, so with more keys a heap would be
-/// faster.
+/// The largest number of sorted keys. Inserting moves half of them on average, so with more keys a heap would
+/// be faster.
 const NEAR_MAX: usize = 64;
 
 impl Default for Queue {
@@ -144,6 +145,7 @@ impl Heap {
     fn pop(&mut self) -> Option<Key> {
         let last = self.keys.pop()?;
         let Some(first) = self.keys.first().copied() else { return Some(last) };
+
         let heap = &mut self.keys[..];
         let mut index = 0;
         loop {
@@ -152,6 +154,7 @@ impl Heap {
             if children.is_empty() {
                 break;
             }
+
             let offset = least(children);
             let least = children[offset];
             if last <= least {
@@ -160,13 +163,14 @@ impl Heap {
             heap[index] = least;
             index = child + offset;
         }
+
         heap[index] = last;
         Some(first)
     }
 }
 
-/// Returns the position of the smallest key. The result is unpredictable, so for four keys this adds up comparisons
-/// instead of branching.
+/// Returns the position of the smallest key. The result is unpredictable, so for four keys this adds up
+/// comparisons instead of branching.
 #[inline]
 fn least(children: &[Key]) -> usize {
     if let [a, b, c, d] = children {

@@ -7,8 +7,8 @@ use crate::{MessageId, Observer, Process, Span, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
-    /// Gives all messages in flight a new latency, unless they may be pinned, share a `fifo` link with one that is, or are
-    /// on a link with a limited bandwidth.
+    /// Gives all messages in flight a new latency, unless they may be pinned, share a `fifo` link with one
+    /// that is, or are on a link with a limited bandwidth.
     pub(crate) fn reschedule_messages(&mut self) {
         let network = &self.world.network;
         let arrivals = self.world.fifo_arrivals();
@@ -19,14 +19,18 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 && !fixed.contains(&(id.from, id.to))
                 && network.link(id.from, id.to).quality.bandwidth.is_unlimited()
         };
+
         let free = self.find_messages(&[Stage::InFlight], is_free);
         let mut in_flight = self.take_in_flight(free);
-        // Age does not give the order on a `fifo` link: a duplicate is as old as its original, and arrives first.
+        // Age does not give the order on a `fifo` link: a duplicate is as old as its original, and arrives
+        // first.
         in_flight.sort_by_key(|(_, id, ..)| arrivals.get(id));
+
         let mut links: Vec<_> = in_flight.iter().map(|(_, id, ..)| (id.from, id.to)).collect();
         links.sort_unstable();
         links.dedup();
         self.recompute_last_due(&links);
+
         for (since, id, message, condition) in in_flight {
             let slot = self.world.reschedule((id, message, condition));
             // The message keeps its age.
@@ -56,15 +60,18 @@ impl<P: Process> World<P> {
         let (process, timer) = Self::timer_at(index);
         let slot = &self.timers[index];
         let (min, max) = slot.range;
-        // A timer that is due but has not fired is held or was delayed by a pause. It fires as soon as it can.
+        // A timer that is due but has not fired is held or was delayed by a pause. It fires as soon as it
+        // can.
         if !slot.armed || min >= max || slot.deadline <= self.now {
             return;
         }
+
         let remaining = self.clocks.remaining(process, timer.0, slot.deadline, self.now);
         let passed = slot.delay.nanos().saturating_sub(remaining.nanos());
         if passed >= max.nanos() {
             return;
         }
+
         let draw = self.chance.redrawn(process, timer, self.now);
         let delay = between(min.max(Span::from_nanos(passed)), max, draw);
         self.timers[index].delay = delay;

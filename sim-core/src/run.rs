@@ -50,12 +50,14 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         status.life += 1;
         let life = status.life;
         self.world.emit(&mut self.observer, Record::Booted { process, life });
+
         let Self { world, processes, configs, observer } = self;
         world.acting = Some(process);
         // The process may write while it boots, so it reads a copy.
         let files = world.disks[process.index()].files().to_vec();
         let disk = DiskView { files: &files };
         let mut fx = Effects { world: &mut *world, observer, process };
+
         match catch(|| P::boot(process, life, &configs[process.index()], &disk, &mut fx)) {
             Ok(state) => {
                 processes[process.index()] = Some(state);
@@ -79,8 +81,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         );
     }
 
-    /// Takes a process down: its memory, timers and backlog are lost. The caller has already applied the crash to its
-    /// disk.
+    /// Takes a process down: its memory, timers and backlog are lost. The caller has already applied the
+    /// crash to its disk.
     fn stop(&mut self, process: ProcessId) {
         let world = &mut self.world;
         self.processes[process.index()] = None;
@@ -88,7 +90,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         status.up = false;
         status.paused = false;
         let backlog = core::mem::take(&mut status.backlog);
-        ProcessId::all(world.count).for_each(|from| world.network.note_loss(from, process));
+
+        for from in ProcessId::all(world.count) {
+            world.network.note_loss(from, process);
+        }
         for timer in world.timers_of(process) {
             timer.armed = false;
         }
@@ -131,6 +136,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         if slot.held {
             return false;
         }
+
         slot.armed = false;
         self.world.now = key.due();
         let (process, timer) = World::<P>::timer_at(index);
@@ -148,8 +154,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.run_handler(process, |p, fx| p.on_timer(timer, fx));
     }
 
-    /// Drops a corrupted message on arrival. This happens even if the receiver is paused, because its network stack
-    /// verifies the checksum.
+    /// Drops a corrupted message on arrival. This happens even if the receiver is paused, because its network
+    /// stack verifies the checksum.
     #[cold]
     fn corrupt_due(&mut self, key: Key, slot: u32) -> bool {
         self.world.now = key.due();
@@ -162,7 +168,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     #[inline]
     fn pending_due(&mut self, key: Key, slot: u32) -> bool {
         let world = &mut self.world;
-        // Most events are messages to a running process, so check for them first and leave the rest to a jump table.
+        // Most events are messages to a running process, so check for them first and leave the rest to a jump
+        // table.
         if let Scheduled::Message { id, condition: Condition::Undecided | Condition::Intact, .. } =
             &world.slab[slot as usize]
         {
@@ -177,6 +184,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 if position != 0 && !world.passes(&mut self.observer, id, position) {
                     return true;
                 }
+
                 world.stats.delivered += 1;
                 // Computing the facts can panic, and this is the receiver's code.
                 world.acting = Some(to);
@@ -193,6 +201,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 return true;
             }
         }
+
         self.pending_due_slow(key, slot)
     }
 
@@ -209,6 +218,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             Scheduled::Message { id, .. } => (id.to, world.has_backlog_room(id.to)),
             Scheduled::Synced { process, .. } | Scheduled::Request { process, .. } => (*process, true),
         };
+
         world.now = key.due();
         let Status { up, paused, life, .. } = world.status[process.index()];
         if paused && room {
@@ -218,6 +228,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             world.push_backlog(process, SLAB | slot);
             return true;
         }
+
         match world.take(slot) {
             Scheduled::Message { id, .. } => {
                 let reason = if paused { DropReason::Overflow } else { DropReason::Down };

@@ -21,8 +21,8 @@ pub struct Settings {
     /// What survives a crash of data that is not durable ([`Fault::SetCrashMode`] changes it for one disk).
     pub crash: CrashMode,
     /// The number of bystanders, such as the clients of a cluster: the last processes are bystanders. A
-    /// [`Fault::Partition`] that does not name a bystander leaves it connected to every group. In all other respects
-    /// bystanders are ordinary processes.
+    /// [`Fault::Partition`] that does not name a bystander leaves it connected to every group. In all other
+    /// respects bystanders are ordinary processes.
     pub bystanders: u16,
 }
 
@@ -37,9 +37,9 @@ pub enum Step {
 
 /// Processes of type `P`, the simulated world that they run in, and an observer of type `O`.
 ///
-/// Everything that happens is a function of the settings, the configurations, the seed, and the calls made to the
-/// simulation, in order. A simulation is plain data: a clone continues exactly as the original would, so you can try
-/// several continuations of one run.
+/// Everything that happens is a function of the settings, the configurations, the seed, and the calls made to
+/// the simulation, in order. A simulation is plain data: a clone continues exactly as the original would, so
+/// you can try several continuations of one run.
 #[derive(Clone, Debug)]
 pub struct Simulation<P: Process, O = ()> {
     pub(crate) world: World<P>,
@@ -64,8 +64,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         Self { world, processes: configs.iter().map(|_| None).collect(), configs, observer }
     }
 
-    /// Sets the durable contents that a file has when its process next boots. This is not recorded and does not count
-    /// as a storage operation.
+    /// Sets the durable contents that a file has when its process next boots. This is not recorded and does
+    /// not count as a storage operation.
     ///
     /// # Panics
     ///
@@ -101,14 +101,14 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         if self.run(VirtualTime::MAX, |_| true) { Step::Ran } else { Step::Idle }
     }
 
-    /// Executes all events up to and including `until`, and advances the time to it. With [`VirtualTime::MAX`], runs
-    /// until there are no more events, and the time remains that of the last one.
+    /// Executes all events up to and including `until`, and advances the time to it. With
+    /// [`VirtualTime::MAX`], runs until there are no more events, and the time remains that of the last one.
     pub fn run_until(&mut self, until: VirtualTime) {
         self.run(until, |_| false);
     }
 
-    /// Executes events up to and including `until`, and calls `stop` after each one. Returns true as soon as `stop`
-    /// does. Otherwise returns false, and the time is as after [`Simulation::run_until`].
+    /// Executes events up to and including `until`, and calls `stop` after each one. Returns true as soon as
+    /// `stop` does. Otherwise returns false, and the time is as after [`Simulation::run_until`].
     pub fn run(&mut self, until: VirtualTime, mut stop: impl FnMut(&Self) -> bool) -> bool {
         loop {
             let outcome = catch(|| {
@@ -120,6 +120,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
                 }
                 false
             });
+
             match outcome {
                 Ok(true) => return true,
                 Ok(false) => {
@@ -141,8 +142,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
 /// # Injecting faults and sending requests
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
-    /// Applies a fault, or ends one, now. A fault without effect is allowed, such as crashing a process that is
-    /// already down.
+    /// Applies a fault, or ends one, now. A fault without effect is allowed, such as crashing a process that
+    /// is already down.
     ///
     /// # Errors
     ///
@@ -153,8 +154,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         Ok(())
     }
 
-    /// Sends a request to a process now. Returns false if the process is down; a paused process handles the request
-    /// when it is resumed.
+    /// Sends a request to a process now. Returns false if the process is down; a paused process handles the
+    /// request when it is resumed.
     pub fn request(&mut self, process: ProcessId, request: P::Request) -> bool {
         let Some(status) = self.world.status.get(process.index()) else { return false };
         if !status.up {
@@ -181,15 +182,15 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let at = at.max(self.world.now);
         let slot = self.world.store(Scheduled::Request { process, request });
         self.world.requests += 1;
-        // Each request has its own tie-break. Otherwise the slab index, which depends on unrelated events, would order
-        // requests that are due at the same time.
+        // Each request has its own tie-break. Otherwise the slab index, which depends on unrelated events,
+        // would order requests that are due at the same time.
         let tie = self.world.chance.tie(process, SLAB | self.world.requests & !TAG, at);
         self.world.queue.push(Key::new(at, tie, SLAB | slot));
     }
 
-    /// Returns the notebook of the run, if it has one: a value that all processes share, and that outlasts their crashes. It is
-    /// for code that watches or disturbs a protocol from inside its processes. A protocol itself must not use it.
-    /// Returns `None` if the run has none of this type.
+    /// Returns the notebook of the run, if it has one: a value that all processes share, and that outlasts
+    /// their crashes. It is for code that watches or disturbs a protocol from inside its processes. A
+    /// protocol itself must not use it. Returns `None` if the run has none of this type.
     #[must_use]
     pub fn notebook<T: 'static>(&self) -> Option<&T> {
         self.world.notebook.get()
@@ -209,20 +210,20 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.emit(&mut self.observer, Record::Marked { text: text.into() });
     }
 
-    /// Adds a [`Record::Declared`]: a note that comes from no process, such as a change of the rules that observers check. Unlike
-    /// a call of the observer, it is part of the digest and of traces.
+    /// Adds a [`Record::Declared`]: a note that comes from no process, such as a change of the rules that
+    /// observers check. Unlike a call of the observer, it is part of the digest and of traces.
     pub fn declare(&mut self, note: P::Note) {
         self.world.emit(&mut self.observer, Record::Declared { note });
     }
 
-    /// Adds a [`Record::Marked`] whose text is only for readers. The digest includes the record but not its text, and the
-    /// text is formatted only if the observer is interested.
+    /// Adds a [`Record::Marked`] whose text is only for readers. The digest includes the record but not its
+    /// text, and the text is formatted only if the observer is interested.
     pub fn caption(&mut self, text: impl core::fmt::Display) {
         self.caption_as(MarkKind::Note, text);
     }
 
-    /// Adds a [`Record::Captioned`], or a [`Record::Marked`] for a note. The digest is the same as with [`Self::caption`],
-    /// whatever the kind.
+    /// Adds a [`Record::Captioned`], or a [`Record::Marked`] for a note. The digest is the same as with
+    /// [`Self::caption`], whatever the kind.
     pub fn caption_as(&mut self, kind: MarkKind, text: impl core::fmt::Display) {
         self.world.emit_caption(&mut self.observer, kind, &text);
     }
@@ -300,8 +301,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
 /// # Inspecting the state
 impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
-    /// Returns every pending event: first the scheduled ones in order of time, then those held back by links, timers and
-    /// disks, then those that wait for paused processes.
+    /// Returns every pending event: first the scheduled ones in order of time, then those held back by links,
+    /// timers and disks, then those that wait for paused processes.
     #[must_use]
     pub fn pending_events(&self) -> Vec<PendingEvent<P::Facts>> {
         self.world.pending_events()
@@ -367,8 +368,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         &self.world.disks[process.index()].files()[file.index()]
     }
 
-    /// Returns the contents that a file would have after a crash that keeps only durable data. This copies the disk, so
-    /// it is meant for tests.
+    /// Returns the contents that a file would have after a crash that keeps only durable data. This copies
+    /// the disk, so it is meant for tests.
     ///
     /// # Panics
     ///
@@ -400,8 +401,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         TimerControl { simulation: self, index: World::<P>::timer_index(process, timer) }
     }
 
-    /// Fixes the latency of certain messages sent from now on, or drops them. If several pins match a message, the
-    /// newest applies.
+    /// Fixes the latency of certain messages sent from now on, or drops them. If several pins match a
+    /// message, the newest applies.
     pub fn pin_message(&mut self, pin: MessagePin) {
         self.world.network.pins.push(pin);
     }
@@ -423,13 +424,14 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         }
     }
 
-    /// Draws all further random decisions from a new seed. Clones of one simulation that are reseeded differently
-    /// continue the same past in different ways.
+    /// Draws all further random decisions from a new seed. Clones of one simulation that are reseeded
+    /// differently continue the same past in different ways.
     ///
-    /// What has been decided stays: which messages were sent, lost or damaged, and what is on the disks. What is open is
-    /// the time of pending events: messages in flight get a new latency from now on, and armed timers a new delay from
-    /// the same range, longer than the time that has already passed. Pinned delays and syncs in progress do not change.
-    /// A `fifo` link keeps its order, and also its times of arrival if a pinned message is in flight on it.
+    /// What has been decided stays: which messages were sent, lost or damaged, and what is on the disks. What
+    /// is open is the time of pending events: messages in flight get a new latency from now on, and armed
+    /// timers a new delay from the same range, longer than the time that has already passed. Pinned delays
+    /// and syncs in progress do not change. A `fifo` link keeps its order, and also its times of arrival if a
+    /// pinned message is in flight on it.
     ///
     /// The call is not recorded.
     pub fn reseed(&mut self, seed: u64) {

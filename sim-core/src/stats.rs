@@ -17,7 +17,8 @@ pub struct Stats {
     pub writes: u64,
     /// Storage operations that a crash undid, in whole or in part, before they were durable.
     pub unsynced_lost: u64,
-    /// How many of those the crash at a crash point undid; `None` if no process has reached one since the latest was set.
+    /// How many of those the crash at a crash point undid; `None` if no process has reached one since the
+    /// latest was set.
     pub lost_at_crash_point: Option<u32>,
     kinds: usize,
     by_sender: Vec<Traffic>,
@@ -55,7 +56,7 @@ impl Stats {
         traffic.bytes += u64::from(bytes);
     }
 
-    /// Returns what was sent by one process or by all, of one kind or of all kinds. Lost messages are included.
+    /// Returns what was sent by one process or by all, of one kind or of all kinds. Lost messages count too.
     #[must_use]
     pub fn traffic(&self, from: Option<ProcessId>, kind: Option<u8>) -> Traffic {
         let mut total = Traffic::default();

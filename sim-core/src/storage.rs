@@ -1,7 +1,7 @@
 //! Storage operations of processes: appends, replacements and syncs.
 
 use crate::disk::tree::{Change, Inode, Scope};
-use crate::disk::{Crash, Disk, Kind, Losses, Sync, SyncOutcome};
+use crate::disk::{Crash, Disk, Losses, Sync, SyncOutcome, WriteKind};
 use crate::latency::multiply_high;
 use crate::queue::Key;
 use crate::simulation::Simulation;
@@ -27,12 +27,12 @@ struct Modification {
 }
 
 /// Where a misdirected write lands: at an offset, or by a draw.
-struct Stray {
+struct Misdirection {
     offset: Option<u64>,
     draw: u64,
 }
 
-impl Stray {
+impl Misdirection {
     /// Returns the offset, given the number of bytes before the write.
     fn lands(self, older: u64) -> u64 {
         self.offset.unwrap_or_else(|| multiply_high(self.draw, older))
@@ -51,7 +51,7 @@ impl<P: Process> World<P> {
         &mut self,
         observer: DynObserver<'_, P>,
         process: ProcessId,
-        kind: Kind,
+        kind: WriteKind,
         file: FileId,
         bytes: &[u8],
     ) -> Result<(), DiskError> {
@@ -59,14 +59,16 @@ impl<P: Process> World<P> {
         if self.halted.is_some() {
             return Ok(());
         }
+
         let disk = &mut self.disks[process.index()];
         disk.operations += 1;
         disk.new_bytes = disk.new_bytes.wrapping_add(bytes.len() as u64);
         if disk.has_faults {
-            let write = Modification { file, bytes: bytes.len() as u64, can_stray: kind == Kind::Append };
+            let write =
+                Modification { file, bytes: bytes.len() as u64, can_stray: kind == WriteKind::Append };
             return self.modify_slow(observer, process, write, |disk, stray| match kind {
-                Kind::Replace => disk.replace(file, bytes),
-                Kind::Append => {
+                WriteKind::Replace => disk.replace(file, bytes),
+                WriteKind::Append => {
                     disk.append(file, bytes);
                     if let Some(stray) = stray {
                         disk.misdirect(|older| {
@@ -76,9 +78,10 @@ impl<P: Process> World<P> {
                 }
             });
         }
+
         match kind {
-            Kind::Append => disk.append(file, bytes),
-            Kind::Replace => disk.replace(file, bytes),
+            WriteKind::Append => disk.append(file, bytes),
+            WriteKind::Replace => disk.replace(file, bytes),
         }
         Ok(())
     }
@@ -94,9 +97,11 @@ impl<P: Process> World<P> {
         if self.halted.is_some() {
             return Ok(());
         }
+
         let disk = &mut self.disks[process.index()];
         disk.operations += 1;
         disk.new_bytes += change.bytes().len() as u64;
+
         let tree = disk.tree.as_ref().expect(MOUNTED);
         let offset = if let Change::Write { offset, .. } = change { Some(offset) } else { None };
         let write =
@@ -114,7 +119,7 @@ impl<P: Process> World<P> {
         observer: DynObserver<'_, P>,
         process: ProcessId,
         Modification { file, bytes, can_stray }: Modification,
-        modify: impl FnOnce(&mut Disk, Option<Stray>),
+        modify: impl FnOnce(&mut Disk, Option<Misdirection>),
     ) -> Result<(), DiskError> {
         let disk = &mut self.disks[process.index()];
         let operation = disk.operations;
@@ -123,6 +128,7 @@ impl<P: Process> World<P> {
             self.halt(Some(operation), false);
             return Ok(());
         }
+
         let device_fails = disk.faults.fail_in == 1;
         disk.set_faults(|faults| faults.fail_in = faults.fail_in.saturating_sub(1));
         let error = if device_fails {
@@ -130,6 +136,7 @@ impl<P: Process> World<P> {
         } else {
             (bytes > disk.room()).then_some(DiskError::NoSpace)
         };
+
         if let Some(error) = error {
             self.emit(observer, Record::OperationFailed { process, file, operation, error });
         } else {
@@ -139,11 +146,12 @@ impl<P: Process> World<P> {
             {
                 let draw = self.chance.damage(process, MISDIRECTION, operation).0;
                 disk.set_faults(|faults| {
-                    stray = Some(Stray { offset: faults.misdirect.remove(index).1, draw })
+                    stray = Some(Misdirection { offset: faults.misdirect.remove(index).1, draw })
                 });
             }
             modify(disk, stray);
         }
+
         if let Some(point) = point {
             self.halt(Some(operation), point == CrashPoint::Torn && error.is_none());
         }
@@ -174,6 +182,7 @@ impl<P: Process> World<P> {
         if self.halted.is_some() {
             return id;
         }
+
         disk.operations += 1;
         let number = disk.operations;
         let mut outcome = SyncOutcome::Honest;
@@ -186,6 +195,7 @@ impl<P: Process> World<P> {
             }
             outcome = disk.outcome();
         }
+
         let ordinal = disk.ordinals.take(epoch);
         let latency = match (&disk.quality.write, &disk.quality.sync) {
             (Latency::Constant(write), Latency::Constant(sync)) => write.plus(*sync),
@@ -203,7 +213,9 @@ impl<P: Process> World<P> {
             Latency::Constant(span) => *span,
             drawn => drawn.sample(self.chance.notice(process, epoch, ordinal).0),
         };
-        // Syncs complete in order. Two must not be due at the same time, because the tie-break could exchange them.
+
+        // Syncs complete in order. Two must not be due at the same time, because the tie-break could exchange
+        // them.
         let mut due = now.after(latency);
         if disk.last_due > VirtualTime::ZERO {
             due = due.max(disk.last_due.after(Span::from_nanos(1)));
@@ -213,11 +225,13 @@ impl<P: Process> World<P> {
             due = due.after(disk.quality.bandwidth.time_for(bytes));
         }
         disk.last_due = due;
+
         let key = Key::new(due, self.chance.tie(process, WRITE, due), WRITE | u32::from(process.0));
         disk.syncs.push_back(Sync { id, key, number, outcome, notice });
         self.queue.push(key);
         self.stats.writes += 1;
         self.emit(observer, Record::WriteIssued { process, write: id });
+
         if point.is_some() {
             self.halt(Some(number), false);
         }
@@ -250,8 +264,8 @@ impl<P: Process> World<P> {
         })
     }
 
-    /// Completes the syncs in the range from `first` to `last` now, in order. Their old keys in the queue become
-    /// outdated.
+    /// Completes the syncs in the range from `first` to `last` now, in order. Their old keys in the queue
+    /// become outdated.
     pub(crate) fn complete_syncs_now(&mut self, process: ProcessId, first: usize, last: usize) {
         let syncs = self.disks[process.index()].syncs.iter_mut();
         for (tie, sync) in (0..).zip(syncs).take(last).skip(first) {
@@ -281,7 +295,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         true
     }
 
-    /// The slow path of [`Self::write_due`], for a sync with a fault, or a disk with pending faults or a tree.
+    /// The slow path of [`Self::write_due`]: a sync with a fault, or a disk with pending faults or a tree.
     #[cold]
     fn complete_sync_slow(&mut self, process: ProcessId, sync: Sync) {
         let disk = &mut self.world.disks[process.index()];
@@ -291,6 +305,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             disk.syncs.push_front(sync);
             return self.crash_process(process, Halt { operation, is_torn: point == Some(CrashPoint::Torn) });
         }
+
         let write = sync.id;
         let error = DiskError::Device;
         disk.end_sync(sync.number, sync.outcome);
@@ -299,6 +314,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             SyncOutcome::Failure(_) => (Err(error), Record::WriteFailed { process, write, error }),
         };
         self.world.emit(&mut self.observer, record);
+
         if point.is_some() {
             return self.crash_process(process, Halt { operation, is_torn: false });
         }
@@ -317,8 +333,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let slot = world.store(Scheduled::Synced { process, life, write, outcome });
         if sync.notice > Span::ZERO {
             let due = world.now.after(sync.notice);
-            // Each notification has its own tie-break. Otherwise the slab index, which depends on unrelated events,
-            // would order notifications that are due at the same time.
+            // Each notification has its own tie-break. Otherwise the slab index, which depends on unrelated
+            // events, would order notifications that are due at the same time.
             let tie = world.chance.tie(process, TAG | crate::chance::lower(write.0), due);
             world.queue.push(Key::new(due, tie, SLAB | slot));
         } else {

@@ -7,8 +7,9 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 
 /// A random number generator for fault plans, workloads and other decisions that are made before a run.
 ///
-/// Draws depend on the draws before them, unlike those of a [`Simulation`](crate::Simulation). The generator is
-/// ChaCha8, and the sampling uses only integers, so the numbers are the same on every platform and in every version.
+/// Draws depend on the draws before them, unlike those of a [`Simulation`](crate::Simulation). The generator
+/// is ChaCha8, and the sampling uses only integers, so the numbers are the same on every platform and in
+/// every version.
 #[derive(Clone, Debug)]
 pub struct RandomStream {
     bits: ChaCha8Rng,

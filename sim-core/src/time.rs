@@ -120,7 +120,8 @@ impl Span {
 }
 
 impl fmt::Display for Span {
-    /// Writes a whole number of the largest possible unit: `150ms`, `2s`, `1500us`. [`Span::from_str`] parses it.
+    /// Writes a whole number of the largest possible unit: `150ms`, `2s`, `1500us`. [`Span::from_str`] parses
+    /// it.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.0 == 0 {
             return f.write_str("0ms");
@@ -188,6 +189,7 @@ impl FromStr for Span {
         let Some((_, scale)) = UNITS.iter().find(|(name, _)| *name == unit) else {
             return Err(SpanError::UnknownUnit(unit.to_string()));
         };
+
         let whole: u64 = whole.parse().map_err(|_| SpanError::TooLong)?;
         let mut nanos = u128::from(whole) * u128::from(*scale);
         let mut place = u128::from(*scale);
@@ -199,6 +201,7 @@ impl FromStr for Span {
             place /= 10;
             nanos += digit * place;
         }
+
         match u64::try_from(nanos) {
             Ok(nanos) if nanos <= Self::MAX.0 => Ok(Self(nanos)),
             _ => Err(SpanError::TooLong),

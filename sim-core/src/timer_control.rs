@@ -19,7 +19,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> TimerControl<'_, P, O> {
         &mut self.simulation.world.timers[self.index]
     }
 
-    /// Fires the timer now if it is armed, and returns whether it was. A paused process handles it when it is resumed.
+    /// Fires the timer now if it is armed, and returns whether it was. A paused process handles it when it is
+    /// resumed.
     pub fn fire(&mut self) -> bool {
         if !core::mem::replace(&mut self.slot().armed, false) {
             return false;
@@ -34,19 +35,20 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> TimerControl<'_, P, O> {
         true
     }
 
-    /// Restarts the timer with `min` if it runs with a shorter delay that was pinned. A process that restarts a timer keeps its
-    /// delay, so a pin can outlive [`Simulation::unpin_all`].
+    /// Restarts the timer with `min` if it runs with a shorter delay that was pinned. A process that restarts
+    /// a timer keeps its delay, so a pin can outlive [`Simulation::unpin_all`].
     pub fn lengthen_pinned(&mut self, min: Span) {
         let slot = self.slot();
         if slot.is_pinned && slot.armed && slot.delay < min {
-            (slot.range, slot.delay) = ((min, min), min);
+            slot.range = (min, min);
+            slot.delay = min;
             let (process, timer) = World::<P>::timer_at(self.index);
             self.simulation.world.rearm_timer(process, timer);
         }
     }
 
-    /// Holds the timer back: until [`Self::release`], only [`Self::fire`] fires it. Restarting the process does not
-    /// release it.
+    /// Holds the timer back: until [`Self::release`], only [`Self::fire`] fires it. Restarting the process
+    /// does not release it.
     pub fn hold(&mut self) {
         self.slot().held = true;
     }
@@ -63,8 +65,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> TimerControl<'_, P, O> {
         }
     }
 
-    /// Sets the delays that the timer gets the next times it is set, in order, instead of the delays that its process
-    /// asks for. They follow the delays pinned before, and are measured by the process's own clock.
+    /// Sets the delays that the timer gets the next times it is set, in order, instead of the delays that its
+    /// process asks for. They follow the delays pinned before, and are measured by the process's own clock.
     pub fn pin(&mut self, delays: impl IntoIterator<Item = Span>) {
         self.slot().pins.extend(delays);
     }

@@ -13,8 +13,8 @@ pub(crate) struct Timer {
     /// Whether it is held back ([`TimerControl::hold`](crate::TimerControl::hold)).
     pub(crate) held: bool,
     pub(crate) deadline: VirtualTime,
-    /// Its key in the queue. The key may be earlier than the deadline: restarting a timer does not touch the queue,
-    /// and the key is moved when it comes up. So restarting a timer at every heartbeat is cheap.
+    /// Its key in the queue. The key may be earlier than the deadline: restarting a timer does not touch the
+    /// queue, and the key is moved when it comes up. So restarting a timer at every heartbeat is cheap.
     pub(crate) queued: Option<Key>,
     pub(crate) delay: Span,
     /// The range that its delay was drawn from.
@@ -60,6 +60,7 @@ impl<P: Process> World<P> {
         if self.halted.is_some() {
             return;
         }
+
         let slot = &mut self.timers[index];
         let ordinal = slot.ordinals.take(epoch);
         slot.is_pinned = !slot.pins.is_empty();
@@ -69,6 +70,7 @@ impl<P: Process> World<P> {
             None if min >= max => ((min, min), min),
             None => ((min, max), between(min, max, self.chance.timer(process, timer, epoch, ordinal).0)),
         };
+
         let due = self.clocks.arm(process, timer.0, self.now, slot.delay);
         self.emit(observer, Record::TimerSet { process, timer, due });
         self.arm(process, timer, due);

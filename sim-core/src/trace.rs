@@ -1,14 +1,15 @@
 //! Traces: the records of a run as a text file with one JSON document per line.
 //!
 //! ```text
-//! {"format":"sim-core-trace","schema_version":3,"processes":3,"kinds":["Ping"],"timers":["retry"],"files":["log"],"about":{…}}
+//! {"format":"sim-core-trace","schema_version":3,"processes":3,"kinds":…,"timers":…,"files":…,"about":…}
 //! {"n":1,"t":0,"record":{"booted":{"process":0,"life":1}}}
 //! {"end":{"records":1,"digest":"0123456789abcdef","about":{…}}}
 //! ```
 //!
-//! The first line is a header, the last one marks the end, and each line between them is a record. `n` is the number
-//! of the record, from 1, and `t` its time in nanoseconds. `about` has information about the run that the writer of
-//! the trace chooses. 64-bit hashes and seeds are hexadecimal strings, because many JSON readers round large numbers.
+//! The first line is a header, the last one marks the end, and each line between them is a record. `n` is the
+//! number of the record, from 1, and `t` its time in nanoseconds. `about` has information about the run that
+//! the writer of the trace chooses. 64-bit hashes and seeds are hexadecimal strings, because many JSON
+//! readers round large numbers.
 
 use crate::{Observer, Process, Record, Stamp, VirtualTime};
 use serde::de::DeserializeOwned;
@@ -29,8 +30,8 @@ pub struct Header {
     pub format: String,
     /// The version of the format, [`SCHEMA_VERSION`].
     pub schema_version: u32,
-    /// The number of processes that the run is about. Records can also mention processes with higher numbers, such as
-    /// clients.
+    /// The number of processes that the run is about. Records can also mention processes with higher numbers,
+    /// such as clients.
     pub processes: u16,
     /// The names of the kinds of message.
     pub kinds: Vec<String>,
@@ -204,12 +205,13 @@ impl<F: DeserializeOwned, N: DeserializeOwned> Trace<F, N> {
     pub fn take(&mut self, part: Part<F, N>) -> Result<(), TraceError> {
         let Part { lines, end, wrong } = part;
         if self.end.is_some() && !(lines.is_empty() && end.is_none() && wrong.is_none()) {
-            return Err(Wrong::behind_the_end().at(self.lines.len() + 3));
+            return Err(LineError::behind_the_end().at(self.lines.len() + 3));
         }
+
         let mut last = self.lines.last().map_or(VirtualTime::ZERO, |(stamp, _)| stamp.at);
         self.lines.reserve(lines.len());
         for Line { n, t, record } in lines {
-            let wrong = |message: String| Err(Wrong::from(message).at(self.lines.len() + 2));
+            let wrong = |message: String| Err(LineError::from(message).at(self.lines.len() + 2));
             let expected = self.lines.len() as u64 + 1;
             if n != expected {
                 return wrong(format!("record {n}, expected record {expected}"));
@@ -220,11 +222,12 @@ impl<F: DeserializeOwned, N: DeserializeOwned> Trace<F, N> {
             last = t;
             self.lines.push((Stamp { number: n, at: t }, record));
         }
+
         let found = self.lines.len();
         if let Some(end) = end {
             if end.records != found as u64 {
                 let message = format!("the footer counts {} records, but there are {found}", end.records);
-                return Err(Wrong::from(message).at(found + 2));
+                return Err(LineError::from(message).at(found + 2));
             }
             self.end = Some(end);
         }
@@ -252,11 +255,11 @@ pub struct Part<F, N> {
     lines: Vec<Line<Record<F, N>>>,
     end: Option<End>,
     /// The error in the line after `lines`.
-    wrong: Option<Wrong>,
+    wrong: Option<LineError>,
 }
 
 impl<F: DeserializeOwned, N: DeserializeOwned> Part<F, N> {
-    /// Reads lines up to the first invalid one. [`Trace::take`] reports the error, because it knows the line number.
+    /// Reads lines up to the first invalid one. [`Trace::take`] reports the error with its line number.
     #[must_use]
     pub fn read(text: &str) -> Self {
         let mut part = Self { lines: Vec::new(), end: None, wrong: None };
@@ -264,9 +267,9 @@ impl<F: DeserializeOwned, N: DeserializeOwned> Part<F, N> {
         part
     }
 
-    fn line(&mut self, text: &str) -> Result<(), Wrong> {
+    fn line(&mut self, text: &str) -> Result<(), LineError> {
         if self.end.is_some() {
-            return Err(Wrong::behind_the_end());
+            return Err(LineError::behind_the_end());
         }
         if text.starts_with("{\"end\"") {
             let EndLine { end } = serde_json::from_str(text)?;
@@ -278,7 +281,7 @@ impl<F: DeserializeOwned, N: DeserializeOwned> Part<F, N> {
     }
 }
 
-fn header(text: &str) -> Result<Header, Wrong> {
+fn header(text: &str) -> Result<Header, LineError> {
     let header: Header = serde_json::from_str(text)?;
     if header.format != FORMAT {
         return Err(format!("the format is {:?}, expected {FORMAT:?}", header.format).into());
@@ -293,12 +296,12 @@ fn header(text: &str) -> Result<Header, Wrong> {
 
 /// An error in a line whose number is not known yet.
 #[derive(Clone, Debug)]
-struct Wrong {
+struct LineError {
     column: usize,
     message: String,
 }
 
-impl Wrong {
+impl LineError {
     fn behind_the_end() -> Self {
         "something follows the end".to_string().into()
     }
@@ -308,13 +311,13 @@ impl Wrong {
     }
 }
 
-impl From<String> for Wrong {
+impl From<String> for LineError {
     fn from(message: String) -> Self {
         Self { column: 0, message }
     }
 }
 
-impl From<serde_json::Error> for Wrong {
+impl From<serde_json::Error> for LineError {
     /// The JSON reader sees only one line, so its message ends with a wrong line number. Removes it.
     fn from(error: serde_json::Error) -> Self {
         let message = error.to_string();
@@ -324,8 +327,8 @@ impl From<serde_json::Error> for Wrong {
     }
 }
 
-/// Shortens what was found to 100 characters, and keeps what was expected. Without this, a message can be as long as
-/// the line.
+/// Shortens what was found to 100 characters, and keeps what was expected. Without this, a message can be as
+/// long as the line.
 fn shortened(message: &str) -> String {
     let expected = message.rfind(", expected").map_or("", |at| &message[at..]);
     let found = &message[..message.len() - expected.len()];

@@ -35,16 +35,19 @@ impl<P: Process> World<P> {
         if self.halted.is_some() {
             return;
         }
+
         let label = P::label(&message);
         assert!(usize::from(label.kind) < P::KINDS.len(), "message kind {} has no name", label.kind);
         let to =
             if self.network.redirects.is_empty() { to } else { self.network.receiver(from, to, label.kind) };
         let ordinal = self.network.ordinal(from, to, label.kind, label.epoch);
         let id = MessageId { from, to, kind: label.kind, copy: 0, ordinal, epoch: label.epoch };
+
         // Drawn first, so that the processor computes it while it hashes the record.
         let block = self.chance.message(Domain::Message, &id);
         self.stats.sent(&id, label.bytes);
         self.emit_sent(observer, id, P::facts(&message), label.bytes);
+
         if !self.network.may_send(from) {
             return self.drop_message(observer, id, DropReason::Ordered);
         }
@@ -67,8 +70,8 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Decides what a link does with a message. Unless it is dropped, the caller must put it into the slab: messages can
-    /// be large, and each call that took one would copy it.
+    /// Decides what a link does with a message. Unless it is dropped, the caller must put it into the slab:
+    /// messages can be large, and each call that took one would copy it.
     #[inline(always)]
     fn route(
         &mut self,
@@ -86,6 +89,7 @@ impl<P: Process> World<P> {
             let slot = self.hold_slot(observer, id);
             return Some(Route { slot, stage: Stage::Held, condition: Condition::Undecided });
         }
+
         let fate = self.network.pinned(&id, || P::carries_data(message));
         let LinkQuality { fifo, corrupt, duplicate, reorder, bandwidth, .. } = link.quality;
         let drawn = link.quality.latency.sample(block.0);
@@ -97,6 +101,7 @@ impl<P: Process> World<P> {
         {
             (extra, condition) = self.apply_rare_faults(observer, id, message);
         }
+
         let latency = match fate {
             Some(Fate::Latency(latency)) => latency,
             None if !lost => drawn.plus(extra),
@@ -105,14 +110,15 @@ impl<P: Process> World<P> {
                 return None;
             }
         };
+
         let due = self.arrival(&id, latency, fifo);
         let slot = self.allocate();
         self.queue.push(Key::new(due, lower(block.1), SLAB | slot));
         Some(Route { slot, stage: Stage::InFlight, condition })
     }
 
-    /// Applies the properties that few links have: a bandwidth, duplication, reordering and corruption. Returns the
-    /// additional latency.
+    /// Applies the properties that few links have: a bandwidth, duplication, reordering and corruption.
+    /// Returns the additional latency.
     #[inline(never)]
     fn apply_rare_faults(
         &mut self,
@@ -123,6 +129,7 @@ impl<P: Process> World<P> {
         let quality = self.network.link(id.from, id.to).quality;
         let mut extra = Span::ZERO;
         let mut condition = Condition::Intact;
+
         if !quality.bandwidth.is_unlimited() {
             let link = self.network.link_mut(id.from, id.to);
             let start = self.now.max(link.clogged_until);
@@ -130,6 +137,7 @@ impl<P: Process> World<P> {
             link.busy_until = link.busy_until.max(start).after(quality.bandwidth.time_for(bytes));
             extra = link.busy_until.since(start);
         }
+
         if quality.duplicate.ppm() | quality.reorder.ppm() != 0 {
             let Block(coins, delay) = self.chance.message(Domain::MessageFault, &id);
             if id.copy == 0 && quality.duplicate.happens(upper(coins)) {
@@ -142,15 +150,18 @@ impl<P: Process> World<P> {
                 extra = extra.plus(between(Span::ZERO, quality.reorder_by, delay));
             }
         }
+
         if quality.corrupt.ppm() != 0 {
             let coin = self.chance.message(Domain::Corruption, &id).0;
-            condition = if quality.corrupt.happens(upper(coin)) { Condition::Corrupt } else { condition };
+            if quality.corrupt.happens(upper(coin)) {
+                condition = Condition::Corrupt;
+            }
         }
         (extra, condition)
     }
 
-    /// Holds a message back, behind all others on its link. `since` is given for a message that was already in
-    /// flight, so that it keeps its age.
+    /// Holds a message back, behind all others on its link. `since` is given for a message that was already
+    /// in flight, so that it keeps its age.
     pub(crate) fn hold_message(
         &mut self,
         observer: DynObserver<'_, P>,
@@ -208,7 +219,7 @@ impl<P: Process> World<P> {
         self.schedule_at(self.now, (id, message, Condition::Intact), tie);
     }
 
-    /// Releases a message that was captured in flight. It gets a new latency, but nothing else is decided again.
+    /// Releases a message captured in flight. It gets a new latency, but nothing else is decided again.
     pub(crate) fn resume_captured(
         &mut self,
         observer: DynObserver<'_, P>,
@@ -221,7 +232,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Schedules a message that needs only a new latency, even if its link is cut. Returns its slot in the slab.
+    /// Schedules a message that needs only a new latency, even if its link is cut. Returns its slab slot.
     pub(crate) fn reschedule(&mut self, (id, message, condition): (MessageId, P::Message, Condition)) -> u32 {
         let quality = self.network.link(id.from, id.to).quality;
         let block = self.chance.message(Domain::Message, &id);
@@ -229,7 +240,7 @@ impl<P: Process> World<P> {
         self.schedule_at(due, (id, message, condition), lower(block.1))
     }
 
-    /// Returns whether a message with this [position](Process::position) may be delivered, and drops it otherwise.
+    /// Returns whether a message with this [position](Process::position) may be delivered. Drops it if not.
     #[inline(never)]
     pub(crate) fn passes(&mut self, observer: DynObserver<'_, P>, id: MessageId, position: u64) -> bool {
         let link = self.network.link_mut(id.from, id.to);

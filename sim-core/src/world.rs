@@ -175,6 +175,7 @@ impl<P: Process> World<P> {
             Record::<P::Facts, P::Note>::Marked { text: String::new() }.encode(&mut self.digest);
             self.add_checkpoint(stamp);
         }
+
         if self.interest.has(RecordKind::Marked) {
             let text = text.to_string();
             let record = match kind {
@@ -185,8 +186,8 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Emits the record of a note. The note is hashed before it becomes part of the record, because here the compiler
-    /// still knows its variant.
+    /// Emits the record of a note. The note is hashed before it becomes part of the record, because here the
+    /// compiler still knows its variant.
     #[inline(always)]
     pub(crate) fn emit_noted(&mut self, observer: DynObserver<'_, P>, process: ProcessId, note: P::Note) {
         let owns_nothing = note.owns_nothing();
@@ -258,8 +259,8 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Records a delivery. The contents were hashed when the message was sent, so they are computed again only if the
-    /// observer wants them.
+    /// Records a delivery. The contents were hashed when the message was sent, so they are computed again
+    /// only if the observer wants them.
     #[inline]
     pub(crate) fn emit_delivered(
         &mut self,

@@ -1,4 +1,5 @@
-//! Connects a Raft library to Seaworthy. Replace the module `raft` by your library, and change the calls here to match.
+//! Connects a Raft library to Seaworthy. Replace the module `raft` by your library, and change the calls here
+//! to match.
 //!
 //! Run `cargo run --release -- check-node` after each change. See `seaworthy manual your-raft`.
 
@@ -13,8 +14,9 @@ pub(crate) fn implementation(name: &str, version: &str, options: Options) -> Imp
     let declaration = Declaration::new(name, version)
         // Add one feature at a time, such as `PreVote` or `Snapshots`.
         .with_features([Feature::SetTerm])
-        // The library takes a write to be durable when it goes on, and counts ticks instead of setting timers.
-        // The other conventions are `IdsFromOne`, `FoundingEntry`, `OrderedTransport` and `LateAnswers`.
+        // The library takes a write to be durable when it goes on, and counts ticks instead of setting
+        // timers. The other conventions are `IdsFromOne`, `FoundingEntry`, `OrderedTransport` and
+        // `LateAnswers`.
         .with_conventions([Convention::BlockingStorage, Convention::Ticks]);
     Implementation::new::<Adapter>(declaration, options)
 }
@@ -102,6 +104,7 @@ fn perform(output: Output, host: &mut impl Host<Message>) {
             let log = LogWrite { first: LogIndex(first as u64), entries: entries.into() };
             host.persist(&Write { log: Some(log), ..Write::default() });
         }
+
         Output::Role { role, term } => {
             let role = match role {
                 raft::Role::Follower => Role::Follower,

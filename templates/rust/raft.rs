@@ -126,6 +126,7 @@ impl Raft {
             self.save(term, None);
             self.set_role(Role::Follower, None);
         }
+
         let is_current = term == self.term;
         match body {
             Body::RequestVote { last_term, last_index } => {
@@ -146,6 +147,7 @@ impl Raft {
                 if prev_index > self.log.len() || self.term_at(prev_index) != prev_term {
                     return self.refuse(from, prev_index);
                 }
+
                 let match_index = prev_index + entries.len();
                 let pairs = entries.iter().zip(&self.log[prev_index..]);
                 let known = pairs.take_while(|(new, old)| new.term == old.term).count();
@@ -169,7 +171,8 @@ impl Raft {
         self.save(self.term + 1, Some(self.config.id));
         self.set_role(Role::Candidate, None);
         self.votes.clear();
-        let (last_term, last_index) = (self.term_at(self.log.len()), self.log.len());
+        let last_term = self.term_at(self.log.len());
+        let last_index = self.log.len();
         for peer in self.peers() {
             self.send(peer, Body::RequestVote { last_term, last_index });
         }
@@ -196,7 +199,8 @@ impl Raft {
     /// Sends the entries that a follower has not been sent.
     fn replicate(&mut self, to: Id) {
         let prev_index = self.sent.insert(to, self.log.len()).unwrap_or(0);
-        let (prev_term, entries) = (self.term_at(prev_index), self.log[prev_index..].to_vec());
+        let prev_term = self.term_at(prev_index);
+        let entries = self.log[prev_index..].to_vec();
         self.send(to, Body::Append { prev_index, prev_term, entries, commit: self.commit });
     }
 
@@ -224,11 +228,13 @@ impl Raft {
             self.outputs.push(Output::Role { role, term: self.term });
             self.ticks = 0;
         }
-        (self.role, self.leader) = (role, leader);
+        self.role = role;
+        self.leader = leader;
     }
 
     fn save(&mut self, term: u64, vote: Option<Id>) {
-        (self.term, self.vote) = (term, vote);
+        self.term = term;
+        self.vote = vote;
         self.outputs.push(Output::SaveVote { term, vote });
     }
 

@@ -1,7 +1,8 @@
 //! Prints the table of docs/performance.md: the speed of each simulator, relative to the bare loop.
 //!
-//! After `cargo bench --bench compare --`, `--rounds N` sets the number of rounds (default 5), and `--percent N` shortens the
-//! workloads. In each round, the bare loop runs just before the program, so that both meet the same load of the machine.
+//! After `cargo bench --bench compare --`, `--rounds N` sets the number of rounds (default 5), and
+//! `--percent N` shortens the workloads. In each round, the bare loop runs just before the program, so that
+//! both meet the same load of the machine.
 
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
@@ -55,12 +56,14 @@ fn main() -> ExitCode {
             }
         }
     }
+
     let part = |whole: usize| (whole * percent).div_ceil(100);
     let workloads = [
         format!("w1 --virtual-seconds {}", part(600)),
         format!("w2 --virtual-seconds {}", part(60)),
         format!("w3 {}", part(300)),
     ];
+
     println!("| | W1 | W2 | W3 |\n|---|---|---|---|");
     print_row("Seaworthy", seaworthy, &workloads, rounds);
     for (name, program) in PEERS {

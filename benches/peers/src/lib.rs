@@ -1,7 +1,7 @@
 //! What the programs in `src/bin/` share: the workloads, the Raft node, and the measurement.
 //!
-//! Each program takes the arguments `w1`, `w2` or `w3 [SEEDS]`, and `--virtual-seconds N`, as `benches/workloads.rs` of
-//! Seaworthy does. That file describes the workloads.
+//! Each program takes the arguments `w1`, `w2` or `w3 [SEEDS]`, and `--virtual-seconds N`, as
+//! `benches/workloads/main.rs` of Seaworthy does. That file describes the workloads.
 
 mod node;
 
@@ -90,7 +90,9 @@ pub fn measure(simulate: impl Fn(Run)) -> ExitCode {
         return ExitCode::from(2);
     };
     let begin = Instant::now();
-    (0..seeds).for_each(|seed| simulate(Run { seed, ..run }));
+    for seed in 0..seeds {
+        simulate(Run { seed, ..run });
+    }
     let wall = begin.elapsed().as_secs_f64();
     println!("wall {wall:.4} s | delivered {} | applied {}", node::DELIVERED.get(), node::APPLIED.get());
     ExitCode::SUCCESS

@@ -12,7 +12,8 @@ thread_local! {
     pub(crate) static APPLIED: Cell<u64> = const { Cell::new(0) };
 }
 
-/// A node with a heartbeat of 50 ms and an election timeout of 150 to 300 ms. Call [`Node::flush`] after each input.
+/// A node with 50 ms heartbeats and election timeouts of 150 to 300 ms. Call [`Node::flush`] after each
+/// input.
 pub struct Node {
     raw: RawNode<MemStorage>,
     proposed: u64,
@@ -65,7 +66,9 @@ impl Node {
     pub fn flush(&mut self, mut send: impl FnMut(Message)) {
         while self.raw.has_ready() {
             let mut ready = self.raw.ready();
-            ready.take_messages().into_iter().for_each(&mut send);
+            for message in ready.take_messages() {
+                send(message);
+            }
             self.apply(&ready.take_committed_entries());
             if !ready.entries().is_empty() {
                 self.raw.store().wl().append(ready.entries()).expect("the entries continue the log");
@@ -73,13 +76,17 @@ impl Node {
             if let Some(hard) = ready.hs() {
                 self.raw.store().wl().set_hardstate(hard.clone());
             }
-            ready.take_persisted_messages().into_iter().for_each(&mut send);
+            for message in ready.take_persisted_messages() {
+                send(message);
+            }
 
             let mut rest = self.raw.advance(ready);
             if let Some(commit) = rest.commit_index() {
                 self.raw.store().wl().mut_hard_state().set_commit(commit);
             }
-            rest.take_messages().into_iter().for_each(&mut send);
+            for message in rest.take_messages() {
+                send(message);
+            }
             self.apply(&rest.take_committed_entries());
             self.raw.advance_apply();
         }

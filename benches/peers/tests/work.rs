@@ -32,7 +32,8 @@ fn a_command_is_applied_every_millisecond() {
     assert_all_report("w2 --virtual-seconds 3", "applied", 2_000.0..2_900.0);
 }
 
-/// Ten seconds have about 1,600 messages without the partition, and 1,460 to 1,540 with it, depending on which side leads.
+/// Ten seconds have about 1,600 messages without the partition, and 1,460 to 1,540 with it, depending on
+/// which side leads.
 #[test]
 fn a_partition_loses_messages() {
     assert_all_report("w3 2", "delivered", 2.0 * 1_400.0..2.0 * 1_570.0);

@@ -2,7 +2,7 @@
 //!
 //! Every value has exactly one encoding. Must not know what the values mean.
 
-/// Writes a number as LEB128: seven bits per byte, lowest first, with the high bit set on all but the last byte.
+/// Writes a number as LEB128: seven bits per byte, lowest first, with the high bit set on all but the last.
 pub(crate) fn put_number(out: &mut Vec<u8>, mut number: u64) {
     while number > 0x7f {
         out.push(number.to_le_bytes()[0] | 0x80);
@@ -17,8 +17,8 @@ pub(crate) fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     out.extend_from_slice(bytes);
 }
 
-/// Reads values from the front of untrusted bytes. Returns `None` for anything that [`put_number`] and [`put_bytes`] would not
-/// have written, so that equal values have equal bytes.
+/// Reads values from the front of untrusted bytes. Returns `None` for anything that [`put_number`] and
+/// [`put_bytes`] would not have written, so that equal values have equal bytes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reader<'a> {
     rest: &'a [u8],

@@ -6,8 +6,8 @@ use crate::bytes::{Reader, put_bytes, put_number};
 use crate::value::Value;
 use core::fmt;
 
-/// A session, named by the log index of the command that opened it (Ongaro, "Consensus: bridging theory and practice", §6.3). No
-/// session has the number 0.
+/// A session, named by the log index of the command that opened it (Ongaro, "Consensus: bridging theory and
+/// practice", §6.3). No session has the number 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SessionId(pub u64);
 
@@ -33,8 +33,8 @@ impl fmt::Display for Key {
 }
 
 /// What a command does.
-// Separate from the checker's `record::Action` and `linear::Action`, which have neither keys nor sessions, and whose public
-// `Cas` variants and value types differ from each other too.
+// Separate from the checker's `record::Action` and `linear::Action`, which have neither keys nor sessions,
+// and whose public `Cas` variants and value types differ from each other too.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Operation {
     /// Opens a session.
@@ -132,8 +132,8 @@ impl Command {
         bytes.first() == Some(&MAGIC)
     }
 
-    /// Encodes the command: magic byte, version, operation, then session, number and key as LEB128, then the values. The last
-    /// value has no length prefix. A put of a short value takes about 15 bytes.
+    /// Encodes the command: magic byte, version, operation, then session, number and key as LEB128, then the
+    /// values. The last value has no length prefix. A put of a short value takes about 15 bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(24);
@@ -143,6 +143,7 @@ impl Command {
         if let Some(key) = self.operation.key() {
             put_number(&mut out, u64::from(key.0));
         }
+
         match &self.operation {
             Operation::Cas { expected, value, .. } => {
                 if let Some(expected) = expected {
@@ -186,9 +187,11 @@ impl Command {
         if reader.byte()? != MAGIC || reader.byte()? != VERSION {
             return None;
         }
+
         let tag = reader.byte()?;
         let session = SessionId(reader.number()?);
         let number = reader.number()?;
+
         let mut key = || reader.small().map(Key);
         let operation = match tag {
             0 => Operation::OpenSession,
@@ -207,6 +210,7 @@ impl Command {
             17 => Operation::Query { query: Value::new(reader.rest()) },
             _ => return None,
         };
+
         let named = if operation == Operation::OpenSession {
             session == SessionId::NONE
         } else {

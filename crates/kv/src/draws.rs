@@ -19,7 +19,8 @@ pub enum Purpose {
     CloseServer,
 }
 
-/// The key of a draw: what it decides. Omitting an operation from a workload therefore leaves all other draws unchanged.
+/// The key of a draw: what it decides. Omitting an operation from a workload therefore leaves all other draws
+/// unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Decision {
     /// The client.
@@ -46,7 +47,8 @@ impl Decision {
         }
     }
 
-    /// Returns the operation and the ordinal as one number. It is unique, since a client has at most 1,000,000 operations.
+    /// Returns the operation and the ordinal as one number. It is unique, since a client has at most
+    /// 1,000,000 operations.
     #[must_use]
     pub const fn which(self) -> u64 {
         self.operation << 32 | self.ordinal as u64
@@ -55,7 +57,8 @@ impl Decision {
 
 /// A source of random numbers for clients.
 pub trait Draws {
-    /// Returns a number below `bound`, which is at least 1. The number must depend on `which`, and not on earlier draws.
+    /// Returns a number below `bound`, which is at least 1. The number must depend on `which`, and not on
+    /// earlier draws.
     fn below(&mut self, which: Decision, bound: u64) -> u64;
 }
 

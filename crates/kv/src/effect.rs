@@ -18,9 +18,9 @@ pub struct Applied {
 
 /// What a log entry did.
 ///
-/// In a correct run, each `(session, number)` is [`Effect::Executed`] at most once on each machine, and an [`Effect::Duplicate`]
-/// has the response of that execution. Applying a retry twice is a published bug of servers without sessions (eliben,
-/// `TestAppendLinearizableAfterDelay`; MIT lab 3).
+/// In a correct run, each `(session, number)` is [`Effect::Executed`] at most once on each machine, and an
+/// [`Effect::Duplicate`] has the response of that execution. Applying a retry twice is a published bug of
+/// servers without sessions (eliben, `TestAppendLinearizableAfterDelay`; MIT lab 3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Nothing: it is not a command of this machine.

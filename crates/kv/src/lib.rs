@@ -1,7 +1,7 @@
 //! A replicated key-value store for testing consensus: the state machine, its clients and their workloads.
 //!
-//! A [`Machine`] applies the entries of a replicated log. A command belongs to a session and has a number in it, so a client
-//! can safely retry a command: it takes effect once, however often it is in the log.
+//! A [`Machine`] applies the entries of a replicated log. A command belongs to a session and has a number in
+//! it, so a client can safely retry a command: it takes effect once, however often it is in the log.
 //!
 //! ```
 //! use seaworthy_kv::{Command, Effect, Key, Machine, Operation, Response, SessionId, Value};
@@ -10,7 +10,8 @@
 //!
 //! // The entry at index 1 opens a session.
 //! let open = Command { session: SessionId::NONE, number: 0, operation: Operation::OpenSession };
-//! let Response::Opened { session } = machine.apply(1, &open.encode()).response else { panic!("no session") };
+//! let opened = machine.apply(1, &open.encode());
+//! let Response::Opened { session } = opened.response else { panic!("no session") };
 //!
 //! // The client sends an append, gets no answer and retries. Both copies end up in the log.
 //! let operation = Operation::Append { key: Key(7), value: Value::from("a") };
@@ -32,9 +33,9 @@
 //! | [`Workload`] | describes the operations that clients draw at random |
 //! | [`Script`] | a single operation that the host gives to a client |
 //!
-//! Machine and clients are plain data: they take inputs and return values. This crate must not know how commands are
-//! replicated, or where machine and clients run. The host supplies the network, the timers and the random numbers
-//! ([`Draws`]).
+//! Machine and clients are plain data: they take inputs and return values. This crate must not know how
+//! commands are replicated, or where machine and clients run. The host supplies the network, the timers and
+//! the random numbers ([`Draws`]).
 
 mod bytes;
 mod client;

@@ -1,6 +1,7 @@
 //! The replicated state machine: keys with values, and sessions that make each command take effect once.
 //!
-//! Must not know how the log is replicated. The sessions are those of Ongaro, "Consensus: bridging theory and practice", §6.3.
+//! Must not know how the log is replicated. The sessions are those of Ongaro, "Consensus: bridging theory and
+//! practice", §6.3.
 
 use crate::command::{Command, Key, Operation, SessionId};
 use crate::effect::{Applied, Effect};
@@ -13,7 +14,7 @@ use sim_core::Digest;
 
 /// The default for the maximum number of open sessions.
 pub const SESSIONS_MAX_DEFAULT: u32 = 256;
-/// The upper limit for the maximum number of open sessions. Opening a session beyond the maximum scans all sessions.
+/// The upper limit for the maximum of sessions. Opening a session beyond the maximum scans all sessions.
 pub const SESSIONS_MAX_LIMIT: u32 = 65_536;
 
 /// Answers the operations of a state machine that the host runs beside the store.
@@ -70,8 +71,8 @@ impl Config {
 pub struct Machine {
     pub(crate) config: Config,
     pub(crate) applied: u64,
-    /// A hash of all opaque entries and their indexes. They have no other effect, but machines that applied different ones must
-    /// have different hashes.
+    /// A hash of all opaque entries and their indexes. They have no other effect, but machines that applied
+    /// different ones must have different hashes.
     pub(crate) carried: u64,
     pub(crate) store: Store,
     pub(crate) sessions: Sessions,
@@ -104,7 +105,7 @@ impl Machine {
         Self { reopens: true, ..self }
     }
 
-    /// Returns the machine with an injected bug: it executes a command that is older than its session's last one.
+    /// Returns the machine with an injected bug: it executes a command older than its session's last one.
     #[must_use]
     pub fn executing_stale(self) -> Self {
         Self { executes_stale: true, ..self }
@@ -142,17 +143,18 @@ impl Machine {
         self.sessions.iter().len()
     }
 
-    /// Applies the log entry `bytes` at `index`, which must be at least 1 and higher than all before. Entries without a command,
-    /// such as a leader's no-op, may be skipped.
+    /// Applies the log entry `bytes` at `index`, which must be at least 1 and higher than all before. Entries
+    /// without a command, such as a leader's no-op, may be skipped.
     ///
-    /// Bytes that are not a [`Command`] are opaque: they change [`Self::applied`] and [`Self::hash`], and nothing else.
+    /// Bytes that are not a [`Command`] are opaque: they change [`Self::applied`] and [`Self::hash`], and
+    /// nothing else.
     #[inline]
     pub fn apply(&mut self, index: u64, bytes: &[u8]) -> Applied {
         self.apply_with(index, bytes, &mut |_| None)
     }
 
-    /// Applies an entry as [`Self::apply`] does. `application` answers an [`Operation::Execute`] or [`Operation::Query`]. It is
-    /// not called for a retry, which gets the first answer again.
+    /// Applies an entry as [`Self::apply`] does. `application` answers an [`Operation::Execute`] or
+    /// [`Operation::Query`]. It is not called for a retry, which gets the first answer again.
     #[inline]
     pub fn apply_with(&mut self, index: u64, bytes: &[u8], application: Application<'_>) -> Applied {
         self.applied = index;
@@ -173,6 +175,7 @@ impl Machine {
         if operation == Operation::OpenSession {
             return self.open(SessionId(index));
         }
+
         let Some(mut session) = self.sessions.take(id) else {
             #[cfg(feature = "mutations")]
             if self.reopens {
@@ -187,6 +190,7 @@ impl Machine {
         if self.repeats {
             session.last = None;
         }
+
         let applied = match session.freshness(number) {
             Freshness::Next => {
                 let closes = operation == Operation::CloseSession;
@@ -215,6 +219,7 @@ impl Machine {
                 Applied { effect: Effect::Stale { session: id, number }, response: Response::Stale }
             }
         };
+
         self.sessions.put(id, session);
         applied
     }
@@ -234,6 +239,7 @@ impl Machine {
         match operation {
             Operation::OpenSession => unreachable!("sessions are opened before an operation is executed"),
             Operation::CloseSession => Response::Closed,
+
             Operation::Get { key } => Response::Value(self.store.get(key).cloned()),
             Operation::Put { key, value } => {
                 self.store.set(key, value);
@@ -251,17 +257,19 @@ impl Machine {
             }
             Operation::Append { key, value } => Response::Length(self.store.append(key, value)),
             Operation::Delete { key } => Response::Deleted { existed: self.store.remove(key) },
+
             Operation::Execute { .. } | Operation::Query { .. } => Response::Value(application(&operation)),
         }
     }
 
-    /// Returns the value of `key`, for reads outside the log. The host must make sure that the machine is up to date.
+    /// Returns the value of `key`, for reads outside the log. The host must keep the machine up to date.
     #[must_use]
     pub fn read(&self, key: Key) -> Option<&Value> {
         self.store.get(key)
     }
 
-    /// Returns a hash of the whole state, the same for equal machines. Each change updates it, so reading it is cheap.
+    /// Returns a hash of the whole state, the same for equal machines. Each change updates it, so reading it
+    /// is cheap.
     #[inline]
     #[must_use]
     pub const fn hash(&self) -> u64 {

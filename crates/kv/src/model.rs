@@ -1,4 +1,5 @@
-//! A second, simple version of the state machine, to compare the first with. They share only the encoding of commands.
+//! A second, simple version of the state machine, to compare the first with. They share only the encoding of
+//! commands.
 
 use crate::{Applied, Command, Effect, Key, Machine, Operation, Response, SessionId, Value};
 use std::collections::BTreeMap;
@@ -8,11 +9,11 @@ use std::collections::BTreeMap;
 pub struct Model {
     sessions_max: usize,
     values: BTreeMap<Key, Vec<u8>>,
-    sessions: BTreeMap<SessionId, Remembered>,
+    sessions: BTreeMap<SessionId, ModelSession>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Remembered {
+struct ModelSession {
     /// The index of the last command that named the session.
     active: u64,
     /// The number and the response of the last command that took effect.
@@ -41,7 +42,7 @@ impl Model {
             sessions_max: usize::try_from(machine.config.sessions_max()).unwrap_or(usize::MAX),
             values: machine.store.iter().map(|(key, value)| (key, value.as_slice().to_vec())).collect(),
             sessions: sessions
-                .map(|(id, it)| (id, Remembered { active: it.active, last: it.last.clone() }))
+                .map(|(id, it)| (id, ModelSession { active: it.active, last: it.last.clone() }))
                 .collect(),
         }
     }
@@ -103,24 +104,29 @@ impl Model {
         self.apply_with(index, bytes, &Response::Value(None))
     }
 
-    /// Applies an entry. An operation of the host's application gets the response `given`: that has a model of its own.
+    /// Applies an entry. An operation of the host's application gets the response `given`: that has a model
+    /// of its own.
     fn apply_with(&mut self, index: u64, bytes: &[u8], given: &Response) -> Applied {
         let Some(Command { session, number, operation }) = Command::decode(bytes) else {
             return Applied { effect: Effect::Opaque, response: Response::Opaque };
         };
+
         if operation == Operation::OpenSession {
             let session = SessionId(index);
             let mut expired = None;
             if self.sessions.len() >= self.sessions_max {
                 expired = self.sessions.iter().min_by_key(|(_, it)| it.active).map(|(id, _)| *id);
-                expired.and_then(|id| self.sessions.remove(&id));
+                if let Some(id) = expired {
+                    self.sessions.remove(&id);
+                }
             }
-            self.sessions.insert(session, Remembered { active: index, last: None });
+            self.sessions.insert(session, ModelSession { active: index, last: None });
             return Applied {
                 effect: Effect::Opened { session, expired },
                 response: Response::Opened { session },
             };
         }
+
         let Some(remembered) = self.sessions.get_mut(&session) else {
             return Applied {
                 effect: Effect::Expired { session, number },
@@ -128,6 +134,7 @@ impl Model {
             };
         };
         remembered.active = index;
+
         let executed = Effect::Executed { session, number };
         let (effect, response) = match &remembered.last {
             Some((later, _)) if *later > number => (Effect::Stale { session, number }, Response::Stale),
@@ -150,6 +157,7 @@ impl Model {
 
 fn execute(values: &mut BTreeMap<Key, Vec<u8>>, operation: Operation, given: &Response) -> Response {
     let read = |key| values.get(&key).map(|bytes| Value::new(bytes));
+
     match operation {
         Operation::OpenSession | Operation::CloseSession => unreachable!("`apply` handles sessions"),
         Operation::Get { key } => Response::Value(read(key)),

@@ -25,21 +25,21 @@ pub enum Response {
     Written,
     /// A compare-and-set found the expected value and has set the new one.
     Swapped,
-    /// A compare-and-set found this instead of the expected value and changed nothing; `None` if the key is absent.
+    /// A compare-and-set found this instead of the expected value and changed nothing; `None` means absent.
     Unswapped(Option<Value>),
-    /// The length of the value after an append, in bytes. It is short enough to remember, and shows whether all earlier appends
-    /// took effect once.
+    /// The length of the value after an append, in bytes. It is short enough to remember, and shows whether
+    /// all earlier appends took effect once.
     Length(u64),
     /// A delete was executed.
     Deleted {
         /// Whether the key had a value.
         existed: bool,
     },
-    /// A later command of the session has already taken effect, and the response to this one is forgotten. The command was not
-    /// executed now.
+    /// A later command of the session has already taken effect, and the response to this one is forgotten.
+    /// The command was not executed now.
     Stale,
-    /// The session does not exist: it was never opened, was closed, or has expired. The command was not executed now, but it may
-    /// have taken effect earlier, while the session was open.
+    /// The session does not exist: it was never opened, was closed, or has expired. The command was not
+    /// executed now, but it may have taken effect earlier, while the session was open.
     SessionExpired,
 }
 

@@ -1,6 +1,7 @@
 //! Client sessions, which make retries safe.
 //!
-//! Remembers the last response in each session, and expires sessions when there are too many. Must not know what commands do.
+//! Remembers the last response in each session, and expires sessions when there are too many. Must not know
+//! what commands do.
 
 use crate::command::SessionId;
 use crate::response::Response;
@@ -74,8 +75,8 @@ impl Sessions {
         }
     }
 
-    /// Removes and returns the least recently active session if there are `most` sessions. All machines that applied the same
-    /// log remove the same one, which is all that Ongaro §6.3 requires.
+    /// Removes and returns the least recently active session if there are `most` sessions. All machines that
+    /// applied the same log remove the same one, which is all that Ongaro §6.3 requires.
     pub(crate) fn expire_oldest(&mut self, most: usize) -> Option<SessionId> {
         if self.open.len() < most {
             return None;

@@ -45,11 +45,13 @@ impl Machine {
         put_number(&mut out, u64::from(self.config.sessions_max()));
         put_number(&mut out, self.applied);
         out.extend(self.carried.to_le_bytes());
+
         put_number(&mut out, self.store.iter().len() as u64);
         for (key, value) in self.store.iter() {
             put_number(&mut out, u64::from(key.0));
             put_bytes(&mut out, value.as_slice());
         }
+
         put_number(&mut out, self.sessions.iter().len() as u64);
         for (id, session) in self.sessions.iter() {
             put_number(&mut out, id.0);
@@ -63,13 +65,13 @@ impl Machine {
         out
     }
 
-    /// Restores a machine from the bytes of [`Self::snapshot`]. Uses memory in proportion to the length of `bytes`, even if they
-    /// claim to hold more.
+    /// Restores a machine from the bytes of [`Self::snapshot`]. Uses memory in proportion to the length of
+    /// `bytes`, even if they claim to hold more.
     ///
     /// # Errors
     ///
-    /// If no machine writes these bytes. There is no checksum: corrupt bytes that are a valid snapshot of another machine are
-    /// accepted.
+    /// If no machine writes these bytes. There is no checksum: corrupt bytes that are a valid snapshot of
+    /// another machine are accepted.
     pub fn restore(bytes: &[u8]) -> Result<Self, RestoreError> {
         let rest = bytes.strip_prefix(&MAGIC).ok_or(RestoreError::NotASnapshot)?;
         let mut reader = Reader::new(rest);
@@ -105,6 +107,7 @@ fn sessions(mut machine: Machine, reader: &mut Reader<'_>) -> Option<Machine> {
     if count > u64::from(machine.config.sessions_max()) {
         return None;
     }
+
     let mut before = SessionId::NONE;
     for _ in 0..count {
         let id = SessionId(reader.number()?);
@@ -113,6 +116,7 @@ fn sessions(mut machine: Machine, reader: &mut Reader<'_>) -> Option<Machine> {
             return None;
         }
         before = id;
+
         let last = match reader.number()? {
             0 => None,
             number => Some((number, response(reader)?)),
@@ -142,6 +146,7 @@ fn put_response(out: &mut Vec<u8>, response: &Response) {
         }
         Response::Deleted { existed: false } => out.push(7),
         Response::Deleted { existed: true } => out.push(8),
+
         Response::Opaque
         | Response::Opened { .. }
         | Response::Closed

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Store {
     held: BTreeMap<Key, Value>,
-    /// The sum of [`part`] over all keys. A sum does not depend on the order, and parts can be subtracted again.
+    /// The sum of [`part`] over all keys. A sum does not depend on the order, and parts can be subtracted.
     hash: u64,
 }
 

@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 /// The value of a key. Clones share the bytes.
 ///
-/// Appending, including the update of the hash, takes time in proportion to the appended bytes (amortised). Only a value that is
-/// still shared is copied first.
+/// Appending, including the update of the hash, takes time in proportion to the appended bytes (amortised).
+/// Only a value that is still shared is copied first.
 #[derive(Clone)]
 pub struct Value {
     bytes: Arc<Vec<u8>>,

@@ -9,7 +9,8 @@ use crate::value::Value;
 use sim_core::Span;
 
 /// How a get is performed.
-// Separate from the checker's `record::ReadKind`, so that the store and the checker can each be used without the other.
+// Separate from the checker's `record::ReadKind`, so that the store and the checker can each be used without
+// the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ReadKind {
     /// As a command through the log.
@@ -121,8 +122,8 @@ pub enum Answer {
         /// The last log index that the answering machine had applied.
         index: u64,
     },
-    /// The server does not lead, and did not accept this copy of the request. A server that accepted it and then lost its
-    /// leadership answers [`Answer::Unavailable`].
+    /// The server does not lead, and did not accept this copy of the request. A server that accepted it and
+    /// then lost its leadership answers [`Answer::Unavailable`].
     NotLeader {
         /// The leader, as far as the server knows.
         hint: Option<u16>,
@@ -149,8 +150,8 @@ pub enum ClientTimer {
 pub enum Input {
     /// Start, or continue after a stop.
     Start,
-    /// Perform a script, after all that are waiting. Only for clients of scripts. A stopped client performs it after its next
-    /// start.
+    /// Perform a script, after all that are waiting. Only for clients of scripts. A stopped client performs
+    /// it after its next start.
     Do(Script),
     /// A timer fired.
     Fired(ClientTimer),
@@ -161,15 +162,15 @@ pub enum Input {
         /// The answer.
         answer: Answer,
     },
-    /// Finish the operation that was sent, and start no other. An operation that was called but not sent is refused.
+    /// Finish the operation that was sent, and start no other. One that was called but not sent is refused.
     Stop,
 }
 
 /// The result of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Returned {
-    /// The response of the state machine: [`Response::Value`] for every read, and never [`Response::Stale`] or
-    /// [`Response::SessionExpired`].
+    /// The response of the state machine: [`Response::Value`] for every read, and never [`Response::Stale`]
+    /// or [`Response::SessionExpired`].
     pub response: Response,
     /// For a read outside the log, the last log index that the answering machine had applied.
     pub served: Option<u64>,
@@ -216,23 +217,23 @@ pub enum Output {
         /// The result.
         returned: Returned,
     },
-    /// For the history: the outcome of an operation is unknown. It may have taken effect or still do so, but at most once. The
-    /// process makes no more calls.
+    /// For the history: the outcome of an operation is unknown. It may have taken effect or still do so, but
+    /// at most once. The process makes no more calls.
     Unknown {
         /// The calling process.
         process: u32,
         /// The number of the operation.
         number: u64,
     },
-    /// For the history: the operation did not take effect and never will. The process can make more calls. Clients of workloads
-    /// never report this.
+    /// For the history: the operation did not take effect and never will. The process can make more calls.
+    /// Clients of workloads never report this.
     Refused {
         /// The calling process.
         process: u32,
         /// The number of the operation.
         number: u64,
-        /// The leader according to the server that refused, valid or not; `None` if that server named none, or if no server
-        /// refused.
+        /// The leader according to the server that refused, valid or not; `None` if that server named none,
+        /// or if no server refused.
         leader: Option<u16>,
     },
     /// The client has finished. This is its last output, unless it is started again.

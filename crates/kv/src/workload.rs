@@ -19,7 +19,8 @@ pub struct Workload {
     /// The number of keys, 1 to 10000. All are equally likely. Default 5.
     #[schemars(range(min = 1, max = 10_000))]
     pub keys: u32,
-    /// How often each kind of operation occurs. By default, there are 4 gets to 3 puts, 2 compare-and-sets and 2 appends.
+    /// How often each kind of operation occurs. By default, there are 4 gets to 3 puts, 2 compare-and-sets
+    /// and 2 appends.
     pub mix: Mix,
     /// How gets are performed. By default, all of them go through the log.
     pub reads: ReadMix,
@@ -27,8 +28,8 @@ pub struct Workload {
     pub think: (Span, Span),
     /// How long a client waits for an answer before it asks another server, more than 0. Default 200ms.
     pub timeout: Span,
-    /// How long a client waits for the result of an operation before it gives up, at least `timeout`. The outcome is then
-    /// unknown. Default 2s.
+    /// How long a client waits for the result of an operation before it gives up, at least `timeout`. The
+    /// outcome is then unknown. Default 2s.
     pub give_up: Span,
     /// When the clients start. Each of them pauses once before its first operation. Default 0ms.
     pub start: Span,
@@ -50,7 +51,8 @@ impl Default for Workload {
     }
 }
 
-/// How often each kind of operation occurs, relative to the others, 0 to 1000000. A kind that is left out never occurs.
+/// How often each kind of operation occurs, relative to the others, 0 to 1000000. A kind that is left out
+/// never occurs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Mix {
@@ -97,7 +99,8 @@ impl Mix {
     }
 }
 
-/// How often each kind of read is used for gets, relative to the others, 0 to 1000000. A kind that is left out is never used.
+/// How often each kind of read is used for gets, relative to the others, 0 to 1000000. A kind that is left
+/// out is never used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReadMix {
@@ -117,7 +120,7 @@ pub struct ReadMix {
     #[serde(default)]
     #[schemars(range(max = 1_000_000))]
     pub follower: u32,
-    /// From any server at once. The value may be stale, so a correct cluster can fail the check for linearizability.
+    /// From any server at once. It may be stale, so a correct cluster can fail the linearizability check.
     #[serde(default)]
     #[schemars(range(max = 1_000_000))]
     pub local: u32,
@@ -163,6 +166,7 @@ impl Workload {
                 wrong.push(Wrong { path, problem: problem() });
             }
         };
+
         let bounded: [(u32, u32, &'static [_]); 3] = [
             (u32::from(self.clients), u32::from(Self::CLIENTS_MAX), &["clients"]),
             (self.operations, 1_000_000, &["operations"]),
@@ -173,6 +177,7 @@ impl Workload {
                 format!("{number} is out of range: expected 1 to {most}")
             });
         }
+
         let weights: [(u32, &'static [_]); 11] = [
             (self.mix.get, &["mix", "get"]),
             (self.mix.put, &["mix", "put"]),
@@ -198,6 +203,7 @@ impl Workload {
             "no kind of read has any weight: expected at least one above 0, because the mix has gets"
                 .to_owned()
         });
+
         let (least, most) = self.think;
         wrong_if(least > most, &["think"], &|| {
             format!("the range is reversed, {least} to {most}: expected the shorter duration first")

@@ -2,7 +2,7 @@
 
 use crate::affinity::{self, Affinity};
 use crate::group::Group;
-use crate::pipes::{Pipes, Received};
+use crate::pipes::{ChildOutput, Pipes};
 use crate::wire::Answer;
 use std::io;
 use std::path::Path;
@@ -25,8 +25,9 @@ const PATIENCE: Duration = Duration::from_secs(2);
 
 static STOP: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
-/// Names the flag that is set when the user asks to stop. From then on, a program that does not answer within two seconds is
-/// given up, whatever its time limit is: its runs end with an error, not with a finding. Only the first call counts.
+/// Names the flag that is set when the user asks to stop. From then on, a program that does not answer within
+/// two seconds is given up, whatever its time limit is: its runs end with an error, not with a finding. Only
+/// the first call counts.
 pub fn stop_waiting_when(flag: Arc<AtomicBool>) {
     STOP.get_or_init(|| flag);
 }
@@ -43,7 +44,7 @@ pub(crate) enum Fault {
 }
 
 impl Fault {
-    /// Returns the text of the finding. It enters the digest, so it must not depend on the machine or the time limit.
+    /// Returns the finding. It enters the digest, so it must not depend on the machine or the time limit.
     pub(crate) fn message(&self) -> String {
         let what = match self {
             Self::Hang => {
@@ -66,7 +67,7 @@ impl Fault {
 pub(crate) struct Child {
     group: Group,
     pipes: Pipes,
-    received: Received,
+    received: ChildOutput,
     /// The last line that was read.
     answer: Vec<u8>,
     affinity: Affinity,
@@ -79,13 +80,14 @@ impl Child {
         let mut group = Group::spawn(command, directory)?;
         let pipes = Pipes::of(&mut group.shell)?;
         let affinity = Affinity::of(&group.shell);
-        Ok(Self { group, pipes, received: Received::default(), answer: Vec::new(), affinity })
+        Ok(Self { group, pipes, received: ChildOutput::default(), answer: Vec::new(), affinity })
     }
 
     /// Writes the parts of a line, and reads the next one. The time limit covers both.
     pub(crate) fn exchange(&mut self, line: &[&[u8]], mut left: Duration) -> Result<&[u8], Fault> {
         self.affinity.before_exchange();
         self.pipes.send(line);
+
         let mut searched = 0;
         let mut exit = None;
         let mut left_at_stop = None;
@@ -103,6 +105,7 @@ impl Child {
                 output.extend(self.answer.drain(end + 1..));
                 return Ok(&self.answer);
             }
+
             if left.is_zero() {
                 return Err(exit.map_or(Fault::Hang, Fault::Exit));
             }
@@ -110,6 +113,7 @@ impl Child {
             if is_stopping && *left_at_stop.get_or_insert(left) - left >= PATIENCE {
                 return Err(Fault::Abandoned);
             }
+
             if !self.wait(&mut left) {
                 // An exit counts after one more wait, which reads the last output.
                 if let Some(status) = exit {

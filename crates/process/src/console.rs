@@ -1,4 +1,5 @@
-//! Shows what a program writes to standard error. Shrinking repeats a failure thousands of times, so there are limits.
+//! Shows what a program writes to standard error. Shrinking repeats a failure thousands of times, so there
+//! are limits.
 
 use crate::wire::excerpt;
 use std::collections::BTreeSet;
@@ -33,13 +34,14 @@ impl Console {
                 (self.print)(&format!("{source} | {}", printable(line)));
             } else {
                 (self.print)(
-                    "further standard error is shown only for failures; to keep all of it, end the command with 2>>FILE",
+                    "further standard error is shown only for failures; to keep all of it, end the command \
+                     with 2>>FILE",
                 );
             }
         }
     }
 
-    /// Shows a failure with its [`details`], unless one with the same heading was shown. Numbers do not count.
+    /// Shows a failure with its [`details`], unless one with the same heading was shown. Ignores numbers.
     pub(crate) fn failure(&mut self, heading: &str, details: &str) {
         let kind = heading.replace(|c: char| c.is_ascii_digit(), "");
         if self.failures.len() < FAILURES_MAX && self.failures.insert(kind) {

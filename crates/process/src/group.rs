@@ -11,8 +11,8 @@ pub(crate) struct Group {
     _guard: Guard,
 }
 
-/// Leads a new process group, and kills that group when its own input closes. So a program in an endless loop ends even if
-/// Seaworthy is killed.
+/// Leads a new process group, and kills that group when its own input closes. So a program in an endless loop
+/// ends even if Seaworthy is killed.
 #[cfg(unix)]
 struct Guard(Child);
 

@@ -1,4 +1,5 @@
-//! Runs nodes in a child process: one JSON line in, one JSON line out. `docs/node-protocol.md` describes the protocol.
+//! Runs nodes in a child process: one JSON line in, one JSON line out. `docs/node-protocol.md` describes the
+//! protocol.
 //!
 //! Owns the child processes and their time limits. Must not know scenarios or the command line.
 

@@ -13,7 +13,7 @@ pub(crate) struct Death {
     pub(crate) message: String,
 }
 
-/// The ways to lose a process. Each takes far longer than an event, so searches count them against their budgets.
+/// The ways to lose a process. Each takes far longer than an event, so searches count them in their budgets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
     /// It did not answer in time.

@@ -1,7 +1,8 @@
 //! A node in a child process.
 //!
-//! A node keeps its events, so that it can be rebuilt in another process. A lost process then takes only the guilty node with it.
-//! And a hang or an exit becomes a finding only if it happens again there: a busy machine or a stray signal is no bug.
+//! A node keeps its events, so that it can be rebuilt in another process. A lost process then takes only the
+//! guilty node with it. And a hang or an exit becomes a finding only if it happens again there: a busy
+//! machine or a stray signal is no bug.
 
 use crate::affinity;
 use crate::child::{Child, Fault};
@@ -37,7 +38,7 @@ pub(crate) struct ProcessNode {
 }
 
 /// An event without a valid answer.
-struct Failed {
+struct FailedAttempt {
     problem: Problem,
     kind: DeathKind,
     /// Whether something else than this node may be the cause.
@@ -79,7 +80,7 @@ impl ProcessNode {
     fn ask(&mut self, event: &str) -> Result<(Answer, Vec<u8>), Death> {
         let mut result = self.attempt(event);
         if self.journal.is_some()
-            && let Err(Failed { problem: (what, details), is_doubtful: true, .. }) = result
+            && let Err(FailedAttempt { problem: (what, details), is_doubtful: true, .. }) = result
         {
             result = self.attempt(event);
             if result.is_ok() {
@@ -90,7 +91,7 @@ impl ProcessNode {
                 );
             }
         }
-        result.map_err(|Failed { problem: (message, details), kind, .. }| {
+        result.map_err(|FailedAttempt { problem: (message, details), kind, .. }| {
             let death = Death { kind, message };
 
             // The run ends with the error of the program, so this is no finding.
@@ -122,20 +123,23 @@ impl ProcessNode {
     }
 
     /// Sends an event, to a new process if the last one was lost. Returns the answer and the standard error.
-    fn attempt(&mut self, event: &str) -> Result<(Answer, Vec<u8>), Failed> {
+    fn attempt(&mut self, event: &str) -> Result<(Answer, Vec<u8>), FailedAttempt> {
         let mut worker = lock(&self.worker);
         let mut child = match worker.child.take() {
             Some(child) => child,
-            None => self.program.spawn().map_err(|problem| Failed {
+            None => self.program.spawn().map_err(|problem| FailedAttempt {
                 problem,
                 kind: DeathKind::Disconnected,
                 is_doubtful: false,
             })?,
         };
-        let is_there = core::mem::replace(&mut self.generation, worker.generation) == worker.generation;
+
+        let is_there = self.generation == worker.generation;
+        self.generation = worker.generation;
         let rebuilt = if is_there { Ok(()) } else { self.rebuild(&mut child) };
         let answer = rebuilt.and_then(|()| self.exchange(&mut child, event));
         let errors = child.take_errors();
+
         match answer {
             Ok(answer) => {
                 worker.child = Some(child);
@@ -154,7 +158,7 @@ impl ProcessNode {
                 };
                 let kind =
                     if matches!(fault, Fault::Hang) { DeathKind::NoAnswer } else { DeathKind::Disconnected };
-                Err(Failed { problem: (fault.message(), details(output, &errors)), kind, is_doubtful })
+                Err(FailedAttempt { problem: (fault.message(), details(output, &errors)), kind, is_doubtful })
             }
         }
     }
@@ -216,6 +220,7 @@ impl Node for ProcessNode {
             slots[slot] = true;
             (slot, *generation)
         };
+
         let mut node = Self {
             program: Arc::clone(program),
             worker,

@@ -1,9 +1,11 @@
 //! Several runs that share one process, so that it handles their events in batches.
 //!
-//! A switch between two processes costs about as much as an event. Here each run has a thread. The last one to ask sends the
-//! events of all, and reads their answers. Each node gets the same events as alone, so the order within a batch decides nothing.
+//! A switch between two processes costs about as much as an event. Here each run has a thread. The last one
+//! to ask sends the events of all, and reads their answers. Each node gets the same events as alone, so the
+//! order within a batch decides nothing.
 //!
-//! A pipeline never finds out which node made the process fail. It ends, and the caller repeats the unfinished runs one by one.
+//! A pipeline never finds out which node made the process fail. It ends, and the caller repeats the
+//! unfinished runs one by one.
 
 use crate::affinity;
 use crate::child::{Child, Fault};
@@ -65,7 +67,8 @@ impl Pipeline {
 
     /// Calls `run`, whose nodes use this pipeline. Returns `None` if the process has failed by its end.
     ///
-    /// Call it on a thread that exists only for this: it changes how the thread is scheduled. `run` must not wait for other runs.
+    /// Call it on a thread that exists only for this: it changes how the thread is scheduled. `run` must not
+    /// wait for other runs.
     pub fn run<T>(self: &Arc<Self>, run: impl FnOnce() -> T) -> Option<T> {
         // Otherwise each answer would interrupt the process, and each woken run the one that woke it.
         affinity::wake_without_preempting();
@@ -76,7 +79,8 @@ impl Pipeline {
         self.is_in_step().then_some(result)
     }
 
-    /// Checks that each answer so far went to its event. After a surplus line, `hello` gets the answer to an earlier event.
+    /// Checks that each answer so far went to its event. After a surplus line, `hello` gets the answer to an
+    /// earlier event.
     fn is_in_step(&self) -> bool {
         let mut state = lock(&self.state);
         let Some(child) = &mut state.child else { return false };
@@ -100,13 +104,16 @@ impl Pipeline {
         current.filter(|pipeline| Arc::ptr_eq(&pipeline.program, program))
     }
 
-    /// Returns the answer to the parts of a line, and the standard error of a panic. `None` if the process has failed.
+    /// Returns the answer to the parts of a line, and the standard error of a panic. `None` if the process
+    /// has failed.
     pub(crate) fn ask(&self, line: &[&[u8]]) -> Option<(Answer, Vec<u8>)> {
         let mut state = lock(&self.state);
         affinity::bind_thread(state.child.as_ref()?.core());
         let batch = state.batches;
         let position = state.count;
-        line.iter().for_each(|part| state.lines.extend_from_slice(part));
+        for part in line {
+            state.lines.extend_from_slice(part);
+        }
         state.count += 1;
         while state.batches == batch && state.child.is_some() {
             if state.count == state.runs {
@@ -123,6 +130,7 @@ impl Pipeline {
     fn exchange(&self, state: &mut State) {
         let State { child, lines, count, batches, answers, .. } = state;
         let child = child.as_mut().expect("no run joins a batch after a failure");
+
         answers.clear();
         let read = (0..core::mem::take(count)).try_for_each(|position| {
             let unsent = if position == 0 { &lines[..] } else { &[] };
@@ -131,9 +139,11 @@ impl Pipeline {
         });
         lines.clear();
         *batches += 1;
+
         if let Err(fault) = read {
             return self.give_up(state, &fault);
         }
+
         let errors = child.take_errors();
         if !errors.is_empty() {
             match answers.iter_mut().flatten().find(|(answer, _)| answer.panic().is_some()) {

@@ -30,8 +30,8 @@ pub struct Program {
     pub(crate) timeout: Duration,
     workers: Mutex<Vec<(ThreadId, Arc<Mutex<Worker>>)>>,
     pub(crate) console: Mutex<Console>,
-    /// The findings that cost a process, by the digest of the node's events. A report repeats a run several times, and need not
-    /// wait for the same hang again.
+    /// The findings that cost a process, by the digest of the node's events. A report repeats a run several
+    /// times, and need not wait for the same hang again.
     pub(crate) losses: Mutex<BTreeMap<u64, Death>>,
     /// The number of lost processes, by cause.
     lost: Mutex<BTreeMap<String, u64>>,
@@ -63,7 +63,8 @@ fn this_thread() -> ThreadId {
 }
 
 impl Program {
-    /// Starts a shell command, and reads its declaration. `timeout` limits each answer; `print` shows a diagnostic to the user.
+    /// Starts a shell command, and reads its declaration. `timeout` limits each answer; `print` shows a
+    /// diagnostic to the user.
     ///
     /// # Errors
     ///
@@ -87,6 +88,7 @@ impl Program {
             greet(command, directory, timeout).map_err(|(what, details)| what + &details)?;
         let mut console = Console::new(print);
         console.ordinary(greeting.declaration.name(), &child.take_errors());
+
         let worker = Worker { child: Some(child), ..Worker::default() };
         Ok(Arc::new(Self {
             command: command.to_string(),
@@ -109,8 +111,8 @@ impl Program {
             .in_child_process(Arc::clone(&self.outage))
     }
 
-    /// Lends this thread's process to several runs at once. Returns `None` unless the program declares `pipelining` and has never
-    /// failed. Only on Linux do the runs share a core, and so save time.
+    /// Lends this thread's process to several runs at once. Returns `None` unless the program declares
+    /// `pipelining` and has never failed. Only on Linux do the runs share a core, and so save time.
     #[must_use]
     pub fn pipeline(self: &Arc<Self>) -> Option<Arc<Pipeline>> {
         let has_failed = self.cannot_pipeline.load(Ordering::Relaxed) || !lock(&self.lost).is_empty();
@@ -123,8 +125,8 @@ impl Program {
         Some(Arc::new(Pipeline::new(Arc::clone(self), worker, child)))
     }
 
-    /// Returns how many processes were lost so far, by cause, such as "the program exited with code 1". This includes the losses
-    /// that did not recur in a new process, and so are in no violation.
+    /// Returns how many processes were lost so far, by cause, such as "the program exited with code 1". This
+    /// includes the losses that did not recur in a new process, and so are in no violation.
     #[must_use]
     pub fn lost_processes(&self) -> BTreeMap<String, u64> {
         lock(&self.lost).clone()
@@ -153,7 +155,9 @@ impl Program {
     pub fn close(&self) {
         let workers = core::mem::take(&mut *lock(&self.workers));
         let mut children: Vec<Child> = workers.iter().filter_map(|(_, worker)| lock(worker).lose()).collect();
-        children.iter_mut().for_each(|child| child.finish(Duration::ZERO));
+        for child in &mut children {
+            child.finish(Duration::ZERO);
+        }
         for mut child in children {
             child.finish(GRACE);
             lock(&self.console).ordinary(self.greeting.declaration.name(), &child.take_errors());
@@ -209,14 +213,16 @@ pub(crate) type Problem = (String, String);
 fn greet(command: &str, directory: Option<&Path>, timeout: Duration) -> Result<(Child, Greeting), Problem> {
     let mut child = Child::spawn(command, directory)
         .map_err(|error| (format!("cannot start a shell: {error}"), String::new()))?;
+
     let limit = timeout.saturating_mul(HELLO_FACTOR);
     let answer = child.exchange(&[wire::hello().as_bytes()], limit);
-    let fault = match answer
-        .and_then(|line| wire::greeting(line).map_err(|what| Fault::Invalid(what, line.to_vec())))
-    {
+    let greeting =
+        answer.and_then(|line| wire::greeting(line).map_err(|what| Fault::Invalid(what, line.to_vec())));
+    let fault = match greeting {
         Ok(greeting) => return Ok((child, greeting)),
         Err(fault) => fault,
     };
+
     let what = match &fault {
         Fault::Exit(status) if status.code() == Some(127) => "the command was not found".into(),
         Fault::Exit(status) if status.code() == Some(126) => "the command cannot be executed".into(),
@@ -236,15 +242,17 @@ fn greet(command: &str, directory: Option<&Path>, timeout: Duration) -> Result<(
             child.finish(GRACE);
             if child.unread().is_empty() {
                 format!(
-                    "the program did not answer `hello` within {limit:?}, which is {HELLO_FACTOR} times --node-timeout"
+                    "the program did not answer `hello` within {limit:?}, which is {HELLO_FACTOR} times \
+                     --node-timeout"
                 )
             } else {
-                "the program answered `hello` only after its input was closed: read one line at a time, and flush standard \
-                 output after each answer"
+                "the program answered `hello` only after its input was closed: read one line at a time, and \
+                 flush standard output after each answer"
                     .into()
             }
         }
     };
+
     let errors = child.take_errors();
     Err((what, details(child.unread(), &errors)))
 }

@@ -38,15 +38,15 @@ thread_local! {
 }
 
 /// Makes a runtime the current one of this thread, and restores the previous one when it is dropped.
-pub(crate) struct Entered(Option<Arc<Shared>>);
+pub(crate) struct EnterGuard(Option<Arc<Shared>>);
 
-impl Entered {
+impl EnterGuard {
     pub(crate) fn new(shared: &Arc<Shared>) -> Self {
         Self(CURRENT.replace(Some(Arc::clone(shared))))
     }
 }
 
-impl Drop for Entered {
+impl Drop for EnterGuard {
     fn drop(&mut self) {
         CURRENT.set(self.0.take());
     }

@@ -1,6 +1,6 @@
 //! Owns the tasks and runs them.
 
-use crate::context::{Entered, Shared, lock};
+use crate::context::{EnterGuard, Shared, lock};
 use crate::task::{JoinHandle, Ready, Task, spawn_on};
 use core::fmt;
 use std::pin::pin;
@@ -20,7 +20,7 @@ impl Runtime {
     /// The number of polls at one point in time after which the runtime reports a livelock.
     pub const POLLS_MAX: u32 = 1_000_000;
 
-    /// Returns a runtime without tasks, at time zero. The seed decides what [`random`](crate::random) returns.
+    /// Returns an empty runtime at time zero. The seed decides what [`random`](crate::random) returns.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self { shared: Arc::new(Shared::new(seed)), slots: Vec::new(), free_slots: Vec::new() }
@@ -46,34 +46,38 @@ impl Runtime {
         lock(&self.shared.clock).next_deadline()
     }
 
-    /// Sets the clock, and wakes the tasks whose deadline has come. They do not run yet. A time in the past is ignored.
+    /// Sets the clock, and wakes the tasks whose deadline has come. They do not run yet. A time in the past
+    /// is ignored.
     pub fn advance_to(&mut self, time: Duration) {
-        core::iter::from_fn(|| lock(&self.shared.clock).next_due(time)).for_each(Waker::wake);
+        for waker in core::iter::from_fn(|| lock(&self.shared.clock).next_due(time)) {
+            waker.wake();
+        }
     }
 
     /// Runs tasks until all of them wait. The time stands still.
     ///
     /// # Panics
     ///
-    /// If a task panics: that task is dropped, and the others can run again. Also after [`Runtime::POLLS_MAX`] polls.
+    /// If a task panics: it is dropped, and others can run again. Also after [`Runtime::POLLS_MAX`] polls.
     pub fn run_until_idle(&mut self) {
-        let _entered = Entered::new(&self.shared);
+        let _entered = EnterGuard::new(&self.shared);
         let mut polls = 0;
         while self.poll_next() {
             count(&mut polls);
         }
     }
 
-    /// Runs a future and all tasks until the future is ready. When all wait, the clock jumps to the next deadline.
+    /// Runs a future and all tasks until it is ready. When all wait, the clock jumps to the next deadline.
     ///
     /// # Panics
     ///
     /// As [`Runtime::run_until_idle`] does, and if all wait and there is no deadline.
     pub fn block_on<T>(&mut self, future: impl Future<Output = T>) -> T {
-        let _entered = Entered::new(&self.shared);
+        let _entered = EnterGuard::new(&self.shared);
         let woken = Arc::new(Flag(AtomicBool::new(true)));
         let waker = Waker::from(Arc::clone(&woken));
         let mut future = pin!(future);
+
         let mut polls = 0;
         loop {
             if woken.0.swap(false, Relaxed)
@@ -81,6 +85,7 @@ impl Runtime {
             {
                 return value;
             }
+
             if self.poll_next() || woken.0.load(Relaxed) {
                 count(&mut polls);
             } else {
@@ -107,6 +112,7 @@ impl Runtime {
                 (slot, Task::new(future, slot, Arc::clone(&self.shared)))
             }
         };
+
         match task.poll() {
             Poll::Pending => self.slots[slot] = Some(task),
             Poll::Ready(()) => self.free_slots.push(slot),
@@ -135,7 +141,7 @@ impl Wake for Flag {
 impl Drop for Runtime {
     fn drop(&mut self) {
         // A destructor in a task may read the time or spawn another task.
-        let _entered = Entered::new(&self.shared);
+        let _entered = EnterGuard::new(&self.shared);
         for task in self.slots.drain(..).chain([None]) {
             drop(task);
             while self.shared.next_ready().is_some() {}

@@ -1,7 +1,7 @@
-//! A small deterministic async runtime: tasks in a fixed order, virtual time, seeded randomness, and no threads.
+//! A deterministic async runtime: tasks in a fixed order, virtual time, seeded randomness, and no threads.
 //!
-//! Tasks run only inside a call of their [`Runtime`], so a simulator can treat async code as a state machine: hand it an event,
-//! run it until it is idle, and ask for its next deadline.
+//! Tasks run only inside a call of their [`Runtime`], so a simulator can treat async code as a state machine:
+//! hand it an event, run it until it is idle, and ask for its next deadline.
 //!
 //! ```
 //! use seaworthy_runtime::{Runtime, now, random, sleep, spawn, timeout};

@@ -19,7 +19,8 @@ fn spin() -> impl Future<Output = ()> {
 
 #[test]
 fn sleeps_end_by_deadline_and_then_in_the_order_of_their_start() {
-    let (mut runtime, (log, logged)) = (Runtime::new(0), mpsc::channel());
+    let mut runtime = Runtime::new(0);
+    let (log, logged) = mpsc::channel();
     for (name, seconds) in [('a', 2), ('b', 1), ('c', 2), ('d', 0), ('e', 3)] {
         let log = log.clone();
         runtime.spawn(async move {
@@ -90,7 +91,8 @@ fn a_panic_reaches_the_caller_and_spares_other_tasks() {
 
 #[test]
 fn wakes_are_merged_and_never_reach_the_next_task_in_a_slot() {
-    let (mut runtime, (log, polls)) = (Runtime::new(0), mpsc::channel());
+    let mut runtime = Runtime::new(0);
+    let (log, polls) = mpsc::channel();
     let mut finished = runtime.spawn(poll_fn(|context| {
         context.waker().wake_by_ref();
         Poll::Ready(context.waker().clone())

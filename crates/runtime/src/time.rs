@@ -1,4 +1,4 @@
-//! Virtual time: the clock, sleeps and timeouts. A point in time is the duration since the runtime was created.
+//! Virtual time: the clock, sleeps and timeouts. A point in time is the duration since the runtime started.
 
 use crate::context::{Shared, lock, with_current};
 use core::fmt;

@@ -1,4 +1,4 @@
-//! Text for terminals: escapes untrusted text, measures and breaks lines, reads files and shows errors in them.
+//! Text for terminals: escapes untrusted text, measures and breaks lines, reads files and shows their errors.
 //!
 //! Must not depend on another crate of the workspace.
 
@@ -45,7 +45,7 @@ pub fn quoted(text: &str, ascii: bool) -> String {
     format!("\"{}\"", inert(&text.replace('\\', "\\\\").replace('"', "\\\""), ascii))
 }
 
-/// Returns the first 60 characters of a text from a file, with an ellipsis if there are more. For error messages.
+/// Returns the first 60 characters of a text from a file for an error, with an ellipsis if it has more.
 #[must_use]
 pub fn short(text: &str) -> Cow<'_, str> {
     match text.char_indices().nth(60) {
@@ -54,7 +54,8 @@ pub fn short(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Returns a moment of a run, given in nanoseconds, as all output shows it: `571.368ms`. The rest is cut off, not rounded.
+/// Returns a moment of a run, given in nanoseconds, as all output shows it: `571.368ms`. The rest is cut off,
+/// not rounded.
 #[must_use]
 pub fn time(nanos: u64) -> String {
     format!("{}.{:03}ms", nanos / 1_000_000, nanos / 1_000 % 1_000)
@@ -94,11 +95,13 @@ fn is_unruly(before: Option<char>, c: char) -> bool {
     })
 }
 
-/// Wraps phrases into lines of at most `width` columns, with as many phrases in a line as fit. Long phrases are broken between
-/// words, and long words anywhere. The second line of a phrase is indented, so that it does not look like a new phrase.
+/// Wraps phrases into lines of at most `width` columns, with as many phrases in a line as fit. Long phrases
+/// are broken between words, and long words anywhere. The second line of a phrase is indented, so that it
+/// does not look like a new phrase.
 pub fn wrap(phrases: &[String], width: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     let mut used = 0;
+
     for phrase in phrases {
         let long = self::width(phrase);
         match lines.last_mut() {
@@ -127,6 +130,7 @@ fn break_up(phrase: &str, width: usize, lines: &mut Vec<String>) -> usize {
         lines.push(full.trim_end().to_string());
         indent
     };
+
     // Whether the line holds more than its indent.
     let mut begun = false;
     for word in phrase.split(' ') {
@@ -138,6 +142,7 @@ fn break_up(phrase: &str, width: usize, lines: &mut Vec<String>) -> usize {
             line.push(' ');
             used += 1;
         }
+
         for c in word.chars() {
             if used + columns(c) > width {
                 used = next(&mut line, lines);
@@ -147,6 +152,7 @@ fn break_up(phrase: &str, width: usize, lines: &mut Vec<String>) -> usize {
         }
         begun = true;
     }
+
     lines.push(line);
     used
 }

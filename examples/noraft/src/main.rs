@@ -1,6 +1,7 @@
 //! Seaworthy's command line with the `noraft` crate in every node.
 //!
-//! noraft asks its user to finish each write before the messages that follow it, so the node declares blocking storage.
+//! noraft asks its user to finish each write before the messages that follow it, so the node declares
+//! blocking storage.
 
 use noraft::{ClusterConfig, Log, LogEntries, LogEntry, LogPosition, Message::*};
 use seaworthy::node::{Convention::*, Difference::*, EntryKind::*, Feature::*, *};
@@ -43,6 +44,7 @@ impl Node for Adapter {
             });
             commands.insert(entries.last_position(), kind);
         }
+
         let config = to_config(snapshot.as_ref().map_or(&start.configuration, |it| &it.membership));
         let raft =
             noraft::Node::restart(to_id(start.id), term.0.into(), vote.map(to_id), Log::new(config, entries));
@@ -56,6 +58,7 @@ impl Node for Adapter {
         let mut new = None;
         let leads = raft.role().is_leader();
         let applied = raft.commit_index().get();
+
         match event {
             Event::Message { message: Message(message, commands, snapshot), .. } => {
                 raft.handle_message(&message).expect("the leader's log agrees with the snapshot");
@@ -66,7 +69,10 @@ impl Node for Adapter {
             Event::Timer(Timer::Heartbeat) => _ = raft.heartbeat(),
             Event::Timer(Timer::Election) | Event::Campaign if !leads => raft.handle_election_timeout(),
             Event::Propose(_) | Event::Change(_) if !leads => host.refuse(Refusal::NotLeader { leader }),
-            Event::Propose(command) => _ = self.commands.insert(raft.propose_command(), Command(command)),
+            Event::Propose(command) => {
+                let position = raft.propose_command();
+                self.commands.insert(position, Command(command));
+            }
             Event::Change(request) => change(raft, &request).unwrap_or_else(|reason| host.refuse(reason)),
             Event::SnapshotTaken { index, data } => {
                 let (last, config) = raft.log().get_position_and_config(index.0.into()).expect("applied");
@@ -76,6 +82,7 @@ impl Node for Adapter {
             }
             _ => {}
         }
+
         new = new.filter(|new| raft.handle_snapshot_installed(end(new), to_config(&new.membership)));
         self.snapshot = new.clone().or(self.snapshot.take());
         self.act(applied, new, host);
@@ -93,13 +100,15 @@ impl Node for Adapter {
         if let Some(Snapshot { index, data, .. }) = snapshot.as_deref() {
             return InstallSnapshot { term, index: index.0, offset: 0, bytes: data.len() as u32, done: true };
         }
+
         match message {
             RequestVoteCall { last_position: at, .. } => {
                 RequestVote { term, last_index: at.index.get(), last_term: at.term.get(), transfer: false }
             }
             RequestVoteReply { vote_granted, .. } => RequestVoteResponse { term, granted: *vote_granted },
             AppendEntriesCall { commit_index, entries, .. } => {
-                let ((prev_index, prev_term), commit) = (parts(&entries.prev_position()), commit_index.get());
+                let (prev_index, prev_term) = parts(&entries.prev_position());
+                let commit = commit_index.get();
                 AppendEntries { term, prev_index, prev_term, entries: entries.len() as u32, commit }
             }
             // A reply has no verdict. It promises that the sender has stored its log up to there.
@@ -121,6 +130,7 @@ impl Adapter {
     fn act(&mut self, applied: u64, snapshot: Option<Arc<Snapshot>>, host: &mut impl Host<Message>) {
         let actions = std::mem::take(self.raft.actions_mut());
         let raft = &self.raft;
+
         let (role, timer, timeout) = match raft.role() {
             noraft::Role::Follower => (Role::Follower, Timer::Election, self.start.election_timeout()),
             noraft::Role::Candidate => (Role::Candidate, Timer::Election, self.start.election_timeout()),
@@ -132,7 +142,10 @@ impl Adapter {
         if actions.set_election_timeout {
             host.set_timer(timer, timeout);
         }
-        snapshot.iter().filter(|new| new.index.0 > applied).for_each(|new| host.install(new));
+
+        if let Some(new) = snapshot.as_ref().filter(|new| new.index.0 > applied) {
+            host.install(new);
+        }
         let compact = snapshot.as_ref().map_or(LogIndex(0), |new| new.index);
         let hard = (actions.save_current_term || actions.save_voted_for).then_some(HardState { term, vote });
         let log = actions.append_log_entries.map(|new| {
@@ -144,9 +157,11 @@ impl Adapter {
         if hard.is_some() || snapshot.is_some() || log.is_some() {
             host.persist(&Write { hard, snapshot, log, compact });
         }
+
         for index in applied.max(compact.0) + 1..=raft.commit_index().get() {
             host.apply(LogIndex(index), &self.entry(index));
         }
+
         let broadcast = raft.peers().filter_map(|to| Some((to, actions.broadcast_message.clone()?)));
         for (to, message) in broadcast.chain(actions.send_messages) {
             let entries = if let AppendEntriesCall { entries, .. } = &message { Some(entries) } else { None };
@@ -154,6 +169,7 @@ impl Adapter {
             let commands = positions.map(|(at, _)| (at, self.entry(at.index.get()).kind)).collect();
             host.send(from_id(to), Message(message, commands, None));
         }
+
         // A snapshot comes with a heartbeat, so that the follower is in the leader's term first.
         for to in actions.install_snapshots {
             let from = raft.id();

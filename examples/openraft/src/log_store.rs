@@ -15,7 +15,8 @@ const NO_NODE: u16 = u16::MAX;
 /// The durable state that a [`Write`] has no field for.
 #[derive(Default)]
 pub(crate) struct Metadata {
-    /// The last committed vote: the term and its leader. It replaces openraft's vote in that term, but not Raft's.
+    /// The last committed vote: the term and its leader. It replaces openraft's vote in that term, but not
+    /// Raft's.
     pub(crate) leader: Option<(Term, NodeId)>,
     commit: u64,
 }
@@ -58,6 +59,7 @@ impl Server {
         } else {
             Some(node).filter(|node| node.0 != NO_NODE)
         };
+
         let durable =
             self.write_durably(Write { hard: Some(HardState { term, vote: candidate }), ..Write::default() });
         self.report_role(match (node == self.id, vote.committed) {

@@ -23,7 +23,8 @@ pub(crate) enum Request {
     Transfer(TransferLeaderRequest<Types>),
 }
 
-/// openraft's responses have a meaning only together with their request. The numbers repeat the request for the checks.
+/// openraft's responses have a meaning only together with their request. The numbers repeat the request for
+/// the checks.
 #[derive(Clone, Debug)]
 pub(crate) enum Response {
     Vote(VoteResponse<Types>),
@@ -54,6 +55,7 @@ impl Request {
                 let (last_index, last_term) = position(*last_log_id);
                 MessageFacts::PreVote { term: vote.leader_id.term, last_index, last_term }
             }
+
             Self::Append(request) => {
                 let (prev_index, last_index) = span(request);
                 MessageFacts::AppendEntries {
@@ -71,6 +73,7 @@ impl Request {
                 bytes: snapshot.data.len() as u32,
                 done: true,
             },
+
             Self::Transfer(request) => {
                 MessageFacts::TimeoutNow { term: request.from_leader().leader_id.term }
             }

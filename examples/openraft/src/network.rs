@@ -1,4 +1,5 @@
-//! Both ends of openraft's RPCs. A call sends a message, and waits for the response with the same id or for its time limit.
+//! Both ends of openraft's RPCs. A call sends a message, and waits for the response with the same id or for
+//! its time limit.
 
 use crate::message::{Message, Request, Response, span};
 use crate::server::Handle;
@@ -48,7 +49,8 @@ impl Peer {
         if matches!(request, Request::PreVote(_)) && server.role == Role::Follower {
             server.report_role(Role::PreCandidate);
         }
-        let (id, (sender, response)) = (server.last_call.wrapping_add(1), oneshot::channel());
+        let id = server.last_call.wrapping_add(1);
+        let (sender, response) = oneshot::channel();
         server.last_call = id;
         server.calls.insert(id, sender);
         server.host.send(NodeId(self.target), Message::Request(id, request));
@@ -61,7 +63,8 @@ impl Peer {
         request: Request,
         option: RPCOption,
     ) -> Result<Response, Timeout<Types>> {
-        let ((_call, response), timeout) = (self.send(request), option.hard_ttl());
+        let (_call, response) = self.send(request);
+        let timeout = option.hard_ttl();
         let response = seaworthy_runtime::timeout(timeout, response).await.ok().and_then(Result::ok);
         response.ok_or_else(|| Timeout { action, id: self.server.lock().id.0, target: self.target, timeout })
     }
@@ -140,6 +143,7 @@ impl RaftNetworkV2<Types> for Peer {
 /// Hands a request to openraft. Returns the response, if there is one.
 pub(crate) async fn serve(raft: &Raft, server: &Handle, request: Request) -> Option<Response> {
     let term = request.describe().term();
+
     Some(match request {
         Request::Vote(request) => Response::Vote(raft.vote(request).await.ok()?),
         Request::PreVote(request) => Response::PreVote { term, response: raft.pre_vote(request).await.ok()? },

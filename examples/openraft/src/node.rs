@@ -1,4 +1,5 @@
-//! The `Node`: turns each event into a task or a wake-up, runs the tasks until all wait, and performs what they recorded.
+//! The `Node`: turns each event into a task or a wake-up, runs the tasks until all wait, and performs what
+//! they recorded.
 
 use crate::binding::watch;
 use crate::message::Message;
@@ -49,11 +50,13 @@ impl Node for OpenRaft {
     }
 
     fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
-        // openraft needs a monotonic clock. If the host's jumps back, the runtime's continues from where it was.
+        // openraft needs a monotonic clock. If the host's jumps back, the runtime's continues from where it
+        // was.
         let before = std::mem::replace(&mut self.clock, host.now());
         self.runtime
             .advance_to(self.runtime.now() + Duration::from_nanos(self.clock.0.saturating_sub(before.0)));
         self.runtime.run_until_idle();
+
         match event {
             Event::Message { from, message } => self.receive(from, message),
             Event::Durable(id) => self.server.lock().on_durable(id),
@@ -66,7 +69,8 @@ impl Node for OpenRaft {
             Event::Timer(Timer::Election) => {
                 self.server.lock().timers.best_log = None;
                 self.server.lock().restart_timer(false);
-                // openraft's ticks check the deadline when they are read, so elections do not pile up behind a slow disk.
+                // openraft's ticks check the deadline when they are read, so elections do not pile up behind
+                // a slow disk.
                 if !self.server.lock().is_blocked {
                     self.campaign();
                 }
@@ -80,6 +84,7 @@ impl Node for OpenRaft {
             Event::Compact { keep } => self.compact(keep),
             _ => {}
         }
+
         self.finish(host);
     }
 
@@ -110,7 +115,8 @@ impl OpenRaft {
         let before = self.server.lock().host.list.len();
         self.runtime.run_until_idle();
         let mut server = self.server.lock();
-        // A restored leader saves no vote, so only the metrics show its role. The report must precede its first action.
+        // A restored leader saves no vote, so only the metrics show its role. The report must precede its
+        // first action.
         if self.raft.is_leader() {
             server.report_role(Role::Leader);
             server.host.list[before..].rotate_right(1);
@@ -145,8 +151,13 @@ impl OpenRaft {
             self.spawn(|raft| async move { raft.trigger().snapshot().await });
             self.runtime.run_until_idle();
         }
-        self.server.lock().host.list.drain(..).for_each(|action| action.perform(host));
-        // Most deadlines are time limits that never pass. An alarm that comes too early costs less than moving it each time.
+
+        for action in self.server.lock().host.list.drain(..) {
+            action.perform(host);
+        }
+
+        // Most deadlines are time limits that never pass. An alarm that comes too early costs less than
+        // moving it each time.
         if let Some(deadline) = self.runtime.next_deadline()
             && self.alarm.is_none_or(|alarm| deadline < alarm)
         {

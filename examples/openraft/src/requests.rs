@@ -14,7 +14,7 @@ use seaworthy::node::{
 use std::sync::Arc;
 use std::time::Duration;
 
-type Written = Result<ClientWriteResponse<Types>, RaftError<Types, ClientWriteError<Types>>>;
+type WriteResult = Result<ClientWriteResponse<Types>, RaftError<Types, ClientWriteError<Types>>>;
 
 impl OpenRaft {
     pub(crate) fn campaign(&self) {
@@ -37,7 +37,8 @@ impl OpenRaft {
         self.server.lock().host.list.extend(answer);
     }
 
-    /// Leaves a committed joint configuration. openraft leaves that to the application. After a refusal, the next event retries.
+    /// Leaves a committed joint configuration. openraft leaves that to the application. After a refusal, the
+    /// next event retries.
     pub(crate) fn leave_joint(&mut self) {
         let server = self.server.lock();
         let (index, configuration) = &server.configuration;
@@ -56,8 +57,9 @@ impl OpenRaft {
 
     /// Runs a call that appends one entry. Returns the answer, unless openraft has postponed the write.
     ///
-    /// The call returns only when the entry is applied, but the host needs its answer now. So a longer log counts as acceptance.
-    fn append<F: Future<Output = Written> + Send + 'static>(
+    /// The call returns only when the entry is applied, but the host needs its answer now. So a longer log
+    /// counts as acceptance.
+    fn append<F: Future<Output = WriteResult> + Send + 'static>(
         &mut self,
         call: impl FnOnce(Arc<Raft>) -> F,
     ) -> Option<Action<Message>> {

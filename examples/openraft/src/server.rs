@@ -1,4 +1,4 @@
-//! The state that the tasks of a node share: the recording host, a copy of the disk, and what waits for an event.
+//! What the tasks of a node share: the recording host, a copy of the disk, and what waits for an event.
 
 use crate::log_store::Metadata;
 use crate::message::{Message, Response};
@@ -120,7 +120,7 @@ impl Server {
         self.disk.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.index)
     }
 
-    /// Returns the configuration in force at an index at or after the snapshot, and the index of that configuration.
+    /// Returns the configuration in force at an index at or after the snapshot, and its own index.
     pub(crate) fn configuration_at(&self, index: LogIndex) -> (LogIndex, Arc<Configuration>) {
         let covered = self.snapshot_index();
         let in_log = (covered.0 + 1..=index.0).rev().find_map(|index| match &self.entry(index)?.kind {

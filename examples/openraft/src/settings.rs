@@ -52,11 +52,13 @@ fn declaration(name: &str) -> Declaration {
         ])
 }
 
-/// Translates the options of a scenario. openraft needs heartbeat < shortest timeout < longest timeout, in whole milliseconds.
+/// Translates the options of a scenario. openraft needs heartbeat < shortest timeout < longest timeout, in
+/// whole milliseconds.
 pub(crate) fn config(settings: Settings, options: &Options) -> Config {
     let millis = |nanos: u64| nanos.div_ceil(NANOS_PER_MILLI);
     let election_timeout_min = millis(options.election_timeout_ns.0).max(2);
     let election_timeout_max = millis(options.election_timeout_ns.1).max(election_timeout_min + 1);
+
     let config = Config {
         heartbeat_interval: millis(options.heartbeat_ns).min(election_timeout_min - 1),
         election_timeout_min,

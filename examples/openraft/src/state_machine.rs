@@ -17,7 +17,7 @@ pub(crate) struct Machine {
     applying: Option<(LogIndex, oneshot::Sender<()>)>,
     /// The host's latest snapshot, until openraft asks for it.
     pub(crate) taken: Option<(LogIndex, Arc<[u8]>)>,
-    /// Whether openraft was asked for a snapshot and has not finished it. It ignores further requests meanwhile.
+    /// Whether openraft was asked for a snapshot and has not finished it. It ignores requests meanwhile.
     is_building: bool,
 }
 
@@ -82,7 +82,9 @@ impl RaftStateMachine<Types> for Handle {
                 responder.send(());
             }
         }
-        // `Node::start` cannot wait for an event, so the entries that openraft applies while it starts are only queued.
+
+        // `Node::start` cannot wait for an event, so the entries that openraft applies while it starts are
+        // only queued.
         let Some(last) = last.filter(|_| self.lock().has_started) else { return Ok(()) };
         let (sender, applied) = oneshot::channel();
         self.lock().machine.applying = Some((last, sender));

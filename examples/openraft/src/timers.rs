@@ -1,6 +1,8 @@
-//! Puts openraft's election and heartbeat deadlines on the host's timers, where scenarios and the shrinker can control them.
+//! Puts openraft's election and heartbeat deadlines on the host's timers, where scenarios and the shrinker
+//! can control them.
 //!
-//! The delays are those of `RaftCore::handle_tick_election`. With `Config::enable_tick`, openraft keeps these deadlines itself.
+//! The delays are those of `RaftCore::handle_tick_election`. With `Config::enable_tick`, openraft keeps these
+//! deadlines itself.
 
 use crate::server::Server;
 use crate::settings::NANOS_PER_MILLI;
@@ -34,11 +36,12 @@ impl Timers {
 }
 
 impl Server {
-    /// Starts the timer of the current role again. `has_lease` says that the node has just heard from its leader.
+    /// Restarts the timer of the current role. `has_lease` says that the node has just heard from its leader.
     pub(crate) fn restart_timer(&mut self, has_lease: bool) {
         if self.settings.ticks {
             return;
         }
+
         let leads = self.role == Role::Leader;
         if std::mem::replace(&mut self.timers.heartbeat_runs, leads) != leads {
             self.host.cancel_timer(if leads { Timer::Election } else { Timer::Heartbeat });
@@ -46,12 +49,14 @@ impl Server {
         if leads {
             return self.host.set_timer(Timer::Heartbeat, self.timers.heartbeat);
         }
+
         let is_behind = self.timers.best_log > Some(self.last_log_id());
         let extra = self.timers.lease_ns * (u64::from(has_lease) + 2 * u64::from(is_behind));
         let purpose = (self.disk.hard.term.0, extra);
         if self.timers.drawn.replace(purpose) == Some(purpose) && has_lease {
             return self.host.rearm_timer(Timer::Election);
         }
+
         let TimeoutRange { min_ns, max_ns } = self.timers.election;
         self.host.set_timer(Timer::Election, TimeoutRange { min_ns: min_ns + extra, max_ns: max_ns + extra });
     }

@@ -15,7 +15,8 @@ openraft::declare_raft_types!(
         R = (),
         NodeId = u16,
         Node = (),
-        // One leader per term, as in the Raft paper. openraft's default allows several, which the checks would report.
+        // One leader per term, as in the Raft paper. openraft's default allows several, which the checks
+        // would report.
         LeaderId = LeaderId<u64, u16>,
         Payload = Content,
         AsyncRuntime = Deterministic,
@@ -28,7 +29,8 @@ pub(crate) type RaftEntry = EntryOf<Types>;
 pub(crate) type RaftSnapshot = SnapshotOf<Types, Arc<Snapshot>>;
 type Membership = openraft::Membership<u16, ()>;
 
-/// The content of a log entry. A `Configuration` also says how to leave a joint configuration; a `Membership` does not.
+/// The content of a log entry. A `Configuration` also says how to leave a joint configuration; a `Membership`
+/// does not.
 #[derive(Clone, Debug)]
 pub(crate) struct Content(pub(crate) EntryKind);
 
@@ -88,7 +90,8 @@ pub(crate) fn host_entry(RaftEntry { log_id, payload }: RaftEntry) -> Option<(Lo
         .then_some((LogIndex(log_id.index), Entry { term: Term(log_id.leader_id.term), kind: payload.0 }))
 }
 
-/// Seaworthy's snapshots do not store the index of their configuration, so it counts as appended at the snapshot's last index.
+/// Seaworthy's snapshots do not store the index of their configuration, so it counts as appended at the
+/// snapshot's last index.
 pub(crate) fn raft_snapshot(snapshot: Arc<Snapshot>) -> RaftSnapshot {
     let last_log_id = Some(log_id(snapshot.index, snapshot.term));
     let last_membership = StoredMembership::new(last_log_id, membership(&snapshot.membership));

@@ -1,4 +1,4 @@
-//! Runs openraft's test suite for runtimes. A program of its own, so that the test does not compile the node again.
+//! Runs openraft's test suite for runtimes. A program of its own, so the node is not compiled again.
 
 #[path = "../src/binding/mod.rs"]
 mod binding;

@@ -82,6 +82,7 @@ fn difference(before: &Configuration, after: &Configuration) -> ChangeRequest {
     if before.is_joint() {
         return ChangeRequest::leave();
     }
+
     let part = |configuration: &Configuration, node| {
         if configuration.voters().contains(&node) {
             Change::AddVoter(node)
@@ -100,6 +101,7 @@ fn difference(before: &Configuration, after: &Configuration) -> ChangeRequest {
     if changes.is_empty() {
         changes.push(Change::AddVoter(after.voters()[0]));
     }
+
     let transition = match (after.is_joint(), after.auto_leave()) {
         (false, _) => Transition::Auto,
         (true, true) => Transition::Implicit,
@@ -108,7 +110,7 @@ fn difference(before: &Configuration, after: &Configuration) -> ChangeRequest {
     ChangeRequest { changes, transition }
 }
 
-/// Returns the context for the entry of a command. It tells an empty command from the empty entry of a new leader.
+/// Returns the context for the entry of a command. It tells an empty command from a new leader's no-op.
 pub fn context(command: &Payload) -> Vec<u8> {
     if command.as_slice().is_empty() { vec![1] } else { Vec::new() }
 }

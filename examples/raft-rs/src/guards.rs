@@ -56,6 +56,7 @@ impl RaftRs {
     pub fn admit(&mut self, message: &mut Message, now: LocalTime) -> bool {
         let Some(guards) = &mut self.guards else { return true };
         let raft = &self.raw.raft;
+
         match message.msg_type() {
             MessageType::MsgAppend | MessageType::MsgHeartbeat if message.term >= raft.term => {
                 guards.promised_at = now
@@ -90,12 +91,14 @@ impl RaftRs {
         true
     }
 
-    /// Whether a leader must neither send nor append, because its term is not durable (`sole_voter_sends_before_write`).
+    /// Whether a leader must neither send nor append, because its term is not durable
+    /// (`sole_voter_sends_before_write`).
     pub fn must_wait_for_term(&self) -> bool {
         self.guards.is_some() && self.leads() && self.unsynced.iter().any(|write| write.has_hard_state)
     }
 
-    /// Ends the lease, which another quorum confirmed. Makes a leader without a vote step down (`removed_leader_commits`).
+    /// Ends the lease, which another quorum confirmed. Makes a leader without a vote step down
+    /// (`removed_leader_commits`).
     pub fn guard_new_configuration(&mut self) {
         let Some(guards) = &mut self.guards else { return };
         guards.lease = None;
@@ -112,7 +115,8 @@ impl RaftRs {
         self.options.lease_reads && self.guards.as_ref().is_some_and(promised)
     }
 
-    /// Sends the heartbeats as a ReadIndex round that renews the lease (`lease_read_after_partition`). Returns whether it did.
+    /// Sends the heartbeats as a ReadIndex round that renews the lease (`lease_read_after_partition`).
+    /// Returns whether it did.
     pub fn renew_lease(&mut self, now: LocalTime) -> bool {
         let raft = &self.raw.raft;
         let is_possible =
@@ -130,14 +134,15 @@ impl RaftRs {
         guards.lease = guards.rounds.pop_front().map(|(_, began)| (self.raw.raft.term, began));
     }
 
-    /// Ends the lease for the rest of the term: `TimeoutNow` may arrive at any later time (`lease_read_after_transfer`).
+    /// Ends the lease for the rest of the term: `TimeoutNow` may arrive at any later time
+    /// (`lease_read_after_transfer`).
     pub fn give_up_lease(&mut self) {
         if let Some(guards) = &mut self.guards {
             guards.transferred_in = Some(self.raw.raft.term);
         }
     }
 
-    /// Whether no other leader can exist, with clocks that drift as much as the options allow (thesis §6.4.1).
+    /// Whether no other leader can exist, if clocks drift as much as the options allow (thesis §6.4.1).
     pub fn holds_lease(&self, now: LocalTime) -> bool {
         let Some(Guards { lease: Some((term, began)), transferred_in, .. }) = self.guards else {
             return false;

@@ -73,7 +73,8 @@ impl RaftRs {
 
     fn receive(&mut self, mut message: Message, host: &impl Host<Message>) {
         if self.admit(&mut message, host.now()) {
-            // An error means that the crate dropped the message: a proposal, or a response from a removed node.
+            // An error means that the crate dropped the message: a proposal, or a response from a removed
+            // node.
             _ = self.raw.step(message);
         }
     }
@@ -87,6 +88,7 @@ impl Node for RaftRs {
         let store = Store::recover(start);
         let applied = store.snapshot_index();
         let logger = slog::Logger::root(slog::Discard, slog::o!());
+
         let mut node = Self {
             raw: RawNode::new(&config(settings, start, applied), store, &logger)
                 .expect("the options are valid"),
@@ -106,6 +108,7 @@ impl Node for RaftRs {
 
     fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
         self.timers.before_event(&mut self.raw.raft, host.now());
+
         match event {
             Event::Message { message, .. } => self.receive(message, host),
             Event::Timer(Timer::Election) => {
@@ -141,6 +144,7 @@ impl Node for RaftRs {
             }
             _ => {}
         }
+
         self.update_reads(host);
         self.process_ready(host);
         self.timers.after_event(&self.raw.raft, host);

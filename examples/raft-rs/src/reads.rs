@@ -1,4 +1,4 @@
-//! Reads through `RawNode::read_index`. The crate drops a read that it cannot serve, so the adapter tracks them.
+//! Reads through `RawNode::read_index`. The crate drops reads it cannot serve, so the adapter tracks them.
 
 use crate::node::RaftRs;
 use raft::eraftpb::Message;
@@ -56,10 +56,13 @@ impl RaftRs {
 
     /// Refuses the reads of an earlier leadership, and passes on those that need not wait any more.
     pub fn update_reads(&mut self, host: &mut impl Host<Message>) {
-        let (raft, Reads { waiting, asked, leadership }) = (&self.raw.raft, &mut self.reads);
+        let raft = &self.raw.raft;
+        let Reads { waiting, asked, leadership } = &mut self.reads;
         if *leadership != (raft.term, raft.leader_id) {
             *leadership = (raft.term, raft.leader_id);
-            asked.drain(..).chain(waiting.drain(..).map(|(id, _)| id)).for_each(|id| host.refuse_read(id));
+            for id in asked.drain(..).chain(waiting.drain(..).map(|(id, _)| id)) {
+                host.refuse_read(id);
+            }
         } else if !waiting.is_empty() && raft.commit_to_current_term() {
             for (id, mode) in std::mem::take(waiting) {
                 self.read(id, mode, host);

@@ -24,12 +24,14 @@ impl RaftRs {
             let number = ready.number();
             self.report_role(host);
             self.persist(&mut ready, host);
+
             for entry in ready.take_committed_entries() {
                 host.apply(LogIndex(entry.index), &self.raw.store().convert(&entry));
             }
             for state in ready.take_read_states() {
                 self.finish_read(&state, host);
             }
+
             let mut now = ready.take_messages();
             let mut later = ready.take_persisted_messages();
             self.raw.advance_append_async(ready);
@@ -37,6 +39,7 @@ impl RaftRs {
                 later.append(&mut now);
             }
             self.send(now, host);
+
             // A `Ready` without a write of its own still waits for the earlier ones.
             if let Some(last) = self.unsynced.back_mut() {
                 last.ready = number;
@@ -46,6 +49,7 @@ impl RaftRs {
                 self.send(later, host);
             }
         }
+
         if self.raw.store().needs_snapshot.take() {
             host.request_snapshot();
         }
@@ -57,6 +61,7 @@ impl RaftRs {
         if before == self.role {
             return;
         }
+
         let term = Term(raft.term);
         let role = match raft.state {
             StateRole::Follower => Role::Follower,
@@ -64,6 +69,7 @@ impl RaftRs {
             StateRole::Candidate => Role::Candidate,
             StateRole::Leader => Role::Leader,
         };
+
         // A sole voter campaigns and wins in one call.
         if role == Role::Leader && before.1 != raft.term {
             host.report(&Report::Role { role: Role::Candidate, term });
@@ -77,6 +83,7 @@ impl RaftRs {
         let state = self.raw.raft.hard_state();
         let hard = HardState { term: Term(state.term), vote: optional_node_id(state.vote) };
         let hard = (std::mem::replace(&mut self.hard, hard) != hard).then_some(hard);
+
         let store = self.raw.mut_store();
         let snapshot = (!ready.snapshot().is_empty()).then(|| convert::snapshot(ready.snapshot()));
         if let Some(snapshot) = &snapshot {
@@ -85,12 +92,16 @@ impl RaftRs {
             self.applied = snapshot.index.0;
         }
         let log = store.append(ready.take_entries());
+
         let before = std::mem::replace(&mut self.commit, state.commit);
-        // The commit index goes with the next write. It gets one of its own only if it decides the configuration.
+        // The commit index goes with the next write. It gets one of its own only if it decides the
+        // configuration.
         if before != state.commit {
             host.set_metadata(&state.commit.to_le_bytes());
         }
-        // A crash can follow the write at once, so the report comes first, unless it covers entries of this write.
+
+        // A crash can follow the write at once, so the report comes first, unless it covers entries of this
+        // write.
         let report = Report::Committed(LogIndex(state.commit));
         let is_written = log.as_ref().is_none_or(|log| state.commit < log.first.0);
         if before != state.commit && is_written {
@@ -111,7 +122,8 @@ impl RaftRs {
 
     fn send(&mut self, messages: Vec<Message>, host: &mut impl Host<Message>) {
         for message in messages {
-            // The transport has done its part. If the snapshot is lost, the follower refuses the next entries.
+            // The transport has done its part. If the snapshot is lost, the follower refuses the next
+            // entries.
             if message.msg_type() == MessageType::MsgSnapshot {
                 self.raw.report_snapshot(message.to, SnapshotStatus::Finish);
             }

@@ -1,4 +1,4 @@
-//! Proposals, configuration changes and transfers. The crate drops what it cannot do; the host wants the reason.
+//! Proposals, configuration changes and transfers. The crate drops what it cannot do; the host asks why.
 
 use crate::convert::{self, raft_id};
 use crate::node::RaftRs;

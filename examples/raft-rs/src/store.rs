@@ -39,9 +39,11 @@ impl Store {
             configurations: vec![(0, configuration)],
             needs_snapshot: Cell::new(false),
         };
+
         for (index, entry) in (store.base.0 + 1..).zip(&durable.log) {
             if index <= covered && matches!(entry.kind, EntryKind::Change(_)) {
-                // The configuration before this entry is unknown, and so is the change. The log begins after it.
+                // The configuration before this entry is unknown, and so is the change. The log begins after
+                // it.
                 store.entries.clear();
                 store.base = (index, entry.term.0);
             } else {
@@ -110,7 +112,7 @@ impl Store {
         Arc::clone(self.snapshot.insert(Arc::new(Snapshot { index, term, membership, data })))
     }
 
-    /// Drops the entries that the snapshot covers, except for the last `keep`. Returns the new base, if there is one.
+    /// Drops the entries that the snapshot covers, except for the last `keep`. Returns the new base, if any.
     pub fn compact(&mut self, keep: u64) -> Option<LogIndex> {
         let base = self.snapshot_index().checked_sub(keep).filter(|base| *base > self.base.0)?;
         let last = self.position(base);

@@ -1,7 +1,8 @@
-//! Replaces the crate's ticks by the host's timers, so that the seed decides each timeout and scenarios can fire it.
+//! Replaces the crate's ticks by host timers, so the seed decides each timeout and scenarios can fire it.
 //!
-//! The crate counts ticks in the public field `election_elapsed`. It only asks whether the count has reached the timeout, and
-//! resets it to 0. So the adapter sets the field before each event, and restarts the timer if it finds 0 afterwards.
+//! The crate counts ticks in the public field `election_elapsed`. It only asks whether the count has reached
+//! the timeout, and resets it to 0. So the adapter sets the field before each event, and restarts the timer
+//! if it finds 0 afterwards.
 
 use crate::store::Store;
 use raft::eraftpb::Message;
@@ -33,7 +34,8 @@ impl Timers {
         }
     }
 
-    /// Tells the crate whether the shortest election timeout has passed. Until then, CheckQuorum ignores vote requests.
+    /// Tells the crate whether the shortest election timeout has passed. Until then, CheckQuorum ignores vote
+    /// requests.
     pub fn before_event(&self, raft: &mut Raft<Store>, now: LocalTime) {
         let is_recent = self.reset_at.is_some_and(|at| now.0.saturating_sub(at.0) < self.election.min_ns);
         raft.election_elapsed = if is_recent || raft.state == StateRole::Leader { 1 } else { ELECTION_TICKS };
@@ -41,7 +43,8 @@ impl Timers {
 
     /// Makes the next tick a timeout.
     pub fn expire(&mut self, raft: &mut Raft<Store>) {
-        (self.reset_at, self.has_fired) = (None, true);
+        self.reset_at = None;
+        self.has_fired = true;
         raft.election_elapsed = ELECTION_TICKS;
     }
 
@@ -52,12 +55,14 @@ impl Timers {
         if was_reset {
             self.reset_at = Some(host.now());
         }
+
         let leads = raft.state == StateRole::Leader;
         match (before.0 == StateRole::Leader, leads) {
             (false, true) => host.set_timer(Timer::Heartbeat, self.heartbeat),
             (true, false) => host.cancel_timer(Timer::Heartbeat),
             _ => {}
         }
+
         if has_fired || (was_reset && before != self.role) {
             // A leader checks its quorum, and gives up a transfer, after the shortest timeout.
             let max_ns = if leads { self.election.min_ns } else { self.election.max_ns };

@@ -1,6 +1,8 @@
-//! Reproduces each finding with the crate alone: its own `MemStorage`, real ticks, and no code of the adapter or of Seaworthy.
+//! Reproduces each finding with the crate alone: its own `MemStorage`, real ticks, and no code of the adapter
+//! or of Seaworthy.
 //!
-//! A test has the name of its scenario in `findings/`, and passes while the crate behaves in that way. Ids count from 1.
+//! A test has the name of its scenario in `findings/`, and passes while the crate behaves in that way. Ids
+//! count from 1.
 #![expect(clippy::unwrap_used, reason = "all of this is test code")]
 
 use prost::Message as _;
@@ -73,7 +75,9 @@ impl Cluster {
 
     fn tick(&mut self, count: u32) {
         for _ in 0..count {
-            self.nodes.iter_mut().for_each(|node| _ = node.tick());
+            for node in &mut self.nodes {
+                node.tick();
+            }
             self.settle();
         }
     }
@@ -105,19 +109,22 @@ impl Cluster {
         }
     }
 
-    /// Reads at node 1 after node 2 has committed index 2, delivers `late`, and asserts that the read gets index 1.
+    /// Reads at node 1 after node 2 has committed index 2, delivers `late`, and asserts that it gets index 1.
     fn assert_stale_read(&mut self, late: &[Message]) {
         assert_eq!(self.node(2).raft.raft_log.committed, 2);
         self.reads.clear();
         self.node(1).read_index("new".into());
-        late.iter().for_each(|message| self.node(1).step(message.clone()).unwrap());
+        for message in late {
+            self.node(1).step(message.clone()).unwrap();
+        }
         self.settle();
         assert_eq!(self.reads, [1]);
     }
 }
 
 fn leases(config: &mut Config) {
-    (config.check_quorum, config.read_only_option) = (true, ReadOnlyOption::LeaseBased);
+    config.check_quorum = true;
+    config.read_only_option = ReadOnlyOption::LeaseBased;
 }
 
 fn removal(node_id: u64) -> ConfChange {
@@ -163,7 +170,9 @@ fn campaign_during_snapshot_write() {
     });
     node.step(message).unwrap();
     begin_write(&mut node);
-    (0..12).for_each(|_| _ = node.tick());
+    for _ in 0..12 {
+        node.tick();
+    }
 }
 
 #[test]
@@ -201,10 +210,14 @@ fn sole_voter_sends_before_write() {
     first_life.campaign().unwrap();
     first_life.propose(Vec::new(), "lost".into()).unwrap();
     for _ in 0..2 {
-        begin_write(&mut first_life).into_iter().for_each(|message| learner.step(message).unwrap());
+        for message in begin_write(&mut first_life) {
+            learner.step(message).unwrap();
+        }
         let mut ready = learner.ready();
         learner.store().wl().append(ready.entries()).unwrap();
-        ready.take_persisted_messages().into_iter().for_each(|message| first_life.step(message).unwrap());
+        for message in ready.take_persisted_messages() {
+            first_life.step(message).unwrap();
+        }
         learner.advance(ready);
     }
     // The voter crashes before any of its writes is durable.
@@ -245,14 +258,17 @@ fn sole_voter_campaigns_during_write() {
     let node = &mut cluster.nodes[0];
     node.step(append(2, 1, vec![entry(3)])).unwrap();
     begin_write(node);
-    (0..12).for_each(|_| _ = node.tick());
+    for _ in 0..12 {
+        node.tick();
+    }
 }
 
 #[test]
 #[should_panic(expected = "term should be set when sending MsgRequestPreVoteResponse")]
 fn priority_in_term_zero() {
     Cluster::new(&[1, 2, 3], &[], |config| {
-        (config.pre_vote, config.priority) = (true, (config.id == 2).into())
+        config.pre_vote = true;
+        config.priority = (config.id == 2).into();
     });
 }
 

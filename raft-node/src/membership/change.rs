@@ -77,18 +77,22 @@ impl Configuration {
         if self.is_joint() {
             return Err(BadChange::Joint);
         }
+
         let joint = match request.transition {
             Transition::Auto => !self.differs_by_one_voter(&request.changes),
             Transition::Implicit | Transition::Explicit => true,
         };
         let auto_leave = joint && request.transition != Transition::Explicit;
-        let mut sets = Sets {
+
+        let mut sets = MemberSets {
             voters: self.voters.to_vec(),
             outgoing: if joint { self.voters.to_vec() } else { Vec::new() },
             learners: self.learners.to_vec(),
             learners_next: Vec::new(),
         };
-        request.changes.iter().for_each(|change| sets.change(*change));
+        for change in &request.changes {
+            sets.change(*change);
+        }
         sets.build(auto_leave)
     }
 
@@ -108,8 +112,10 @@ impl Configuration {
     }
 
     fn differs_by_one_voter(&self, changes: &[Change]) -> bool {
-        let mut sets = Sets { voters: self.voters.to_vec(), ..Sets::default() };
-        changes.iter().for_each(|change| sets.change(*change));
+        let mut sets = MemberSets { voters: self.voters.to_vec(), ..MemberSets::default() };
+        for change in changes {
+            sets.change(*change);
+        }
         let added = sets.voters.iter().filter(|id| !self.voters.contains(id)).count();
         let removed = self.voters.iter().filter(|id| !sets.voters.contains(id)).count();
         added + removed <= 1
@@ -118,14 +124,14 @@ impl Configuration {
 
 /// A configuration under construction.
 #[derive(Default)]
-struct Sets {
+struct MemberSets {
     voters: Vec<NodeId>,
     outgoing: Vec<NodeId>,
     learners: Vec<NodeId>,
     learners_next: Vec<NodeId>,
 }
 
-impl Sets {
+impl MemberSets {
     fn change(&mut self, change: Change) {
         let (Change::AddVoter(id) | Change::AddLearner(id) | Change::Remove(id)) = change;
         for set in [&mut self.voters, &mut self.learners, &mut self.learners_next] {

@@ -214,6 +214,7 @@ mod tests {
             (&[1, 2, 3], &[3, 4, 5], "yyn-n", Lost),
             (&[], &[], "", Pending),
         ];
+
         for (voters, outgoing, votes, expected) in rows {
             let members = joint(voters, outgoing);
             let mut tally = Tally::default();

@@ -95,6 +95,7 @@ impl Configuration {
                 return Err(BadConfiguration::NotOutgoing(*next));
             }
         }
+
         let members = self.members().count();
         if members > MEMBERS_MAX {
             return Err(BadConfiguration::TooMany(members));
@@ -215,6 +216,7 @@ impl Configuration {
                 ids.as_chunks::<2>().0.iter().map(|id| NodeId(u16::from_le_bytes(*id))).collect();
             ids.is_sorted_by(|one, next| one < next).then_some(ids)
         };
+
         let configuration = Self {
             voters: set()?,
             outgoing: set()?,
@@ -273,7 +275,8 @@ impl fmt::Display for BadConfiguration {
             Self::NotOutgoing(id) => {
                 write!(
                     f,
-                    "node {id} can only become a learner later if it is an outgoing voter and not an incoming one"
+                    "node {id} can only become a learner later if it is an outgoing voter and not an \
+                     incoming one"
                 )
             }
             Self::NoVoters => f.write_str("there is no voter"),

@@ -7,6 +7,7 @@ use super::{AppendResult, Conflict, Message};
 impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} t{}", self.kind(), self.term())?;
+
         match self {
             Self::RequestVote { last_log_index, last_log_term, forced, priority, .. } => {
                 write!(f, " last {last_log_index}/{last_log_term}")?;

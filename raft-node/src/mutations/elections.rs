@@ -12,10 +12,12 @@ use crate::types::{LogIndex, NodeId, Term};
 impl Mutation {
     #[cold]
     pub(crate) fn adopt_term(self, node: &mut RaftNode, term: Term, out: &mut Outputs) -> Option<()> {
-        (self == Self::TermNotPersistedOnStepDown).then(|| {
+        if self == Self::TermNotPersistedOnStepDown {
             node.enter_term(term, out);
             node.become_follower(None, out);
-        })
+            return Some(());
+        }
+        None
     }
 
     #[cold]
@@ -62,6 +64,7 @@ impl Mutation {
             }
             _ => return None,
         };
+
         if let Role::Candidate(candidate) = &mut node.role {
             candidate.poll = poll;
         }
@@ -115,8 +118,11 @@ impl Mutation {
         out: &mut Outputs,
     ) -> Option<()> {
         let current = node.hard_state.term;
-        (self == Self::StaleTermVotesCounted && term != current)
-            .then(|| node.on_vote_response(from, current, granted, out))
+        if self == Self::StaleTermVotesCounted && term != current {
+            node.on_vote_response(from, current, granted, out);
+            return Some(());
+        }
+        None
     }
 
     #[cold]

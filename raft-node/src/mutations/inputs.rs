@@ -33,13 +33,15 @@ impl Mutation {
                 }
                 Some(())
             }
+
             (Self::MatchIndexesNotMoved, Input::Change(request)) => {
                 let before = values(node, |_| true, |progress| progress.matched);
                 node.on_change(request, out);
                 if let Role::Leader(leader) = &mut node.role {
                     for (progress, matched) in leader.progress.iter_mut().zip(before) {
                         if progress.matched != matched {
-                            (progress.matched, progress.next) = (matched, progress.next.max(matched.next()));
+                            progress.matched = matched;
+                            progress.next = progress.next.max(matched.next());
                         }
                     }
                 }
@@ -52,6 +54,7 @@ impl Mutation {
             (Self::HandOverByNextIndex, Input::HandOver { among }) => {
                 hand_over_by_next_index(node, among, out)
             }
+
             (Self::ApplyWindowNotRefilled, Input::Applied(index)) => {
                 // With this commit index, no entry waits.
                 let commit_index = core::mem::replace(&mut node.commit_index, node.applied_index);
@@ -85,8 +88,11 @@ impl Mutation {
             }
             (Self::RepeatedVoteSentAtOnce, &Message::RequestVote { term, .. }) => {
                 let message = Message::RequestVoteResponse { term, granted: true };
-                (node.hard_state == HardState { term, vote: Some(from) })
-                    .then(|| out.push(Output::Send { to: from, message }))
+                if node.hard_state == (HardState { term, vote: Some(from) }) {
+                    out.push(Output::Send { to: from, message });
+                    return Some(());
+                }
+                None
             }
             (Self::ForcedRequestOverridesVote, &Message::RequestVote { term, forced: true, .. })
                 if term == current =>
@@ -108,18 +114,28 @@ impl Mutation {
                 Some(())
             }
             (Self::LateRefusalKeepsLeader, &Message::RequestVoteResponse { term, .. }) => {
-                (term > current && matches!(node.role, Role::Leader(_))).then(|| {
+                if term > current && matches!(node.role, Role::Leader(_)) {
                     node.enter_term(term, out);
                     node.durability.hard_state_changed();
-                })
+                    return Some(());
+                }
+                None
             }
             (Self::JointVotesPooled, &Message::RequestVoteResponse { term, granted }) => {
-                (term == current && node.members.is_joint()).then(|| pool_vote(node, from, granted, out))
+                if term == current && node.members.is_joint() {
+                    pool_vote(node, from, granted, out);
+                    return Some(());
+                }
+                None
             }
             (Self::DemotedSuccessorCampaigns, &Message::TimeoutNow { term }) => {
-                (term == current && !node.is_voter() && matches!(node.role, Role::Follower(_)))
-                    .then(|| node.become_candidate(true, out))
+                if term == current && !node.is_voter() && matches!(node.role, Role::Follower(_)) {
+                    node.become_candidate(true, out);
+                    return Some(());
+                }
+                None
             }
+
             (Self::ReadIndexCappedAtOwnLog, &Message::ReadIndexResponse { term, id, index: Some(index) }) => {
                 node.on_read_index_response(term, id, Some(index.min(node.log.last_index())), out);
                 None
@@ -139,14 +155,17 @@ impl Mutation {
                 }
                 None
             }
+
             (
                 Self::SnapshotAckMeansLatest,
                 &Message::InstallSnapshotResponse { term, round, received, done: true, .. },
             ) => {
                 let latest = node.snapshot.as_ref()?.index;
-                (term == current).then(|| {
-                    node.on_install_snapshot_response(from, (term, round), latest, received, true, out)
-                })
+                if term == current {
+                    node.on_install_snapshot_response(from, (term, round), latest, received, true, out);
+                    return Some(());
+                }
+                None
             }
             (
                 Self::SnapshotOffsetNeverRewinds,
@@ -156,13 +175,18 @@ impl Mutation {
                 let transfer = leader.progress[node.members.position(from)?].snapshot.as_ref()?;
                 (term == current && received < transfer.offset).then_some(())
             }
+
             (Self::StrangerVoteCounted, &Message::RequestVoteResponse { term, granted: true })
                 if term == current && node.members.position(from).is_none() =>
             {
                 count_stranger(node, out)
             }
             (Self::ForwardedCommandsNotLimited, Message::Forward { term, payload }) => {
-                (*term == current).then(|| admit_without_limit(node, payload, out))
+                if *term == current {
+                    admit_without_limit(node, payload, out);
+                    return Some(());
+                }
+                None
             }
             _ => None,
         }

@@ -94,8 +94,8 @@ use core::str::FromStr;
 /// Lets an injected bug replace a rule.
 ///
 /// `bug_hook!(self.commit_to(index, out))` calls the method `commit_to` of [`Mutation`] with the node and
-/// these arguments. If it returns a value, the rule returns that value; otherwise the rule continues. While no
-/// bug is chosen this costs one comparison, and without the feature `mutations` it is empty.
+/// these arguments. If it returns a value, the rule returns that value; otherwise the rule continues. While
+/// no bug is chosen this costs one comparison, and without the feature `mutations` it is empty.
 #[cfg(feature = "mutations")]
 macro_rules! bug_hook {
     ($node:ident.$rule:ident($($argument:expr),*)) => {

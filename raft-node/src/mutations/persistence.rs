@@ -58,9 +58,11 @@ fn commit_with_own_log(node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
     let mut stored = values(node, |id| configuration.is_voter(id), |progress| progress.matched);
     stored.push(node.durability.durable_index());
     let index = reached(stored, configuration.voters().len())?;
-    (index > node.commit_index && node.may_commit_by_counting(index)).then(|| {
+    if index > node.commit_index && node.may_commit_by_counting(index) {
         node.commit_to(index, out);
         node.finish_configuration_change(out);
         correctly(node, |node| node.finish_step(out));
-    })
+        return Some(());
+    }
+    None
 }

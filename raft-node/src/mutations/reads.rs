@@ -10,8 +10,11 @@ use crate::types::{LocalTime, NodeId, ReadId};
 impl Mutation {
     #[cold]
     pub(crate) fn on_read(self, node: &RaftNode, id: ReadId, out: &mut Outputs) -> Option<()> {
-        (self == Self::FollowerReadsAlone && matches!(node.role, Role::Follower(_)))
-            .then(|| out.push(Output::ReadReady { id, index: node.commit_index }))
+        if self == Self::FollowerReadsAlone && matches!(node.role, Role::Follower(_)) {
+            out.push(Output::ReadReady { id, index: node.commit_index });
+            return Some(());
+        }
+        None
     }
 
     #[cold]
@@ -22,10 +25,11 @@ impl Mutation {
         asker: Option<NodeId>,
         out: &mut Outputs,
     ) -> Option<bool> {
-        (self == Self::ReadJoinsOldRound).then(|| {
+        if self == Self::ReadJoinsOldRound {
             node.join_round(id, asker, out);
-            true
-        })
+            return Some(true);
+        }
+        None
     }
 
     #[cold]
@@ -44,6 +48,7 @@ impl Mutation {
         let configuration = node.configurations.current();
         let voters = configuration.voters();
         let rounds = |counts: &dyn Fn(NodeId) -> bool| values(node, counts, |progress| progress.round);
+
         match (self, &node.role) {
             (Self::ReadNotConfirmed, _) => Some(Some(u64::MAX)),
             (Self::SingleVoterSkipsConfirmation, _) if voters.len() == 1 => Some(Some(u64::MAX)),
@@ -75,12 +80,15 @@ impl Mutation {
         match self {
             Self::LeaseFromAnswer => {
                 let Role::Leader(leader) = &mut node.role else { return None };
-                leader.rounds.iter_mut().for_each(|(_, start)| *start = node.now);
+                for (_, start) in &mut leader.rounds {
+                    *start = node.now;
+                }
                 None
             }
             Self::LearnerRenewsLease if !configuration.is_joint() => {
                 let rounds = values(node, |_| true, |progress| progress.lease_round);
                 let confirmed = reached(rounds, configuration.voters().len())?;
+
                 let Role::Leader(leader) = &mut node.role else { return None };
                 while let Some((round, start)) = leader.rounds.front().copied()
                     && round <= confirmed

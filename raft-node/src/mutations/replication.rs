@@ -22,6 +22,7 @@ impl Mutation {
         out: &mut Outputs,
     ) -> Option<()> {
         let is_earlier = term < node.hard_state.term;
+
         match self {
             Self::EarlierTermFollowed if is_earlier => {
                 node.adopt_term(term, out);
@@ -37,10 +38,12 @@ impl Mutation {
             }
             Self::BacklogAcksUncheckedLog if term == node.hard_state.term && node.is_backlogged() => {
                 let mut round = request.round;
-                node.follow(request.from, &mut round, out).then(|| {
+                if node.follow(request.from, &mut round, out) {
                     let match_index = node.durability.durable_index();
                     node.respond(request.from, round, AppendResult::Accepted { match_index }, out);
-                })
+                    return Some(());
+                }
+                None
             }
             _ => None,
         }
@@ -48,10 +51,11 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn follow(self, node: &mut RaftNode, leader: NodeId, out: &mut Outputs) -> Option<bool> {
-        (self == Self::LeaderNotHeard).then(|| {
+        if self == Self::LeaderNotHeard {
             node.become_follower(Some(leader), out);
-            true
-        })
+            return Some(true);
+        }
+        None
     }
 
     #[cold]
@@ -84,7 +88,12 @@ impl Mutation {
             }
             _ => false,
         };
-        (accepts && prev >= node.log.base().0).then(|| node.accept_entries(&mut request.clone(), out))
+
+        if accepts && prev >= node.log.base().0 {
+            node.accept_entries(&mut request.clone(), out);
+            return Some(());
+        }
+        None
     }
 
     #[cold]
@@ -95,6 +104,7 @@ impl Mutation {
         out: &mut Outputs,
     ) -> Option<()> {
         let AppendRequest { from, round, prev: (prev, _), entries, leader_commit } = request;
+
         match self {
             Self::TruncateOnAnyAppend => {
                 node.truncate(prev.next(), out);
@@ -158,6 +168,7 @@ impl Mutation {
                 let new = entries.as_slice().iter().enumerate().skip(shared);
                 let (second, _) =
                     new.filter(|(_, entry)| matches!(entry.kind, EntryKind::Change(_))).nth(1)?;
+
                 correctly(node, |node| node.merge(prev, entries.clone(), out));
                 out.pop_if(|output| matches!(output, Output::Event(Event::Membership { .. })));
                 node.roll_back_configuration(prev.next().advanced_by(second), out);
@@ -169,7 +180,11 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn commit_to(self, node: &mut RaftNode, index: LogIndex, out: &mut Outputs) -> Option<()> {
-        (self == Self::CommitGoesBack && index < node.commit_index).then(|| node.set_commit_index(index, out))
+        if self == Self::CommitGoesBack && index < node.commit_index {
+            node.set_commit_index(index, out);
+            return Some(());
+        }
+        None
     }
 
     #[cold]
@@ -197,6 +212,7 @@ impl Mutation {
                 progress.matched = progress.matched.max(conflict.index.min(progress.next).prev());
                 None
             }
+
             (Self::FullWindowNeverFreed, Role::Leader(leader)) => {
                 let progress = &leader.progress[position];
                 let max = InFlightMax {
@@ -223,7 +239,11 @@ impl Mutation {
         out: &mut Outputs,
     ) -> Option<()> {
         let last = node.log.last_index();
-        (self == Self::OwnLogCountedEarly && stored != last).then(|| node.count_own_log(last, out))
+        if self == Self::OwnLogCountedEarly && stored != last {
+            node.count_own_log(last, out);
+            return Some(());
+        }
+        None
     }
 
     #[cold]

@@ -36,7 +36,11 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn leave(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
-        (self == Self::LeavesWithoutSuccessor).then(|| node.step_down_for(None, out))
+        if self == Self::LeavesWithoutSuccessor {
+            node.step_down_for(None, out);
+            return Some(());
+        }
+        None
     }
 
     #[cold]
@@ -47,11 +51,14 @@ impl Mutation {
     #[cold]
     pub(crate) fn on_heartbeat_timeout(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
         let longest = node.options.election_timeout_ns.1;
+
         match (self, &mut node.role) {
             (Self::ProbeWithEveryHeartbeat, Role::Leader(leader)) => {
                 let probed =
                     leader.progress.iter_mut().filter(|progress| progress.state == ProgressState::Probe);
-                probed.for_each(|progress| progress.probe_at(progress.next));
+                for progress in probed {
+                    progress.probe_at(progress.next);
+                }
                 node.broadcast(out, |progress| {
                     (progress.state == ProgressState::Probe).then_some(Content::Entries)
                 });
@@ -65,6 +72,7 @@ impl Mutation {
                 let last = node.log.last_index();
                 let lacks =
                     |progress: &Progress| progress.state == ProgressState::Replicate && progress.next <= last;
+
                 let full =
                     leader.progress.iter_mut().filter(|progress| lacks(progress) && !progress.has_room(max));
                 let mut has_freed = false;
@@ -85,8 +93,11 @@ impl Mutation {
                 let heard =
                     values(node, |id| id != node.id, |progress| node.now.since(progress.heard_at) <= longest);
                 let active = 1 + heard.into_iter().filter(|is_heard| *is_heard).count();
-                (node.options.check_quorum && active < majority(node.members.len()))
-                    .then(|| node.become_follower(None, out))
+                if node.options.check_quorum && active < majority(node.members.len()) {
+                    node.become_follower(None, out);
+                    return Some(());
+                }
+                None
             }
             _ => None,
         }

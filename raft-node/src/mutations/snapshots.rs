@@ -19,7 +19,11 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn on_compact(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
-        (self == Self::CompactedBeyondSnapshot).then(|| node.compact_when_durable(node.applied_index, out))
+        if self == Self::CompactedBeyondSnapshot {
+            node.compact_when_durable(node.applied_index, out);
+            return Some(());
+        }
+        None
     }
 
     #[cold]
@@ -27,7 +31,8 @@ impl Mutation {
         (self == Self::SnapshotNotSent).then_some(())
     }
 
-    /// Keeps the leader's wrong belief about a follower, which it would otherwise correct as if that had lost its disk.
+    /// Keeps the leader's wrong belief about a follower, which it would otherwise correct as if that had lost
+    /// its disk.
     #[cold]
     pub(crate) fn refill(self, _: &RaftNode) -> Option<()> {
         matches!(
@@ -81,13 +86,17 @@ impl Mutation {
             && let Some(incoming) = &mut node.incoming_snapshot
             && incoming.bytes.len() as u64 <= chunk.total
         {
-            (incoming.meta, incoming.total) = (Arc::clone(&chunk.meta), chunk.total);
+            incoming.meta = Arc::clone(&chunk.meta);
+            incoming.total = chunk.total;
         }
+
         let incoming = node.incoming_snapshot.as_ref();
         let same = incoming.filter(|incoming| incoming.continues_with(from, node.hard_state.term, chunk));
         let offset = same.map_or(0, |incoming| incoming.bytes.len() as u64);
-        (self == Self::PartsInAnyOrder && chunk.offset != offset)
-            .then(|| node.receive(from, Chunk { offset, ..chunk.clone() }, out))
+        if self == Self::PartsInAnyOrder && chunk.offset != offset {
+            return Some(node.receive(from, Chunk { offset, ..chunk.clone() }, out));
+        }
+        None
     }
 
     #[cold]
@@ -100,6 +109,10 @@ impl Mutation {
 
     #[cold]
     pub(crate) fn install_configuration(self, node: &mut RaftNode, out: &mut Outputs) -> Option<()> {
-        (self == Self::MembersNotInstalled).then(|| node.configuration_changed(out))
+        if self == Self::MembersNotInstalled {
+            node.configuration_changed(out);
+            return Some(());
+        }
+        None
     }
 }

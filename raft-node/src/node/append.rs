@@ -110,7 +110,8 @@ impl RaftNode {
             let match_index = prev.advanced_by(request.entries.len());
             return self.acknowledge_now(request.from, request.round, match_index, out);
         }
-        (request.prev, request.entries) = (base, core::mem::take(&mut request.entries).skip(compacted));
+        request.prev = base;
+        request.entries = core::mem::take(&mut request.entries).skip(compacted);
         self.append_if_consistent(request, out);
     }
 
@@ -178,9 +179,12 @@ impl RaftNode {
         let term = self.hard_state.term;
         let holds = self.options.lease_reads && round != FlaggedRound::NONE;
         let response = || Message::AppendEntriesResponse { term, round: round.bits(), holds, result };
-        if matches!(result, AppendResult::Accepted { match_index } if match_index > self.durability.durable_index())
-            || !self.is_term_durable()
-        {
+
+        let awaits_entries = match result {
+            AppendResult::Accepted { match_index } => match_index > self.durability.durable_index(),
+            AppendResult::Rejected { .. } => false,
+        };
+        if awaits_entries || !self.is_term_durable() {
             self.send_when_durable(to, response(), out);
         } else {
             make_room(out);

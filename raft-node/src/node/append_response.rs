@@ -5,7 +5,7 @@ use super::replicate::Content;
 use crate::log::Log;
 use crate::message::{AppendResult, Conflict, FlaggedRound, NO_ROUND};
 use crate::progress::Progress;
-use crate::role::{Doubt, Leader, Role};
+use crate::role::{Leader, Role, SuspectedLoss};
 use crate::step::Outputs;
 use crate::types::{LogIndex, NodeId, Term};
 
@@ -69,7 +69,8 @@ impl RaftNode {
         }
         progress.heard_at = self.now;
         if round > progress.round {
-            (progress.round, progress.is_stuck) = (round, false);
+            progress.round = round;
+            progress.is_stuck = false;
         }
         Some(position)
     }
@@ -87,10 +88,12 @@ impl RaftNode {
         if match_index > self.log.last_index() {
             return;
         }
+
         let Some((_, followers)) = self.replication() else { return };
         if followers[position].accepted(match_index) {
             self.advance_commit(out);
         }
+
         // A commit can change the positions of the members, and end this node's leadership.
         let Some(position) = self.members.position(from) else { return };
         let batch = if let Role::Leader(leader) = &self.role { leader.batch } else { None };
@@ -100,6 +103,7 @@ impl RaftNode {
         if batch.is_none_or(|first| progress.next < first) {
             sender.catch_up(position, progress, out);
         }
+
         self.hand_over_if_caught_up(from, out);
     }
 
@@ -112,10 +116,12 @@ impl RaftNode {
         out: &mut Outputs,
     ) {
         bug_hook!(self.on_rejected(position, conflict));
+
         let missing = if conflict.term.is_none() { conflict.index.min(prev) } else { prev };
         if self.has_lost(position, missing, round) {
             return self.refill(position, missing, out);
         }
+
         let Some((sender, followers)) = self.replication() else { return };
         let progress = &mut followers[position];
         if round < progress.retry_round {
@@ -128,6 +134,7 @@ impl RaftNode {
         if !progress.expects_rejection(prev) {
             return;
         }
+
         // If our log has the follower's term, the logs may agree up to the end of that term here. If not,
         // they disagree on all of that term (Raft §5.3, end).
         let after_term = conflict.term.and_then(|term| last_index_of(sender.log, term)).map(LogIndex::next);
@@ -135,6 +142,7 @@ impl RaftNode {
         let bytes = progress.bytes_in_flight().copied();
         progress.rejected(prev, after_term.unwrap_or(conflict.index));
         bug_hook!(self.after_rejection(position, bytes));
+
         let round = self.begin_round();
         let Some((sender, followers)) = self.replication() else { return };
         followers[position].retry_round = round;
@@ -153,7 +161,7 @@ impl RaftNode {
         let doubt = match doubt.filter(|doubt| doubt.since > progress.first_round) {
             Some(doubt) if round < doubt.since => Some(doubt),
             Some(doubt) if missing <= doubt.acknowledged => return true,
-            _ => (missing <= progress.matched).then(|| Doubt {
+            _ => (missing <= progress.matched).then(|| SuspectedLoss {
                 member: id,
                 since: leader.round + 1,
                 acknowledged: progress.matched,
@@ -163,8 +171,9 @@ impl RaftNode {
         false
     }
 
-    /// Starts over with a member that came back with a wiped or an older disk, and lacks the entry at `missing`.
-    /// Raft need not survive that, but until the member is refilled, the cluster tolerates one failure less.
+    /// Starts over with a member that came back with a wiped or an older disk, and lacks the entry at
+    /// `missing`. Raft need not survive that, but until the member is refilled, the cluster tolerates one
+    /// failure less.
     #[cold]
     fn refill(&mut self, position: usize, missing: LogIndex, out: &mut Outputs) {
         bug_hook!(self.refill());
@@ -244,6 +253,7 @@ mod tests {
             (&[2, 1, 2, 2], &[1, 2], 2, 2),
             (&[2, 1, 2, 2], &[1, 1], 2, 0),
         ];
+
         for (stored, log, term, expected) in rows {
             let voters: Vec<NodeId> = (0..).map(NodeId).take(stored.len()).collect();
             let membership = Configuration::of_voters(&voters).unwrap();
@@ -253,11 +263,13 @@ mod tests {
             let mut out = Vec::new();
             let durable = Durable { hard, log: log.collect(), ..Durable::default() };
             let mut node = RaftNode::start(config, &durable, LocalTime(0), &mut out);
+
             let mut leader = Leader::new(stored.len(), node.log.last_index(), LocalTime(0));
             for (progress, index) in leader.progress.iter_mut().zip(stored) {
                 progress.matched = LogIndex(*index);
             }
             node.role = Role::Leader(leader);
+
             node.advance_commit(&mut out);
             assert_eq!(node.commit_index, LogIndex(expected), "{stored:?} in term {term}");
         }

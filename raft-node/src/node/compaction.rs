@@ -14,20 +14,22 @@ impl RaftNode {
     /// Takes the host's snapshot of its state machine as of `index`.
     pub(crate) fn on_snapshot(&mut self, index: LogIndex, data: Arc<[u8]>, out: &mut Outputs) {
         let latest = self.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.index);
-        let (Some(term), true) = (self.log.term_at(index), index > latest && index <= self.applied_index)
-        else {
+        if index <= latest || index > self.applied_index {
             return;
-        };
+        }
+        let Some(term) = self.log.term_at(index) else { return };
         let membership = Arc::clone(self.configuration_at(index));
         // A node that has just joined may not know the configuration at that index yet.
         if membership.is_empty() {
             return;
         }
+
         let snapshot = Arc::new(Snapshot { index, term, membership, data });
         self.snapshot = Some(Arc::clone(&snapshot));
         self.incoming_snapshot.take_if(|incoming| incoming.index() <= index);
         self.durability.snapshot_taken(snapshot);
         out.push(Output::Event(Event::SnapshotTaken { index, term }));
+
         let needed = self.entries_for_followers();
         if let Role::Leader(leader) = &mut self.role {
             leader.defers_compaction = needed > self.options.snapshot_keep;

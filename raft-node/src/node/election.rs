@@ -66,12 +66,14 @@ impl RaftNode {
         bug_hook!(self.become_candidate(forced, out));
         // A leader that chooses its successor does not know the priorities.
         let priority = if forced && self.health.offer.is_some() { i64::MAX } else { self.options.priority };
+
         let term = self.hard_state.term.next();
         self.enter_term(term, out);
         self.vote_for(self.id, out);
         let candidate =
             Candidate { own_vote: self.durability.latest_write(), poll: Poll::default(), predecessor: None };
         self.set_role(Role::Candidate(candidate), out);
+
         let request = Message::RequestVote {
             term,
             last_log_index: self.log.last_index(),
@@ -188,7 +190,10 @@ impl RaftNode {
         bug_hook!(self.clock_went_back(now));
         let longest = self.options.election_timeout_ns.1;
         self.leader_heard_at = self.leader_heard_at.map(|heard_at| heard_at.min(now));
-        self.forwarded_reads.iter_mut().for_each(|(_, sent_at)| *sent_at = now.min(*sent_at));
+        for (_, sent_at) in &mut self.forwarded_reads {
+            *sent_at = now.min(*sent_at);
+        }
+
         if let Role::Leader(leader) = &mut self.role {
             leader.rounds.clear();
             leader.lease_start = None;

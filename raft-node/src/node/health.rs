@@ -8,17 +8,17 @@ use crate::types::{LocalTime, LogIndex, NodeId};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Health {
-    disk: Watch,
-    machine: Watch,
+    disk: StallDetector,
+    machine: StallDetector,
     /// Set if the leader of this term has asked for a successor.
     pub(super) offer: Option<Offer>,
 }
 
 /// How far something had come when it was first seen with work left, and when that was.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-struct Watch(Option<(u64, LocalTime)>);
+struct StallDetector(Option<(u64, LocalTime)>);
 
-impl Watch {
+impl StallDetector {
     /// Notes how far it has come, if it has work left.
     fn look(&mut self, reached: Option<u64>, now: LocalTime) {
         if self.0.map(|(before, _)| before) != reached {

@@ -104,6 +104,7 @@ impl RaftNode {
         // A lease rests on a quorum of the configuration in force.
         leader.rounds.clear();
         leader.lease_start = None;
+
         let mut progress = core::mem::take(&mut leader.progress);
         for (position, id) in before.ids().iter().enumerate() {
             if self.members.position(*id).is_none() && *id != self.id {
@@ -111,6 +112,7 @@ impl RaftNode {
             }
         }
         leader.removed.retain(|removed| self.members.position(removed.id).is_none());
+
         let keep = |id: &NodeId| {
             let new = Progress::new(last, leader.round, self.now);
             match before.position(*id) {
@@ -123,6 +125,7 @@ impl RaftNode {
             leader.progress[own].round = leader.round;
             leader.progress[own].lease_round = leader.round;
         }
+
         let is_voter = |to: NodeId| self.members.position(to).is_some_and(|to| self.members.is_voter(to));
         leader.transfer = leader.transfer.filter(|transfer| is_voter(transfer.to));
         if leader.lease_use == LeaseUse::WhileVoter && !is_voter(self.id) {

@@ -69,7 +69,7 @@ pub struct RaftNode {
     /// When the node last heard from a leader, of any term. With leases also the time of the start, because
     /// the node may have heard from a leader before it.
     pub(crate) leader_heard_at: Option<LocalTime>,
-    /// Reads of this node's host that were forwarded to the leader, oldest first, and when each was last sent.
+    /// The host's reads that were forwarded to the leader, oldest first, and when each was last sent.
     pub(crate) forwarded_reads: Vec<(ReadId, LocalTime)>,
 }
 
@@ -92,8 +92,8 @@ struct TimerChanges {
 impl RaftNode {
     /// Processes one input and appends to `out` what the host must do. Invalid input never panics.
     ///
-    /// `now` is the host's monotonic clock. The [crate documentation](crate#the-contract-of-a-step) lists what
-    /// depends on it.
+    /// `now` is the host's monotonic clock. The [crate documentation](crate#the-contract-of-a-step) lists
+    /// what depends on it.
     pub fn step(&mut self, now: LocalTime, input: Input, out: &mut Outputs) {
         self.begin_step(now);
         // The frequent inputs first, as `if`s: they predict better than a jump table.
@@ -155,6 +155,7 @@ impl RaftNode {
         if from == self.id || (self.options.check_quorum && self.ignores(message)) {
             return;
         }
+
         if let Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, round } =
             message
         {
@@ -187,6 +188,7 @@ impl RaftNode {
         if message.term() > self.hard_state.term && message.is_of_its_term() {
             self.adopt_term(message.term(), out);
         }
+
         match message {
             Message::RequestVote { term, last_log_index, last_log_term, priority, .. } => {
                 self.on_request_vote(from, term, (last_log_term, last_log_index), priority, out);
@@ -221,11 +223,13 @@ impl RaftNode {
         if !self.durability.on_persisted(id, self.hard_state.term, out) {
             return;
         }
+
         match &self.role {
             Role::Follower(_) | Role::PreCandidate(_) => self.offer_if_ready(out),
             Role::Candidate(_) => self.count_own_vote(out),
             Role::Leader(_) => self.count_own_log(self.durability.durable_index(), out),
         }
+
         let mut covered = None;
         while let Some((write, base)) = self.pending_compactions.front().copied()
             && self.durability.is_durable(write)
@@ -290,7 +294,8 @@ impl RaftNode {
     pub(crate) fn enter_term(&mut self, term: Term, out: &mut Outputs) {
         self.hard_state = HardState { term, vote: None };
         self.timers.term_changed = true;
-        (self.incoming_snapshot, self.health.offer) = (None, None);
+        self.incoming_snapshot = None;
+        self.health.offer = None;
         out.push(Output::Event(Event::Term(term)));
         self.refuse_forwarded_reads(ReadRefusal::LeaderLost, out);
     }

@@ -47,6 +47,7 @@ impl RaftNode {
         if self.is_backlogged() {
             return Err(Refusal::TooMuchUnapplied);
         }
+
         let max = self.options.uncommitted_bytes_max;
         if max > 0
             && let Role::Leader(leader) = &mut self.role

@@ -21,6 +21,7 @@ const WAITING_MAX: usize = 1024;
 impl RaftNode {
     pub(super) fn on_read(&mut self, id: ReadId, mode: ReadMode, out: &mut Outputs) {
         bug_hook!(self.on_read(id, out));
+
         match &self.role {
             Role::Leader(_) if mode == ReadMode::Lease && self.has_lease() && self.knows_commit_index() => {
                 out.push(Output::ReadReady { id, index: self.commit_index });

@@ -136,12 +136,14 @@ impl Sender<'_> {
         let Some(prev_term) = self.term_at(prev, progress) else {
             return self.begin_snapshot(position, progress, out);
         };
+
         let to = self.members.ids()[position];
         if !matches!(content, Content::Entries) {
             // Reserve first, so that the heartbeat is built in place.
             make_room(out);
             return self.append(to, (prev, prev_term), Entries::None, out);
         }
+
         let entries = self.entries_from(progress.next);
         if !entries.is_empty() {
             progress.advance(entries.len());

@@ -82,6 +82,7 @@ impl RaftNode {
         } else {
             self.receive(from, chunk, out)
         };
+
         let term = self.hard_state.term;
         let round = if is_stale { NO_ROUND } else { round.bits() };
         let response = Message::InstallSnapshotResponse { term, round, index, received, done };
@@ -111,16 +112,19 @@ impl RaftNode {
                 let total = chunk.total;
                 IncomingSnapshot { from, term, meta, total, bytes: Vec::new() }
             });
+
         let received = incoming.bytes.len() as u64;
         if received == chunk.offset && chunk.bytes.len() as u64 <= chunk.total - received {
             incoming.bytes.extend_from_slice(chunk.bytes.as_slice());
         }
+
         let received = incoming.bytes.len() as u64;
         if received < chunk.total {
             self.incoming_snapshot = Some(incoming);
             self.refuse_forwarded_reads(ReadRefusal::Behind, out);
             return (received, false);
         }
+
         self.install(&incoming.meta, incoming.bytes, out);
         (chunk.total, true)
     }
@@ -134,13 +138,17 @@ impl RaftNode {
         if committed < self.log.last_index() {
             out.push(Output::Event(Event::Truncated { from: committed.next() }));
         }
+
         let snapshot = Arc::new(Snapshot { index, term, membership, data: Arc::from(bytes) });
         self.log.reset(index, term);
         self.durability.log_replaced(Arc::clone(&snapshot), committed);
         self.pending_compactions.clear();
         // Frees the old log on the disk. A node that keeps getting snapshots takes none of its own.
         self.pending_compactions.push_back((self.durability.latest_write(), index));
-        (self.commit_index, self.applied_index, self.host_applied_index) = (index, index, index);
+
+        self.commit_index = index;
+        self.applied_index = index;
+        self.host_applied_index = index;
         out.push(Output::Event(Event::SnapshotInstalled { index, term }));
         self.snapshot = Some(Arc::clone(&snapshot));
         let configuration = Arc::clone(&snapshot.membership);
@@ -172,6 +180,7 @@ impl RaftNode {
         out: &mut Outputs,
     ) {
         let Some(position) = self.note_response(from, term, round) else { return };
+
         if done {
             self.on_accepted(from, position, index, out);
             bug_hook!(self.on_snapshot_done(from, out));
@@ -185,13 +194,15 @@ impl RaftNode {
                 // A lower count is late if it is from a round before the current chunk. If not, the follower
                 // may have lost its chunks, and gets them again with the next heartbeat.
                 if advanced || (received < transfer.offset && round + 1 >= progress.retry_round) {
-                    (transfer.offset, transfer.is_overdue) = (received, true);
+                    transfer.offset = received;
+                    transfer.is_overdue = true;
                 }
                 if advanced {
                     sender.send_chunk(position, progress, out);
                 }
             }
         }
+
         self.on_round_progress(out);
     }
 }

@@ -51,6 +51,7 @@ impl RaftNode {
     ) -> Self {
         let Config { id, membership, options } = config;
         options.assert_valid();
+
         let mut log = Log::new(durable.base, durable.log.clone());
         let mut applied_index = log.base().0;
         let mut log_to_drop = None;
@@ -62,6 +63,7 @@ impl RaftNode {
             applied_index = snapshot.index;
             out.push(Output::Install { snapshot: Arc::clone(snapshot) });
         }
+
         let configurations = configurations(durable, membership, &log);
         let members = MemberIndex::new(configurations.current());
         let mut node = Self {
@@ -86,6 +88,7 @@ impl RaftNode {
             now,
             forwarded_reads: Vec::new(),
         };
+
         if let Some(snapshot) = log_to_drop {
             // A host that writes atomically never leaves such a disk. Make it match the log in memory.
             node.durability.log_replaced(snapshot, LogIndex::ZERO);

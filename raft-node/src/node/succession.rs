@@ -7,7 +7,7 @@ use super::RaftNode;
 use super::replicate::Content;
 use crate::entry::{Entries, Entry, EntryKind};
 use crate::message::{AppendResult, FlaggedRound};
-use crate::role::{Leader, Role, Search};
+use crate::role::{Leader, Role, SuccessorSearch};
 use crate::step::{Output, Outputs, Refusal};
 use crate::types::{NodeId, Term};
 
@@ -24,7 +24,7 @@ impl RaftNode {
         let index = self.log.last_index().next();
         let deadline = self.now.after(self.options.election_timeout_ns.1);
         leader.transfer = None;
-        leader.search = Some(Box::new(Search { among, index, has_asked: false, deadline }));
+        leader.search = Some(Box::new(SuccessorSearch { among, index, has_asked: false, deadline }));
         self.append(Entries::One(Entry { term: self.hard_state.term, kind: EntryKind::Noop }), out);
         self.replicate(out);
     }
@@ -54,9 +54,11 @@ impl RaftNode {
         let Some(search) = leader.search.as_mut().filter(|search| search.index <= self.commit_index) else {
             return;
         };
-        if core::mem::replace(&mut search.has_asked, true) && !again {
+        if search.has_asked && !again {
             return;
         }
+        search.has_asked = true;
+
         let asked: Vec<usize> = search.among.iter().filter_map(|node| self.members.position(*node)).collect();
         let Some((mut sender, followers)) = self.replication() else { return };
         sender.round.set_succession();
@@ -77,6 +79,7 @@ impl RaftNode {
     ) {
         let round = flagged.number();
         let Some(position) = self.note_response(from, term, round) else { return };
+
         let is_offer = flagged.offers_to_lead();
         if let Role::Leader(leader) = &mut self.role
             && round == leader.progress[position].round
@@ -84,6 +87,7 @@ impl RaftNode {
             leader.progress[position].is_stuck = !is_offer;
         }
         self.count_response((from, position), (round, holds), result, out);
+
         if let Role::Leader(Leader { search: Some(search), .. }) = &self.role
             && let AppendResult::Accepted { match_index } = result
             && is_offer

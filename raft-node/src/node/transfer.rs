@@ -18,8 +18,11 @@ impl RaftNode {
             Ok(position) => position,
             Err(reason) => return out.push(Output::Refused { reason }),
         };
+
         let Role::Leader(leader) = &mut self.role else { return };
-        (leader.transfer, leader.search) = (Some(Transfer { to, deadline }), None);
+        leader.transfer = Some(Transfer { to, deadline });
+        leader.search = None;
+
         let Some((sender, followers)) = self.replication() else { return };
         let progress = &mut followers[position];
         match progress.state {
@@ -27,6 +30,7 @@ impl RaftNode {
             ProgressState::Replicate => sender.catch_up(position, progress, out),
             ProgressState::Snapshot => {}
         }
+
         self.hand_over_if_caught_up(to, out);
     }
 
@@ -37,9 +41,9 @@ impl RaftNode {
         if leader.transfer.is_none_or(|transfer| transfer.to != from) || self.is_leaving() {
             return;
         }
-        let (Some(position), Role::Leader(leader)) = (self.members.position(from), &mut self.role) else {
-            return;
-        };
+
+        let Some(position) = self.members.position(from) else { return };
+        let Role::Leader(leader) = &mut self.role else { return };
         let successor = &leader.progress[position];
         // With an empty log, a successor that has not answered yet would count as one without leases.
         let is_known = successor.round > 0 || !self.options.lease_reads;

@@ -131,6 +131,7 @@ impl Frame<'_> {
         head[PREFIX_BYTES + 8..PREFIX_BYTES + 16].copy_from_slice(&self.durable.to_le_bytes());
         head[PREFIX_BYTES + 16..].copy_from_slice(&self.position.to_le_bytes());
         out.extend_from_slice(&head);
+
         match self.body {
             Body::Complete(CompleteState { hard, snapshot, base, log }) => {
                 let log = (base.0.next(), log);
@@ -145,6 +146,7 @@ impl Frame<'_> {
             out[start + PREFIX_BYTES + NUMBERS_BYTES] |= HAS_METADATA;
             put_counted(out, self.metadata);
         }
+
         let len = u32::try_from(out.len() - start - PREFIX_BYTES).expect("a write is shorter than 4 GiB");
         out[start..start + 4].copy_from_slice(&len.to_le_bytes());
         // Put the length in the place of the checksum first, so that the input of the checksum is contiguous.
@@ -177,6 +179,7 @@ fn put_body(
             | flag(base.is_some(), HAS_BASE)
             | flag(log.is_some(), HAS_LOG),
     );
+
     if let Some(hard) = hard {
         put_hard(out, hard);
     }
@@ -195,7 +198,9 @@ fn put_body(
         head[..8].copy_from_slice(&first.0.to_le_bytes());
         head[8..].copy_from_slice(&count.to_le_bytes());
         out.extend_from_slice(&head);
-        entries.iter().for_each(|entry| put_entry(out, entry));
+        for entry in entries {
+            put_entry(out, entry);
+        }
     }
 }
 
@@ -231,11 +236,13 @@ impl DecodedFrame {
         let len = reader.u32()?;
         let expected = reader.u32()?;
         let body = reader.take(usize::try_from(len).ok()?)?;
+
         let mut reader = Reader(body);
         let seq = reader.u64()?;
         let durable = reader.u64()?;
         let position = reader.u64()?;
         let flags = reader.u8()?;
+
         // Recovery tries every position, and finds many plausible lengths, so the cheap checks come before
         // the checksum.
         let is_numbered = durable < seq && seq <= SEQ_MAX;
@@ -245,6 +252,7 @@ impl DecodedFrame {
         {
             return None;
         }
+
         let len = PREFIX_BYTES + body.len();
         let has = |flag: u8| flags & flag != 0;
         let frame = Self {

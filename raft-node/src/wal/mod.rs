@@ -248,15 +248,18 @@ impl Wal {
     ) {
         self.seq += 1;
         assert!(self.origin + id.0 == self.seq, "write {id} is out of order");
+
         if let Some(hard) = write.hard {
             self.hard = hard;
         }
         let snapshot = write.snapshot.as_deref().map(|snapshot| self.replace_snapshot(snapshot));
         let durable = self.durable;
+
         if write.compact != LogIndex::ZERO {
             self.rewrite(durable, base, log);
             return self.advance(sink);
         }
+
         let mut bytes = core::mem::take(&mut self.scratch);
         bytes.clear();
         bytes.reserve(FRAME_CAPACITY);
@@ -265,6 +268,7 @@ impl Wal {
         Frame { seq: self.seq, durable, position, body, metadata: &self.metadata }
             .encode(self.salt, &mut bytes);
         self.log_len += bytes.len();
+
         let frame = EncodedFrame { seq: self.seq, durable, bytes };
         if self.waiting.is_empty() && !self.is_blocked() {
             self.issue(&frame, sink);
@@ -370,6 +374,7 @@ impl Wal {
             if !matches!(step, Step::Append(_)) && !self.in_progress.is_empty() {
                 return;
             }
+
             match self.waiting.pop_front().expect("the front was just checked") {
                 Step::Append(frame) => self.issue(&frame, sink),
                 Step::Snapshot(bytes) => {

@@ -21,6 +21,7 @@ impl Mutation {
         if self == Self::LostLogStartsEmpty && log.is_empty() {
             return Wal::recover(&[], &[], &[], salt);
         }
+
         let mut found = Wal::recover(log, tail, snapshot, salt)?;
         match self {
             Self::TornEndNotCut if found.repair.cut_bytes > 0 => {
@@ -52,6 +53,7 @@ impl Mutation {
             }
             _ => {}
         }
+
         found.wal.mutation = Some(self);
         Ok(found)
     }

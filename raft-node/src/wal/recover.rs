@@ -345,6 +345,7 @@ impl State {
         if frame.base.is_some() && frame.seq != self.first {
             return Err("a complete state follows other frames");
         }
+
         if let Some(hard) = frame.hard {
             self.durable.hard = hard;
         }
@@ -363,8 +364,10 @@ impl State {
             }
             self.durable.apply(Write { log: Some(log.clone()), ..Write::default() });
         }
+
         self.metadata.clone_from(&frame.metadata);
-        (self.seq, self.end) = (frame.seq, frame.end);
+        self.seq = frame.seq;
+        self.end = frame.end;
         Ok(())
     }
 
@@ -379,6 +382,7 @@ impl State {
                 Err(corrupt(0, "the snapshot is missing, but the log needs it"))
             };
         }
+
         let (found, hard, reference) =
             snapshot::decode(bytes).map_err(|(offset, what)| corrupt(offset, what))?;
         match self.snapshot {
@@ -395,6 +399,7 @@ impl State {
         if found.index < self.durable.base.0 {
             return Err(corrupt(HEADER_BYTES, "the snapshot ends before the log begins"));
         }
+
         self.durable.snapshot = Some(Arc::new(found));
         Ok(Some(reference))
     }

@@ -356,6 +356,7 @@ impl Host {
         if message.term() > term && !is_about_next_term {
             return Some(format!("message_sanity: {message} while the durable term is {term}"));
         }
+
         match message {
             Message::RequestVote { .. } => {
                 let own = vote == Some(self.config.id) && term == message.term();

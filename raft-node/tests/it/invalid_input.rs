@@ -52,6 +52,7 @@ fn extension(rng: &mut Rng, term: u64) -> Message {
     let round = if rng.one_in(4) { number(rng) } else { rng.below(4) };
     let index = LogIndex(number(rng));
     let id = ReadId(rng.below(4));
+
     match rng.below(9) {
         0 => Message::PreVote {
             term,

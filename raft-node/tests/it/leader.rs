@@ -304,6 +304,7 @@ fn the_logs_of_figure_7_converge_to_the_leaders() {
         (&[1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3], 8),
         (&[], 6),
     ];
+
     for (log, messages) in rows {
         let mut leader = Host::leader(3, 8, &leader_log);
         let mut follower = Host::with(1, 3, 7, None, log, Options::default());
@@ -311,6 +312,7 @@ fn the_logs_of_figure_7_converge_to_the_leaders() {
         let mut count = converse(&mut leader, &mut follower, probe);
         let proposal = leader.propose("x=1");
         count += converse(&mut leader, &mut follower, proposal);
+
         assert_eq!(count, messages, "{log:?}");
         assert_eq!(follower.log(), [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8], "{log:?}");
         assert_eq!(leader.commit(), 11);

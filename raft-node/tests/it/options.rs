@@ -27,7 +27,9 @@ fn entry_bytes() -> u64 {
 /// none of them.
 fn lagging(options: Options, commands: usize) -> (Host, Vec<Output>) {
     let mut host = Host::leader_with(3, 1, &[], options);
-    (0..commands).for_each(|_| drop(host.propose("0123456789")));
+    for _ in 0..commands {
+        host.propose("0123456789");
+    }
     host.heartbeat();
     let out = host.receive(1, accepted(1, 0));
     (host, out)
@@ -122,6 +124,7 @@ fn priority_decides_between_equal_logs() {
         });
         assert_eq!(sent, Some((pre_vote, 7)));
     }
+
     let answer = |own: i64, asked: Message| {
         let mut host = Host::with(0, 3, 1, None, &[1], Options { priority: own, ..Options::default() });
         sends(&host.receive(1, asked)).remove(0)
@@ -196,7 +199,9 @@ fn while_a_leader_batches_a_response_triggers_only_entries_from_before_the_batch
 fn unanswered_heartbeats_do_not_count_as_in_flight() {
     let options = Options { in_flight_messages_max: 1, in_flight_bytes_max: 1, ..Options::default() };
     let (mut host, _) = lagging(options, 0);
-    (0..3).for_each(|_| drop(host.heartbeat()));
+    for _ in 0..3 {
+        host.heartbeat();
+    }
     assert_eq!([entry_counts(&host.propose("x"), 1), entry_counts(&host.propose("x"), 1)], [vec![1], vec![]]);
 }
 

@@ -279,7 +279,9 @@ fn a_later_request_never_reduces_a_pending_compaction() {
     for requests in requests {
         let mut host = applied(Options { snapshot_keep: 9, ..Options::default() });
         let what = format!("{requests:?}");
-        requests.into_iter().for_each(|request| drop(host.step(request)));
+        for request in requests {
+            host.step(request);
+        }
         assert_eq!(host.view().base.0, LogIndex(0), "{what}");
         host.sync();
         assert_eq!((host.view().base.0, host.disk.base.0), (LogIndex(3), LogIndex(3)), "{what}");

@@ -142,7 +142,9 @@ fn a_transfer_survives_loss_duplication_and_reordering() {
             }
             let at = rng.index(pair.network.len());
             match rng.below(6) {
-                0 => drop(pair.network.remove(at)),
+                0 => {
+                    pair.network.remove(at);
+                }
                 1 => {
                     let duplicate = pair.network[at].clone();
                     pair.network.push(duplicate);
@@ -232,11 +234,13 @@ fn chunks_of_an_earlier_leader_are_not_mixed_with_those_of_another() {
         let mut pair = Pair::new();
         pair.deliver_chunks(count);
         let late: Vec<(NodeId, Message)> = pair.network.drain(..).collect();
+
         let mut other = Host::with(1, 3, 2, None, &[1, 1, 1, 1, 1], options());
         other.receive(0, append(2, 5, 1, &[2], 6));
         other.run(Input::Snapshot { index: LogIndex(4), data: b"another state.".as_slice().into() });
         other.run(Input::Campaign);
         let mut out = other.receive(0, vote(3, true));
+
         for _ in 0..40 {
             let to_follower =
                 out.extract_if(.., |output| matches!(output, Output::Send { to: NodeId(2), .. }));
@@ -257,6 +261,7 @@ fn chunks_of_an_earlier_leader_are_not_mixed_with_those_of_another() {
                 }
             }
         }
+
         let snapshot = pair.follower.disk.snapshot.as_deref().expect("the snapshot is on the disk");
         assert_eq!(&*snapshot.data, b"another state.", "after {count} chunks");
         assert_eq!(pair.follower.view().log, other.view().log);

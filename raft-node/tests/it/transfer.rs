@@ -185,7 +185,9 @@ fn waiting_entries_are_sent_as_the_window_opens() {
     let options = Options { in_flight_messages_max: 2, entries_per_append_max: 1, ..Options::default() };
     let mut host = Host::leader_with(3, 1, &[], options);
     host.receive(1, accepted(1, 0));
-    (0..5).for_each(|_| drop(host.propose("x=1")));
+    for _ in 0..5 {
+        host.propose("x=1");
+    }
     assert_eq!(sends(&host.receive(1, accepted(1, 2))).len(), 2);
     assert_eq!(sends(&host.receive(1, accepted(1, 3))).len(), 1);
     assert_eq!(host.peer(1), (6, 3));
@@ -195,7 +197,9 @@ fn waiting_entries_are_sent_as_the_window_opens() {
 fn an_unreachable_follower_is_probed_from_its_match_index() {
     let mut host = Host::leader(3, 1, &[]);
     host.receive(1, accepted(1, 0));
-    (0..3).for_each(|_| drop(host.propose("x=1")));
+    for _ in 0..3 {
+        host.propose("x=1");
+    }
     host.run(Input::Unreachable(NodeId(1)));
     assert_eq!(host.peer(1), (1, 0));
     assert_eq!(sends(&host.heartbeat())[0], "1: AppendEntries t1 prev 0/0 +0 commit 0");

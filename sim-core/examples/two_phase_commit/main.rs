@@ -1,22 +1,23 @@
-//! Two-phase commit with presumed abort, checked with many seeds: a correct version, and one with a classic bug.
+//! Two-phase commit with presumed abort, checked with many seeds: correct, and with a classic bug.
 //!
-//! Process 0 is the coordinator, and the others are participants. A transaction commits if all participants vote yes.
-//! A participant sends its vote once the vote is durable. After a yes it is in doubt: it asks for the decision until
-//! it receives it. The coordinator makes a commit durable and then announces it. It does not write aborts to disk: if
-//! a participant asks about a transaction that the coordinator does not know, the answer is abort. This is correct
-//! because no participant learns of a commit before it is durable.
+//! Process 0 is the coordinator, and the others are participants. A transaction commits if all participants
+//! vote yes. A participant sends its vote once the vote is durable. After a yes it is in doubt: it asks for
+//! the decision until it receives it. The coordinator makes a commit durable and then announces it. It does
+//! not write aborts to disk: if a participant asks about a transaction that the coordinator does not know,
+//! the answer is abort. This is correct because no participant learns of a commit before it is durable.
 //!
 //! The bug ([`Config::announces_early`]) announces a commit before it is durable. It is visible only if the
-//! coordinator crashes between these two steps and a participant has missed the announcement. After the restart the
-//! participant asks and is told to abort, while others have committed. About one run in 70 shows it.
+//! coordinator crashes between these two steps and a participant has missed the announcement. After the
+//! restart the participant asks and is told to abort, while others have committed. About one run in 70 shows
+//! it.
 //!
 //! ```text
 //! cargo run --release -p sim-core --example two_phase_commit      both versions, seeds 0..1000
 //! … -- --buggy --seeds 0..5000                                    only the buggy version, other seeds
 //! ```
 //!
-//! You can use this example as a template: `protocol.rs` has the protocol, `oracle.rs` the invariant checks, and this
-//! file runs them with many seeds and replays the first failure.
+//! You can use this example as a template: `protocol.rs` has the protocol, `oracle.rs` the invariant checks,
+//! and this file runs them with many seeds and replays the first failure.
 
 #![expect(clippy::print_stdout, reason = "this program prints its results")]
 
@@ -54,8 +55,8 @@ fn run<W: Observer<Message, Note>>(config: Config, seed: u64, observer: W) -> Si
         Sim::new(&settings, vec![config; usize::from(processes)], seed, (Oracle::default(), observer));
     sim.boot_all();
 
-    // Transactions and faults begin within two seconds, and faults last up to 800 ms. The rest of the run has no
-    // faults.
+    // Transactions and faults begin within two seconds, and faults last up to 800 ms. The rest of the run has
+    // no faults.
     let mut workload = RandomStream::new(seed, "workload", 0);
     for number in 1..=TRANSACTIONS {
         let at = VirtualTime::ZERO.after(workload.span(Span::ZERO, Span::from_secs(2)));
@@ -105,6 +106,7 @@ fn sweep(config: Config, seeds: Range<u64>) -> Sweep {
         let sim = run(config, seed, ());
         let digest = sim.digest();
         digests.pair(seed, digest);
+
         let (oracle, ()) = sim.into_observer();
         for transaction in (1..=TRANSACTIONS).map(Transaction) {
             match oracle.outcome(transaction) {
@@ -113,12 +115,14 @@ fn sweep(config: Config, seeds: Range<u64>) -> Sweep {
                 None => sweep.undecided += 1,
             }
         }
+
         sweep.runs += 1;
         if let Some(violation) = oracle.violation {
             sweep.failed += 1;
             sweep.first_failure.get_or_insert(Failure { seed, digest, violation });
         }
     }
+
     sweep.digest = digests.value();
     sweep
 }

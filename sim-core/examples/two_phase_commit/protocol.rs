@@ -11,8 +11,8 @@ pub(crate) const TRANSACTIONS: u64 = 30;
 
 /// The only timer of a process: repeats unanswered messages.
 pub(crate) const RETRY: TimerId = TimerId(0);
-/// The only file of a process: a log of records with [`RECORD`] bytes each. The last record of a transaction is the
-/// valid one.
+/// The only file of a process: a log of records with [`RECORD`] bytes each. The last record of a transaction
+/// is the valid one.
 pub(crate) const LOG: FileId = FileId(0);
 /// The size of a record: eight bytes for the transaction, little-endian, and one for its state.
 pub(crate) const RECORD: usize = 9;
@@ -120,7 +120,7 @@ pub(crate) struct Config {
     pub(crate) announces_early: bool,
 }
 
-/// A coordinator or a participant. The log of the coordinator has only commits, and participants have no ballots.
+/// A coordinator or a participant. The coordinator logs only commits, and participants have no ballots.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub(crate) config: Config,
@@ -132,8 +132,8 @@ pub(crate) struct Node {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Entry {
     pub(crate) state: State,
-    /// The write that makes the state durable, if it is not durable yet. Until then, no other process may learn of
-    /// the state.
+    /// The write that makes the state durable, if it is not durable yet. Until then, no other process may
+    /// learn of the state.
     pub(crate) pending: Option<WriteId>,
 }
 
@@ -160,6 +160,7 @@ impl Node {
             self.ballots.remove(&transaction);
             return Self::announce(transaction, Outcome::Abort, fx);
         }
+
         ballot.yes.insert(from);
         if ballot.yes.len() == usize::from(PARTICIPANTS) {
             self.ballots.remove(&transaction);
@@ -276,7 +277,8 @@ impl Process for Node {
     const KINDS: &'static [&'static str] = &["Prepare", "Vote", "Decision", "Inquiry"];
 
     fn label(message: &Message) -> Label {
-        // Messages are numbered within their transaction, so other transactions do not affect their latency and loss.
+        // Messages are numbered within their transaction, so other transactions do not affect their latency
+        // and loss.
         Label { kind: message.body.kind(), epoch: message.transaction.0, bytes: 16 }
     }
 
@@ -292,11 +294,13 @@ impl Process for Node {
         fx: &mut Effects<'_, Self>,
     ) -> Self {
         fx.set_random_timer(RETRY, Span::from_millis(40), Span::from_millis(60), u64::from(life));
+
         let (log, torn) = disk.read(LOG).as_chunks();
         // Remove an incomplete record, so that new records start at the right position.
         if !torn.is_empty() && fx.replace(LOG, log.as_flattened()).is_err() {
             fx.stop();
         }
+
         let log = Self::recover(log);
         // Records can survive a crash although they were not durable. Now they are, so they count.
         for (transaction, entry) in &log {

@@ -1,9 +1,9 @@
 //! What a crash leaves on a disk.
 //!
-//! All operations that are not durable are undone, newest first. The survivors are redone, oldest first. Then damage
-//! such as flipped bits becomes visible.
+//! All operations that are not durable are undone, newest first. The survivors are redone, oldest first. Then
+//! damage such as flipped bits becomes visible.
 
-use super::{CrashKeeps, Damage, DamageKind, Disk, DiskFaults, Durability, Kind, Operation};
+use super::{CrashKeeps, Damage, DamageKind, Disk, DiskFaults, Durability, Operation, WriteKind};
 use crate::chance::{Chance, upper};
 use crate::latency::multiply_high;
 use crate::{CrashMode, FileId, FsyncMode, ProcessId, VirtualTime};
@@ -34,7 +34,7 @@ pub(crate) struct Crash<'a> {
 
 /// How much of an operation survives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Survives {
+pub(super) enum SurvivingPart {
     Nothing,
     All,
     /// The first bytes.
@@ -45,35 +45,38 @@ const HALF: u64 = 1 << 63;
 
 impl Crash<'_> {
     /// Decides at random how much of each operation survives.
-    pub(super) fn survivors(&self, mode: CrashMode, operations: &VecDeque<Operation>) -> Vec<Survives> {
+    pub(super) fn survivors(&self, mode: CrashMode, operations: &VecDeque<Operation>) -> Vec<SurvivingPart> {
         let at_stake = |operation: &Operation| match operation.durability {
             Durability::Volatile | Durability::Claimed => true,
             Durability::Gone | Durability::Durable => false,
         };
-        let mut survivors: Vec<Survives> = operations
+        let mut survivors: Vec<SurvivingPart> = operations
             .iter()
             .map(|operation| match operation.durability {
-                Durability::Volatile | Durability::Claimed | Durability::Gone => Survives::Nothing,
-                Durability::Durable => Survives::All,
+                Durability::Volatile | Durability::Claimed | Durability::Gone => SurvivingPart::Nothing,
+                Durability::Durable => SurvivingPart::All,
             })
             .collect();
         let stakes: Vec<usize> = (0..operations.len()).filter(|k| at_stake(&operations[*k])).collect();
+
         if let Some(kept) = self.kept {
             for (k, _) in stakes.iter().zip(0..u64::BITS).filter(|(_, bit)| kept >> bit & 1 == 1) {
-                survivors[*k] = Survives::All;
+                survivors[*k] = SurvivingPart::All;
             }
             return survivors;
         }
+
         if let Some(torn) = stakes.iter().rposition(|k| Some(operations[*k].number) == self.torn) {
             for k in &stakes[..torn] {
-                survivors[*k] = Survives::All;
+                survivors[*k] = SurvivingPart::All;
             }
             let operation = &operations[stakes[torn]];
-            if operation.kind == Kind::Append {
+            if operation.kind == WriteKind::Append {
                 survivors[stakes[torn]] = self.prefix(operation);
             }
             return survivors;
         }
+
         let mode = match self.torn {
             // The crash interrupts a sync.
             Some(_) => CrashMode { kept: CrashKeeps::Prefix, torn: true },
@@ -85,19 +88,20 @@ impl Crash<'_> {
                 let draw = self.chance.crash(self.process, self.life, 0).0;
                 let count = multiply_high(draw, stakes.len() as u64 + 1);
                 for (k, _) in stakes.iter().zip(0..count) {
-                    survivors[*k] = Survives::All;
+                    survivors[*k] = SurvivingPart::All;
                 }
             }
             CrashKeeps::Any => {
                 for k in &stakes {
                     if self.chance.crash(self.process, self.life, operations[*k].number).0 & HALF != 0 {
-                        survivors[*k] = Survives::All;
+                        survivors[*k] = SurvivingPart::All;
                     }
                 }
             }
         }
-        let last = stakes.iter().rfind(|k| survivors[**k] == Survives::All);
-        if let Some(last) = last.filter(|k| mode.torn && operations[**k].kind == Kind::Append) {
+
+        let last = stakes.iter().rfind(|k| survivors[**k] == SurvivingPart::All);
+        if let Some(last) = last.filter(|k| mode.torn && operations[**k].kind == WriteKind::Append) {
             let operation = &operations[*last];
             if self.chance.crash(self.process, self.life, operation.number).1 & HALF != 0 {
                 survivors[*last] = self.prefix(operation);
@@ -112,13 +116,13 @@ impl Crash<'_> {
     }
 
     /// Returns a random proper prefix of an append. An empty append survives as a whole.
-    fn prefix(&self, operation: &Operation) -> Survives {
+    fn prefix(&self, operation: &Operation) -> SurvivingPart {
         if operation.length == 0 {
-            return Survives::All;
+            return SurvivingPart::All;
         }
         let draw = self.chance.crash(self.process, self.life, operation.number).1 << 1;
         let length = multiply_high(draw, operation.length as u64);
-        Survives::Prefix(usize::try_from(length).expect("it is less than a length"))
+        SurvivingPart::Prefix(usize::try_from(length).expect("it is less than a length"))
     }
 }
 
@@ -137,22 +141,24 @@ impl Disk {
         Losses { writes, synced: losses.synced + more.synced, unsynced: losses.unsynced + more.unsynced }
     }
 
-    /// Undoes the operations that are not durable and redoes the survivors. Returns the number of lost operations.
+    /// Undoes the operations that are not durable and redoes the survivors. Returns how many were lost.
     fn undo_and_redo(&mut self, crash: &Crash<'_>) -> Losses {
         let mut operations = core::mem::take(&mut self.volatile);
         let survivors = crash.survivors(self.mode, &operations);
+
         // The data needed to redo each operation, newest first.
         let mut redo = Vec::new();
         for operation in operations.iter_mut().rev() {
             let file = &mut self.files[operation.file.index()];
             redo.push(match operation.kind {
-                Kind::Append => file.split_off(operation.offset),
-                Kind::Replace => {
+                WriteKind::Append => file.split_off(operation.offset),
+                WriteKind::Replace => {
                     let extra = operation.extra.take().expect("a replacement stores what it replaced");
                     core::mem::replace(file, extra.bytes)
                 }
             });
         }
+
         let mut losses = Losses::default();
         // If a replacement is lost, so is everything that was appended to it.
         let mut orphaned = vec![false; self.files.len()];
@@ -161,21 +167,22 @@ impl Disk {
         {
             let index = operation.file.index();
             let survives = match operation.kind {
-                Kind::Append if orphaned[index] => Survives::Nothing,
-                Kind::Append => survives,
-                Kind::Replace => {
-                    orphaned[index] = survives == Survives::Nothing;
+                WriteKind::Append if orphaned[index] => SurvivingPart::Nothing,
+                WriteKind::Append => survives,
+                WriteKind::Replace => {
+                    orphaned[index] = survives == SurvivingPart::Nothing;
                     survives
                 }
             };
-            if survives != Survives::All {
+            if survives != SurvivingPart::All {
                 losses.synced += u32::from(operation.durability == Durability::Claimed);
                 losses.unsynced += u32::from(operation.durability == Durability::Volatile);
             }
+
             let length = match survives {
-                Survives::Nothing => continue,
-                Survives::All => operation.length,
-                Survives::Prefix(length) => length,
+                SurvivingPart::Nothing => continue,
+                SurvivingPart::All => operation.length,
+                SurvivingPart::Prefix(length) => length,
             };
             if operation.durability != Durability::Durable {
                 let generation = self.generations[index];
@@ -183,13 +190,14 @@ impl Disk {
                     self.misdirected[index].count(generation);
                 }
             }
+
             let file = &mut self.files[index];
             match operation.kind {
-                Kind::Append => {
+                WriteKind::Append => {
                     file.resize(operation.offset, 0);
                     file.extend_from_slice(&bytes[..length]);
                 }
-                Kind::Replace => {
+                WriteKind::Replace => {
                     self.generations[index] = operation.number;
                     *file = bytes;
                 }
@@ -198,12 +206,13 @@ impl Disk {
         losses
     }
 
-    /// Applies the damage to the files. Nothing is volatile at this point, and the process has not read them yet.
+    /// Applies the damage to the files. Nothing is volatile now, and the process has not read them yet.
     pub(crate) fn apply_damage(&mut self) {
         for Damage { file, offset, what, generation } in core::mem::take(&mut self.damage) {
             if generation != self.generations[file.index()] {
                 continue;
             }
+
             let Some(file) = self.files[file.index()].get_mut(offset..) else { continue };
             match what {
                 DamageKind::Flip(bits) => {
@@ -217,7 +226,10 @@ impl Disk {
                 }
             }
         }
-        self.tree.iter_mut().for_each(|tree| tree.reload());
+
+        if let Some(tree) = &mut self.tree {
+            tree.reload();
+        }
         self.has_anomalies = false;
     }
 
@@ -232,8 +244,8 @@ impl Disk {
         copy.files
     }
 
-    /// Flips bits of one durable byte. The place and the bits are drawn at random unless they are given. `durable` is
-    /// the durable contents of the files, which must have such a byte.
+    /// Flips bits of one durable byte. The place and the bits are drawn at random unless they are given.
+    /// `durable` is the durable contents of the files, which must have such a byte.
     pub(crate) fn flip(
         &mut self,
         durable: &[Vec<u8>],
@@ -255,6 +267,7 @@ impl Disk {
                 (FileId(file), offset)
             }
         };
+
         let bits = bits.unwrap_or_else(|| 1 << (upper(draws.1) & 7));
         let offset = usize::try_from(offset).expect("it is less than a length");
         if let Some(tree) = self.tree.as_mut().filter(|tree| tree.file == file) {
@@ -267,7 +280,9 @@ impl Disk {
 
     /// Empties every file. The process must be down.
     pub(crate) fn wipe(&mut self) {
-        self.files.iter_mut().for_each(Vec::clear);
+        for file in &mut self.files {
+            file.clear();
+        }
         self.tree = None;
         self.damage.clear();
         self.has_anomalies = false;

@@ -31,6 +31,7 @@ impl Disk {
             misdirected,
             tree,
         } = self;
+
         (mode, fsync, stalled, released, operations, has_faults, faults, last_id, tree).hash(state);
         (files, volatile, generations, has_anomalies, damage, flips, misdirected, syncs.len()).hash(state);
         for Sync { id, key: _, number, outcome, notice } in syncs {

@@ -20,7 +20,7 @@ use tree::Tree;
 const APPEND_CAPACITY: usize = 2048;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Kind {
+pub(crate) enum WriteKind {
     Append,
     Replace,
 }
@@ -42,17 +42,17 @@ enum Durability {
 struct Operation {
     number: u64,
     file: FileId,
-    kind: Kind,
+    kind: WriteKind,
     durability: Durability,
     /// For an append, the position of its bytes.
     offset: usize,
     length: usize,
     /// Data that few operations have. It is boxed to keep the others small.
-    extra: Option<Box<Extra>>,
+    extra: Option<Box<SavedBytes>>,
 }
 
 #[derive(Clone, Debug, Default, Hash)]
-struct Extra {
+struct SavedBytes {
     /// For a replacement, the previous contents. For a misdirected append, its bytes.
     bytes: Vec<u8>,
     /// The position at which a misdirected append lands.
@@ -127,7 +127,7 @@ pub(crate) struct DiskFaults {
     pub(crate) fail_sync: Option<(u32, Unsynced)>,
     /// The limit on the total size of the files in bytes.
     pub(crate) capacity: Option<u64>,
-    /// The files whose next append is misdirected, with the position where it lands, or `None` for a random one.
+    /// The files whose next append is misdirected, with where it lands, or `None` for a random one.
     pub(crate) misdirect: Vec<(FileId, Option<u64>)>,
 }
 
@@ -141,8 +141,8 @@ impl DiskFaults {
 
 /// The disk of a process.
 ///
-/// Each file is one buffer with the contents that the process reads. `volatile` lists, oldest first, the operations that
-/// are not durable. Undoing them gives the durable contents, which only a crash needs.
+/// Each file is one buffer with the contents that the process reads. `volatile` lists, oldest first, the
+/// operations that are not durable. Undoing them gives the durable contents, which only a crash needs.
 #[derive(Clone, Debug)]
 pub(crate) struct Disk {
     pub(crate) quality: DiskQuality,
@@ -166,7 +166,8 @@ pub(crate) struct Disk {
     volatile: VecDeque<Operation>,
     /// The generation of each file: the number of its last durable replacement, or 0.
     generations: Vec<u64>,
-    /// Whether there is damage, or an operation that is gone or misdirected. Otherwise completing a sync is simple.
+    /// Whether there is damage, or an operation that is gone or misdirected. Otherwise completing a sync is
+    /// simple.
     has_anomalies: bool,
     damage: Vec<Damage>,
     /// The number of random bit flips so far.
@@ -174,7 +175,7 @@ pub(crate) struct Disk {
     /// Misdirected appends that reached the disk, for each file.
     misdirected: Vec<Misdirected>,
     /// A buffer left over from a replacement, to be reused by the next one.
-    spare: Option<Box<Extra>>,
+    spare: Option<Box<SavedBytes>>,
     pub(crate) tree: Option<Box<Tree>>,
 }
 
@@ -288,7 +289,7 @@ impl Disk {
         self.volatile.push_back(Operation {
             number,
             file,
-            kind: Kind::Append,
+            kind: WriteKind::Append,
             durability: Durability::Volatile,
             offset,
             length,
@@ -301,7 +302,7 @@ impl Disk {
         let append = self.volatile.back_mut().expect("the caller has just appended");
         let end = append.offset + append.length;
         let bytes = self.files[append.file.index()][append.offset..end].to_vec();
-        append.extra = Some(Box::new(Extra { bytes, landed: landed(append.offset) }));
+        append.extra = Some(Box::new(SavedBytes { bytes, landed: landed(append.offset) }));
         self.has_anomalies = true;
     }
 
@@ -314,7 +315,7 @@ impl Disk {
         self.volatile.push_back(Operation {
             number: self.operations,
             file,
-            kind: Kind::Replace,
+            kind: WriteKind::Replace,
             durability: Durability::Volatile,
             offset: 0,
             length: bytes.len(),
@@ -322,8 +323,8 @@ impl Disk {
         });
     }
 
-    /// Removes and returns the sync that the event `key` completes. There is none if a crash has removed it or the
-    /// disk is stalled.
+    /// Removes and returns the sync that the event `key` completes. There is none if a crash has removed it
+    /// or the disk is stalled.
     #[inline]
     pub(crate) fn complete(&mut self, key: Key) -> Option<Sync> {
         if self.syncs.front()?.key != key || (self.stalled && self.released == 0) {
@@ -341,7 +342,7 @@ impl Disk {
         }
         while self.volatile.front().is_some_and(|operation| operation.number < number) {
             let Some(operation) = self.volatile.pop_front() else { return };
-            if operation.kind == Kind::Replace {
+            if operation.kind == WriteKind::Replace {
                 self.generations[operation.file.index()] = operation.number;
                 self.spare = operation.extra;
             }
@@ -355,23 +356,25 @@ impl Disk {
         let mut current = generations.clone();
         for operation in volatile.iter_mut().take_while(|operation| operation.number < number) {
             let index = operation.file.index();
-            if operation.kind == Kind::Replace {
+            if operation.kind == WriteKind::Replace {
                 current[index] = operation.number;
             }
             match operation.durability {
                 Durability::Gone | Durability::Durable => continue,
                 Durability::Volatile | Durability::Claimed => operation.durability = Durability::Durable,
             }
+
             match operation.kind {
-                Kind::Append => {
+                WriteKind::Append => {
                     let bytes = operation.extra.as_deref().map_or(&[][..], |extra| &extra.bytes);
                     if operation.record_misdirection(current[index], bytes, damage) {
                         misdirected[index].count(current[index]);
                     }
                 }
-                Kind::Replace => generations[index] = operation.number,
+                WriteKind::Replace => generations[index] = operation.number,
             }
         }
+
         // A durable replacement makes everything before it irrelevant.
         volatile.retain(|operation| operation.number >= generations[operation.file.index()]);
         damage.retain(|damage| damage.generation >= generations[damage.file.index()]);
@@ -406,8 +409,8 @@ impl Disk {
 }
 
 impl Operation {
-    /// If this append is misdirected, records the damage that writing its first `bytes` does. Returns whether it did
-    /// any.
+    /// If this append is misdirected, records the damage that writing its first `bytes` does. Returns whether
+    /// it did any.
     fn record_misdirection(&self, generation: u64, bytes: &[u8], damage: &mut Vec<Damage>) -> bool {
         let Some(extra) = &self.extra else { return false };
         let damage_at =

@@ -15,8 +15,8 @@ pub struct DiskQuality {
     pub write: Latency,
     /// How long the disk then takes to make them durable. A sync takes the sum of both.
     pub sync: Latency,
-    /// The delay between the completion of a sync and the notification of the process. Syncs complete in the order in
-    /// which they were issued. If this delay varies, the notifications can arrive in another order.
+    /// The delay between the completion of a sync and the notification of the process. Syncs complete in the
+    /// order in which they were issued. If this delay varies, the notifications can arrive in another order.
     pub notice: Latency,
     /// How fast it writes. A sync also takes the time for the bytes since the sync before it.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "Bandwidth::is_unlimited"))]
@@ -52,8 +52,9 @@ pub enum CrashKeeps {
     Nothing,
     /// The oldest ones, a random number of them.
     Prefix,
-    /// Each one with a probability of one half, as if the disk wrote them in any order. If an append is lost and a
-    /// later one survives, zeros fill the gap. If a replacement is lost, so is everything that was appended to it.
+    /// Each one with a probability of one half, as if the disk wrote them in any order. If an append is lost
+    /// and a later one survives, zeros fill the gap. If a replacement is lost, so is everything that was
+    /// appended to it.
     Any,
 }
 
@@ -67,8 +68,8 @@ pub enum CrashKeeps {
 pub struct CrashMode {
     /// Which operations survive.
     pub kept: CrashKeeps,
-    /// Whether the last survivor can be torn: if it is an append, only a random part of its bytes survives in half of
-    /// the cases. A replacement is never torn.
+    /// Whether the last survivor can be torn: if it is an append, only a random part of its bytes survives in
+    /// half of the cases. A replacement is never torn.
     pub torn: bool,
 }
 
@@ -82,8 +83,8 @@ pub enum CrashPoint {
     ///
     /// - An append: all earlier operations reach the disk, and a random proper prefix of the appended bytes.
     /// - A replacement: all earlier operations reach the disk, but not the replacement.
-    /// - The issue or completion of a sync: the oldest operations reach the disk, a random number of them. The last
-    ///   of these is torn in half of the cases.
+    /// - The issue or completion of a sync: the oldest operations reach the disk, a random number of them.
+    ///   The last of these is torn in half of the cases.
     Torn,
     /// After the operation, but before the process learns of it.
     After,
@@ -93,8 +94,8 @@ pub enum CrashPoint {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum Unsynced {
-    /// It can be read until the next crash and is lost then, even if later syncs succeed. Linux behaved like this for
-    /// years ("fsyncgate", PostgreSQL, 2018).
+    /// It can be read until the next crash and is lost then, even if later syncs succeed. Linux behaved like
+    /// this for years ("fsyncgate", PostgreSQL, 2018).
     #[default]
     Gone,
     /// A later sync makes it durable.

@@ -1,4 +1,4 @@
-//! Compares the disk with a simple model that stores every operation and computes each disk image from scratch.
+//! Compares the disk with a simple model that stores every operation and computes each image from scratch.
 
 use super::{Crash, CrashKeeps, CrashMode, Disk, DiskQuality, FsyncMode, Sync, SyncOutcome, Unsynced};
 use crate::chance::Chance;
@@ -10,7 +10,7 @@ const FILES: usize = 2;
 const P: ProcessId = ProcessId(3);
 
 #[derive(Clone, Debug)]
-struct Done {
+struct ModelWrite {
     number: u64,
     file: usize,
     is_append: bool,
@@ -46,7 +46,7 @@ impl Harm {
 }
 
 #[derive(Clone, Debug)]
-struct Pending {
+struct ModelSync {
     key: Key,
     number: u64,
     outcome: SyncOutcome,
@@ -57,14 +57,14 @@ struct Pending {
 struct Model {
     time: u64,
     begin: Vec<Vec<u8>>,
-    done: Vec<Done>,
+    done: Vec<ModelWrite>,
     flips: Vec<Harm>,
-    syncs: Vec<Pending>,
+    syncs: Vec<ModelSync>,
 }
 
 impl Model {
-    /// Returns the files after the given number of bytes of each operation, with all damage, and which operations
-    /// have an effect.
+    /// Returns the files after the given number of bytes of each operation, with all damage, and which
+    /// operations have an effect.
     fn image(&self, kept: &[Option<usize>]) -> (Vec<Vec<u8>>, Vec<bool>) {
         let mut files = self.begin.clone();
         let mut seen = self.begin.clone();
@@ -72,6 +72,7 @@ impl Model {
         let mut content = [0; FILES];
         let mut lost = [false; FILES];
         let mut harms = self.flips.clone();
+
         for (k, done) in self.done.iter().enumerate() {
             let offset = seen[done.file].len();
             if done.is_append {
@@ -80,6 +81,7 @@ impl Model {
                 seen[done.file] = done.bytes.clone();
                 lost[done.file] = kept[k].is_none();
             }
+
             let Some(length) = kept[k].filter(|_| !lost[done.file]) else { continue };
             counts[k] = true;
             if done.is_append {
@@ -101,6 +103,7 @@ impl Model {
                 content[done.file] = done.number;
             }
         }
+
         // The sort is stable: the zeros at the original place come before the bytes that land elsewhere.
         harms.sort_by_key(|harm| (harm.when, harm.number));
         for harm in harms.iter().filter(|harm| harm.of == content[harm.file]) {
@@ -133,18 +136,22 @@ impl Model {
             usize::try_from(length).unwrap()
         };
         let whole = |k: usize| Some(self.done[k].bytes.len());
+
         let torn_here = stakes.iter().position(|k| Some(self.done[*k].number) == crash.torn);
         let mode = match crash.torn {
             Some(_) => CrashMode { kept: CrashKeeps::Prefix, torn: true },
             None => mode,
         };
         if let Some(index) = torn_here {
-            stakes[..index].iter().for_each(|k| kept[*k] = whole(*k));
+            for k in &stakes[..index] {
+                kept[*k] = whole(*k);
+            }
             if self.done[stakes[index]].is_append {
                 kept[stakes[index]] = Some(prefix(stakes[index]));
             }
             return kept;
         }
+
         let count = multiply_high(draw(0).0, stakes.len() as u64 + 1);
         let survivors: Vec<usize> = match mode.kept {
             CrashKeeps::Nothing => Vec::new(),
@@ -153,7 +160,10 @@ impl Model {
                 stakes.into_iter().filter(|k| draw(self.done[*k].number).0 >> 63 == 1).collect()
             }
         };
-        survivors.iter().for_each(|k| kept[*k] = whole(*k));
+        for k in &survivors {
+            kept[*k] = whole(*k);
+        }
+
         if let Some(last) = survivors.last().filter(|k| mode.torn && self.done[**k].is_append)
             && draw(self.done[*last].number).1 >> 63 == 1
         {
@@ -190,7 +200,7 @@ impl Model {
     }
 
     fn last_durable_replacement(&self, file: usize) -> u64 {
-        let is_it = |done: &&Done| done.file == file && !done.is_append && done.durable.is_some();
+        let is_it = |done: &&ModelWrite| done.file == file && !done.is_append && done.durable.is_some();
         self.done.iter().rfind(is_it).map_or(0, |done| done.number)
     }
 }
@@ -208,6 +218,7 @@ fn the_disk_agrees_with_a_simple_model() {
         let mut model = Model { begin: vec![Vec::new(); FILES], ..Model::default() };
         let mut life = 1;
         let trouble = stream.coin();
+
         for step in 0..120u32 {
             model.time += 1;
             let file = stream.index(FILES);
@@ -232,7 +243,16 @@ fn the_disk_agrees_with_a_simple_model() {
                     let claimed = false;
                     let gone = false;
                     let durable = None;
-                    model.done.push(Done { number, file, is_append, bytes, landed, claimed, gone, durable });
+                    model.done.push(ModelWrite {
+                        number,
+                        file,
+                        is_append,
+                        bytes,
+                        landed,
+                        claimed,
+                        gone,
+                        durable,
+                    });
                 }
                 2 => {
                     disk.operations += 1;
@@ -247,7 +267,7 @@ fn the_disk_agrees_with_a_simple_model() {
                     let number = disk.operations;
                     let id = disk.take_id();
                     disk.syncs.push_back(Sync { id, key, number, outcome, notice: Span::ZERO });
-                    model.syncs.push(Pending { key, number, outcome });
+                    model.syncs.push(ModelSync { key, number, outcome });
                 }
                 3 if !model.syncs.is_empty() => {
                     let sync = disk.complete(model.syncs[0].key).expect("it is the oldest");
@@ -284,12 +304,14 @@ fn the_disk_agrees_with_a_simple_model() {
                 }
                 _ => {}
             }
+
             assert_eq!(disk.files(), model.read(), "seed {seed} step {step}");
             let crash = Crash { chance: &chance, process: P, life, torn: None, kept: None };
             let durable = model.image(&model.kept(&crash, CrashMode::default())).0;
             assert_eq!(disk.durable(&crash), durable, "seed {seed} step {step}");
         }
     }
+
     assert!(crashes > 1_000 && synced > 100 && gone > 500, "{crashes} {synced} {gone}");
 }
 

@@ -11,6 +11,7 @@ impl Encode for Fault {
         let some_kind = |kind: &Option<u8>| kind.map_or(0, |k| u64::from(k) + 1);
         let matching = |from: &Option<ProcessId>, to: &Option<ProcessId>| some(from) << 32 | some(to);
         let some_file = |file: &Option<FileId>| file.map_or(0, |file| u64::from(file.0) + 1);
+
         match self {
             Self::Cut { from, to, in_flight } => digest.pair(1 | (*in_flight as u64) << 8, link(from, to)),
             Self::Restore { from, to } => digest.pair(2, link(from, to)),

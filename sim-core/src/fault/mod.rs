@@ -19,16 +19,18 @@ pub enum InFlight {
     Keep,
 }
 
-/// A fault, or the end of one. [`Simulation::inject`](crate::Simulation::inject) applies it immediately, and it lasts
-/// until it is undone.
+/// A fault, or the end of one. [`Simulation::inject`](crate::Simulation::inject) applies it immediately, and
+/// it lasts until it is undone.
 ///
 /// # What a protocol must tolerate
 ///
-/// A crash-tolerant protocol must keep its guarantees under all of these faults except six, which destroy data that
-/// the disk had reported as durable:
+/// A crash-tolerant protocol must keep its guarantees under all of these faults except six, which destroy
+/// data that the disk had reported as durable:
 ///
-/// - [`Fault::FlipBits`], [`Fault::Misdirect`] and [`Fault::LoseFile`], unless the process detects the damage itself;
-/// - [`Fault::SetHonesty`], if a crash follows ([`Record::Crashed`](crate::Record::Crashed) says how much was lost);
+/// - [`Fault::FlipBits`], [`Fault::Misdirect`] and [`Fault::LoseFile`], unless the process detects the damage
+///   itself;
+/// - [`Fault::SetHonesty`], if a crash follows ([`Record::Crashed`](crate::Record::Crashed) says how much was
+///   lost);
 /// - [`Fault::WipeDisk`];
 /// - [`Fault::FailSync`], if the process continues after it.
 ///
@@ -37,8 +39,8 @@ pub enum InFlight {
 ///
 /// # Cut links
 ///
-/// A link carries messages if neither of its ends is isolated, it is not cut itself, and no partition separates its
-/// ends. Each of these is undone separately, or all of them by [`Fault::Heal`].
+/// A link carries messages if neither of its ends is isolated, it is not cut itself, and no partition
+/// separates its ends. Each of these is undone separately, or all of them by [`Fault::Heal`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum Fault {
@@ -65,23 +67,23 @@ pub enum Fault {
         /// What happens to the messages in flight.
         in_flight: InFlight,
     },
-    /// Undoes a process's [`Fault::Isolate`] and [`Fault::DropAfter`], and every [`Fault::Cut`] of a link from or to
-    /// it.
+    /// Undoes a process's [`Fault::Isolate`] and [`Fault::DropAfter`], and every [`Fault::Cut`] of a link
+    /// from or to it.
     Reconnect {
         /// The process.
         process: ProcessId,
     },
-    /// Divides the processes into groups, and cuts the links between groups. Processes that are not named form
-    /// another group. [Bystanders](crate::Settings::bystanders) that are not named stay connected to all groups.
-    /// Replaces an earlier partition.
+    /// Divides the processes into groups, and cuts the links between groups. Processes that are not named
+    /// form another group. [Bystanders](crate::Settings::bystanders) that are not named stay connected to all
+    /// groups. Replaces an earlier partition.
     Partition {
         /// The groups. No process can be in two of them.
         groups: Vec<Vec<ProcessId>>,
         /// What happens to the messages in flight between groups.
         in_flight: InFlight,
     },
-    /// Undoes every cut, isolation, partition, [`Fault::DropAfter`] and [`Fault::Clog`], and releases all held
-    /// messages. Crashed and paused processes, the quality of links, disks and clocks stay as they are.
+    /// Undoes every cut, isolation, partition, [`Fault::DropAfter`] and [`Fault::Clog`], and releases all
+    /// held messages. Crashed and paused processes, the quality of links, disks and clocks stay as they are.
     Heal,
     /// Holds back the messages sent over a link from now on, until [`Fault::Release`].
     Hold {
@@ -99,8 +101,8 @@ pub enum Fault {
         /// The receiver.
         to: ProcessId,
     },
-    /// Delivers one held message immediately and undamaged, even if the link is cut, clogged or lossy: the oldest
-    /// one, or the oldest of a kind.
+    /// Delivers one held message immediately and undamaged, even if the link is cut, clogged or lossy: the
+    /// oldest one, or the oldest of a kind.
     DeliverOne {
         /// The sender.
         from: ProcessId,
@@ -116,8 +118,8 @@ pub enum Fault {
         /// Whether to deliver a copy and keep holding the message. A message can have at most 256 copies.
         copy: bool,
     },
-    /// Drops all matching messages that are in flight or held. Messages that wait for a paused receiver have arrived,
-    /// so they are not dropped.
+    /// Drops all matching messages that are in flight or held. Messages that wait for a paused receiver have
+    /// arrived, so they are not dropped.
     DropPending {
         /// Only messages from this process.
         from: Option<ProcessId>,
@@ -126,8 +128,8 @@ pub enum Fault {
         /// Only messages of this kind, an index into [`Process::KINDS`](crate::Process::KINDS).
         kind: Option<u8>,
     },
-    /// Delivers all matching held messages, like [`Fault::DeliverOne`]: the oldest first, and before any other event
-    /// that is due now. There may be none.
+    /// Delivers all matching held messages, like [`Fault::DeliverOne`]: the oldest first, and before any
+    /// other event that is due now. There may be none.
     DeliverAll {
         /// Only messages from this process.
         from: Option<ProcessId>,
@@ -136,9 +138,9 @@ pub enum Fault {
         /// Only messages of this kind, an index into [`Process::KINDS`](crate::Process::KINDS).
         kind: Option<u8>,
     },
-    /// Duplicates all matching messages that are in flight or held. The copy of a message in flight gets its own
-    /// latency from now on. The copy of a held message is held behind all others on its link. A message can have at
-    /// most 256 copies.
+    /// Duplicates all matching messages that are in flight or held. The copy of a message in flight gets its
+    /// own latency from now on. The copy of a held message is held behind all others on its link. A message
+    /// can have at most 256 copies.
     DuplicatePending {
         /// Only messages from this process.
         from: Option<ProcessId>,
@@ -147,8 +149,8 @@ pub enum Fault {
         /// Only messages of this kind, an index into [`Process::KINDS`](crate::Process::KINDS).
         kind: Option<u8>,
     },
-    /// Holds all matching messages that are in flight, but not their links: later messages overtake them, also on a
-    /// `fifo` link.
+    /// Holds all matching messages that are in flight, but not their links: later messages overtake them,
+    /// also on a `fifo` link.
     HoldPending {
         /// Only messages from this process.
         from: Option<ProcessId>,
@@ -157,8 +159,8 @@ pub enum Fault {
         /// Only messages of this kind, an index into [`Process::KINDS`](crate::Process::KINDS).
         kind: Option<u8>,
     },
-    /// Shuffles matching messages: those in flight exchange their times of arrival, also across links, and those held
-    /// on a link exchange their places in its queue. Messages on a `fifo` link keep their order.
+    /// Shuffles matching messages: those in flight exchange their times of arrival, also across links, and
+    /// those held on a link exchange their places in its queue. Messages on a `fifo` link keep their order.
     Shuffle {
         /// Only messages from this process.
         from: Option<ProcessId>,
@@ -167,9 +169,9 @@ pub enum Fault {
         /// Only messages of this kind, an index into [`Process::KINDS`](crate::Process::KINDS).
         kind: Option<u8>,
     },
-    /// Drops every message that a process sends after its next `count` messages, until [`Fault::StopDropping`],
-    /// [`Fault::Reconnect`] or [`Fault::Heal`]. A crash does not end it. Messages that a cut link drops count too.
-    /// Replaces an earlier limit.
+    /// Drops every message that a process sends after its next `count` messages, until
+    /// [`Fault::StopDropping`], [`Fault::Reconnect`] or [`Fault::Heal`]. A crash does not end it. Messages
+    /// that a cut link drops count too. Replaces an earlier limit.
     DropAfter {
         /// The sender.
         process: ProcessId,
@@ -199,8 +201,8 @@ pub enum Fault {
         /// The new properties.
         quality: LinkQuality,
     },
-    /// Crashes a process. It loses its memory, and of the data that is not durable what its disk's [`CrashMode`]
-    /// says.
+    /// Crashes a process. It loses its memory, and of the data that is not durable what its disk's
+    /// [`CrashMode`] says.
     Crash {
         /// The process.
         process: ProcessId,
@@ -237,8 +239,8 @@ pub enum Fault {
         /// The process that the disk belongs to.
         process: ProcessId,
     },
-    /// Completes the oldest sync of a stalled disk now, even before it is due. If you inject this several times at
-    /// once, it completes as many syncs.
+    /// Completes the oldest sync of a stalled disk now, even before it is due. If you inject this several
+    /// times at once, it completes as many syncs.
     CompleteSync {
         /// The process that the disk belongs to.
         process: ProcessId,
@@ -250,8 +252,8 @@ pub enum Fault {
         /// Which one, from 1. With 0, none will fail.
         nth: u32,
     },
-    /// Makes one of the next syncs fail, at the time at which it would have completed. Replaces an earlier fault of
-    /// this kind.
+    /// Makes one of the next syncs fail, at the time at which it would have completed. Replaces an earlier
+    /// fault of this kind.
     FailSync {
         /// The process that the disk belongs to.
         process: ProcessId,
@@ -278,9 +280,9 @@ pub enum Fault {
         /// The bits to flip, at least one, or `None` for a random one.
         bits: Option<u8>,
     },
-    /// Writes the next append to a file to the wrong place on the disk: the appended bytes are zeros, and older bytes
-    /// are overwritten, at most up to the end of the file. The process sees the damage when it next boots. Replaces
-    /// an earlier fault of this kind for the same file.
+    /// Writes the next append to a file to the wrong place on the disk: the appended bytes are zeros, and
+    /// older bytes are overwritten, at most up to the end of the file. The process sees the damage when it
+    /// next boots. Replaces an earlier fault of this kind for the same file.
     Misdirect {
         /// The process that the disk belongs to.
         process: ProcessId,
@@ -289,8 +291,8 @@ pub enum Fault {
         /// The position where the bytes land, or `None` for a random one among the older bytes of the file.
         offset: Option<u64>,
     },
-    /// Makes a disk lie about the syncs issued from now on, or stops it. The next honest sync also makes durable what
-    /// the disk lied about.
+    /// Makes a disk lie about the syncs issued from now on, or stops it. The next honest sync also makes
+    /// durable what the disk lied about.
     SetHonesty {
         /// The process that the disk belongs to.
         process: ProcessId,
@@ -309,8 +311,8 @@ pub enum Fault {
         /// The new mode.
         mode: CrashMode,
     },
-    /// Crashes a process exactly at one of its storage operations. Anything that the process does after it in the
-    /// same handler has no effect. Replaces an earlier crash point. Any crash of the process removes it.
+    /// Crashes a process exactly at one of its storage operations. Anything that the process does after it in
+    /// the same handler has no effect. Replaces an earlier crash point. Any crash of the process removes it.
     CrashAt {
         /// The process.
         process: ProcessId,
@@ -328,8 +330,8 @@ pub enum Fault {
         /// The moment within the operation.
         when: CrashPoint,
     },
-    /// Removes the crash point that [`Fault::CrashAt`] or [`Fault::CrashAtComing`] set, if the process has not
-    /// reached it.
+    /// Removes the crash point that [`Fault::CrashAt`] or [`Fault::CrashAtComing`] set, if the process has
+    /// not reached it.
     DisarmCrash {
         /// The process.
         process: ProcessId,
@@ -347,8 +349,8 @@ pub enum Fault {
         /// The change.
         clock: ClockChange,
     },
-    /// Sends the messages of a link to another process, as if that one had taken over the receiver's address. Records show
-    /// where they go. Lasts until [`Fault::Heal`], and replaces an earlier redirect of the link.
+    /// Sends the messages of a link to another process, as if that one had taken over the receiver's address.
+    /// Records show where they go. Lasts until [`Fault::Heal`], and replaces an earlier redirect of the link.
     Redirect {
         /// The sender.
         from: ProcessId,
@@ -359,14 +361,14 @@ pub enum Fault {
         /// The process that gets them.
         receiver: ProcessId,
     },
-    /// Fixes which operations survive the crash at the crash point that is set, although they are not durable.
+    /// Fixes which operations survive the crash at the armed crash point, although they are not durable.
     KeepAtCrash {
         /// The process.
         process: ProcessId,
         /// One bit for each such operation, the oldest in the lowest.
         kept: u64,
     },
-    /// Makes one of the next [reads](crate::Effects::begin_read) fail. Replaces an earlier fault of this kind.
+    /// Makes one of the next [reads](crate::Effects::begin_read) fail. Replaces an earlier such fault.
     FailRead {
         /// The process that the disk belongs to.
         process: ProcessId,

@@ -1,6 +1,7 @@
 //! Makes the location of a panic independent of the machine, and of the way in which Cargo got the sources.
 //!
-//! Cargo gives the compiler relative paths only for the workspace that it builds. Must not read files or the environment.
+//! Cargo gives the compiler relative paths only for the workspace that it builds. Must not read files or the
+//! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
 const PACKAGES: [(&str, &str); 14] = [

@@ -1,7 +1,7 @@
 //! Catching panics of a process, with their message and location.
 //!
-//! If panics abort (as on wasm without unwinding), they cannot be caught and end the program. The previous panic hook
-//! still runs then.
+//! If panics abort (as on wasm without unwinding), they cannot be caught and end the program. The previous
+//! panic hook still runs then.
 
 mod death;
 mod location;
@@ -28,8 +28,8 @@ pub struct PanicReport {
 }
 
 thread_local! {
-    /// Whether this thread is inside [`catch`]. If so, the panic hook stores the location instead of printing the
-    /// panic.
+    /// Whether this thread is inside [`catch`]. If so, the panic hook stores the location instead of printing
+    /// the panic.
     static CATCHING: Cell<bool> = const { Cell::new(false) };
     /// The location of the panic that the innermost [`catch`] is about to catch.
     static PLACE: Cell<Option<String>> = const { Cell::new(None) };
@@ -67,8 +67,8 @@ pub fn catch<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
 
 /// Takes the last panic of this thread that happened outside [`catch`], and so was printed as usual.
 ///
-/// Panics are recorded from the program's first call of this function or of [`catch`] on. Call it before the code of
-/// interest too, which also discards an older panic. [`std::panic::resume_unwind`] records nothing.
+/// Panics are recorded from the program's first call of this function or of [`catch`] on. Call it before the
+/// code of interest too, which also discards an older panic. [`std::panic::resume_unwind`] records nothing.
 pub fn take_last_panic() -> Option<PanicReport> {
     install_hook();
     UNCAUGHT.try_with(Cell::take).ok().flatten()

@@ -10,8 +10,8 @@ use crate::{
 
 /// Which faults a [`FaultPlan`] can contain, how many, and how often relative to each other.
 ///
-/// A weight of 0 turns a kind of fault off. Runs that leave some kinds out find more bugs than runs that always do
-/// everything (Groce et al., "Swarm Testing", ISSTA 2012).
+/// A weight of 0 turns a kind of fault off. Runs that leave some kinds out find more bugs than runs that
+/// always do everything (Groce et al., "Swarm Testing", ISSTA 2012).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultMix {
     /// The smallest and the largest number of faults.
@@ -48,15 +48,15 @@ pub struct FaultMix {
     pub crash_in_write: u32,
     /// Weight of changing what a crash keeps of data that is not durable.
     pub crash_mode: u32,
-    /// Weight of making a clock run too fast or too slow. The error that has built up stays when the fault ends.
+    /// Weight of making a clock run too fast or too slow. The accumulated error stays when the fault ends.
     pub clock: u32,
     /// The largest error of a clock's rate in parts per million.
     pub clock_ppm_max: u32,
 }
 
 impl FaultMix {
-    /// Returns a mix of all network faults, crashes and pauses, equally likely: one to six faults of 20 to 800 ms that
-    /// begin within two seconds of `begin`, with at most `down_max` processes down at a time.
+    /// Returns a mix of all network faults, crashes and pauses, equally likely: one to six faults of 20 to
+    /// 800 ms that begin within two seconds of `begin`, with at most `down_max` processes down at a time.
     #[must_use]
     pub fn network_and_processes(begin: VirtualTime, down_max: u16) -> Self {
         Self {
@@ -100,8 +100,8 @@ pub struct PlannedFault {
 
 /// A list of faults in order of time.
 ///
-/// [`Self::draw`] draws only faults that a crash-tolerant protocol must tolerate (see [`Fault`]), and each fault is
-/// undone after its duration. To use a plan, run to the time of each fault and inject it:
+/// [`Self::draw`] draws only faults that a crash-tolerant protocol must tolerate (see [`Fault`]), and each
+/// fault is undone after its duration. To use a plan, run to the time of each fault and inject it:
 ///
 /// ```
 /// # fn run<P: sim_core::Process>(simulation: &mut sim_core::Simulation<P>, plan: &sim_core::FaultPlan) {
@@ -119,7 +119,7 @@ pub struct FaultPlan {
 
 /// A kind of fault that can be drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum PlannedKind {
     Partition,
     Isolate,
     CutOneWay,
@@ -134,9 +134,9 @@ enum Kind {
     Clock,
 }
 
-impl Kind {
-    /// Returns all kinds with their weights. Add new kinds at the end: with a weight of 0, they do not change the draws
-    /// of existing mixes.
+impl PlannedKind {
+    /// Returns all kinds with their weights. Add new kinds at the end: with a weight of 0, they do not change
+    /// the draws of existing mixes.
     fn weights(mix: &FaultMix) -> [(Self, u32); 12] {
         [
             (Self::Partition, mix.partition),
@@ -164,22 +164,22 @@ impl Kind {
 }
 
 /// A drawn fault, from its beginning to its end.
-struct Drawn {
-    kind: Kind,
+struct DrawnFault {
+    kind: PlannedKind,
     /// For a fault of one process, that process. For a fault of the network, all processes in random order.
     processes: Vec<ProcessId>,
     at: VirtualTime,
     until: VirtualTime,
 }
 
-impl Drawn {
+impl DrawnFault {
     fn overlaps(&self, other: &Self) -> bool {
         self.at <= other.until && other.at <= self.until
     }
 
     /// Returns the process or the two ends of the link that the fault affects.
     fn affected(&self) -> &[ProcessId] {
-        let count = if let Kind::CutOneWay | Kind::Degrade = self.kind { 2 } else { 1 };
+        let count = if let PlannedKind::CutOneWay | PlannedKind::Degrade = self.kind { 2 } else { 1 };
         &self.processes[..count]
     }
 
@@ -188,12 +188,13 @@ impl Drawn {
         let one = self.affected();
         let two = other.affected();
         let conflicts = match (self.kind, other.kind) {
-            (Kind::Partition, Kind::Partition) => true,
-            (Kind::Clog, Kind::Clog) => false,
+            (PlannedKind::Partition, PlannedKind::Partition) => true,
+            (PlannedKind::Clog, PlannedKind::Clog) => false,
             // Reconnecting an isolated process also restores its links.
-            (Kind::Isolate | Kind::CutOneWay, Kind::Isolate | Kind::CutOneWay) => {
-                one.iter().any(|process| two.contains(process))
-            }
+            (
+                PlannedKind::Isolate | PlannedKind::CutOneWay,
+                PlannedKind::Isolate | PlannedKind::CutOneWay,
+            ) => one.iter().any(|process| two.contains(process)),
             (kind, other) if kind.takes_process_down() && other.takes_process_down() => one == two,
             (kind, other) => kind == other && one == two,
         };
@@ -202,26 +203,29 @@ impl Drawn {
 }
 
 impl FaultPlan {
-    /// Draws a plan for `processes` processes whose links and disks have the given `settings` when no fault is active.
+    /// Draws a plan for `processes` processes whose links and disks have the given `settings` when no fault
+    /// is active.
     ///
-    /// `index` distinguishes several plans of one seed. Every fault has its own random stream, so two mixes that differ
-    /// only in `count` begin with the same faults.
+    /// `index` distinguishes several plans of one seed. Every fault has its own random stream, so two mixes
+    /// that differ only in `count` begin with the same faults.
     #[must_use]
     pub fn draw(mix: &FaultMix, processes: u16, settings: &Settings, seed: u64, index: u64) -> Self {
-        let kinds = Kind::weights(mix);
+        let kinds = PlannedKind::weights(mix);
         let weights = kinds.map(|(_, weight)| weight);
         let mut plan = Self::default();
         if weights.iter().all(|weight| *weight == 0) || processes == 0 {
             return plan;
         }
+
         let mut stream = RandomStream::new(seed, "faults", index << 32);
         let count = stream.between(u64::from(mix.count.0), u64::from(mix.count.1));
-        let mut accepted: Vec<Drawn> = Vec::new();
+        let mut accepted: Vec<DrawnFault> = Vec::new();
         for number in 1..=count {
             let mut stream = RandomStream::new(seed, "faults", index << 32 | number);
             let at = mix.begin.after(stream.span(Span::ZERO, mix.end.since(mix.begin)));
             let until = at.after(stream.span(mix.lasting.0, mix.lasting.1));
             let (kind, _) = kinds[stream.weighted(&weights)];
+
             let mut affected: Vec<ProcessId> = ProcessId::all(processes).collect();
             if !kind.affects_network() {
                 affected = vec![*stream.pick(&affected)];
@@ -230,8 +234,9 @@ impl FaultPlan {
             } else {
                 continue;
             }
-            let drawn = Drawn { kind, processes: affected, at, until };
-            let is_down = |other: &&Drawn| other.kind.takes_process_down() && drawn.overlaps(other);
+
+            let drawn = DrawnFault { kind, processes: affected, at, until };
+            let is_down = |other: &&DrawnFault| other.kind.takes_process_down() && drawn.overlaps(other);
             let is_too_many = kind.takes_process_down()
                 && accepted.iter().filter(is_down).count() >= usize::from(mix.down_max);
             if !is_too_many && !accepted.iter().any(|other| drawn.conflicts(other)) {
@@ -239,57 +244,60 @@ impl FaultPlan {
                 accepted.push(drawn);
             }
         }
+
         // The sort is stable: faults at the same time stay in the order in which they were drawn.
         plan.faults.sort_by_key(|planned| planned.at);
         plan
     }
 
     /// Adds a fault and the fault that undoes it.
-    fn add(&mut self, drawn: &Drawn, stream: &mut RandomStream, mix: &FaultMix, settings: &Settings) {
+    fn add(&mut self, drawn: &DrawnFault, stream: &mut RandomStream, mix: &FaultMix, settings: &Settings) {
         let process = drawn.processes[0];
         let from = process;
         let to = drawn.processes.get(1).copied().unwrap_or(process);
         let keeps_in_flight = drawn.kind.affects_network() && stream.happens(mix.keep_in_flight);
         let in_flight = if keeps_in_flight { InFlight::Keep } else { InFlight::Drop };
+
         let (fault, undo) = match drawn.kind {
-            Kind::Partition => (
+            PlannedKind::Partition => (
                 Fault::Partition { groups: groups(stream, &drawn.processes), in_flight },
                 Fault::Partition { groups: Vec::new(), in_flight: InFlight::Keep },
             ),
-            Kind::Isolate => (Fault::Isolate { process, in_flight }, Fault::Reconnect { process }),
-            Kind::CutOneWay => (Fault::Cut { from, to, in_flight }, Fault::Restore { from, to }),
+            PlannedKind::Isolate => (Fault::Isolate { process, in_flight }, Fault::Reconnect { process }),
+            PlannedKind::CutOneWay => (Fault::Cut { from, to, in_flight }, Fault::Restore { from, to }),
             // It ends by itself.
-            Kind::Clog => {
+            PlannedKind::Clog => {
                 return self.push(drawn.at, Fault::Clog { from, to, span: drawn.until.since(drawn.at) });
             }
-            Kind::Degrade => (
+            PlannedKind::Degrade => (
                 Fault::SetQuality { from, to, quality: degraded_link(stream, &settings.link) },
                 Fault::SetQuality { from, to, quality: settings.link },
             ),
-            Kind::Crash => (Fault::Crash { process }, Fault::Restart { process }),
-            Kind::Pause => (Fault::Pause { process }, Fault::Resume { process }),
-            Kind::CrashInWrite => {
+            PlannedKind::Crash => (Fault::Crash { process }, Fault::Restart { process }),
+            PlannedKind::Pause => (Fault::Pause { process }, Fault::Resume { process }),
+            PlannedKind::CrashInWrite => {
                 let coming = stream.between(1, 12);
                 let when = *stream.pick(&[CrashPoint::Before, CrashPoint::Torn, CrashPoint::After]);
                 (Fault::CrashAtComing { process, coming, when }, Fault::Restart { process })
             }
-            Kind::SlowDisk => (
+            PlannedKind::SlowDisk => (
                 Fault::SetDisk { process, quality: Box::new(slow_disk(stream, &settings.disk)) },
                 Fault::SetDisk { process, quality: Box::new(settings.disk) },
             ),
-            Kind::StallDisk => (Fault::StallDisk { process }, Fault::UnstallDisk { process }),
-            Kind::CrashMode => {
+            PlannedKind::StallDisk => (Fault::StallDisk { process }, Fault::UnstallDisk { process }),
+            PlannedKind::CrashMode => {
                 let kept = *stream.pick(&[CrashKeeps::Nothing, CrashKeeps::Prefix, CrashKeeps::Any]);
                 let mode = CrashMode { kept, torn: stream.coin() };
                 (Fault::SetCrashMode { process, mode }, Fault::SetCrashMode { process, mode: settings.crash })
             }
-            Kind::Clock => (
+            PlannedKind::Clock => (
                 Fault::SetClock { process, clock: wrong_clock(stream, mix.clock_ppm_max) },
                 Fault::SetClock { process, clock: ClockChange::Drift { ppm: 0 } },
             ),
         };
+
         self.push(drawn.at, fault);
-        if drawn.kind == Kind::CrashInWrite {
+        if drawn.kind == PlannedKind::CrashInWrite {
             // The process may not have reached that operation.
             self.push(drawn.until, Fault::DisarmCrash { process });
         }

@@ -42,6 +42,7 @@ fn every_fault_lasts_its_minimum_duration_and_is_undone() {
                 let until = later.expect("the fault is undone").at;
                 assert!(until.since(*at) >= mix().lasting.0, "{fault:?} lasts only {}", until.since(*at));
             };
+
             match fault {
                 Fault::Crash { process } => undone(&|f| *f == Fault::Restart { process: *process }),
                 Fault::Pause { process } => undone(&|f| *f == Fault::Resume { process: *process }),

@@ -108,7 +108,8 @@ fn a_wandering_clock_is_right_after_each_period() {
     let mut sim = beater();
     set(&mut sim, ClockChange::Wander { ppm: 500_000, period: ms(20) });
     sim.run_until(at(40));
-    // 15 ms in the first half of a period, 5 ms in the second. Each beat starts when the last one was handled.
+    // 15 ms in the first half of a period, 5 ms in the second. Each beat starts when the last one was
+    // handled.
     assert_eq!(beats(&sim), [6_666_667, 20_000_001, 26_666_668]);
     assert_eq!(sim.clock(P(0)), LocalTime(40_000_000));
 }
@@ -141,7 +142,9 @@ fn the_timers_of_a_paused_process_fire_late_whatever_its_clock_does() {
 fn a_timer_fired_early_during_a_pause_is_handled_at_the_resume_whatever_the_clock_does() {
     for before in [None, Some(ClockChange::Drift { ppm: 100_000 })] {
         let mut sim = beater();
-        before.into_iter().for_each(|change| set(&mut sim, change));
+        if let Some(change) = before {
+            set(&mut sim, change);
+        }
         sim.run_until(at(2));
         sim.inject(&Fault::Pause { process: P(0) }).unwrap();
         assert!(sim.timer(P(0), BEAT).fire());

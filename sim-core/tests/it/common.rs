@@ -1,5 +1,5 @@
-//! A small, predictable protocol for the tests: every process beats at a fixed interval, sends each beat to the others, and can
-//! write each beat to disk.
+//! A small, predictable protocol for the tests: every process beats at a fixed interval, sends each beat to
+//! the others, and can write each beat to disk.
 
 use sim_core::{
     Digest, DiskView, DropReason, Effects, Encode, Fault, FileId, Label, Latency, LinkQuality, MessageId,

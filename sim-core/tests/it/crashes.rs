@@ -9,21 +9,21 @@ use sim_core::{CrashKeeps, CrashPoint, Fault, FsyncMode, ProcessId, Record};
 use std::collections::BTreeSet;
 
 /// The ten storage operations of the process in these tests, in order.
-const HISTORY: [Did; 10] = [
-    Did::Append("abc"),
-    Did::Replace("first"),
-    Did::Sync,
-    Did::Append("de"),
-    Did::Replace("second"),
-    Did::Sync,
-    Did::Completion { of: 3 },
-    Did::Completion { of: 6 },
-    Did::Append("fgh"),
-    Did::Sync,
+const HISTORY: [DiskStep; 10] = [
+    DiskStep::Append("abc"),
+    DiskStep::Replace("first"),
+    DiskStep::Sync,
+    DiskStep::Append("de"),
+    DiskStep::Replace("second"),
+    DiskStep::Sync,
+    DiskStep::Completion { of: 3 },
+    DiskStep::Completion { of: 6 },
+    DiskStep::Append("fgh"),
+    DiskStep::Sync,
 ];
 
 #[derive(Clone, Copy, Debug)]
-enum Did {
+enum DiskStep {
     Append(&'static str),
     Replace(&'static str),
     Sync,
@@ -33,7 +33,7 @@ enum Did {
     },
 }
 
-fn did(number: u64) -> Did {
+fn did(number: u64) -> DiskStep {
     let mut numbered = (1..).zip(HISTORY);
     numbered.find(|(k, _)| *k == number).expect("there are ten operations").1
 }
@@ -58,18 +58,18 @@ fn after(number: u64) -> Files {
     let mut files: Files = Default::default();
     for (did, _) in HISTORY.iter().zip(1..number) {
         match did {
-            Did::Append(text) => files[0].extend(text.as_bytes()),
-            Did::Replace(text) => files[1] = text.as_bytes().to_vec(),
-            Did::Sync | Did::Completion { .. } => {}
+            DiskStep::Append(text) => files[0].extend(text.as_bytes()),
+            DiskStep::Replace(text) => files[1] = text.as_bytes().to_vec(),
+            DiskStep::Sync | DiskStep::Completion { .. } => {}
         }
     }
     files
 }
 
-/// Returns the files after all operations below `number`, with each proper prefix of the append that follows, if
-/// there is one.
+/// Returns the files after all operations below `number`, with each proper prefix of the append that follows,
+/// if there is one.
 fn torn(number: u64) -> Vec<Files> {
-    let Did::Append(text) = did(number) else { return vec![after(number)] };
+    let DiskStep::Append(text) = did(number) else { return vec![after(number)] };
     let with = |length: usize| {
         let mut files = after(number);
         files[0].extend(&text.as_bytes()[..length]);
@@ -82,13 +82,15 @@ fn torn(number: u64) -> Vec<Files> {
 fn possible(number: u64, when: CrashPoint) -> Vec<Files> {
     let is_complete = |k: u64| k < number || (k == number && when == CrashPoint::After);
     let complete = (1..).zip(&HISTORY).filter_map(|(k, did)| match did {
-        Did::Completion { of } if is_complete(k) => Some(*of),
+        DiskStep::Completion { of } if is_complete(k) => Some(*of),
         _ => None,
     });
     let durable = complete.max().unwrap_or(1);
     match (when, did(number)) {
-        (CrashPoint::Torn, Did::Append(_) | Did::Replace(_)) => torn(number),
-        (CrashPoint::Torn, Did::Sync | Did::Completion { .. }) => (durable..=number).flat_map(torn).collect(),
+        (CrashPoint::Torn, DiskStep::Append(_) | DiskStep::Replace(_)) => torn(number),
+        (CrashPoint::Torn, DiskStep::Sync | DiskStep::Completion { .. }) => {
+            (durable..=number).flat_map(torn).collect()
+        }
         (CrashPoint::Before | CrashPoint::After, _) => vec![after(durable)],
     }
 }
@@ -102,6 +104,7 @@ fn a_process_can_crash_at_every_one_of_its_operations() {
                 let mut sim = writers(2, seed);
                 inject(&mut sim, Fault::CrashAt { process: P0, operation, when });
                 play(&mut sim);
+
                 let what = format!("seed {seed}, {when:?} {operation}");
                 assert!(!sim.is_up(P0), "{what}");
                 assert_eq!(sim.storage_operations(P0), operation, "{what}");
@@ -111,12 +114,14 @@ fn a_process_can_crash_at_every_one_of_its_operations() {
                 let rest = &lines[crash.unwrap() + 1..];
                 let is_his = |record: &Record<_, _>| record.process() == Some(P0);
                 assert!(!rest.iter().any(|(_, record)| is_his(record)), "{what}: {rest:?}");
+
                 let files = reboot(&mut sim);
                 assert!(possible(operation, when).contains(&files), "{what}: {files:?}");
                 found.insert((operation, files));
             }
         }
     }
+
     for operation in 1..=10 {
         let all: BTreeSet<_> = [CrashPoint::Before, CrashPoint::Torn, CrashPoint::After]
             .into_iter()

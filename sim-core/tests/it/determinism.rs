@@ -38,8 +38,8 @@ fn play(sim: &mut Sim, plan: &FaultPlan) {
 
 #[test]
 fn a_caption_counts_in_the_digest_but_its_text_is_only_for_observers() {
-    struct Unread;
-    impl core::fmt::Display for Unread {
+    struct UnreadCaption;
+    impl core::fmt::Display for UnreadCaption {
         fn fmt(&self, _: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
             panic!("no observer reads this")
         }
@@ -49,12 +49,12 @@ fn a_caption_counts_in_the_digest_but_its_text_is_only_for_observers() {
     unwatched.boot_all();
     watched.caption(format_args!("step {}", 1));
     assert_ne!(watched.digest(), unwatched.digest());
-    unwatched.caption(Unread);
+    unwatched.caption(UnreadCaption);
     assert_eq!((watched.digest(), watched.records()), (unwatched.digest(), unwatched.records()));
     assert!(matches!(watched.observer().last(), Some((_, Record::Marked { text })) if text == "step 1"));
 
     watched.caption_as(MarkKind::Check, "step 2");
-    unwatched.caption_as(MarkKind::Action, Unread);
+    unwatched.caption_as(MarkKind::Action, UnreadCaption);
     assert_eq!(watched.digest(), unwatched.digest());
     assert_eq!(watched.observer().last().unwrap().1.mark(), Some((MarkKind::Check, "step 2")));
 }

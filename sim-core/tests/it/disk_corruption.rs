@@ -145,8 +145,8 @@ fn a_misdirected_append_belongs_to_the_generation_that_it_was_made_in() {
     });
 }
 
-/// Checks the result of crashes that can keep any operation. The check must return true for some of them and false
-/// for others.
+/// Checks the result of crashes that can keep any operation. The check must return true for some of them and
+/// false for others.
 fn for_crashes(sim: &Sim, ops: &[Op], look: impl Fn(&Sim, &[Vec<u8>]) -> bool) {
     let looked: Vec<bool> = (0..20)
         .map(|number| {

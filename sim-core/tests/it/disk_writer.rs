@@ -42,7 +42,11 @@ pub(crate) enum Note {
 impl Encode for Note {
     fn encode(&self, digest: &mut Digest) {
         match self {
-            Self::Booted(files) => files.iter().for_each(|file| digest.bytes(file)),
+            Self::Booted(files) => {
+                for file in files {
+                    digest.bytes(file);
+                }
+            }
             Self::Done => digest.word(1),
             Self::Durable(write) => digest.pair(2, *write),
             Self::Failed(write, error) => digest.pair(3 | (*error as u64) << 8, *write),

@@ -325,6 +325,7 @@ fn invalid_disk_faults_are_rejected_and_change_nothing() {
     let mut sim = writer();
     request(&mut sim, &[append("a"), Op::Sync]);
     let digest = sim.digest();
+
     let unknown = ProcessId(1);
     let when = CrashPoint::Before;
     for (fault, error) in [

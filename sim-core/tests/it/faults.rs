@@ -56,6 +56,7 @@ fn faults() -> Vec<Fault> {
         faults.extend([1, 2].map(|operation| Fault::CrashAt { process, operation, when }));
         faults.extend([1, 2].map(|coming| Fault::CrashAtComing { process, coming, when }));
     }
+
     let by = Span::from_millis(1);
     for clock in [
         ClockChange::Drift { ppm: 1 },
@@ -70,6 +71,7 @@ fn faults() -> Vec<Fault> {
     ] {
         faults.push(Fault::SetClock { process, clock });
     }
+
     let usual = LinkQuality::default();
     let ratio = Ratio::from_percent(5);
     for quality in [
@@ -84,6 +86,7 @@ fn faults() -> Vec<Fault> {
     ] {
         faults.push(Fault::SetQuality { from: P(0), to: P(1), quality });
     }
+
     for count in [0, 1] {
         faults.extend([P(0), P(1)].map(|process| Fault::DropAfter { process, count }));
     }

@@ -52,12 +52,14 @@ fn corruption_changes_no_other_draw_and_is_drawn_for_each_copy() {
         });
         arrived.collect::<Vec<_>>()
     };
+
     let sound = arrivals(Ratio::ZERO);
     let damaged = arrivals(Ratio::from_percent(50));
     assert!(sound.iter().all(|(.., whole)| *whole));
     let ids =
         |arrivals: &[(_, _, bool)]| -> Vec<_> { arrivals.iter().map(|(at, id, _)| (*at, *id)).collect() };
     assert_eq!(ids(&sound), ids(&damaged), "the same messages arrive at the same times");
+
     let is_whole = |copy, of: &MessageId| {
         let id = MessageId { copy, ..*of };
         damaged.iter().find(|(_, other, _)| *other == id).map(|(.., whole)| *whole)
@@ -103,6 +105,7 @@ fn pinned_and_manually_delivered_messages_are_never_corrupted() {
     });
     sim.run_until(at(22));
     assert_eq!(received(&sim, 1), [(12, 1)], "the pin applies");
+
     sim.inject(&Fault::Hold { from, to, capture: true }).unwrap();
     sim.run_until(at(32));
     let mut released = sim.clone();
@@ -110,6 +113,7 @@ fn pinned_and_manually_delivered_messages_are_never_corrupted() {
     sim.inject(&Fault::DeliverOne { from, to, kind: None }).unwrap();
     sim.run_until(at(32));
     assert_eq!(received(&sim, 1).len(), 3);
+
     // A released message stays as it was.
     let quality = LinkQuality { corrupt: Ratio::ZERO, ..link };
     released.inject(&Fault::SetQuality { from, to, quality }).unwrap();

@@ -381,6 +381,7 @@ fn a_fifo_link_does_not_wait_for_removed_messages() {
             Fault::DropPending { from: None, to: Some(to), kind: None },
         ],
     ];
+
     for way in ways {
         let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 1, 1);
         sim.pin_message(slow(0, 500));
@@ -392,6 +393,7 @@ fn a_fifo_link_does_not_wait_for_removed_messages() {
         sim.run_until(at(36));
         assert_eq!(received(&sim, 1), [(25, 2), (35, 3)], "{way:?}");
     }
+
     // It waits for the remaining messages, but not for those of an earlier stream.
     let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 2, 1);
     sim.pin_message(slow(0, 100));
@@ -402,6 +404,7 @@ fn a_fifo_link_does_not_wait_for_removed_messages() {
     sim.inject(&Fault::Cut { from, to: P(2), in_flight: InFlight::Drop }).unwrap();
     sim.run_until(at(42));
     assert_eq!(received(&sim, 1), [(35, 2), (35, 3)]);
+
     sim.inject(&Fault::DropPending { from: Some(from), to: Some(to), kind: Some(9) }).unwrap_err();
     sim.run_until(at(130));
     assert_eq!(received(&sim, 1)[2..5], [(45, 4), (55, 5), (65, 6)]);

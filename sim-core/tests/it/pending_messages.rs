@@ -54,17 +54,20 @@ fn copies_made_by_a_fault_have_their_own_ids_and_latencies() {
         2,
         "the message and its duplicate from the link"
     );
+
     inject(&mut sim, Fault::DuplicatePending { from: Some(P(0)), to: Some(P(1)), kind: Some(BEAT_KIND) });
     inject(&mut sim, Fault::DuplicatePending { from: None, to: Some(P(1)), kind: None });
     assert_eq!(sim.messages_in_flight(None, Some(P(1)), None), 8);
     inject(&mut sim, Fault::DuplicatePending { from: Some(P(1)), to: None, kind: None });
     assert_eq!(sim.messages_in_flight(None, Some(P(2)), None), 2, "these were not selected");
+
     inject(&mut sim, Fault::Cut { from: P(0), to: P(1), in_flight: InFlight::Keep });
     inject(&mut sim, Fault::DuplicatePending { from: None, to: Some(P(1)), kind: None });
     sim.run_until(at(80));
     let mut copies: Vec<u8> = delivered(&sim).iter().filter(|id| id.to == P(1)).map(|id| id.copy).collect();
     copies.sort_unstable();
     assert_eq!(copies, (0..16).collect::<Vec<u8>>(), "a cut does not drop messages in flight");
+
     let times: std::collections::BTreeSet<u64> = received(&sim, 1).iter().map(|(at, _)| *at).collect();
     assert!(times.len() > 8, "they arrive at {times:?}");
     assert!(times.iter().all(|at| (40..=72).contains(at)));
@@ -203,6 +206,7 @@ fn shuffled_messages_in_flight_exchange_their_times_of_arrival() {
                 only_data: false,
             });
         }
+
         for time in shuffles {
             sim.run_until(at(*time));
             inject(&mut sim, shuffle(Some(P(0))));
@@ -212,6 +216,7 @@ fn shuffled_messages_in_flight_exchange_their_times_of_arrival() {
         sim.run_until(at(400));
         received(&sim, 1)
     };
+
     let shuffled = run(&[95], None);
     let plain = run(&[], None);
     let times = |received: &[(u64, u64)]| received.iter().map(|(at, _)| *at).collect::<Vec<_>>();
@@ -221,6 +226,7 @@ fn shuffled_messages_in_flight_exchange_their_times_of_arrival() {
     assert_ne!(order(&shuffled), order(&plain), "the order is different");
     assert_eq!(run(&[95, 95], None), shuffled, "two shuffles at the same time are one");
     assert_ne!(order(&run(&[95, 96], None)), order(&shuffled), "a later shuffle is different");
+
     // One message less leaves the others in their order.
     let without = order(&run(&[95], Some(8)));
     assert_eq!(without, order(&shuffled).into_iter().filter(|beat| *beat != 9).collect::<Vec<_>>());
@@ -263,11 +269,13 @@ fn shuffled_held_messages_stay_on_their_link() {
         inject(&mut sim, hold(2));
         sim.run_until(at(32));
         inject(&mut sim, Fault::Shuffle { from: None, to: Some(P(1)), kind: None });
+
         let mut one_by_one = sim.clone();
         for _ in 0..3 {
             inject(&mut one_by_one, Fault::DeliverOne { from: P(0), to: P(1), kind: None });
             one_by_one.run_until(at(32));
         }
+
         inject(&mut sim, deliver_all(None));
         sim.run_until(at(32));
         assert_eq!(beats(&sim), beats(&one_by_one), "seed {seed}: the first in the row is the oldest");
@@ -279,6 +287,7 @@ fn shuffled_held_messages_stay_on_their_link() {
         orders.insert(beats(&sim));
     }
     assert_eq!(orders.len(), 6, "all six orders of three messages");
+
     let fifo = LinkQuality { fifo: true, ..LinkQuality::default() };
     for seed in 0..10 {
         let mut sim = broadcaster(&Settings { link: fifo, ..Settings::default() }, 1, seed);

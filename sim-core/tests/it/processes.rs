@@ -296,15 +296,15 @@ fn simultaneous_requests_keep_their_order_whatever_else_happens() {
 #[test]
 fn a_panic_of_the_observer_is_not_attributed_to_a_process() {
     #[derive(Clone)]
-    struct Nervous;
-    impl sim_core::Observer<crate::common::Beat, Note> for Nervous {
+    struct PanickingObserver;
+    impl sim_core::Observer<crate::common::Beat, Note> for PanickingObserver {
         fn observe(&mut self, stamp: sim_core::Stamp, _: &Record<crate::common::Beat, Note>) {
             assert!(stamp.number < 20, "too many records");
         }
     }
     let result = std::panic::catch_unwind(|| {
-        let mut sim: Simulation<crate::common::Beater, Nervous> =
-            Simulation::new(&settings(1), vec![Config::default(); 2], 1, Nervous);
+        let mut sim: Simulation<crate::common::Beater, PanickingObserver> =
+            Simulation::new(&settings(1), vec![Config::default(); 2], 1, PanickingObserver);
         sim.boot_all();
         sim.run_until(at(100));
     });

@@ -155,11 +155,12 @@ impl Process for Sleeper {
     }
 }
 
-type Bed = Simulation<Sleeper, Vec<(sim_core::Stamp, Record<crate::common::Beat, crate::common::Note>)>>;
+type SleeperSimulation =
+    Simulation<Sleeper, Vec<(sim_core::Stamp, Record<crate::common::Beat, crate::common::Note>)>>;
 
 /// Returns when the sleeper's timer fires if the simulation is reseeded at these times.
-fn wakes(turns: &[u64], next: u64, prepare: impl Fn(&mut Bed)) -> u64 {
-    let mut sim = Bed::new(&Settings::default(), vec![()], 1, Vec::new());
+fn wakes(turns: &[u64], next: u64, prepare: impl Fn(&mut SleeperSimulation)) -> u64 {
+    let mut sim = SleeperSimulation::new(&Settings::default(), vec![()], 1, Vec::new());
     prepare(&mut sim);
     sim.boot_all();
     for millis in turns {
@@ -194,17 +195,17 @@ fn an_armed_timer_gets_a_new_delay_that_has_not_passed_yet() {
 #[test]
 fn a_pinned_delay_survives_a_reseed() {
     for millis in [321, 150] {
-        let pinned = |bed: &mut Bed| bed.timer(P(0), TimerId(0)).pin([ms(millis)]);
+        let pinned = |bed: &mut SleeperSimulation| bed.timer(P(0), TimerId(0)).pin([ms(millis)]);
         assert_eq!((0..9).map(|next| wakes(&[50, 90], next, pinned)).collect::<Vec<_>>(), [millis; 9]);
     }
 }
 
 #[test]
 fn a_new_delay_is_measured_by_the_clock_of_the_process() {
-    // With a clock that is 50% too fast, 100 to 200 ms are 67 to 134 ms. With one that is 50% too slow, they are 200
-    // to 400 ms.
+    // With a clock that is 50% too fast, 100 to 200 ms are 67 to 134 ms. With one that is 50% too slow, they
+    // are 200 to 400 ms.
     for (ppm, range) in [(500_000, 66..=134), (-500_000, 200..=400)] {
-        let drifts = |bed: &mut Bed| {
+        let drifts = |bed: &mut SleeperSimulation| {
             inject(bed, Fault::SetClock { process: P(0), clock: ClockChange::Drift { ppm } });
         };
         let times: Vec<u64> = (0..60).map(|next| wakes(&[1, 20, 60], next, drifts)).collect();
@@ -217,7 +218,7 @@ fn a_new_delay_is_measured_by_the_clock_of_the_process() {
 
 #[test]
 fn an_overdue_timer_still_fires_at_once_after_a_reseed() {
-    let mut sim = Bed::new(&Settings::default(), vec![()], 1, Vec::new());
+    let mut sim = SleeperSimulation::new(&Settings::default(), vec![()], 1, Vec::new());
     sim.timer(P(0), TimerId(0)).hold();
     sim.boot_all();
     sim.run_until(at(300));

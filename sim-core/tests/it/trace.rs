@@ -18,6 +18,7 @@ fn trace() -> (Vec<Line>, String) {
     let header = Header::of::<Beater>(4, serde_json::json!({ "seed": "0x1" }));
     let mut run: Run =
         Simulation::new(&settings, config, 1, (Vec::new(), TraceWriter::new(Vec::new(), &header)));
+
     run.boot_all();
     run.mark("a mark");
     run.run_until(at(100));
@@ -29,6 +30,7 @@ fn trace() -> (Vec<Line>, String) {
     run.inject(&Fault::FailSync { process: P(2), nth: 1, unsynced: sim_core::Unsynced::Gone })
         .expect("process 2 exists");
     run.run_until(at(400));
+
     let end = End {
         records: run.records(),
         digest: format!("{:016x}", run.digest()),
@@ -103,8 +105,8 @@ fn invalid_traces_are_rejected_with_position_and_reason() {
 
 #[test]
 fn a_write_error_is_returned_at_the_end() {
-    struct Full;
-    impl std::io::Write for Full {
+    struct FullWriter;
+    impl std::io::Write for FullWriter {
         fn write(&mut self, _: &[u8]) -> std::io::Result<usize> {
             Err(std::io::Error::other("disk full"))
         }
@@ -112,7 +114,7 @@ fn a_write_error_is_returned_at_the_end() {
             Ok(())
         }
     }
-    let writer = TraceWriter::new(Full, &Header::of::<Beater>(1, serde_json::Value::Null));
+    let writer = TraceWriter::new(FullWriter, &Header::of::<Beater>(1, serde_json::Value::Null));
     let end = End { records: 0, digest: String::new(), about: serde_json::Value::Null };
     assert_eq!(writer.finish(end).err().unwrap().to_string(), "disk full");
 }

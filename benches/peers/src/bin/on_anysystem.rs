@@ -14,7 +14,9 @@ fn encode(message: &Message) -> String {
     let digit = |value: u8| char::from(b"0123456789abcdef"[usize::from(value)]);
     let bytes = message.encode_to_vec();
     let mut text = String::with_capacity(2 * bytes.len());
-    bytes.iter().for_each(|byte| text.extend([digit(byte >> 4), digit(byte & 15)]));
+    for byte in &bytes {
+        text.extend([digit(byte >> 4), digit(byte & 15)]);
+    }
     text
 }
 
@@ -90,11 +92,13 @@ fn simulate(run: Run) {
     let set_latency =
         |system: &System| system.network().set_delays(LATENCY.start.as_secs_f64(), LATENCY.end.as_secs_f64());
     set_latency(&system);
+
     for id in NODES {
         let server = Server { node: Node::new(id), workload: run.workload, has_proposal_timer: false };
         system.add_node(NAMES[index(id)]);
         system.add_process(PROCESSES[index(id)], Box::new(server), NAMES[index(id)]);
     }
+
     let mut rest = run.length;
     if run.workload == Workload::Partition {
         system.step_for_duration(PARTITION.start.as_secs_f64());

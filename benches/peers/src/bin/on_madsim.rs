@@ -1,7 +1,8 @@
 //! The workloads on madsim. Messages are passed as values, without encoding.
 //!
-//! Each send and receive of madsim waits up to a millisecond, so one task handles only about one message in that time. W2 needs
-//! more: there each message is sent by a task of its own, and each node has 16 tasks that receive.
+//! Each send and receive of madsim waits up to a millisecond, so one task handles only about one message in
+//! that time. W2 needs more: there each message is sent by a task of its own, and each node has 16 tasks that
+//! receive.
 
 use madsim::net::{Endpoint, NetSim};
 use madsim::runtime::Runtime;
@@ -96,21 +97,27 @@ fn simulate(run: Run) {
     let mut config = madsim::Config::default();
     config.net.send_latency = LATENCY;
     let runtime = Runtime::with_seed_and_config(run.seed, config);
+
     let start = |id| {
         let host = runtime.create_node().ip(address(id).ip()).build();
         host.spawn(serve(id, run.workload));
         host.id()
     };
     let hosts: Vec<_> = NODES.map(start).collect();
+
     runtime.block_on(async move {
         let begin = Instant::now();
         if run.workload == Workload::Partition {
             let network = NetSim::current();
             let links = || peers::cut_links().map(|(from, to)| (hosts[index(from)], hosts[index(to)]));
             sleep_until(begin + PARTITION.start).await;
-            links().for_each(|(from, to)| network.clog_link(from, to));
+            for (from, to) in links() {
+                network.clog_link(from, to);
+            }
             sleep_until(begin + PARTITION.end).await;
-            links().for_each(|(from, to)| network.unclog_link(from, to));
+            for (from, to) in links() {
+                network.unclog_link(from, to);
+            }
         }
         sleep_until(begin + run.length).await;
     });

@@ -23,10 +23,14 @@ async fn serve(id: u64, workload: Workload) -> turmoil::Result {
     let mut buffer = vec![0; 1 << 16];
     let mut outbox = Vec::new();
     let has_commands = workload == Workload::Commands;
+
     loop {
         tokio::select! {
             biased;
-            received = socket.recv_from(&mut buffer) => node.receive(Message::decode(&buffer[..received?.0])?),
+            received = socket.recv_from(&mut buffer) => {
+                let (length, _) = received?;
+                node.receive(Message::decode(&buffer[..length])?);
+            }
             () = sleep_until(next_tick) => {
                 node.tick();
                 next_tick += TICK;
@@ -39,9 +43,11 @@ async fn serve(id: u64, workload: Workload) -> turmoil::Result {
                 }
             }
         }
+
         if has_commands && !node.leads() {
             next_proposal = Instant::now() + PROPOSAL_INTERVAL;
         }
+
         node.flush(|message| outbox.push(message));
         for message in outbox.drain(..) {
             socket.send_to(&message.encode_to_vec(), addresses[index(message.to)]).await?;
@@ -64,12 +70,19 @@ fn simulate(run: Run) {
         .udp_capacity(4096)
         .rng_seed(run.seed)
         .build();
-    NODES.for_each(|id| simulation.host(host(id), move || serve(id, run.workload)));
+    for id in NODES {
+        simulation.host(host(id), move || serve(id, run.workload));
+    }
+
     if run.workload == Workload::Partition {
         step_until(&mut simulation, PARTITION.start);
-        peers::cut_links().for_each(|(from, to)| simulation.partition(host(from), host(to)));
+        for (from, to) in peers::cut_links() {
+            simulation.partition(host(from), host(to));
+        }
         step_until(&mut simulation, PARTITION.end);
-        peers::cut_links().for_each(|(from, to)| simulation.repair(host(from), host(to)));
+        for (from, to) in peers::cut_links() {
+            simulation.repair(host(from), host(to));
+        }
     }
     step_until(&mut simulation, run.length);
 }

@@ -19,8 +19,10 @@ pub(super) fn choose(
     let about = |purpose| Decision { purpose, ordinal: 0, ..of };
     let key = draws.below(about(Purpose::Key), u64::from(workload.keys));
     let key = Key(u32::try_from(key).expect("a draw is below its bound"));
-    // Every operation writes a different value, and omitting an operation does not change the values of the others.
+    // Every operation writes a different value, and omitting an operation does not change the values of the
+    // others.
     let value = Value::from(format!("{}.{};", of.client, of.operation).as_str());
+
     match weighted(draws, about(Purpose::Operation), &workload.mix.weights()) {
         0 => {
             let by = match weighted(draws, about(Purpose::ReadKind), &workload.reads.weights()) {

@@ -36,10 +36,12 @@ impl LastSeen {
             )
             | Asked::Query { .. } => return,
         };
+
         let now = match response {
             Response::Value(value) | Response::Unswapped(value) => value.clone(),
             Response::Written | Response::Swapped => written.cloned(),
-            // The response has only the length. If it fits the last seen value, the result is most likely right.
+            // The response has only the length. If it fits the last seen value, the result is most likely
+            // right.
             Response::Length(length) => {
                 let mut value = self.0.remove(&key).unwrap_or_else(|| Value::new(&[]));
                 value.append(written.map_or(&[], Value::as_slice));
@@ -52,6 +54,7 @@ impl LastSeen {
             | Response::Stale
             | Response::SessionExpired => None,
         };
+
         match now {
             Some(value) => self.0.insert(key, value),
             None => self.0.remove(&key),

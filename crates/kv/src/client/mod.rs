@@ -1,10 +1,12 @@
 //! A client: it performs one operation at a time, and retries until it has an answer or gives up.
 //!
-//! Must not know the time, randomness, the network or the state machine: it takes inputs and draws, and returns outputs.
+//! Must not know the time, randomness, the network or the state machine: it takes inputs and draws, and
+//! returns outputs.
 //!
-//! A retry of a command keeps its session and number, so that the command takes effect at most once. If the session expires or
-//! the time runs out, it is unknown whether a write took effect. The process that called it then makes no more calls, and the
-//! client continues as a new process with a new session, as Jepsen's clients do.
+//! A retry of a command keeps its session and number, so that the command takes effect at most once. If the
+//! session expires or the time runs out, it is unknown whether a write took effect. The process that called
+//! it then makes no more calls, and the client continues as a new process with a new session, as Jepsen's
+//! clients do.
 
 mod choice;
 mod exchange;
@@ -16,7 +18,7 @@ mod source;
 use crate::client::choice::choose;
 use crate::client::exchange::{Phase, Stage};
 use crate::client::last_seen::LastSeen;
-use crate::client::source::{Drawn, Source};
+use crate::client::source::{Source, WorkloadShare};
 use crate::command::{Command, Operation, SessionId};
 use crate::draws::{Decision, Draws, Purpose};
 use crate::script::{Finished, Outcome, Script, ScriptOptions};
@@ -30,9 +32,10 @@ const HINTS_MAX: u32 = 3;
 
 /// A client as a pure state machine.
 ///
-/// A client of a [workload](Self::new) draws its operations. It finishes by itself if the cluster answers, but it never stops
-/// trying to open a session: if the cluster may be down, the host must [stop](Input::Stop) the client. A client of
-/// [scripts](Self::scripted) performs the operations that it is given, until it is stopped. Every script ends.
+/// A client of a [workload](Self::new) draws its operations. It finishes by itself if the cluster answers,
+/// but it never stops trying to open a session: if the cluster may be down, the host must [stop](Input::Stop)
+/// the client. A client of [scripts](Self::scripted) performs the operations that it is given, until it is
+/// stopped. Every script ends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Client {
     id: u16,
@@ -43,7 +46,7 @@ pub struct Client {
     source: Source,
     phase: Phase,
     is_stopping: bool,
-    /// The process that the client calls as: its id, plus the number of clients for each unknown outcome so far.
+    /// The process that the client calls as: its id, plus the number of clients for each unknown outcome.
     process: u32,
     /// The number of the current operation; 0 before the first.
     number: u64,
@@ -59,22 +62,26 @@ impl Client {
     ///
     /// # Panics
     ///
-    /// If `servers` is 0, if `id` is not below the workload's number of clients, or if [`Workload::check`] finds a problem.
+    /// If `servers` is 0, if `id` is not below the workload's number of clients, or if [`Workload::check`]
+    /// finds a problem.
     #[must_use]
     pub fn new(id: u16, servers: u16, workload: Workload) -> Self {
         assert_eq!(workload.check(), [], "the workload is valid");
         let clients = workload.clients;
         let timeout = workload.timeout;
-        let source =
-            Source::Drawn(Drawn { workload, omitted: BTreeSet::new(), last_seen: LastSeen::default() });
+        let source = Source::Drawn(WorkloadShare {
+            workload,
+            omitted: BTreeSet::new(),
+            last_seen: LastSeen::default(),
+        });
         Self::with(id, servers, clients, timeout, source)
     }
 
-    /// Creates client `id`, which performs the scripts that it is [given](Input::Do) one at a time, on servers 0 to `servers` -
-    /// 1.
+    /// Creates client `id`, which performs the scripts that it is [given](Input::Do) one at a time, on
+    /// servers 0 to `servers` - 1.
     ///
-    /// Unlike a client of a workload, it calls an operation before it opens a session for it, so that the time limit of a script
-    /// includes both.
+    /// Unlike a client of a workload, it calls an operation before it opens a session for it, so that the
+    /// time limit of a script includes both.
     ///
     /// # Panics
     ///
@@ -106,8 +113,8 @@ impl Client {
         }
     }
 
-    /// Sets the total number of clients, for a cluster that has clients of workloads and of scripts. No two clients then ever
-    /// call as the same process.
+    /// Sets the total number of clients, for a cluster that has clients of workloads and of scripts. No two
+    /// clients then ever call as the same process.
     ///
     /// # Panics
     ///
@@ -119,7 +126,7 @@ impl Client {
         self
     }
 
-    /// Omits the operations with these numbers. The draws for the others stay the same. Scripts are never omitted.
+    /// Omits the operations with these numbers. The others keep their draws. Scripts are never omitted.
     #[must_use]
     pub fn without(mut self, numbers: impl IntoIterator<Item = u64>) -> Self {
         if let Source::Drawn(drawn) = &mut self.source {
@@ -158,8 +165,8 @@ impl Client {
         matches!(self.phase, Phase::Opening { stage: Stage::Planned, .. })
     }
 
-    /// Returns whether the client has work left: for a client of a workload, until it is done; for a client of scripts, while a
-    /// script is running, or waiting in a client that is not stopped.
+    /// Returns whether the client has work left: for a client of a workload, until it is done; for a client
+    /// of scripts, while a script is running, or waiting in a client that is not stopped.
     #[must_use]
     pub fn has_more_to_do(&self) -> bool {
         match &self.source {
@@ -189,15 +196,18 @@ impl Client {
         matches!(self.phase, Phase::Done)
     }
 
-    /// Handles one input, and appends the outputs to `out`. Outdated inputs (late answers, cancelled timers) change nothing.
+    /// Handles one input, and appends the outputs to `out`. Outdated inputs (late answers, cancelled timers)
+    /// change nothing.
     ///
     /// # Panics
     ///
-    /// If a client of a workload is given a script, or if a script names a server that does not exist or a write without a key.
+    /// If a client of a workload is given a script, or if a script names a server that does not exist or a
+    /// write without a key.
     pub fn step(&mut self, input: Input, draws: &mut impl Draws, out: &mut Vec<Output>) {
         match input {
             Input::Start => self.start(draws, out),
             Input::Do(script) => self.take(script, draws, out),
+
             Input::Fired(ClientTimer::Think) => {
                 if self.phase == Phase::Thinking {
                     self.begin(draws, out);
@@ -211,6 +221,7 @@ impl Client {
                     self.end(Outcome::Refused { leader: None }, draws, out);
                 }
             }
+
             Input::Reply { id, answer } => self.reply(id, answer, draws, out),
             Input::Stop => self.stop(draws, out),
         }
@@ -232,7 +243,8 @@ impl Client {
         }
     }
 
-    /// Stops the client. An operation that was sent may have taken effect, so it is finished first. Any other ends here.
+    /// Stops the client. An operation that was sent may have taken effect, so it is finished first. Any other
+    /// ends here.
     fn stop(&mut self, draws: &mut impl Draws, out: &mut Vec<Output>) {
         self.is_stopping = true;
         if self.is_done() || self.phase.has_sent() {
@@ -263,11 +275,12 @@ impl Client {
         }
     }
 
-    /// Starts the next operation, if there is one. A drawn operation waits for `pause` and the think time first.
+    /// Starts the next operation, if any. A drawn operation waits for `pause` and the think time first.
     fn next_operation(&mut self, pause: Span, draws: &mut impl Draws, out: &mut Vec<Output>) {
         if self.is_stopping {
             return self.finish(draws, out);
         }
+
         match &mut self.source {
             Source::Drawn(drawn) => {
                 let Some(next) = drawn.after(self.number) else {
@@ -290,7 +303,7 @@ impl Client {
 
     /// Draws an operation and calls it, after opening a session if it needs one.
     fn begin(&mut self, draws: &mut impl Draws, out: &mut Vec<Output>) {
-        let Source::Drawn(Drawn { workload, last_seen, .. }) = &self.source else {
+        let Source::Drawn(WorkloadShare { workload, last_seen, .. }) = &self.source else {
             unreachable!("clients of scripts do not pause");
         };
         let asked = choose(workload, last_seen, self.decision(Purpose::Operation, 0), draws);
@@ -302,8 +315,8 @@ impl Client {
         }
     }
 
-    /// Finishes, and closes the session. If that request is lost, the session expires in the state machine. An operation that
-    /// was not called yet is left for the next start.
+    /// Finishes, and closes the session. If that request is lost, the session expires in the state machine.
+    /// An operation that was not called yet is left for the next start.
     fn finish(&mut self, draws: &mut impl Draws, out: &mut Vec<Output>) {
         let is_ahead = match self.phase {
             Phase::Thinking => {
@@ -317,12 +330,14 @@ impl Client {
             Phase::Idle | Phase::Asking { .. } | Phase::Done => false,
         };
         self.phase = Phase::Done;
+
         if let Some(session) = self.session.take() {
             let exchange = self.first_attempt(self.leader, Purpose::CloseServer, draws);
             let command = Command { session, number: self.number + 1, operation: Operation::CloseSession };
             let request = Request { id: exchange.id, body: Body::Log(command) };
             out.push(Output::Send { server: exchange.server, request });
         }
+
         self.number -= u64::from(is_ahead);
         out.push(Output::Done);
     }

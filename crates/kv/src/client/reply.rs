@@ -24,6 +24,7 @@ impl Client {
         else {
             return;
         };
+
         let is_last = exchange.id.attempt == id.attempt && !exchange.is_waiting;
         match answer {
             Answer::NotLeader { hint } if only.is_some() => self.end_refused(exchange, hint, draws, out),
@@ -58,8 +59,8 @@ impl Client {
         }
     }
 
-    /// Returns the hinted leader if it is another server that exists. Forgets the known leader if that is the server that
-    /// refused.
+    /// Returns the hinted leader if it is another server that exists. Forgets the known leader if that is the
+    /// server that refused.
     fn check_hint(&mut self, exchange: Exchange, hint: Option<u16>) -> Option<u16> {
         if self.leader == Some(exchange.server) {
             self.leader = None;
@@ -67,7 +68,7 @@ impl Client {
         hint.filter(|hint| *hint < self.servers && *hint != exchange.server)
     }
 
-    /// Sends the request to the hinted leader. Waits instead if the hint is useless or too many hints were followed.
+    /// Sends the request to the hinted leader. Waits if the hint is useless or too many hints were followed.
     fn follow_hint(&mut self, exchange: Exchange, hint: Option<u16>, out: &mut Vec<Output>) {
         match self.check_hint(exchange, hint) {
             Some(hint) if exchange.hints_followed < HINTS_MAX => {
@@ -78,8 +79,8 @@ impl Client {
         }
     }
 
-    /// Ends the operation, because the only server that the script names does not lead. The operation certainly has no effect if
-    /// this refusal answers everything that was sent.
+    /// Ends the operation, because the only server that the script names does not lead. The operation
+    /// certainly has no effect if this refusal answers everything that was sent.
     fn end_refused(
         &mut self,
         exchange: Exchange,
@@ -114,6 +115,7 @@ impl Client {
                     Stage::Called | Stage::Sent => self.send_operation(script, draws, out),
                 }
             }
+
             // Repeating a read is safe, so the call continues in a new session.
             (
                 Phase::Asking { script: script @ Script { asked: Asked::Read { .. }, .. }, .. },

@@ -11,7 +11,7 @@ use crate::wire::{Asked, Body, ClientTimer, Output, ReadKind, Request, RequestId
 use sim_core::Span;
 
 impl Client {
-    /// Records the call and sends the request, after opening a session if the operation needs one and there is none.
+    /// Records the call and sends the request, after opening a session if it needs one and has none.
     pub(super) fn call(&mut self, script: Script, draws: &mut impl Draws, out: &mut Vec<Output>) {
         out.push(Output::Call { process: self.process, number: self.number, asked: script.asked.clone() });
         out.push(self.timer(ClientTimer::GiveUp, script.within, script.within));
@@ -70,9 +70,9 @@ impl Client {
         out.push(self.timer(ClientTimer::Timeout, self.timeout, self.timeout));
     }
 
-    /// Returns a request that opens a session. Its bytes differ from those of every other client and every other opening: a
-    /// server that waits for the entry to be applied would otherwise mistake one for the other, and give two clients the same
-    /// session. Retries have the same bytes.
+    /// Returns a request that opens a session. Its bytes differ from those of every other client and every
+    /// other opening: a server that waits for the entry to be applied would otherwise mistake one for the
+    /// other, and give two clients the same session. Retries have the same bytes.
     fn opening(&self, request: u64) -> Body {
         assert!(request >> 32 == 0, "a client sends fewer than 2^32 requests");
         let number = u64::from(self.process) << 32 | request;
@@ -90,8 +90,8 @@ impl Client {
         Body::Log(Command { session, number: self.number, operation })
     }
 
-    /// Repeats the request after a timeout or a wait: at the server that the script names, else at the known leader, else at
-    /// another server.
+    /// Repeats the request after a timeout or a wait: at the server that the script names, else at the known
+    /// leader, else at another server.
     pub(super) fn retry(&mut self, draws: &mut impl Draws, out: &mut Vec<Output>) {
         let purpose =
             if matches!(self.phase, Phase::Opening { .. }) { Purpose::OpenServer } else { Purpose::Server };
@@ -99,10 +99,12 @@ impl Client {
         let Some(exchange) = self.phase.exchange_mut() else {
             return;
         };
+
         let Exchange { id, server, .. } = *exchange;
         if self.leader == Some(server) {
             self.leader = None;
         }
+
         let attempt = id.attempt.saturating_add(1);
         let server = match only.or(self.leader) {
             Some(known) => known,

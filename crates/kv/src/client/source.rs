@@ -11,7 +11,7 @@ use std::collections::{BTreeSet, VecDeque};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Source {
     /// A workload, from which operations are drawn.
-    Drawn(Drawn),
+    Drawn(WorkloadShare),
     /// Scripts from the host.
     Scripted {
         /// The waiting scripts, oldest first.
@@ -23,14 +23,14 @@ pub(super) enum Source {
 
 /// A client's part of a workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Drawn {
+pub(super) struct WorkloadShare {
     pub(super) workload: Workload,
     /// The numbers of the omitted operations.
     pub(super) omitted: BTreeSet<u64>,
     pub(super) last_seen: LastSeen,
 }
 
-impl Drawn {
+impl WorkloadShare {
     /// Returns the number of the next operation after `number`; `None` after the last.
     pub(super) fn after(&self, number: u64) -> Option<u64> {
         let last = u64::from(self.workload.operations);

@@ -1,5 +1,5 @@
-//! A simulated network for client tests: three servers, one of which leads, with one state machine behind them, and a channel
-//! that loses, delays and duplicates messages. The seed determines the whole run.
+//! A simulated network for client tests: three servers, one of which leads, with one state machine behind
+//! them, and a channel that loses, delays and duplicates messages. The seed determines the whole run.
 
 use crate::{
     Answer, Applied, Asked, Body, Client, ClientTimer, Command, Config, Decision, Draws, Input, Key, Machine,
@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 
 /// Draws that depend only on the decision and a seed.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Seeded(pub(super) u64);
+pub(super) struct SeededDraws(pub(super) u64);
 
-impl Draws for Seeded {
+impl Draws for SeededDraws {
     fn below(&mut self, which: Decision, bound: u64) -> u64 {
         assert!(bound > 0, "the bound is above 0");
         let mut digest = Digest::new();
@@ -102,7 +102,7 @@ pub(super) enum HistoryEvent {
     Stop,
 }
 
-enum Event {
+enum ChannelEvent {
     Request { client: usize, server: u16, request: Request },
     Reply { client: usize, id: RequestId, answer: Answer },
     Fire { client: usize, timer: ClientTimer, set: u64 },
@@ -115,9 +115,9 @@ enum Event {
 pub(super) struct Channel {
     conditions: Conditions,
     stream: RandomStream,
-    draws: Seeded,
+    draws: SeededDraws,
     now: u64,
-    events: BTreeMap<(u64, u64), Event>,
+    events: BTreeMap<(u64, u64), ChannelEvent>,
     ordinal: u64,
     leader: u16,
     pub(super) clients: Vec<Client>,
@@ -151,10 +151,11 @@ impl Channel {
             let client = Client::new(id, SERVERS, workload.clone()).among(clients);
             client.without(conditions.omitted.iter().copied())
         };
+
         let mut channel = Self {
             conditions: *conditions,
             stream: RandomStream::new(seed, "channel", 0),
-            draws: Seeded(seed),
+            draws: SeededDraws(seed),
             now: 0,
             events: BTreeMap::new(),
             ordinal: 0,
@@ -170,9 +171,10 @@ impl Channel {
             sent: BTreeMap::new(),
             scripts_left: 0,
         };
-        channel.later(0, Event::Lead);
+
+        channel.later(0, ChannelEvent::Lead);
         if let Some(at) = conditions.stop_at {
-            channel.later(at * MS, Event::Stop);
+            channel.later(at * MS, ChannelEvent::Stop);
         }
         for client in 0..channel.clients.len() {
             channel.send_input(client, Input::Start);
@@ -180,6 +182,7 @@ impl Channel {
         for id in workload.clients..clients {
             channel.schedule_scripts(id, workload);
         }
+
         while let Some(((now, _), event)) = channel.events.pop_first() {
             if channel.is_over(usize::from(workload.clients)) {
                 break;
@@ -188,6 +191,7 @@ impl Channel {
             channel.now = now;
             channel.handle(event);
         }
+
         for client in usize::from(workload.clients)..channel.clients.len() {
             channel.send_input(client, Input::Stop);
         }
@@ -220,13 +224,13 @@ impl Channel {
             let script = Script { asked, to: Some(to).filter(|to| *to < SERVERS), within, key_name: None };
             self.later(
                 stream.below(self.conditions.scripts * 500 * MS),
-                Event::Do { client: id.into(), script },
+                ChannelEvent::Do { client: id.into(), script },
             );
             self.scripts_left += 1;
         }
     }
 
-    fn later(&mut self, delay: u64, event: Event) {
+    fn later(&mut self, delay: u64, event: ChannelEvent) {
         self.ordinal += 1;
         self.events.insert((self.now + delay, self.ordinal), event);
     }
@@ -236,7 +240,7 @@ impl Channel {
     }
 
     /// Sends a message, which may be lost or arrive twice.
-    fn deliver(&mut self, event: impl Fn() -> Event) {
+    fn deliver(&mut self, event: impl Fn() -> ChannelEvent) {
         let copies = if self.happens(self.conditions.duplicate) { 2 } else { 1 };
         for _ in 0..copies {
             let delay = self.stream.between(MS, self.conditions.delay * MS);
@@ -246,27 +250,30 @@ impl Channel {
         }
     }
 
-    fn handle(&mut self, event: Event) {
+    fn handle(&mut self, event: ChannelEvent) {
         match event {
-            Event::Request { client, server, request } => self.serve(client, server, &request),
-            Event::Reply { client, id, answer } => self.send_input(client, Input::Reply { id, answer }),
-            Event::Fire { client, timer, set } => {
+            ChannelEvent::Request { client, server, request } => self.serve(client, server, &request),
+            ChannelEvent::Reply { client, id, answer } => {
+                self.send_input(client, Input::Reply { id, answer })
+            }
+            ChannelEvent::Fire { client, timer, set } => {
                 if self.timers.get(&(client, timer)) == Some(&set) {
                     self.timers.remove(&(client, timer));
                     self.send_input(client, Input::Fired(timer));
                 }
             }
-            Event::Do { client, script } => {
+
+            ChannelEvent::Do { client, script } => {
                 self.scripts_left -= 1;
                 self.send_input(client, Input::Do(script));
             }
-            Event::Lead => {
+            ChannelEvent::Lead => {
                 self.leader =
                     u16::try_from(self.stream.below(u64::from(SERVERS))).expect("the number is small");
                 let leads_for = self.stream.between(1, self.conditions.leads_for * MS);
-                self.later(leads_for, Event::Lead);
+                self.later(leads_for, ChannelEvent::Lead);
             }
-            Event::Stop => {
+            ChannelEvent::Stop => {
                 self.history.push(HistoryEvent::Stop);
                 for client in 0..self.clients.len() {
                     self.send_input(client, Input::Stop);
@@ -304,8 +311,9 @@ impl Channel {
                 }
             }
         };
+
         let id = request.id;
-        self.deliver(|| Event::Reply { client, id, answer: answer.clone() });
+        self.deliver(|| ChannelEvent::Reply { client, id, answer: answer.clone() });
     }
 
     fn apply(&mut self, command: &Command) -> Applied {
@@ -327,22 +335,24 @@ impl Channel {
     fn send_input(&mut self, client: usize, input: Input) {
         let mut out = Vec::new();
         self.clients[client].step(input, &mut self.draws, &mut out);
+
         for output in out {
             match output {
                 Output::Send { server, request } => {
                     assert!(server < SERVERS, "the server exists");
                     self.remember(client, &request);
-                    self.deliver(|| Event::Request { client, server, request: request.clone() });
+                    self.deliver(|| ChannelEvent::Request { client, server, request: request.clone() });
                 }
                 Output::SetTimer { timer, min, max, .. } => {
                     let delay = self.stream.span(min, max);
                     assert!(delay >= min && max < Span::from_secs(END), "the range of the timer is valid");
-                    self.later(delay.nanos(), Event::Fire { client, timer, set: self.ordinal + 1 });
+                    self.later(delay.nanos(), ChannelEvent::Fire { client, timer, set: self.ordinal + 1 });
                     self.timers.insert((client, timer), self.ordinal);
                 }
                 Output::CancelTimer(timer) => {
                     self.timers.remove(&(client, timer));
                 }
+
                 Output::Call { process, number, asked } => {
                     let applied = self.machine.applied();
                     self.history.push(HistoryEvent::Call { process, number, asked, applied });

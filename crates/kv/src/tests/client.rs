@@ -1,6 +1,6 @@
 //! Tests of a client with a workload, one input at a time.
 
-use super::channel::Seeded;
+use super::channel::SeededDraws;
 use super::value;
 use crate::{
     Answer, Asked, Body, Client, ClientTimer, Command, Decision, Draws, Input, Key, Mix, Operation, Output,
@@ -28,11 +28,11 @@ const GETS: Mix = Mix { get: 1, ..NONE };
 pub(super) const TIMEOUT: Span = Span::from_millis(80);
 
 /// A client, with methods that send it inputs.
-pub(super) struct Driven {
+pub(super) struct TestClient {
     pub(super) client: Client,
 }
 
-impl Driven {
+impl TestClient {
     /// Creates client 1 of 4, for three servers.
     pub(super) fn new(mix: Mix, by: ReadKind, operations: u32) -> Self {
         let mut reads = ReadMix { log: 0, read_index: 0, lease: 0, follower: 0, local: 0 };
@@ -149,7 +149,7 @@ pub(super) fn to(out: &[Output]) -> Option<u16> {
 
 #[test]
 fn a_client_pauses_opens_a_session_calls_and_pauses_again() {
-    let mut driven = Driven::new(PUTS, ReadKind::Log, 2);
+    let mut driven = TestClient::new(PUTS, ReadKind::Log, 2);
     let first = timer(ClientTimer::Think, Span::from_millis(11), Span::from_millis(12), 1);
     assert_eq!(driven.step(Input::Start), [first]);
     // Opening a session is not an operation, so nothing is called yet.
@@ -173,7 +173,7 @@ fn a_client_pauses_opens_a_session_calls_and_pauses_again() {
 
 #[test]
 fn put_empty_writes_the_empty_value() {
-    let mut driven = Driven::new(Mix { put_empty: 1, ..NONE }, ReadKind::Log, 1);
+    let mut driven = TestClient::new(Mix { put_empty: 1, ..NONE }, ReadKind::Log, 1);
     driven.step(Input::Start);
     driven.fire(ClientTimer::Think);
     let asked = Asked::Write(Operation::Put { key: Key(0), value: value("") });
@@ -182,7 +182,7 @@ fn put_empty_writes_the_empty_value() {
 
 #[test]
 fn a_retry_goes_to_another_server_with_the_same_session_and_number() {
-    let mut driven = Driven::calling(PUTS);
+    let mut driven = TestClient::calling(PUTS);
     for (attempt, server) in [(1, 1), (2, 2), (3, 0)] {
         let again = send(server, (2, attempt), command(5, 1, put(1)));
         assert_eq!(driven.fire(ClientTimer::Timeout), [again, timeout(1)]);
@@ -195,7 +195,7 @@ fn a_retry_goes_to_another_server_with_the_same_session_and_number() {
 
 #[test]
 fn a_hint_is_followed_at_once_and_the_leader_is_remembered() {
-    let mut driven = Driven::calling(PUTS);
+    let mut driven = TestClient::calling(PUTS);
     let again = send(2, (2, 1), command(5, 1, put(1)));
     assert_eq!(driven.reply(2, 0, Answer::NotLeader { hint: Some(2) }), [again, timeout(1)]);
     driven.reply(2, 1, Answer::Done(Response::Written));
@@ -204,7 +204,7 @@ fn a_hint_is_followed_at_once_and_the_leader_is_remembered() {
 
 #[test]
 fn a_client_waits_after_three_hints_or_a_useless_one() {
-    let mut driven = Driven::calling(PUTS);
+    let mut driven = TestClient::calling(PUTS);
     let wait = [timer(ClientTimer::Timeout, Span::from_millis(10), Span::from_millis(20), 1)];
     for attempt in 0..3 {
         let hint = Some(if attempt % 2 == 0 { 1 } else { 0 });
@@ -225,8 +225,9 @@ fn a_client_waits_after_three_hints_or_a_useless_one() {
 
 #[test]
 fn late_answers_and_cancelled_timers_change_nothing() {
-    let mut driven = Driven::calling(PUTS);
+    let mut driven = TestClient::calling(PUTS);
     driven.fire(ClientTimer::Timeout);
+
     let before = driven.client.clone();
     for input in [
         Input::Start,
@@ -248,6 +249,7 @@ fn late_answers_and_cancelled_timers_change_nothing() {
         assert_eq!(driven.step(input), []);
     }
     assert_eq!(driven.client, before);
+
     driven.done(2, Response::Written);
     let before = driven.client.clone();
     for timer in [ClientTimer::Timeout, ClientTimer::GiveUp] {
@@ -259,7 +261,7 @@ fn late_answers_and_cancelled_timers_change_nothing() {
 
 #[test]
 fn after_giving_up_a_client_continues_as_a_new_process_in_a_new_session() {
-    let mut driven = Driven::calling(PUTS);
+    let mut driven = TestClient::calling(PUTS);
     let [cancel_timeout, cancel_give_up] = over();
     let unknown = Output::Unknown { process: 1, number: 1 };
     assert_eq!(driven.fire(ClientTimer::GiveUp), [unknown, cancel_timeout, cancel_give_up, think(2)]);
@@ -278,7 +280,7 @@ fn a_write_whose_session_expired_has_an_unknown_outcome_and_no_retry() {
     for answer in
         [Answer::SessionExpired, Answer::Done(Response::SessionExpired), Answer::Done(Response::Stale)]
     {
-        let mut driven = Driven::calling(APPENDS);
+        let mut driven = TestClient::calling(APPENDS);
         let out = driven.reply(2, 0, answer);
         assert_eq!((&out[0], sent(&out)), (&Output::Unknown { process: 1, number: 1 }, None));
         assert_eq!(driven.client.process(), 5);
@@ -287,7 +289,7 @@ fn a_write_whose_session_expired_has_an_unknown_outcome_and_no_retry() {
 
 #[test]
 fn a_read_whose_session_expired_is_retried_in_a_new_session() {
-    let mut driven = Driven::calling(GETS);
+    let mut driven = TestClient::calling(GETS);
     let out = driven.reply(2, 0, Answer::SessionExpired);
     assert_eq!(out, [send(0, (3, 0), opening(1, 3)), timeout(1)]);
     assert!(driven.client.is_pending());
@@ -299,14 +301,14 @@ fn a_read_whose_session_expired_is_retried_in_a_new_session() {
     let value = Response::Value(Some(value("x")));
     assert_eq!(driven.done(4, value.clone())[0], returned(1, value));
     // The time limit can still run out.
-    let mut driven = Driven::calling(GETS);
+    let mut driven = TestClient::calling(GETS);
     driven.reply(2, 0, Answer::SessionExpired);
     assert_eq!(driven.fire(ClientTimer::GiveUp)[0], Output::Unknown { process: 1, number: 1 });
 }
 
 #[test]
 fn opening_a_session_is_retried_until_it_succeeds() {
-    let mut driven = Driven::new(PUTS, ReadKind::Log, 1);
+    let mut driven = TestClient::new(PUTS, ReadKind::Log, 1);
     driven.step(Input::Start);
     driven.fire(ClientTimer::Think);
     for attempt in 1..100 {
@@ -323,7 +325,7 @@ fn requests_to_open_a_session_have_unique_bytes_that_retries_keep() {
     let mut openings = BTreeSet::new();
     for id in 0..4 {
         let workload = Workload { mix: PUTS, ..Workload::default() };
-        let mut driven = Driven { client: Client::new(id, 3, workload) };
+        let mut driven = TestClient { client: Client::new(id, 3, workload) };
         driven.step(Input::Start);
         let bytes = |out: &[Output]| match sent(out) {
             Some((.., Body::Log(command))) => command.encode(),
@@ -346,7 +348,7 @@ fn requests_to_open_a_session_have_unique_bytes_that_retries_keep() {
 #[test]
 fn reads_outside_the_log_need_no_session() {
     for by in [ReadKind::ReadIndex, ReadKind::Lease, ReadKind::Follower, ReadKind::Local] {
-        let mut driven = Driven::new(GETS, by, 1);
+        let mut driven = TestClient::new(GETS, by, 1);
         driven.step(Input::Start);
         let out = driven.fire(ClientTimer::Think);
         let asked = Asked::Read { key: Key(0), by };
@@ -363,7 +365,7 @@ fn reads_outside_the_log_need_no_session() {
 
 #[test]
 fn a_compare_and_set_expects_the_last_seen_value() {
-    let cas = |driven: &mut Driven, request, expected: Option<Value>, response| {
+    let cas = |driven: &mut TestClient, request, expected: Option<Value>, response| {
         let out = driven.next(request, response);
         let Some(Output::Call { number, asked: Asked::Write(operation), .. }) = out.first() else {
             panic!("{out:?}");
@@ -371,9 +373,11 @@ fn a_compare_and_set_expects_the_last_seen_value() {
         let value = own(*number);
         assert_eq!(*operation, Operation::Cas { key: Key(0), expected, value });
     };
-    let mut driven = Driven::new(CASES, ReadKind::Log, 9);
+
+    let mut driven = TestClient::new(CASES, ReadKind::Log, 9);
     driven.step(Input::Start);
     driven.fire(ClientTimer::Think);
+
     // A key that was never seen is expected to be absent.
     let called = driven.opened(1, 5);
     let absent = Operation::Cas { key: Key(0), expected: None, value: own(1) };
@@ -382,6 +386,7 @@ fn a_compare_and_set_expects_the_last_seen_value() {
     cas(&mut driven, 3, Some(value("x")), Response::Swapped);
     cas(&mut driven, 4, Some(own(2)), Response::Unswapped(None));
     cas(&mut driven, 5, None, Response::Unswapped(Some(value("y"))));
+
     // An unknown outcome does not change the last seen value.
     driven.fire(ClientTimer::Think);
     driven.fire(ClientTimer::GiveUp);
@@ -396,22 +401,22 @@ fn a_compare_and_set_expects_the_last_seen_value() {
 #[test]
 fn a_stopped_client_finishes_its_operation_and_starts_no_other() {
     // Before the start, during a pause, and while opening a session, the client stops at once.
-    let mut driven = Driven::new(PUTS, ReadKind::Log, 3);
+    let mut driven = TestClient::new(PUTS, ReadKind::Log, 3);
     assert_eq!(driven.step(Input::Stop), [Output::Done]);
-    let mut driven = Driven::new(PUTS, ReadKind::Log, 3);
+    let mut driven = TestClient::new(PUTS, ReadKind::Log, 3);
     driven.step(Input::Start);
     assert_eq!(driven.step(Input::Stop), [Output::CancelTimer(ClientTimer::Think), Output::Done]);
-    let mut driven = Driven::new(PUTS, ReadKind::Log, 3);
+    let mut driven = TestClient::new(PUTS, ReadKind::Log, 3);
     driven.step(Input::Start);
     driven.fire(ClientTimer::Think);
     assert_eq!(driven.step(Input::Stop), [Output::CancelTimer(ClientTimer::Timeout), Output::Done]);
     assert_eq!(driven.opened(1, 5), [], "the client is done");
     // After a call, the client stops when the operation ends, with or without an answer.
-    let mut driven = Driven::calling(PUTS);
+    let mut driven = TestClient::calling(PUTS);
     assert_eq!(driven.step(Input::Stop), []);
     assert_eq!(to(&driven.fire(ClientTimer::Timeout)), Some(1), "the operation is still retried");
     assert_eq!(driven.done(2, Response::Written).last(), Some(&Output::Done));
-    let mut driven = Driven::calling(PUTS);
+    let mut driven = TestClient::calling(PUTS);
     driven.step(Input::Stop);
     let [cancel_timeout, cancel_give_up] = over();
     let unknown = Output::Unknown { process: 1, number: 1 };
@@ -421,9 +426,10 @@ fn a_stopped_client_finishes_its_operation_and_starts_no_other() {
 
 #[test]
 fn a_restarted_client_continues_where_it_stopped() {
-    let ends = |driven: &mut Driven| assert_eq!(driven.step(Input::Stop).last(), Some(&Output::Done));
-    let mut driven = Driven::new(PUTS, ReadKind::Log, 2);
+    let ends = |driven: &mut TestClient| assert_eq!(driven.step(Input::Stop).last(), Some(&Output::Done));
+    let mut driven = TestClient::new(PUTS, ReadKind::Log, 2);
     driven.step(Input::Start);
+
     // Stopped during a pause, and while opening a session: the first operation is still to come.
     ends(&mut driven);
     assert_eq!((driven.client.operation(), driven.client.is_done()), (0, true));
@@ -434,10 +440,12 @@ fn a_restarted_client_continues_where_it_stopped() {
     let open = driven.fire(ClientTimer::Think);
     assert_eq!(sent(&open).map(|(.., body)| body.clone()), Some(opening(1, 2)));
     assert!(matches!(driven.opened(2, 5)[0], Output::Call { process: 1, number: 1, .. }));
+
     // Stopped during an operation, and started again before it ended: nothing changes.
     driven.step(Input::Stop);
     assert_eq!(driven.step(Input::Start), []);
     assert_eq!(driven.done(3, Response::Written).last(), Some(&think(2)));
+
     // The stop closed the session, so the same process opens a new one.
     ends(&mut driven);
     driven.step(Input::Start);
@@ -445,6 +453,7 @@ fn a_restarted_client_continues_where_it_stopped() {
     assert_eq!(sent(&open).map(|(.., body)| body.clone()), Some(opening(1, 5)));
     assert!(matches!(driven.opened(5, 9)[0], Output::Call { process: 1, number: 2, .. }));
     assert_eq!(driven.done(6, Response::Written).last(), Some(&Output::Done));
+
     // No operation is left.
     assert_eq!(driven.step(Input::Stop), []);
     assert_eq!(driven.step(Input::Start), []);
@@ -454,7 +463,7 @@ fn a_restarted_client_continues_where_it_stopped() {
 #[test]
 fn a_client_with_one_server_retries_there() {
     let workload = Workload { mix: PUTS, ..Workload::default() };
-    let mut driven = Driven { client: Client::new(0, 1, workload) };
+    let mut driven = TestClient { client: Client::new(0, 1, workload) };
     driven.step(Input::Start);
     assert_eq!(to(&driven.fire(ClientTimer::Think)), Some(0));
     assert_eq!(to(&driven.fire(ClientTimer::Timeout)), Some(0));
@@ -470,7 +479,7 @@ fn every_decision_has_its_own_draw() {
         keyed(1, 2, Purpose::Server, 3),
         keyed(1, 2, Purpose::Key, 2),
     ];
-    let number = |decision| Seeded(1).below(decision, u64::MAX);
+    let number = |decision| SeededDraws(1).below(decision, u64::MAX);
     assert!(others.into_iter().all(|other| number(other) != number(base)));
     let purposes = [
         Purpose::Operation,

@@ -34,8 +34,8 @@ fn tokens(value: Option<&Value>) -> Vec<String> {
     text.split_terminator(';').map(ToOwned::to_owned).collect()
 }
 
-/// Checks that each acknowledged append is in its value once and each other one at most once, and that an append which returned
-/// before another was called comes first. Returns what is wrong.
+/// Checks that each acknowledged append is in its value once and each other one at most once, and that an
+/// append which returned before another was called comes first. Returns what is wrong.
 fn appended_once(run: &Channel) -> Result<(), String> {
     // The value, the key, and the positions of the call and of the return in the history.
     let mut appends: Vec<(String, Key, usize, Option<usize>)> = Vec::new();
@@ -60,6 +60,7 @@ fn appended_once(run: &Channel) -> Result<(), String> {
             HistoryEvent::Call { .. } | HistoryEvent::Unknown { .. } | HistoryEvent::Stop => {}
         }
     }
+
     let mut positions = BTreeMap::new();
     for key in (0..3).map(Key) {
         for (position, token) in tokens(run.machine.read(key)).into_iter().enumerate() {
@@ -68,6 +69,7 @@ fn appended_once(run: &Channel) -> Result<(), String> {
             }
         }
     }
+
     for (token, key, _, returned) in &appends {
         if returned.is_some() && !positions.contains_key(&(*key, token.clone())) {
             return Err(format!("{token} was acknowledged and is not in {key}"));
@@ -78,6 +80,7 @@ fn appended_once(run: &Channel) -> Result<(), String> {
             return Err(format!("{token} was refused and is in {key}"));
         }
     }
+
     for (first, key, _, returned) in &appends {
         for (second, _, called, _) in appends.iter().filter(|(_, other, ..)| other == key) {
             let at = |token: &String| positions.get(&(*key, token.clone()));
@@ -90,6 +93,7 @@ fn appended_once(run: &Channel) -> Result<(), String> {
             }
         }
     }
+
     let asked: BTreeSet<_> = appends.into_iter().map(|(token, key, ..)| (key, token)).collect();
     match positions.keys().find(|position| !asked.contains(position)) {
         Some(position) => Err(format!("{position:?} was never appended")),
@@ -97,8 +101,8 @@ fn appended_once(run: &Channel) -> Result<(), String> {
     }
 }
 
-/// Checks that a process has one operation at a time, that each call ends once, and that a process makes no calls after giving
-/// up.
+/// Checks that a process has one operation at a time, that each call ends once, and that a process makes no
+/// calls after giving up.
 fn assert_well_formed(run: &Channel) {
     let mut pending = BTreeMap::new();
     let mut retired = BTreeSet::new();
@@ -137,6 +141,7 @@ fn assert_matches_model(run: &Channel, conditions: &Conditions) {
     }
     assert_eq!(run.machine.hash(), run.machine.hash_from_scratch());
     assert_eq!(model.compare(&run.machine), Ok(()));
+
     let mut executed: BTreeMap<(SessionId, u64), Response> = BTreeMap::new();
     for applied in &run.applied {
         if let Effect::Executed { session, number } = applied.effect {
@@ -147,6 +152,7 @@ fn assert_matches_model(run: &Channel, conditions: &Conditions) {
             );
         }
     }
+
     let mut called = BTreeMap::new();
     for event in &run.history {
         match event {

@@ -1,6 +1,6 @@
 //! Tests of a client with scripts, one input at a time.
 
-use super::client::{Driven, PUTS, TIMEOUT, command, opening, over, send, sent, timeout, timer, to};
+use super::client::{PUTS, TIMEOUT, TestClient, command, opening, over, send, sent, timeout, timer, to};
 use super::value;
 use crate::{
     Answer, Asked, Body, Client, ClientTimer, Finished, Input, Key, Operation, Outcome, Output, ReadKind,
@@ -13,13 +13,13 @@ const WITHIN: Span = Span::from_secs(5);
 const EVERYWHERE: [ReadKind; 2] = [ReadKind::Follower, ReadKind::Local];
 
 /// Creates client 3 of 4, for three servers.
-fn idle() -> Driven {
-    Driven { client: Client::scripted(3, 3, OPTIONS) }
+fn idle() -> TestClient {
+    TestClient { client: Client::scripted(3, 3, OPTIONS) }
 }
 
 /// Creates a client that has opened session 5 at server 0 and finished its first put.
-fn ready(options: ScriptOptions) -> Driven {
-    let mut driven = Driven { client: Client::scripted(3, 3, options) };
+fn ready(options: ScriptOptions) -> TestClient {
+    let mut driven = TestClient { client: Client::scripted(3, 3, options) };
     driven.put(Some(0));
     driven.opened(1, 5);
     driven.done(2, Response::Written);
@@ -38,7 +38,7 @@ fn read(by: ReadKind) -> Asked {
     Asked::Read { key: Key(1), by }
 }
 
-impl Driven {
+impl TestClient {
     fn put(&mut self, to: Option<u16>) -> Vec<Output> {
         self.step(Input::Do(script(Asked::Write(put()), to)))
     }
@@ -190,7 +190,7 @@ fn no_refusal_of_a_write_is_certain_if_requests_may_arrive_twice() {
         assert_eq!(driven.reply(3, 0, not_leader(Some(0)))[0], refused(2, Some(0)));
     }
     // An operation that waits for a session was not sent.
-    let mut driven = Driven { client: Client::scripted(3, 3, duplicating) };
+    let mut driven = TestClient { client: Client::scripted(3, 3, duplicating) };
     driven.put(Some(1));
     assert_eq!(driven.reply(1, 0, not_leader(Some(0)))[0], refused(1, Some(0)));
 }
@@ -279,10 +279,10 @@ fn clients_of_scripts_and_of_workloads_never_share_a_process() {
     let mut out = Vec::new();
     let mut processes = vec![drawn.process()];
     let mut request = 0;
-    drawn.step(Input::Start, &mut super::channel::Seeded(1), &mut out);
+    drawn.step(Input::Start, &mut super::channel::SeededDraws(1), &mut out);
     while processes.len() < 3 {
         let session = SessionId(processes.len() as u64);
-        let mut step = |input| drawn.step(input, &mut super::channel::Seeded(1), &mut out);
+        let mut step = |input| drawn.step(input, &mut super::channel::SeededDraws(1), &mut out);
         step(Input::Fired(ClientTimer::Think));
         request += 1;
         let id = RequestId { request, attempt: 0 };
@@ -310,5 +310,5 @@ fn a_script_that_closes_a_session_panics() {
 #[test]
 #[should_panic(expected = "client 1 has a workload")]
 fn a_script_for_a_client_with_a_workload_panics() {
-    Driven::new(PUTS, ReadKind::Log, 1).put(None);
+    TestClient::new(PUTS, ReadKind::Log, 1).put(None);
 }

@@ -4,7 +4,7 @@ use super::{KEY, append, apply, cas, get, open, put, value};
 use crate::machine::{Config, Machine};
 use crate::{Effect, Key, Operation, Response, RestoreError, SessionId};
 
-/// Creates a machine with several keys, a session for each kind of response, and a session without a response.
+/// Creates a machine with several keys, a session for each kind of response, and a session without one.
 fn sample() -> Machine {
     let mut machine = Machine::new(Config::new(16).expect("the number of sessions is valid"));
     let delete = |key| Operation::Delete { key: Key(key) };
@@ -141,8 +141,8 @@ fn restore_errors_name_the_invalid_part() {
         // Keys in the wrong order, and a key that is there twice.
         (with(b"\x02\x07\0\x06\0\0"), RestoreError::Malformed("keys")),
         (with(b"\x02\x07\0\x07\0\0"), RestoreError::Malformed("keys")),
-        // More sessions than allowed; session 0; a session that was active before it was opened; one that was active after the
-        // last applied entry.
+        // More sessions than allowed; session 0; a session that was active before it was opened; one that was
+        // active after the last applied entry.
         (with(b"\0\x02\x01\x01\0\x02\x02\0"), RestoreError::Malformed("sessions")),
         (with(b"\0\x01\0\0\0"), RestoreError::Malformed("sessions")),
         (with(b"\0\x01\x02\x01\0"), RestoreError::Malformed("sessions")),

@@ -100,6 +100,7 @@ fn limits_are_inclusive_and_values_beyond_them_are_reported() {
     for workload in [Workload::default(), least, most] {
         assert_eq!(wrong(&workload), Vec::<String>::new());
     }
+
     let beyond = Workload {
         clients: 1_001,
         operations: 0,
@@ -123,6 +124,7 @@ fn limits_are_inclusive_and_values_beyond_them_are_reported() {
             "timeout: 0ms is too short: expected more than 0",
         ]
     );
+
     let idle = Mix { get: 0, put: 0, cas: 0, append: 0, delete: 0, put_empty: 0 };
     let hasty = Workload { mix: idle, give_up: Span::from_millis(199), ..Workload::default() };
     assert_eq!(

@@ -1,4 +1,4 @@
-//! Binds a thread and a process group to one core, and lets the scheduler choose that core again in each period.
+//! Binds a thread and a process group to one core, and lets the scheduler choose it again in each period.
 
 use rustix::thread::{CpuSet, Pid, sched_getaffinity, sched_setaffinity};
 use std::cell::Cell;
@@ -11,7 +11,8 @@ use std::time::Duration;
 /// The exchanges of one period: about a tenth of a second.
 const PERIOD: u32 = 4_096;
 
-/// The thread is free during the first exchanges of a period. If its core is contended, the scheduler moves it to an idle one.
+/// The thread is free during the first exchanges of a period. If its core is contended, the scheduler moves
+/// it to an idle one.
 const FREE: u32 = 32;
 
 /// A program that takes longer for an average answer gains little, and may have use for several cores.
@@ -22,7 +23,7 @@ thread_local! {
     static BOUND: Cell<Option<usize>> = const { Cell::new(None) };
 }
 
-/// Returns the cores that the user allows, as with `taskset`. The first call comes before any thread is bound.
+/// Returns the cores that the user allows, as with `taskset`. The first call precedes all binding.
 fn allowed() -> Option<&'static CpuSet> {
     static ALLOWED: OnceLock<Option<CpuSet>> = OnceLock::new();
     ALLOWED.get_or_init(|| sched_getaffinity(None).ok().filter(|cores| cores.count() > 1)).as_ref()
@@ -69,7 +70,8 @@ const GROUP: usize = 5;
 const NICENESS: usize = 19;
 const CORE: usize = 39;
 
-/// Reads a field of `/proc/TASK/stat`. In rustix, `getpgid` aborts for a kernel thread, and `sched_getcpu` under Valgrind.
+/// Reads a field of `/proc/TASK/stat`. In rustix, `getpgid` aborts for a kernel thread, and `sched_getcpu`
+/// under Valgrind.
 fn status<T: FromStr>(task: impl Display, field: usize) -> Option<T> {
     let line = std::fs::read(format!("/proc/{task}/stat")).ok()?;
     // The second field is the name, which may hold any byte.
@@ -134,8 +136,9 @@ impl Affinity {
         // The id of a process that has ended may belong to a stranger by now.
         members.retain(is_member);
         for process in members {
-            ids_in(&format!("/proc/{}/task", process.as_raw_pid()))
-                .for_each(|thread| bind(Some(thread), core));
+            for thread in ids_in(&format!("/proc/{}/task", process.as_raw_pid())) {
+                bind(Some(thread), core);
+            }
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Keeps a child process on the core of the thread that talks to it.
 //!
-//! The two take turns, so they never need two cores. Linux still gives each its own if one is idle. Every event then costs two
-//! interrupts and two wake-ups of a sleeping core. Only speed depends on this module, so it ignores all errors.
+//! The two take turns, so they never need two cores. Linux still gives each its own if one is idle. Every
+//! event then costs two interrupts and two wake-ups of a sleeping core. Only speed depends on this module, so
+//! it ignores all errors.
 
 #[cfg(target_os = "linux")]
 mod linux;

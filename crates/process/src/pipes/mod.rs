@@ -1,4 +1,4 @@
-//! The three pipes of a child process. No call blocks for longer than its time limit, whatever the child does.
+//! The three pipes of a child process. No call blocks beyond its time limit, whatever the child does.
 
 #[cfg(unix)]
 mod polled;
@@ -15,7 +15,7 @@ const CHUNK: usize = 64 << 10;
 
 /// What a child has written.
 #[derive(Debug, Default)]
-pub(crate) struct Received {
+pub(crate) struct ChildOutput {
     pub(crate) output: Vec<u8>,
     pub(crate) errors: Vec<u8>,
     /// Whether standard output has ended.
@@ -27,20 +27,21 @@ mod tests {
     macro_rules! tests {
         ($($module:ident)+) => {$(
             mod $module {
-                use crate::pipes::{Received, $module::Pipes};
+                use crate::pipes::{ChildOutput, $module::Pipes};
                 use std::process::{Child, Command, Stdio};
                 use std::time::Duration;
 
                 fn spawn(script: &str) -> Child {
                     let mut shell = Command::new("sh");
-                    shell.args(["-c", script]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+                    shell.args(["-c", script]);
+                    shell.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
                     shell.spawn().unwrap()
                 }
 
                 #[test]
                 fn more_than_a_pipe_holds_goes_both_ways_at_once() {
                     let mut child = spawn("cat; echo end >&2");
-                    let mut received = Received::default();
+                    let mut received = ChildOutput::default();
                     let mut pipes = Pipes::of(&mut child).unwrap();
                     let sent: Vec<u8> = (0..251).cycle().take(1 << 20).collect();
                     pipes.send(&[&sent]);
@@ -59,7 +60,7 @@ mod tests {
                     let mut child = spawn("exec sleep 60");
                     let mut pipes = Pipes::of(&mut child).unwrap();
                     pipes.send(&[&vec![0; 1 << 20]]);
-                    assert!(!pipes.wait(Duration::from_millis(10), &mut Received::default()));
+                    assert!(!pipes.wait(Duration::from_millis(10), &mut ChildOutput::default()));
                     child.kill().unwrap();
                     assert!(!child.wait().unwrap().success());
                 }

@@ -1,6 +1,7 @@
-//! Pipes with `poll`. An exchange costs three system calls, and standard error arrives with the answer that follows it.
+//! Pipes with `poll`. An exchange costs three system calls, and standard error arrives with the answer that
+//! follows it.
 
-use super::{CHUNK, Received};
+use super::{CHUNK, ChildOutput};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
@@ -32,7 +33,9 @@ impl Pipes {
             // This moves the start to the front, so that one call writes the whole line.
             self.unsent.clear();
         }
-        parts.iter().for_each(|part| self.unsent.extend(*part));
+        for part in parts {
+            self.unsent.extend(*part);
+        }
         self.write();
     }
 
@@ -42,18 +45,20 @@ impl Pipes {
     }
 
     /// Waits until a pipe is ready, and serves it. Returns whether one was.
-    pub(crate) fn wait(&mut self, limit: Duration, received: &mut Received) -> bool {
+    pub(crate) fn wait(&mut self, limit: Duration, received: &mut ChildOutput) -> bool {
         let mut waiting = Vec::with_capacity(3);
         waiting.extend(self.output.iter().map(|pipe| PollFd::new(pipe, PollFlags::IN)));
         waiting.extend(self.errors.iter().map(|pipe| PollFd::new(pipe, PollFlags::IN)));
         if !self.unsent.is_empty() {
             waiting.extend(self.input.iter().map(|pipe| PollFd::new(pipe, PollFlags::OUT)));
         }
+
         let limit = Timespec::try_from(limit).expect("a wait is short");
         // A signal ends the wait early, with an error.
         if poll(&mut waiting, Some(&limit)).unwrap_or(0) == 0 {
             return false;
         }
+
         let mut ready = waiting.iter().map(|pipe| !pipe.revents().is_empty());
         let [has_output, has_errors] = [self.output.is_some(), self.errors.is_some()]
             .map(|is_open| is_open && ready.next() == Some(true));
@@ -64,6 +69,7 @@ impl Pipes {
         if has_errors {
             read(&mut self.errors, &mut self.buffer, &mut received.errors);
         }
+
         self.write();
         true
     }

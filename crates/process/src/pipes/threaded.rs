@@ -1,6 +1,6 @@
 //! Pipes with one thread each, for systems that cannot poll them. A thread ends when its pipe closes.
 
-use super::{CHUNK, Received};
+use super::{CHUNK, ChildOutput};
 use std::io::{self, Read, Write};
 use std::process::Child;
 use std::sync::mpsc::{Receiver, Sender, SyncSender, channel, sync_channel};
@@ -24,7 +24,8 @@ pub(crate) struct Pipes {
 impl Pipes {
     /// Takes the pipes of a child.
     pub(crate) fn of(child: &mut Child) -> io::Result<Self> {
-        let ((input, lines), (sender, chunks)) = (channel::<Vec<u8>>(), sync_channel(4));
+        let (input, lines) = channel::<Vec<u8>>();
+        let (sender, chunks) = sync_channel(4);
         let mut pipe = child.stdin.take().expect("the child has pipes");
         Builder::new().spawn(move || lines.iter().try_for_each(|line| pipe.write_all(&line)))?;
         forward(child.stdout.take().expect("the child has pipes"), Chunk::Output, sender.clone())?;
@@ -43,7 +44,7 @@ impl Pipes {
     }
 
     /// Waits until the child writes, or closes a pipe. Returns whether it did.
-    pub(crate) fn wait(&mut self, limit: Duration, received: &mut Received) -> bool {
+    pub(crate) fn wait(&mut self, limit: Duration, received: &mut ChildOutput) -> bool {
         match self.chunks.recv_timeout(limit) {
             Ok(Chunk::Output(bytes)) if bytes.is_empty() => received.is_closed = true,
             Ok(Chunk::Output(bytes)) => received.output.extend(bytes),

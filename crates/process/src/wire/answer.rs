@@ -31,7 +31,9 @@ impl Answer {
 
     /// Performs the actions. Returns the leader that the node knows of.
     pub(crate) fn perform(self, host: &mut impl Host<Message>) -> Option<NodeId> {
-        self.actions.0.into_iter().for_each(|action| action.perform(host));
+        for action in self.actions.0 {
+            action.perform(host);
+        }
         self.leader.map(NodeId)
     }
 }
@@ -122,14 +124,17 @@ impl Action {
                 }
                 host.persist(&write);
             }
+
             Self::SetTimer { timer, min_ns, max_ns } => {
                 host.set_timer(timer, TimeoutRange { min_ns, max_ns })
             }
             Self::RearmTimer { timer } => host.rearm_timer(timer),
             Self::CancelTimer { timer } => host.cancel_timer(timer),
+
             Self::Apply { index, entry } => host.apply(LogIndex(index), &entry.0),
             Self::Install { snapshot } => host.install(&snapshot.into()),
             Self::RequestSnapshot {} => host.request_snapshot(),
+
             Self::Accept { index, term } => host.accept(LogIndex(index), Term(term)),
             Self::Refuse(Refuse(reason, None)) => host.refuse(reason),
             Self::Refuse(Refuse(reason, Some(command))) => {
@@ -138,6 +143,7 @@ impl Action {
             Self::Forward { to } => host.forward(NodeId(to)),
             Self::ServeRead { read, index } => host.serve_read(ReadId(read), LogIndex(index)),
             Self::RefuseRead { read } => host.refuse_read(ReadId(read)),
+
             Self::Role { role, term } => host.report(&Report::Role { role, term: Term(term) }),
             Self::Configuration { index, configuration } => {
                 host.report(&Report::Membership { index: LogIndex(index), membership: configuration.0 });

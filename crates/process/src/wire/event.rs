@@ -99,6 +99,7 @@ pub(crate) fn start(now: LocalTime, start: &Start) -> String {
         let fields = start.entry_fields.get(&LogIndex(index));
         Entry(entry.clone(), fields.and_then(|bytes| serde_json::from_slice(bytes.as_slice()).ok()))
     };
+
     let fields = Fields::Start {
         id: start.id.0,
         configuration: Configuration(Arc::new(start.configuration.clone())),
@@ -164,13 +165,19 @@ fn options(start: &Start) -> Value {
         ($($name:ident)+) => {{
             // A new option does not compile until it is listed. These nodes always learn what is applied.
             let Options { $($name,)+ mutation: _, reports_applied: _ } = &start.options;
-            json!({ $(stringify!($name): $name,)+ "tick_ns": tick_ns, "heartbeat_ticks": heartbeat, "election_ticks": election })
+            json!({
+                $(stringify!($name): $name,)+
+                "tick_ns": tick_ns,
+                "heartbeat_ticks": heartbeat,
+                "election_ticks": election,
+            })
         }};
     }
+
     object! {
         apply_window batch_delay_ns bytes_per_append_max check_quorum clock_drift_max_ppm election_timeout_ns
-        entries_per_append_max forward_proposals heartbeat_ns in_flight_bytes_max in_flight_messages_max lease_reads
-        noop_on_election pre_vote priority snapshot_chunk_bytes snapshot_keep step_down_on_removal uncommitted_bytes_max
-        catch_up_keep unapplied_entries_max
+        entries_per_append_max forward_proposals heartbeat_ns in_flight_bytes_max in_flight_messages_max
+        lease_reads noop_on_election pre_vote priority snapshot_chunk_bytes snapshot_keep step_down_on_removal
+        uncommitted_bytes_max catch_up_keep unapplied_entries_max
     }
 }

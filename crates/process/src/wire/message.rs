@@ -100,7 +100,9 @@ impl<'a> Fields<'a> {
     }
 
     fn facts(&self) -> Result<MessageFacts, String> {
-        let (Text(kind), term) = (self.required("type")?, self.or_default("term")?);
+        let Text(kind) = self.required("type")?;
+        let term = self.or_default("term")?;
+
         Ok(match kind.as_ref() {
             "RequestVote" => MessageFacts::RequestVote {
                 term,

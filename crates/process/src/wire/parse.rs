@@ -8,7 +8,7 @@ const ONE_LINE: &str = "write each answer on one line, and debug output to stand
 
 /// Reads a line. An error continues the sentence "the program …".
 ///
-/// It never quotes a stray line, which may hold a time or an address: the text of a finding enters the digest.
+/// It never quotes a stray line, which may hold a time or an address: a finding's text enters the digest.
 pub(super) fn parse<T: DeserializeOwned>(line: &[u8]) -> Result<T, String> {
     let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line).trim_ascii();
     let text = str::from_utf8(line).map_err(|_| "wrote a line that is not UTF-8")?;
@@ -16,6 +16,7 @@ pub(super) fn parse<T: DeserializeOwned>(line: &[u8]) -> Result<T, String> {
     if !text.starts_with('{') {
         return Err(stray());
     }
+
     serde_json::from_str(text).map_err(|error| {
         let (column, cause) = match serde_json::from_str::<IgnoredAny>(text) {
             Err(syntax) if syntax.is_eof() => return stray(),
@@ -60,7 +61,11 @@ fn in_field(text: &str, end: usize, cause: &str) -> String {
         match byte {
             b'{' | b'[' => open.push(None),
             b'}' | b']' => _ = open.pop(),
-            b':' => open.last_mut().into_iter().for_each(|field| *field = Some(string)),
+            b':' => {
+                if let Some(field) = open.last_mut() {
+                    *field = Some(string);
+                }
+            }
             b'"' => {
                 let mut is_escaped = false;
                 let closing = bytes.find(|(_, byte)| {
@@ -73,6 +78,7 @@ fn in_field(text: &str, end: usize, cause: &str) -> String {
             _ => {}
         }
     }
+
     open.iter().flatten().next_back().map_or_else(|| cause.to_string(), |field| format!("`{field}`: {cause}"))
 }
 
@@ -91,6 +97,7 @@ fn mismatch(error: &Error) -> Option<String> {
     let text = without_position(error);
     let both = text.strip_prefix("invalid type: ").or_else(|| text.strip_prefix("invalid value: "))?;
     let (found, expected) = both.rsplit_once(", expected ")?;
+
     let expected = match expected {
         "u64" => "a whole number of 0 or more",
         "u32" => "a whole number from 0 to 4294967295",
@@ -100,6 +107,7 @@ fn mismatch(error: &Error) -> Option<String> {
         other if other.starts_with("struct ") => "an object",
         other => other,
     };
+
     let found = match found {
         "map" => "an object",
         "sequence" => "an array",

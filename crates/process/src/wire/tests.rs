@@ -38,9 +38,11 @@ fn action_examples() -> Vec<(&'static str, Action<Message>)> {
     let term = Term(2);
     let node = NodeId(1);
     let membership = Arc::new(Configuration::of_voters(&[node]).unwrap());
-    let snapshot = Arc::new(Snapshot { index, term, membership: Arc::clone(&membership), data: Arc::new(*b"x") });
+    let snapshot =
+        Arc::new(Snapshot { index, term, membership: Arc::clone(&membership), data: Arc::new(*b"x") });
     let entry = Entry::command(term, Payload::new(b"x"));
     let emptied = Some(LogWrite { first: index, entries: Entries::None });
+
     vec![
         (r#"{"persist":{"first":3,"entries":null}}"#, Action::Persist(Write { log: emptied, ..Write::default() })),
         (r#"{"set_timer":{"timer":"batch","min_ns":1,"max_ns":2}}"#,
@@ -98,7 +100,9 @@ fn message_examples() -> Vec<(String, MessageFacts)> {
 
 #[test]
 fn every_action_and_message_is_read() {
-    action_examples().into_iter().for_each(|(json, action)| assert_actions(json, &[action]));
+    for (json, action) in action_examples() {
+        assert_actions(json, &[action]);
+    }
     for (json, facts) in message_examples() {
         assert_eq!(message(&json).facts, facts);
     }
@@ -263,6 +267,7 @@ fn a_damaged_line_is_read_or_gets_a_short_and_inert_error() {
             .into(),
     );
     lines.push(r#"{"panic":"KeyError"}"#.into());
+
     let long = "é".repeat(3_000);
     let deep = "[".repeat(3_000);
     let pieces = [
@@ -281,6 +286,7 @@ fn a_damaged_line_is_read_or_gets_a_short_and_inert_error() {
         &long,
         &deep,
     ];
+
     let mut valid = 0;
     for seed in 0..10_000 {
         let rng = &mut RandomStream::new(seed, "damage", 0);
@@ -290,6 +296,7 @@ fn a_damaged_line_is_read_or_gets_a_short_and_inert_error() {
             let piece = if rng.below(10) == 0 { bytes(rng) } else { rng.pick(&pieces).as_bytes().to_vec() };
             line.splice(begin..line.len().min(begin + rng.index(3)), piece);
         }
+
         let mut host = Actions::default();
         let text = Answer::parse(&line).map_or_else(Some, |answer| {
             valid += 1;
@@ -297,6 +304,7 @@ fn a_damaged_line_is_read_or_gets_a_short_and_inert_error() {
             answer.perform(&mut host);
             text
         });
+
         for text in text.into_iter().chain(greeting(&line).err()) {
             let is_active = |c: char| c.is_control() || c == '\u{202e}';
             assert!(text.chars().count() < 1_000 && !text.contains(is_active), "seed {seed}: {text:?}");

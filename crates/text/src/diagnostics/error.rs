@@ -22,7 +22,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// Creates a problem. Everything after the first line of `message` is help. `label` is shown at the position.
+    /// Creates a problem. Lines of `message` after the first are help. `label` is shown at the position.
     pub fn new(message: &str, label: &str, excerpt: Excerpt) -> Self {
         let (message, help) = message.split_once('\n').unwrap_or((message, ""));
         let help = help.lines().map(plain).collect::<Vec<_>>().join("\n");
@@ -81,7 +81,8 @@ impl FileError {
         &self.problems
     }
 
-    /// Formats the error for people: each problem with file, line, column, the source line and a caret, wrapped at `width`.
+    /// Formats the error for people: each problem with file, line, column, the source line and a caret,
+    /// wrapped at `width`.
     #[must_use]
     pub fn render(&self, color: bool, width: usize) -> String {
         let width = width.max(40);
@@ -89,6 +90,7 @@ impl FileError {
         let renderer = renderer.decor_style(DecorStyle::Unicode).term_width(width);
         // `error: ` precedes the message, and line numbers and `help: ` precede the advice.
         let wrapped = |text: &str, before: usize| textwrap::fill(text, width - before);
+
         let mut text = String::new();
         for Problem { message, label, help, excerpt } in &self.problems {
             let group = Level::ERROR.primary_title(wrapped(message, "error: ".len()));
@@ -97,6 +99,7 @@ impl FileError {
             text.push_str(&renderer.render(&[group.elements(help)]));
             text.push_str("\n\n");
         }
+
         let shown = self.problems.len();
         match self.omitted {
             0 if shown == 1 => {}

@@ -23,8 +23,8 @@ pub struct Excerpt {
 const SHOWN: usize = 60;
 
 impl Excerpt {
-    /// Creates an excerpt for the bytes from `start` to `end` of `text`. A range of several lines is shown by its first
-    /// character.
+    /// Creates an excerpt for the bytes from `start` to `end` of `text`. A range of several lines is shown by
+    /// its first character.
     pub fn new(file: &str, text: &str, start: usize, end: usize) -> Self {
         let start = floor(text, start);
         let end = floor(text, end).max(start);
@@ -115,7 +115,8 @@ pub(super) fn plain(text: &str) -> String {
     let harmless = |c: char| {
         c == '\t'
             || !(c.is_control()
-                || matches!(c, '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}'))
+                || matches!(c, '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}')
+                || matches!(c, '\u{2066}'..='\u{2069}' | '\u{feff}'))
     };
     text.chars().map(|c| if harmless(c) { c } else { '\u{fffd}' }).collect()
 }

@@ -2,8 +2,8 @@
 
 use strsim::osa_distance;
 
-/// Returns a help line with the nearest of `candidates`, or an empty text if none is near. It begins with a newline, because
-/// everything after the first line of a message is shown as help.
+/// Returns a help line with the nearest of `candidates`, or an empty text if none is near. It begins with a
+/// newline, because everything after the first line of a message is shown as help.
 pub fn did_you_mean<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> String {
     nearest(word, candidates).map_or_else(String::new, |best| format!("\ndid you mean `{best}`?"))
 }

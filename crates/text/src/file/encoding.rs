@@ -9,7 +9,7 @@ pub(super) enum Encoding {
 }
 
 /// How far a piece was decoded.
-pub(super) struct Decoded {
+pub(super) struct DecodeProgress {
     /// The number of bytes that were whole characters.
     pub(super) valid: usize,
     /// The number of bytes after them that are no character. `None` if the piece ends first.
@@ -18,24 +18,24 @@ pub(super) struct Decoded {
 
 /// What the first bytes of a file say about the rest.
 #[derive(Clone, Copy)]
-enum Kind {
+enum FileKind {
     Encoding(Encoding),
     Packed(&'static str),
     Utf32,
 }
 
-const MARKS: [(&[u8], Kind); 11] = [
-    (b"\xef\xbb\xbf", Kind::Encoding(Encoding::Utf8)),
-    (b"\xff\xfe\0\0", Kind::Utf32),
-    (b"\0\0\xfe\xff", Kind::Utf32),
-    (b"\xff\xfe", Kind::Encoding(Encoding::Utf16Little)),
-    (b"\xfe\xff", Kind::Encoding(Encoding::Utf16Big)),
-    (b"\x1f\x8b", Kind::Packed("gzip")),
-    (b"PK\x03\x04", Kind::Packed("zip")),
-    (b"\x28\xb5\x2f\xfd", Kind::Packed("zstd")),
-    (b"\xfd7zXZ\0", Kind::Packed("xz")),
-    (b"BZh9", Kind::Packed("bzip2")),
-    (b"7z\xbc\xaf\x27\x1c", Kind::Packed("7z")),
+const MARKS: [(&[u8], FileKind); 11] = [
+    (b"\xef\xbb\xbf", FileKind::Encoding(Encoding::Utf8)),
+    (b"\xff\xfe\0\0", FileKind::Utf32),
+    (b"\0\0\xfe\xff", FileKind::Utf32),
+    (b"\xff\xfe", FileKind::Encoding(Encoding::Utf16Little)),
+    (b"\xfe\xff", FileKind::Encoding(Encoding::Utf16Big)),
+    (b"\x1f\x8b", FileKind::Packed("gzip")),
+    (b"PK\x03\x04", FileKind::Packed("zip")),
+    (b"\x28\xb5\x2f\xfd", FileKind::Packed("zstd")),
+    (b"\xfd7zXZ\0", FileKind::Packed("xz")),
+    (b"BZh9", FileKind::Packed("bzip2")),
+    (b"7z\xbc\xaf\x27\x1c", FileKind::Packed("7z")),
 ];
 
 /// Returns whether more bytes could make these a mark.
@@ -44,13 +44,15 @@ pub(super) fn may_be_mark(bytes: &[u8]) -> bool {
 }
 
 impl Encoding {
-    /// Returns the encoding of a text and the length of its byte-order mark, or says why these bytes are no text.
+    /// Returns the encoding of a text and the length of its byte-order mark, or says why it is no text.
     pub(super) fn of(bytes: &[u8]) -> std::io::Result<(Self, usize)> {
         let why = match MARKS.iter().find(|(mark, _)| bytes.starts_with(mark)) {
             None => return Ok((Self::without_mark(bytes), 0)),
-            Some((mark, Kind::Encoding(encoding))) => return Ok((*encoding, mark.len())),
-            Some((_, Kind::Packed(name))) => format!("this is a {name} file, expected text: unpack it first"),
-            Some((_, Kind::Utf32)) => "this text is in UTF-32: save it as UTF-8".to_string(),
+            Some((mark, FileKind::Encoding(encoding))) => return Ok((*encoding, mark.len())),
+            Some((_, FileKind::Packed(name))) => {
+                format!("this is a {name} file, expected text: unpack it first")
+            }
+            Some((_, FileKind::Utf32)) => "this text is in UTF-32: save it as UTF-8".to_string(),
         };
 
         Err(std::io::Error::new(std::io::ErrorKind::InvalidData, why))
@@ -74,7 +76,7 @@ impl Encoding {
     }
 
     /// Appends the characters at the start of `bytes` to `text`.
-    pub(super) fn decode(self, bytes: &[u8], text: &mut String) -> Decoded {
+    pub(super) fn decode(self, bytes: &[u8], text: &mut String) -> DecodeProgress {
         match self {
             Self::Utf8 => decode_utf8(bytes, text),
             Self::Utf16Little => decode_utf16(bytes, u16::from_le_bytes, text),
@@ -83,7 +85,7 @@ impl Encoding {
     }
 }
 
-fn decode_utf8(bytes: &[u8], text: &mut String) -> Decoded {
+fn decode_utf8(bytes: &[u8], text: &mut String) -> DecodeProgress {
     let (valid, invalid) = match str::from_utf8(bytes) {
         Ok(all) => (all, None),
         Err(error) => {
@@ -93,10 +95,10 @@ fn decode_utf8(bytes: &[u8], text: &mut String) -> Decoded {
     };
 
     text.push_str(valid);
-    Decoded { valid: valid.len(), invalid }
+    DecodeProgress { valid: valid.len(), invalid }
 }
 
-fn decode_utf16(bytes: &[u8], unit: impl Fn([u8; 2]) -> u16, text: &mut String) -> Decoded {
+fn decode_utf16(bytes: &[u8], unit: impl Fn([u8; 2]) -> u16, text: &mut String) -> DecodeProgress {
     let (pairs, _) = bytes.as_chunks();
     let mut valid = 0;
 
@@ -108,9 +110,9 @@ fn decode_utf16(bytes: &[u8], unit: impl Fn([u8; 2]) -> u16, text: &mut String) 
             }
             // The second half of the character may be in the next piece.
             Err(error) if error.unpaired_surrogate() < 0xdc00 && bytes.len() < valid + 4 => break,
-            Err(_) => return Decoded { valid, invalid: Some(2) },
+            Err(_) => return DecodeProgress { valid, invalid: Some(2) },
         }
     }
 
-    Decoded { valid, invalid: None }
+    DecodeProgress { valid, invalid: None }
 }

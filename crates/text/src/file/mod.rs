@@ -1,13 +1,13 @@
 //! Reads the files of users as text.
 //!
-//! Owns what editors and Windows do to a text: byte-order marks, UTF-16 and line ends. Text is decoded while it is read, so a
-//! file of gigabytes is never in memory as a whole.
+//! Owns what editors and Windows do to a text: byte-order marks, UTF-16 and line ends. Text is decoded while
+//! it is read, so a file of gigabytes is never in memory as a whole.
 
 mod encoding;
 #[cfg(test)]
 mod tests;
 
-use encoding::{Decoded, Encoding, may_be_mark};
+use encoding::{DecodeProgress, Encoding, may_be_mark};
 use std::fs::File;
 use std::io::{self, BufRead, ErrorKind, Read};
 use std::path::Path;
@@ -67,7 +67,8 @@ pub struct Text {
     wrong: Option<(ErrorKind, String)>,
 }
 
-/// What ends the lines of a text. After the first line feed, a carriage return alone is part of its line, as in a progress bar.
+/// What ends the lines of a text. After the first line feed, a carriage return alone is part of its line, as
+/// in a progress bar.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum LineEnds {
     /// There was no line feed yet.
@@ -139,7 +140,8 @@ impl Text {
         self.text.clear();
         self.used = 0;
 
-        let Decoded { valid, invalid } = self.encoding.decode(&self.bytes[self.rest.clone()], &mut self.text);
+        let DecodeProgress { valid, invalid } =
+            self.encoding.decode(&self.bytes[self.rest.clone()], &mut self.text);
         self.rest.start += valid;
         self.needs_bytes = invalid.is_none();
         self.end_lines_at_returns();

@@ -34,7 +34,9 @@ impl<T> Channel<T> {
     }
 
     fn wake_all(&self) {
-        self.waiting().drain(..).for_each(Waker::wake);
+        for waker in self.waiting().drain(..) {
+            waker.wake();
+        }
     }
 }
 

@@ -11,13 +11,13 @@ use crate::wal::frame::{Body, CompleteState, DecodedFrame, Frame, HEADER_BYTES, 
 use crate::wal::{File, Recovered, Sink, Wal};
 
 /// Files after some durable writes, and the states before the first write and after each write.
-struct Written {
+struct WrittenFiles {
     files: Files,
     states: Vec<Durable>,
 }
 
 /// Makes `count` writes durable, `together` at a time.
-fn write(count: u64, together: u64) -> Written {
+fn write(count: u64, together: u64) -> WrittenFiles {
     let mut files = Files::default();
     let mut wal = recover(&files).unwrap().wal;
     wal.start(&mut files);
@@ -34,7 +34,7 @@ fn write(count: u64, together: u64) -> Written {
         }
     }
     files.settle(&mut wal);
-    Written { files, states }
+    WrittenFiles { files, states }
 }
 
 /// Returns the frames of a file by number: the position of each, and the frame that it records as durable.
@@ -52,14 +52,16 @@ fn frames(bytes: &[u8]) -> BTreeMap<u64, (Range<usize>, u64)> {
 #[test]
 fn a_frame_that_is_damaged_in_both_copies_is_reported_if_another_frame_records_it_as_durable() {
     for (count, together, expected) in [(8, 1, 7), (8, 3, 6), (9, 3, 6), (8, 100, 1)] {
-        let Written { files, states } = write(count, together);
+        let WrittenFiles { files, states } = write(count, together);
         let log = frames(files.read(File::Log));
         let tail = frames(files.read(File::Tail));
+
         let mut reported = 0;
         for (seq, (range, _)) in log.iter().skip(1) {
             let mut files = files.clone();
             files.flip(File::Log, range.end * 8 - 1);
             files.flip(File::Tail, tail[seq].0.end * 8 - 1);
+
             // The start of the tail is never torn, because the tail was replaced atomically with at least one
             // frame.
             let begins_tail = tail.keys().next() == Some(seq);
@@ -86,9 +88,10 @@ fn a_frame_that_is_damaged_in_both_copies_is_reported_if_another_frame_records_i
 #[test]
 fn a_misdirected_write_is_never_mistaken_for_a_torn_end() {
     for together in [1, 3, 100] {
-        let Written { files, states } = write(8, together);
+        let WrittenFiles { files, states } = write(8, together);
         let log = frames(files.read(File::Log));
         let tail = frames(files.read(File::Tail));
+
         let mut repaired = 0_u32;
         let mut reported = 0_u32;
         for (seq, (in_log, _)) in log.iter().skip(1) {
@@ -101,6 +104,7 @@ fn a_misdirected_write_is_never_mistaken_for_a_torn_end() {
                 if let Some(to) = tail_to.filter(|to| *to < in_tail.start) {
                     files.misdirect(File::Tail, in_tail.clone(), to);
                 }
+
                 match recover(&files) {
                     Err(_) => reported += 1,
                     Ok(recovered) => {
@@ -121,7 +125,7 @@ fn a_misdirected_write_is_never_mistaken_for_a_torn_end() {
 
 #[test]
 fn a_misdirected_write_in_the_tail_is_detected_if_the_log_is_damaged() {
-    let Written { files, states } = write(8, 100);
+    let WrittenFiles { files, states } = write(8, 100);
     let log = frames(files.read(File::Log));
     let tail = frames(files.read(File::Tail));
     let mut reported = 0;
@@ -147,7 +151,7 @@ fn a_misdirected_write_in_the_tail_is_detected_if_the_log_is_damaged() {
 /// cannot be trusted, but it shows that more was written.
 #[test]
 fn an_intact_log_is_refused_if_a_damaged_tail_continues_after_it() {
-    let Written { files, states } = write(8, 100);
+    let WrittenFiles { files, states } = write(8, 100);
     let log = frames(files.read(File::Log));
     let last = *log.keys().last().unwrap();
     for (seq, (range, _)) in log {
@@ -220,7 +224,7 @@ fn frame_numbers_cannot_overflow() {
 /// Commands are stored unchanged, so a command could look like a frame if the frame around it is torn.
 #[test]
 fn a_command_that_looks_like_a_frame_is_ignored_without_the_salt() {
-    let Written { files, states } = write(3, 1);
+    let WrittenFiles { files, states } = write(3, 1);
     let torn = |salt, seq, durable| {
         let mut files = files.clone();
         let position = files.read(File::Log).len() as u64 + 9;
@@ -245,7 +249,7 @@ fn a_command_that_looks_like_a_frame_is_ignored_without_the_salt() {
 
 #[test]
 fn a_log_keeps_its_first_salt() {
-    let Written { files, states } = write(3, 1);
+    let WrittenFiles { files, states } = write(3, 1);
     let again = |files: &Files, salt| {
         Wal::recover(files.read(File::Log), files.read(File::Tail), files.read(File::Snapshot), salt)
     };
@@ -267,7 +271,7 @@ fn a_log_keeps_its_first_salt() {
 #[test]
 fn a_torn_end_is_cut_even_if_one_byte_at_the_start_of_the_tail_is_damaged() {
     for (together, bits) in [(1, 1_u8), (3, 0xff), (100, 0x18)] {
-        let Written { files, states } = write(8, together);
+        let WrittenFiles { files, states } = write(8, together);
         let log = frames(files.read(File::Log));
         let tail = frames(files.read(File::Tail));
         let first = tail.values().next().unwrap().0.clone();
@@ -299,7 +303,7 @@ fn a_torn_end_is_cut_even_if_one_byte_at_the_start_of_the_tail_is_damaged() {
 /// guess.
 #[test]
 fn more_than_one_damaged_byte_at_the_start_of_the_tail_is_not_repaired() {
-    let Written { files, .. } = write(8, 100);
+    let WrittenFiles { files, .. } = write(8, 100);
     let log = frames(files.read(File::Log));
     let tail = frames(files.read(File::Tail));
     let (seq, first) = tail.iter().map(|(seq, (range, _))| (*seq, range.clone())).next().unwrap();

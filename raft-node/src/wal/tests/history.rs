@@ -43,7 +43,7 @@ pub(super) fn command(index: u64, bytes: usize) -> Write {
     Write { log: Some(LogWrite { first: LogIndex(index), entries: Entries::One(entry) }), ..Write::default() }
 }
 
-pub(super) enum Event {
+pub(super) enum DiskEvent {
     /// The next operation was issued.
     Issued,
     /// The number of syncs that are done, and of writes that were reported as durable.
@@ -54,7 +54,7 @@ pub(super) struct History {
     /// The files before the first operation.
     before: Files,
     operations: Vec<Operation>,
-    pub(super) events: Vec<Event>,
+    pub(super) events: Vec<DiskEvent>,
     /// The state before the first write, and after each write.
     states: Vec<Durable>,
     writes: Vec<Write>,
@@ -84,6 +84,7 @@ impl History {
             requested: Vec::new(),
             persisted: Vec::new(),
         };
+
         let mut syncs = 0;
         wal.start(&mut history.recorder);
         history.note(0);
@@ -100,14 +101,15 @@ impl History {
                 syncs += 1;
                 history.persisted.extend(wal.synced(&mut history.recorder));
                 // Operations that this allowed to start come after it.
-                history.events.push(Event::Synced { syncs, persisted: history.persisted.len() });
+                history.events.push(DiskEvent::Synced { syncs, persisted: history.persisted.len() });
             }
             history.note(history.writes.len());
         }
+
         while !wal.is_idle() {
             syncs += 1;
             history.persisted.extend(wal.synced(&mut history.recorder));
-            history.events.push(Event::Synced { syncs, persisted: history.persisted.len() });
+            history.events.push(DiskEvent::Synced { syncs, persisted: history.persisted.len() });
             history.note(history.writes.len());
         }
         history
@@ -116,7 +118,7 @@ impl History {
     fn note(&mut self, requested: usize) {
         for operation in &self.recorder.operations[self.operations.len()..] {
             self.operations.push(operation.clone());
-            self.events.push(Event::Issued);
+            self.events.push(DiskEvent::Issued);
             self.requested.push(requested);
         }
     }
@@ -133,8 +135,8 @@ impl History {
         let mut durable = 0;
         for event in &self.events[..moment] {
             match event {
-                Event::Issued => issued += 1,
-                Event::Synced { syncs, persisted } => (done, durable) = (*syncs, *persisted),
+                DiskEvent::Issued => issued += 1,
+                DiskEvent::Synced { syncs, persisted } => (done, durable) = (*syncs, *persisted),
             }
         }
         (issued, done, durable)
@@ -147,12 +149,16 @@ impl History {
         let syncs = self.operations.iter().enumerate().filter(|(_, one)| matches!(one, Operation::Sync));
         let safe = if done == 0 { 0 } else { syncs.map(|(at, _)| at).nth(done - 1).unwrap() };
         let mut files = self.before.clone();
-        self.operations[..safe].iter().for_each(|operation| files.keep(operation));
+        for operation in &self.operations[..safe] {
+            files.keep(operation);
+        }
+
         let unsynced: Vec<&Operation> =
             self.operations[safe..issued].iter().filter(|one| !matches!(one, Operation::Sync)).collect();
         let all = 1_u64 << unsynced.len().min(20);
         let subsets: Vec<u64> =
             if all <= 16 { (0..all).collect() } else { (0..16).map(|_| rng.next() % all).collect() };
+
         let mut disks = Vec::new();
         for subset in subsets {
             let kept: Vec<&Operation> = unsynced
@@ -162,7 +168,9 @@ impl History {
                 .map(|(_, one)| *one)
                 .collect();
             let mut disk = files.clone();
-            kept.iter().for_each(|operation| disk.keep(operation));
+            for operation in &kept {
+                disk.keep(operation);
+            }
             disks.push(disk);
             disks.extend(torn(&files, &kept, rng));
         }
@@ -183,7 +191,9 @@ fn torn(files: &Files, kept: &[&Operation], rng: &mut Rng) -> Vec<Files> {
         return Vec::new();
     };
     let mut disk = files.clone();
-    earlier.iter().for_each(|operation| disk.keep(operation));
+    for operation in earlier {
+        disk.keep(operation);
+    }
     let with = |bytes: Vec<u8>| {
         let mut disk = disk.clone();
         disk.keep(&Operation::Append { file: *file, offset: *offset, bytes });
@@ -205,6 +215,7 @@ fn draw_write(rng: &mut Rng, durable: &Durable) -> Write {
         let vote = (rng.index(2) == 0).then_some(NodeId(rng.byte().into()));
         write.hard = Some(HardState { term, vote });
     }
+
     let term = write.hard.map_or(durable.hard.term, |hard| hard.term);
     match rng.index(8) {
         0 => write.snapshot = Some(draw_snapshot(rng, last.advanced_by(3), term)),
@@ -231,6 +242,7 @@ fn draw_write(rng: &mut Rng, durable: &Durable) -> Write {
             write.log = Some(LogWrite { first: LogIndex(first), entries: Entries::from(entries) });
         }
     }
+
     // An installed snapshot replaces the whole log.
     if let Some(snapshot) = &write.snapshot
         && snapshot.index > last

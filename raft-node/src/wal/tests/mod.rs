@@ -98,6 +98,7 @@ fn a_flipped_bit_is_repaired_or_reported() {
                 for at in 0..files.read(file).len() * 8 {
                     let mut files = files.clone();
                     files.flip(file, at);
+
                     match recover(&files) {
                         Err(Corrupt { .. }) => reported += 1,
                         Ok(recovered) => {
@@ -114,6 +115,7 @@ fn a_flipped_bit_is_repaired_or_reported() {
             }
         }
     }
+
     assert!(repaired > 10_000 && reported > 10_000, "{repaired} {reported}");
 }
 
@@ -272,12 +274,12 @@ fn a_long_tail_is_replaced_without_loss() {
 
 /// Files that count the bytes written to the tail.
 #[derive(Default)]
-struct Counted {
+struct CountingFiles {
     files: Files,
     tail_bytes: usize,
 }
 
-impl Sink for Counted {
+impl Sink for CountingFiles {
     fn append(&mut self, file: File, bytes: &[u8]) {
         self.tail_bytes += if file == File::Tail { bytes.len() } else { 0 };
         self.files.append(file, bytes);
@@ -298,10 +300,11 @@ impl Sink for Counted {
 #[test]
 fn the_tail_is_replaced_only_if_that_frees_space() {
     for in_progress in [10, 100, 300] {
-        let mut files = Counted::default();
+        let mut files = CountingFiles::default();
         let mut wal = recover(&files.files).unwrap().wal;
         wal.start(&mut files);
         files.files.settle(&mut wal);
+
         let mut requested = 0;
         let mut bytes = 0;
         let mut rounds = 0;
@@ -321,6 +324,7 @@ fn the_tail_is_replaced_only_if_that_frees_space() {
             }
             let _ = wal.synced(&mut files);
         }
+
         assert!(files.tail_bytes < 3 * bytes, "{in_progress} in progress: {} of {bytes}", files.tail_bytes);
         assert!(rounds < 4000, "{in_progress} in progress: {rounds} syncs");
         assert_eq!(recover(&files.files).unwrap().durable.log.len(), 3000);

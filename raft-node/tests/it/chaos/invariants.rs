@@ -8,14 +8,14 @@ use raft_node::{
 };
 
 /// The state of a node before a step.
-pub(super) struct Before {
+pub(super) struct StateBefore {
     role: RoleKind,
     term: Term,
     commit: LogIndex,
     configuration: Arc<Configuration>,
 }
 
-impl Before {
+impl StateBefore {
     pub(super) fn of(host: &Host) -> Self {
         let view = host.view();
         let configuration = Arc::clone(view.membership);
@@ -24,7 +24,7 @@ impl Before {
 }
 
 impl Chaos {
-    pub(super) fn check_step(&mut self, node: usize, before: &Before, by_clock: bool, out: &Outputs) {
+    pub(super) fn check_step(&mut self, node: usize, before: &StateBefore, by_clock: bool, out: &Outputs) {
         let id = self.hosts[node].config.id;
         let view = self.hosts[node].view();
         let term = view.term;
@@ -35,6 +35,7 @@ impl Chaos {
         if commit < before.commit {
             self.violate(format!("commit_monotonic: {id} goes from {} to {commit}", before.commit));
         }
+
         // Within a step, each commit uses the configuration in force at that moment.
         let mut configuration = Arc::clone(&before.configuration);
         for output in out {
@@ -90,7 +91,13 @@ impl Chaos {
 
     /// Checks that a leader commits an entry of its own term that a quorum has stored. Earlier entries may
     /// have been committed under an earlier configuration.
-    fn check_commit(&mut self, node: usize, before: &Before, configuration: &Configuration, at: LogIndex) {
+    fn check_commit(
+        &mut self,
+        node: usize,
+        before: &StateBefore,
+        configuration: &Configuration,
+        at: LogIndex,
+    ) {
         self.committed = self.committed.max(at.0);
         let view = self.hosts[node].view();
         if before.role != RoleKind::Leader || before.term != view.term {

@@ -105,6 +105,7 @@ impl Chaos {
                 Host::boot(id, membership, Durable::default(), options(&mut rng))
             })
             .collect();
+
         let drift =
             u64::from(hosts.iter().map(|host| host.config.options.clock_drift_max_ppm).min().unwrap_or(0));
         let count = usize::from(count);
@@ -132,6 +133,7 @@ impl Chaos {
             broken: None,
             hosts,
         };
+
         for node in 0..count {
             chaos.tick(node);
             let out = chaos.hosts[node].restart();
@@ -165,6 +167,7 @@ impl Chaos {
                 self.network.remove(0);
             }
         }
+
         if self.rng.one_in(faults.crash) {
             return self.crash(node);
         }
@@ -174,6 +177,7 @@ impl Chaos {
         if faults.requests > 0 && self.rng.one_in(faults.requests) {
             return self.request(node);
         }
+
         match self.rng.below(10) {
             0 => self.deliver(node, Input::TimerFired(Timer::Heartbeat)),
             1 => self.propose(node),
@@ -303,7 +307,7 @@ impl Chaos {
 
     fn deliver(&mut self, node: usize, input: Input) {
         self.tick(node);
-        let before = invariants::Before::of(&self.hosts[node]);
+        let before = invariants::StateBefore::of(&self.hosts[node]);
         let by_clock = matches!(input, Input::Read { mode: ReadMode::Lease, .. });
         let out = self.hosts[node].step(input);
         self.check_step(node, &before, by_clock, &out);
@@ -394,7 +398,8 @@ fn run_many(seeds: std::ops::Range<u64>, steps: u32) -> (Counts, usize, usize) {
         sum.changes += changes;
         sum.joint += joint;
         sum.handed_over += handed_over;
-        (committed, elected) = (committed + applied, elected + leaders);
+        committed += applied;
+        elected += leaders;
     }
     (sum, committed, elected)
 }
@@ -413,7 +418,8 @@ fn chaos_breaks_no_invariant_and_the_cluster_converges() {
         };
         let mut chaos = Chaos::new(seed, faults, &options);
         assert_eq!(chaos.run(faults, 1500), None, "seed {seed}");
-        (committed, elected) = (committed + chaos.applied.len(), elected + chaos.leaders.len());
+        committed += chaos.applied.len();
+        elected += chaos.leaders.len();
         assert_eq!(chaos.check_convergence(), None, "seed {seed}");
         for host in &chaos.hosts {
             assert_eq!(host.view().log, chaos.applied, "seed {seed}");

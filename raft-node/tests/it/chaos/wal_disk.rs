@@ -76,7 +76,9 @@ impl WalDisk {
             return Vec::new();
         };
         let done: Vec<Operation> = self.bytes.since.drain(..=at).collect();
-        done.into_iter().for_each(|operation| self.bytes.apply(operation));
+        for operation in done {
+            self.bytes.apply(operation);
+        }
         self.wal.synced(&mut self.bytes).collect()
     }
 
@@ -97,9 +99,13 @@ impl WalDisk {
         {
             last.truncate(rng.index(last.len()));
         }
-        since.into_iter().for_each(|operation| bytes.apply(operation));
+        for operation in since {
+            bytes.apply(operation);
+        }
+
         let (disk, recovered) = Self::boot(bytes);
         *self = disk;
+
         let mut expected = durable.clone();
         for (_, write) in writes {
             if expected == recovered || with_only_the_snapshot(&expected, write) == recovered {

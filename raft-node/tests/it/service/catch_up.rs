@@ -9,7 +9,9 @@ const NEWER: &str = "InstallSnapshot t1 snapshot 4/1 bytes 0+1/1";
 /// Returns a leader in round 2 that has sent node 2 the snapshot of index 2, and has taken one of index 4.
 fn sending(options: Options) -> Host {
     let mut host = settled(options);
-    (0..3).for_each(|_| drop(host.propose("x=2")));
+    for _ in 0..3 {
+        host.propose("x=2");
+    }
     host.receive(1, accepted(1, 4));
     host.run(Input::Snapshot { index: LogIndex(2), data: [2].into() });
     let out = host.receive(2, rejected(1, 3, None, 2));

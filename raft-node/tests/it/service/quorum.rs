@@ -5,7 +5,8 @@ use crate::host::{Host, accepted, append, in_round, request_vote, timers};
 use raft_node::{Message, NodeId, Options, Output, WITHOUT_QUORUM};
 
 fn is_marked(output: &Output) -> bool {
-    matches!(output, Output::Send { message: Message::AppendEntries { round, .. }, .. } if round & WITHOUT_QUORUM != 0)
+    let Output::Send { message: Message::AppendEntries { round, .. }, .. } = output else { return false };
+    round & WITHOUT_QUORUM != 0
 }
 
 #[test]

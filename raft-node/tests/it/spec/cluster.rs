@@ -1,6 +1,6 @@
 //! A cluster of nodes, each with its specification.
 
-use super::rules::{Role, Server, Stored, position};
+use super::rules::{PersistentState, Role, Server, position};
 use crate::host::{Host, voters};
 use raft_node::{
     Durable, Entry, Event, Input, LogIndex, Message, NodeId, Options, Output, Payload, PersistId, Refusal,
@@ -79,7 +79,7 @@ impl Cluster {
         let member = |id| {
             let host = Host::boot(id, configuration.clone(), Durable::default(), options.clone());
             let ids = (0..nodes).map(NodeId).collect();
-            let server = Server::start(NodeId(id), ids, options.noop_on_election, Stored::default());
+            let server = Server::start(NodeId(id), ids, options.noop_on_election, PersistentState::default());
             Member { host, server, requested: Durable::default(), reported: BTreeSet::new(), applied: 0 }
         };
         Self {
@@ -114,6 +114,7 @@ impl Cluster {
                 self.network.remove(which % self.network.len());
                 Ok(())
             }
+
             Action::Written(node, which) => {
                 let first = self.node(node);
                 let count = self.members.len();
@@ -136,6 +137,7 @@ impl Cluster {
                 })
             }
             Action::Propose(node) => self.propose(self.node(node)),
+
             Action::Isolate(node) => {
                 self.isolated = node.map(|node| self.members[self.node(node)].host.config.id);
                 Ok(())
@@ -275,7 +277,7 @@ impl Cluster {
             }
         }
         expect("requested writes", writes, usize::from(server.writes()))?;
-        let disk = Stored { hard: requested.hard, log: requested.log.clone() };
+        let disk = PersistentState { hard: requested.hard, log: requested.log.clone() };
         expect("disk after all writes", &disk, &server.now)?;
         expect("answers to the host", answered.as_slice(), answers)?;
         let expected: Vec<(usize, Entry)> =

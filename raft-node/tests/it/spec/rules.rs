@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The persistent state of figure 2.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Stored {
+pub(super) struct PersistentState {
     pub(super) hard: HardState,
     pub(super) log: Vec<Entry>,
 }
@@ -26,11 +26,11 @@ pub(super) struct Server {
     pub(super) voters: Vec<NodeId>,
     noop: bool,
     /// The state in memory.
-    pub(super) now: Stored,
+    pub(super) now: PersistentState,
     pub(super) commit: usize,
     pub(super) role: Role,
     /// The states that a crash can leave: the durable one, then one for each write in progress, oldest first.
-    pub(super) images: VecDeque<Stored>,
+    pub(super) images: VecDeque<PersistentState>,
     /// Messages that it must still send.
     pub(super) owed: Vec<(NodeId, Message)>,
     /// The response that it must send in the current step, because it rests on no write in progress.
@@ -72,7 +72,7 @@ fn acknowledged(message: &Message) -> LogIndex {
 
 impl Server {
     /// Starts a server from its persistent state, as a follower without a leader or a commit index.
-    pub(super) fn start(id: NodeId, voters: Vec<NodeId>, noop: bool, stored: Stored) -> Self {
+    pub(super) fn start(id: NodeId, voters: Vec<NodeId>, noop: bool, stored: PersistentState) -> Self {
         Self {
             id,
             voters,
@@ -179,6 +179,7 @@ impl Server {
             self.role = Role::Follower { leader: None };
             self.restarts_timer |= !was_follower;
         }
+
         match message {
             Message::RequestVote { term, last_log_index, last_log_term, .. } => {
                 self.on_request_vote(from, *term, (*last_log_term, position(*last_log_index)));
@@ -290,9 +291,11 @@ impl Server {
         if term < self.now.hard.term {
             return refusal(conflict(None, log.len() + 1));
         }
+
         assert!(!matches!(self.role, Role::Leader { .. }), "{from} leads term {term} too");
         self.role = Role::Follower { leader: Some(from) };
         self.restarts_timer = true;
+
         match term_at(log, prev) {
             None => return refusal(conflict(None, log.len() + 1)),
             Some(own) if own != prev_term => {
@@ -302,6 +305,7 @@ impl Server {
             }
             Some(_) => {}
         }
+
         for (offset, entry) in entries.iter().enumerate() {
             let position = prev + offset;
             if log.get(position).is_some_and(|own| own.term != entry.term) {
@@ -311,6 +315,7 @@ impl Server {
                 log.push(entry.clone());
             }
         }
+
         let last_new = prev + entries.len();
         self.commit = self.commit.max(leader_commit.min(last_new));
         Some(AppendResult::Accepted { match_index: index(last_new) })
@@ -371,6 +376,7 @@ impl Server {
                 Ok(())
             };
         }
+
         if self.owed_now.take_if(|owed| (owed.0, &owed.1) == (to, message)).is_none() {
             let owed = self.owed.iter().position(|owed| (owed.0, &owed.1) == (to, message));
             let Some(owed) = owed else { return wrong("the specification has no such message") };

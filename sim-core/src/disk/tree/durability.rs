@@ -4,11 +4,12 @@
 //!
 //! - A rename is atomic, also between directories, and the changes of one name reach the disk in order.
 //! - A write within a file tears only between two sectors.
-//! - The sync of a new file or directory also stores its first name, unless the sync [is strict](Scope::is_strict).
+//! - The sync of a new file or directory also stores its first name, unless the sync [is
+//!   strict](Scope::is_strict).
 
-use super::{Change, Entry, Inode, Pending, Tree};
-use crate::disk::crash::{Crash, Losses, Survives};
-use crate::disk::{CrashMode, Durability, Kind, Operation, SyncOutcome, Unsynced};
+use super::{Change, Entry, Inode, PendingChange, Tree};
+use crate::disk::crash::{Crash, Losses, SurvivingPart};
+use crate::disk::{CrashMode, Durability, Operation, SyncOutcome, Unsynced, WriteKind};
 use std::collections::BTreeSet;
 
 /// The bytes that a disk overwrites at once.
@@ -58,6 +59,7 @@ impl Tree {
         // A directory is emptied before its removal, and has its name before a file moves into it.
         let mut removed = BTreeSet::new();
         let mut homes = BTreeSet::new();
+
         for (one, is_chosen) in self.pending.iter().zip(&mut chosen).rev() {
             let [from, to] = one.change.entries();
             let is_home = to.is_some() && homes.contains(&one.inode);
@@ -66,6 +68,7 @@ impl Tree {
             if !*is_chosen {
                 continue;
             }
+
             names.extend(from.into_iter().chain(to));
             match (from, to) {
                 (Some(_), None) => _ = removed.insert(one.inode),
@@ -82,7 +85,7 @@ impl Tree {
     fn covered(&self, number: u64, Scope { inode, is_strict }: Scope) -> Vec<bool> {
         // The inode, and the new directories that lead to it.
         let mut new = BTreeSet::from_iter((!is_strict).then_some(inode));
-        let mut covers = |one: &Pending| match &one.change {
+        let mut covers = |one: &PendingChange| match &one.change {
             Change::Write { .. } | Change::Resize(_) => one.inode == inode,
             Change::Create { entry, .. } if new.contains(&one.inode) => {
                 new.insert(entry.directory);
@@ -97,7 +100,7 @@ impl Tree {
     }
 
     /// Makes a change durable.
-    pub(super) fn store(&mut self, Pending { inode, change, landed, .. }: &Pending) {
+    pub(super) fn store(&mut self, PendingChange { inode, change, landed, .. }: &PendingChange) {
         let (Change::Write { offset, bytes }, Some(landed)) = (change, *landed) else {
             return self.durable.apply(*inode, change);
         };
@@ -105,7 +108,8 @@ impl Tree {
         file.resize(file.size().max(offset + bytes.len() as u64));
         let fitting = usize::try_from(file.size().saturating_sub(landed)).unwrap_or(usize::MAX);
         file.write(landed, &bytes[..bytes.len().min(fitting)]);
-        (self.misdirected, self.is_damaged) = (self.misdirected + 1, true);
+        self.misdirected += 1;
+        self.is_damaged = true;
     }
 
     /// Ends the sync of the operation `number`. Returns false if that is no sync of this tree.
@@ -127,7 +131,7 @@ impl Tree {
     }
 
     /// Stores what a crash leaves of a write whose first `bytes` survive.
-    fn tear(&mut self, write: &Pending, bytes: usize, pads: bool) -> Survival {
+    fn tear(&mut self, write: &PendingChange, bytes: usize, pads: bool) -> Survival {
         let Change::Write { offset, bytes: all } = &write.change else { unreachable!("only writes tear") };
         let file = self.durable.file(write.inode);
         let size = file.size();
@@ -147,20 +151,22 @@ impl Tree {
 
     /// Decides what a crash keeps of the pending changes, as it does for appends and replacements.
     pub(in crate::disk) fn crash(&mut self, crash: &Crash<'_>, mode: CrashMode) -> Losses {
-        let operation = |one: &Pending| Operation {
+        let operation = |one: &PendingChange| Operation {
             number: one.number,
             file: self.file,
-            kind: if one.change.bytes().is_empty() { Kind::Replace } else { Kind::Append },
+            kind: if one.change.bytes().is_empty() { WriteKind::Replace } else { WriteKind::Append },
             durability: Durability::Volatile,
             offset: 0,
             length: one.change.bytes().len(),
             extra: None,
         };
         let drawn = crash.survivors(mode, &self.pending.iter().map(operation).collect());
-        let kept = self.with_earlier(drawn.iter().map(|survives| *survives == Survives::All).collect());
+        let kept = self.with_earlier(drawn.iter().map(|survives| *survives == SurvivingPart::All).collect());
+
         let syncs = core::mem::take(&mut self.syncs);
         let covered: Vec<Vec<bool>> =
             syncs.iter().map(|(number, scope)| self.covered(*number, *scope)).collect();
+
         let mut losses = Losses::default();
         self.last_crash.clear();
         for (index, one) in core::mem::take(&mut self.pending).iter().enumerate() {
@@ -169,9 +175,10 @@ impl Tree {
                     self.store(one);
                     Survival::Kept
                 }
-                Survives::Prefix(bytes) => self.tear(one, bytes, crash.pads(one.number)),
-                Survives::All | Survives::Nothing => Survival::Lost,
+                SurvivingPart::Prefix(bytes) => self.tear(one, bytes, crash.pads(one.number)),
+                SurvivingPart::All | SurvivingPart::Nothing => Survival::Lost,
             };
+
             let count = if one.is_claimed { &mut losses.synced } else { &mut losses.unsynced };
             *count += u32::from(survival != Survival::Kept);
             let had_sync = one.is_claimed || covered.iter().any(|covered| covered[index]);

@@ -1,7 +1,7 @@
 //! Files and directories, for a process that brings its own storage code.
 //!
-//! Each has the contents that the process reads and those that are durable. The changes between the two are pending.
-//! `durability.rs` decides which of them a sync or a crash makes durable.
+//! Each has the contents that the process reads and those that are durable. The changes between the two are
+//! pending. `durability.rs` decides which of them a sync or a crash makes durable.
 
 mod contents;
 mod durability;
@@ -17,7 +17,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The most bytes in the files of a tree, and in its pending changes.
 const BYTES_MAX: u64 = 64 << 20;
 
-/// The most pending changes. Older ones become durable by themselves, as an operating system writes them back.
+/// The most pending changes. Older ones become durable by themselves, as an operating system writes them
+/// back.
 const PENDING_MAX: usize = 1_024;
 
 /// A change of one file or directory.
@@ -65,7 +66,7 @@ impl Change {
 
 /// A change that is not durable.
 #[derive(Clone, Debug, Hash)]
-struct Pending {
+struct PendingChange {
     /// The number of its storage operation.
     number: u64,
     inode: Inode,
@@ -99,8 +100,12 @@ impl Image {
             Change::Resize(length) => self.file(inode).resize(*length),
             Change::Create { .. } | Change::Move { .. } => {
                 let [from, to] = change.entries();
-                from.map(|from| self.directory(from.directory).remove(&from.name));
-                to.map(|to| self.directory(to.directory).insert(to.name.clone(), inode));
+                if let Some(from) = from {
+                    self.directory(from.directory).remove(&from.name);
+                }
+                if let Some(to) = to {
+                    self.directory(to.directory).insert(to.name.clone(), inode);
+                }
             }
         }
     }
@@ -129,7 +134,7 @@ pub struct Tree {
     durable: Image,
     last_inode: Inode,
     /// Oldest first.
-    pending: Vec<Pending>,
+    pending: Vec<PendingChange>,
     /// The syncs in progress, by the numbers of their operations.
     pub(crate) syncs: BTreeMap<u64, Scope>,
     last_crash: Vec<Fate>,
@@ -219,7 +224,7 @@ impl Tree {
         BYTES_MAX.saturating_sub(self.current.0.values().map(|one| one.written().len() as u64).sum())
     }
 
-    /// Makes the change of the operation `number`. `landed` is the offset at which it lands if it is misdirected.
+    /// Makes the change of the operation `number`. `landed` is where it lands if it is misdirected.
     pub(crate) fn change(&mut self, number: u64, inode: Inode, change: Change, landed: Option<u64>) {
         if let Change::Create { is_directory, .. } = change {
             assert_eq!(inode, self.next_inode(), "a new file gets the next inode");
@@ -228,8 +233,9 @@ impl Tree {
             self.durable.0.insert(inode, Contents::empty(is_directory));
         }
         self.current.apply(inode, &change);
-        self.pending.push(Pending { number, inode, change, is_claimed: false, landed });
-        let bytes = |all: &[Pending]| all.iter().map(|one| one.change.bytes().len() as u64).sum::<u64>();
+        self.pending.push(PendingChange { number, inode, change, is_claimed: false, landed });
+        let bytes =
+            |all: &[PendingChange]| all.iter().map(|one| one.change.bytes().len() as u64).sum::<u64>();
         while self.pending.len() > PENDING_MAX || bytes(&self.pending) > BYTES_MAX {
             let oldest = self.pending.remove(0);
             self.store(&oldest);
@@ -238,7 +244,7 @@ impl Tree {
 
     /// Frees what has no name, cannot get one back in a crash, and is not open.
     pub(crate) fn keep_only(&mut self, open: impl IntoIterator<Item = Inode>) {
-        let directories = |one: &Pending| one.change.entries().map(|entry| Some(entry?.directory));
+        let directories = |one: &PendingChange| one.change.entries().map(|entry| Some(entry?.directory));
         let pending =
             self.pending.iter().flat_map(|one| directories(one).into_iter().flatten().chain([one.inode]));
         let mut kept: BTreeSet<Inode> = pending

@@ -11,13 +11,13 @@ const TORN: CrashMode = CrashMode { kept: CrashKeeps::Prefix, torn: true };
 
 /// A tree that counts its operations.
 #[derive(Clone)]
-struct Desk(Tree, u64);
+struct TestTree(Tree, u64);
 
 fn entry(directory: Inode, name: &str) -> Entry {
     Entry { directory, name: name.into() }
 }
 
-impl Desk {
+impl TestTree {
     fn new() -> Self {
         Self(Tree::new(FileId(0), &[]), 0)
     }
@@ -103,161 +103,165 @@ impl Desk {
 
 #[test]
 fn a_sync_covers_only_its_file_and_only_what_came_before_it() {
-    let mut desk = Desk::new();
-    let [a, b] = ["a", "b"].map(|name| desk.stored(name, "1"));
-    [a, b].into_iter().for_each(|inode| desk.write(inode, 1, "2"));
-    let sync = desk.begin_sync(a, false);
-    desk.write(a, 2, "3");
-    let had_sync = desk.crashed(0, ANY).0.last_crash().iter().map(|fate| fate.had_sync).collect::<Vec<_>>();
+    let mut fixture = TestTree::new();
+    let [a, b] = ["a", "b"].map(|name| fixture.stored(name, "1"));
+    for inode in [a, b] {
+        fixture.write(inode, 1, "2");
+    }
+    let sync = fixture.begin_sync(a, false);
+    fixture.write(a, 2, "3");
+    let had_sync =
+        fixture.crashed(0, ANY).0.last_crash().iter().map(|fate| fate.had_sync).collect::<Vec<_>>();
     assert_eq!(had_sync, [true, false, false]);
-    desk.0.end_sync(sync, SyncOutcome::Honest);
-    assert_eq!((desk.list(Inode::ROOT), desk.durable()), ("a=123 b=12".into(), "a=12 b=1".into()));
+    fixture.0.end_sync(sync, SyncOutcome::Honest);
+    assert_eq!((fixture.list(Inode::ROOT), fixture.durable()), ("a=123 b=12".into(), "a=12 b=1".into()));
 }
 
 #[test]
 fn a_new_file_needs_a_sync_of_its_directory_only_if_syncs_are_strict() {
-    let mut desk = Desk::new();
-    let directory = desk.create(Inode::ROOT, "d", true);
-    let [file, _] = ["a", "b"].map(|name| desk.create(directory, name, false));
-    desk.write(file, 0, "1");
-    let mut common = desk.clone();
+    let mut fixture = TestTree::new();
+    let directory = fixture.create(Inode::ROOT, "d", true);
+    let [file, _] = ["a", "b"].map(|name| fixture.create(directory, name, false));
+    fixture.write(file, 0, "1");
+    let mut common = fixture.clone();
     common.sync(file);
     assert_eq!(common.durable(), "d/(a=1)");
     for (inode, durable) in [(file, ""), (directory, ""), (Inode::ROOT, "d/(a=1 b=)")] {
-        desk.sync_with(inode, true, SyncOutcome::Honest);
-        assert_eq!(desk.durable(), durable);
+        fixture.sync_with(inode, true, SyncOutcome::Honest);
+        assert_eq!(fixture.durable(), durable);
     }
 }
 
 #[test]
 fn a_rename_is_atomic_and_needs_both_syncs() {
-    let mut desk = Desk::new();
-    desk.stored("log", "old");
-    let new = desk.create(Inode::ROOT, "new", false);
-    desk.write(new, 0, "new");
-    desk.rename(new, "new", Some("log"));
-    assert_eq!(desk.outcomes(ANY), ["log=", "log=new", "log=old", "log=old new=", "log=old new=new"]);
-    desk.sync(new);
-    assert_eq!(desk.outcomes(ANY), ["log=new", "log=old new=new"]);
-    desk.sync(Inode::ROOT);
-    assert_eq!(desk.outcomes(ANY), ["log=new"]);
+    let mut fixture = TestTree::new();
+    fixture.stored("log", "old");
+    let new = fixture.create(Inode::ROOT, "new", false);
+    fixture.write(new, 0, "new");
+    fixture.rename(new, "new", Some("log"));
+    assert_eq!(fixture.outcomes(ANY), ["log=", "log=new", "log=old", "log=old new=", "log=old new=new"]);
+    fixture.sync(new);
+    assert_eq!(fixture.outcomes(ANY), ["log=new", "log=old new=new"]);
+    fixture.sync(Inode::ROOT);
+    assert_eq!(fixture.outcomes(ANY), ["log=new"]);
 }
 
 #[test]
 fn a_rotated_file_is_not_lost_under_its_successor() {
-    let mut desk = Desk::new();
-    let old = desk.stored("log", "1");
-    desk.rename(old, "log", Some("old"));
-    let new = desk.create(Inode::ROOT, "log", false);
-    assert_eq!(desk.outcomes(ANY), ["log= old=1", "log=1", "old=1"]);
-    desk.sync(new);
-    assert_eq!(desk.outcomes(ANY), ["log= old=1"]);
+    let mut fixture = TestTree::new();
+    let old = fixture.stored("log", "1");
+    fixture.rename(old, "log", Some("old"));
+    let new = fixture.create(Inode::ROOT, "log", false);
+    assert_eq!(fixture.outcomes(ANY), ["log= old=1", "log=1", "old=1"]);
+    fixture.sync(new);
+    assert_eq!(fixture.outcomes(ANY), ["log= old=1"]);
 }
 
 #[test]
 fn a_file_that_moves_to_another_directory_always_has_a_name() {
-    let mut desk = Desk::new();
-    let old = desk.create(Inode::ROOT, "old", true);
-    let file = desk.create(old, "a", false);
-    desk.sync(file);
-    let outer = desk.create(Inode::ROOT, "new", true);
-    let inner = desk.create(outer, "in", true);
-    desk.change(file, Change::Move { from: Some(entry(old, "a")), to: Some(entry(inner, "a")) });
-    desk.rename(old, "old", None);
+    let mut fixture = TestTree::new();
+    let old = fixture.create(Inode::ROOT, "old", true);
+    let file = fixture.create(old, "a", false);
+    fixture.sync(file);
+    let outer = fixture.create(Inode::ROOT, "new", true);
+    let inner = fixture.create(outer, "in", true);
+    fixture.change(file, Change::Move { from: Some(entry(old, "a")), to: Some(entry(inner, "a")) });
+    fixture.rename(old, "old", None);
     assert!(
-        desk.outcomes(ANY).iter().all(|outcome| outcome.matches("a=").count() == 1),
+        fixture.outcomes(ANY).iter().all(|outcome| outcome.matches("a=").count() == 1),
         "{:?}",
-        desk.outcomes(ANY)
+        fixture.outcomes(ANY)
     );
     for (directory, durable) in [(old, "new/(in/(a=)) old/()"), (Inode::ROOT, "new/(in/(a=))")] {
-        let mut desk = desk.clone();
-        desk.sync_with(directory, true, SyncOutcome::Honest);
-        assert_eq!(desk.durable(), durable);
+        let mut fixture = fixture.clone();
+        fixture.sync_with(directory, true, SyncOutcome::Honest);
+        assert_eq!(fixture.durable(), durable);
     }
 }
 
 #[test]
 fn an_append_tears_anywhere_and_an_overwrite_between_sectors() {
-    let mut desk = Desk::new();
-    let file = desk.stored("a", "1");
-    desk.write(file, 1, "23");
-    assert_eq!(desk.outcomes(TORN), ["a=1", "a=12", "a=123", "a=12_", "a=1__"]);
-    let mut desk = Desk::new();
-    let file = desk.stored("a", &"o".repeat(1_100));
-    desk.write(file, 100, &"n".repeat(1_000));
-    let new: BTreeSet<usize> = desk.outcomes(TORN).iter().map(|text| text.matches('n').count()).collect();
+    let mut fixture = TestTree::new();
+    let file = fixture.stored("a", "1");
+    fixture.write(file, 1, "23");
+    assert_eq!(fixture.outcomes(TORN), ["a=1", "a=12", "a=123", "a=12_", "a=1__"]);
+    let mut fixture = TestTree::new();
+    let file = fixture.stored("a", &"o".repeat(1_100));
+    fixture.write(file, 100, &"n".repeat(1_000));
+    let new: BTreeSet<usize> = fixture.outcomes(TORN).iter().map(|text| text.matches('n').count()).collect();
     assert_eq!(new, BTreeSet::from([0, 412, 924, 1_000]));
 }
 
 #[test]
 fn data_whose_sync_failed_stays_lost_and_a_lie_is_damage() {
-    let mut desk = Desk::new();
-    let file = desk.stored("a", "1");
-    desk.write(file, 1, "2");
-    desk.sync_with(file, false, SyncOutcome::Failure(Unsynced::Gone));
-    desk.write(file, 2, "3");
-    desk.sync(file);
-    assert_eq!((desk.list(Inode::ROOT), desk.durable()), ("a=123".into(), "a=1_3".into()));
-    desk.write(file, 3, "4");
-    assert!(!desk.crashed(0, CrashMode::default()).0.is_damaged());
-    desk.sync_with(file, false, SyncOutcome::Lie);
-    let after = desk.crashed(0, CrashMode::default());
+    let mut fixture = TestTree::new();
+    let file = fixture.stored("a", "1");
+    fixture.write(file, 1, "2");
+    fixture.sync_with(file, false, SyncOutcome::Failure(Unsynced::Gone));
+    fixture.write(file, 2, "3");
+    fixture.sync(file);
+    assert_eq!((fixture.list(Inode::ROOT), fixture.durable()), ("a=123".into(), "a=1_3".into()));
+    fixture.write(file, 3, "4");
+    assert!(!fixture.crashed(0, CrashMode::default()).0.is_damaged());
+    fixture.sync_with(file, false, SyncOutcome::Lie);
+    let after = fixture.crashed(0, CrashMode::default());
     assert!(after.0.is_damaged() && after.0.last_crash()[0].survival == Survival::Lost);
 }
 
 #[test]
 fn damage_shows_after_the_next_crash() {
-    let mut desk = Desk::new();
-    let [_, file] = [("a", "11"), ("b", "222")].map(|(name, text)| desk.stored(name, text));
-    desk.0.flip(2, 1);
-    desk.0.change(99, file, Change::Write { offset: 3, bytes: "4".into() }, Some(1));
-    desk.1 = 99;
-    desk.sync(file);
-    assert_eq!((desk.list(Inode::ROOT), desk.durable()), ("a=11 b=2224".into(), "a=11 b=342_".into()));
-    assert_eq!((desk.0.misdirected, desk.0.is_damaged()), (1, true));
+    let mut fixture = TestTree::new();
+    let [_, file] = [("a", "11"), ("b", "222")].map(|(name, text)| fixture.stored(name, text));
+    fixture.0.flip(2, 1);
+    fixture.0.change(99, file, Change::Write { offset: 3, bytes: "4".into() }, Some(1));
+    fixture.1 = 99;
+    fixture.sync(file);
+    assert_eq!((fixture.list(Inode::ROOT), fixture.durable()), ("a=11 b=2224".into(), "a=11 b=342_".into()));
+    assert_eq!((fixture.0.misdirected, fixture.0.is_damaged()), (1, true));
 }
 
 #[test]
 fn memory_stays_bounded() {
-    let mut desk = Desk::new();
-    let open = desk.stored("open", "1");
-    desk.rename(open, "open", None);
-    desk.change(open, Change::Resize(1 << 40));
+    let mut fixture = TestTree::new();
+    let open = fixture.stored("open", "1");
+    fixture.rename(open, "open", None);
+    fixture.change(open, Change::Resize(1 << 40));
     for _ in 0..3_000 {
-        let file = desk.create(Inode::ROOT, "a", false);
-        desk.rename(file, "a", None);
+        let file = fixture.create(Inode::ROOT, "a", false);
+        fixture.rename(file, "a", None);
     }
-    desk.0.keep_only([open]);
-    assert!(desk.0.current.0.len() <= 515 && desk.0.bytes_used() == 0);
-    desk.sync(Inode::ROOT);
-    desk.0.keep_only([open]);
-    assert_eq!(desk.0.current.0.len(), 2);
+    fixture.0.keep_only([open]);
+    assert!(fixture.0.current.0.len() <= 515 && fixture.0.bytes_used() == 0);
+    fixture.sync(Inode::ROOT);
+    fixture.0.keep_only([open]);
+    assert_eq!(fixture.0.current.0.len(), 2);
 }
 
-/// Whatever else is pending, a crash keeps what was synced, and one that keeps all leaves what the process read.
+/// Whatever else is pending, a crash keeps what was synced, and one that keeps all leaves what was read.
 #[test]
 fn random_changes_survive_as_promised_and_in_the_same_way_twice() {
     for seed in 0..300 {
-        let mut desk = Desk::new();
+        let mut fixture = TestTree::new();
         let stream = &mut RandomStream::new(seed, "tree", 0);
         let mut files: BTreeMap<&str, Inode> = BTreeMap::new();
         for _ in 0..30 {
             let name = *stream.pick(&["a", "b", "c"]);
             let other = *stream.pick(&["a", "b", "c"]);
             match (files.get(name).copied(), stream.below(6)) {
-                (None, _) => _ = files.insert(name, desk.create(Inode::ROOT, name, false)),
-                (Some(file), 0 | 1) => desk.write(file, stream.below(4), other),
-                (Some(file), 2) => desk.change(file, Change::Resize(stream.below(4))),
-                (Some(file), 3) => desk.sync(*stream.pick(&[file, Inode::ROOT])),
+                (None, _) => _ = files.insert(name, fixture.create(Inode::ROOT, name, false)),
+                (Some(file), 0 | 1) => fixture.write(file, stream.below(4), other),
+                (Some(file), 2) => fixture.change(file, Change::Resize(stream.below(4))),
+                (Some(file), 3) => fixture.sync(*stream.pick(&[file, Inode::ROOT])),
                 (Some(file), _) => {
-                    desk.rename(file, name, (other != name).then_some(other));
+                    fixture.rename(file, name, (other != name).then_some(other));
                     files.insert(other, file);
                     files.remove(name);
                 }
             }
-            desk.0.keep_only([]);
+            fixture.0.keep_only([]);
         }
-        let twice = [(); 2].map(|()| desk.crashed(seed, CrashMode { torn: true, ..ANY }));
+
+        let twice = [(); 2].map(|()| fixture.crashed(seed, CrashMode { torn: true, ..ANY }));
         assert_eq!(twice[0].list(Inode::ROOT), twice[1].list(Inode::ROOT));
         let Contents::Directory(names) = twice[0].0.contents(Inode::ROOT) else { panic!("it is the root") };
         assert_eq!(
@@ -265,7 +269,10 @@ fn random_changes_survive_as_promised_and_in_the_same_way_twice() {
             names.len(),
             "seed {seed}: a file has two names"
         );
-        files.values().chain([&Inode::ROOT]).for_each(|inode| desk.sync(*inode));
-        assert_eq!(desk.crashed(seed, ANY).list(Inode::ROOT), desk.list(Inode::ROOT), "seed {seed}");
+
+        for inode in files.values().chain([&Inode::ROOT]) {
+            fixture.sync(*inode);
+        }
+        assert_eq!(fixture.crashed(seed, ANY).list(Inode::ROOT), fixture.list(Inode::ROOT), "seed {seed}");
     }
 }

@@ -14,9 +14,11 @@
 //! | `--bare`, `--no-digest` | Switch off the oracles or the digest, to see what they cost |
 //!
 //! - W0: only the scheduler: 20 timers that are set again when they fire, no messages.
-//! - W1: 5 nodes, no faults, heartbeat 50 ms, election timeout 150..300 ms, one-way delay 1..5 ms, idle for 600 s.
+//! - W1: 5 nodes, no faults, heartbeat 50 ms, election timeout 150..300 ms, one-way delay 1..5 ms, idle for
+//!   600 s.
 //! - W2: the same with one 16-byte proposal every 1 ms for 60 s, replicated and committed.
-//! - W3: 5 idle nodes for 10 s, with {0,1} partitioned from {2,3,4} between 2 s and 4 s. Measures seeds per second.
+//! - W3: 5 idle nodes for 10 s, with {0,1} partitioned from {2,3,4} between 2 s and 4 s. Measures seeds per
+//!   second.
 #![expect(
     clippy::print_stdout,
     clippy::print_stderr,
@@ -25,6 +27,9 @@
     reason = "a benchmark measures wall time and prints rates; nothing here decides a run"
 )]
 
+mod arguments;
+
+use arguments::{Arguments, USAGE};
 use raft_node::{Config, Membership, Options, Payload};
 use seaworthy::adapter::{AnyProcess, NodeConfig, ProcessConfig, Request, ServiceOptions, node_id};
 use seaworthy::linear::Operation;
@@ -47,16 +52,6 @@ fn settings() -> Settings {
     Settings { link, disk, ..Settings::default() }
 }
 
-struct Arguments {
-    what: String,
-    seeds: Option<u64>,
-    virtual_seconds: Option<u64>,
-    snapshot_after: Option<u64>,
-    judge: bool,
-    digest: bool,
-    clients: bool,
-}
-
 /// The oracles, if any, and the client calls.
 #[derive(Clone)]
 struct Watcher {
@@ -64,8 +59,8 @@ struct Watcher {
     clients: Option<Clients>,
 }
 
-/// The clients of W2. They are next to the leader: a call starts when its command is proposed, and returns when that node has
-/// applied it.
+/// The clients of W2. They are next to the leader: a call starts when its command is proposed, and returns
+/// when that node has applied it.
 #[derive(Clone, Default)]
 struct Clients {
     /// The open calls, the oldest first: the command, the node, and the client.
@@ -171,10 +166,12 @@ fn cluster(nodes: u16, seed: u64, options: &Arguments) -> Simulation<AnyProcess,
         ProcessConfig::Node(Box::new(NodeConfig { raft, service }))
     };
     let configs = ProcessId::all(nodes).map(config).collect();
+
     let watcher = Watcher {
         judge: options.judge.then(|| judge(nodes)),
         clients: options.clients.then(Clients::default),
     };
+
     let mut sim = Simulation::new(&settings(), configs, seed, watcher);
     if !options.digest {
         sim.measure_without_digest();
@@ -240,6 +237,7 @@ fn w2(options: &Arguments) -> Totals {
         let mut number = 0u64;
         for millis in 1..=options.virtual_seconds.unwrap_or(60) * 1_000 {
             sim.run_until(VirtualTime::ZERO.after(Span::from_millis(millis)));
+
             let leads = |node: &ProcessId| {
                 sim.process(*node).is_some_and(|p| p.node().is_some_and(|node| node.leads()))
             };
@@ -247,6 +245,7 @@ fn w2(options: &Arguments) -> Totals {
                 let mut command = [0; 16];
                 command[..8].copy_from_slice(&number.to_le_bytes());
                 number += 1;
+
                 let stamp = now(&sim);
                 let watcher = sim.observer_mut();
                 if let Some(clients) = &mut watcher.clients {
@@ -283,17 +282,17 @@ fn w3(options: &Arguments) -> Totals {
 struct Ticker;
 
 #[derive(Clone, Copy, Debug)]
-struct Silence;
+struct EmptyFacts;
 
-impl Encode for Silence {
+impl Encode for EmptyFacts {
     fn encode(&self, _: &mut Digest) {}
 }
 
 impl Process for Ticker {
     type Config = ();
     type Message = ();
-    type Facts = Silence;
-    type Note = Silence;
+    type Facts = EmptyFacts;
+    type Note = EmptyFacts;
     type Request = ();
     const FILES: &'static [&'static str] = &[];
     const TIMERS: &'static [&'static str] = &["a", "b", "c", "d"];
@@ -302,8 +301,8 @@ impl Process for Ticker {
     fn label((): &()) -> Label {
         Label { kind: 0, epoch: 0, bytes: 0 }
     }
-    fn facts((): &()) -> Silence {
-        Silence
+    fn facts((): &()) -> EmptyFacts {
+        EmptyFacts
     }
     fn boot(_: ProcessId, _: u32, (): &(), _: &DiskView<'_>, fx: &mut Effects<'_, Self>) -> Self {
         for timer in 0..4 {
@@ -352,9 +351,10 @@ fn report(name: &str, run: impl FnOnce() -> Totals) {
     let wall = begin.elapsed().as_secs_f64();
     #[expect(clippy::cast_precision_loss, reason = "rates are approximate")]
     let rate = |count: u64| count as f64 / wall;
+
     println!(
-        "{name:<4} wall {wall:.4} s | delivered {} ({:.0}/s) | events {} ({:.0}/s) | virtual/wall {:.0} | seeds {} \
-         ({:.2}/s) | applied {} | operations checked {} | {MEMORY}{:.1} MiB | digest {:016x}",
+        "{name:<4} wall {wall:.4} s | delivered {} ({:.0}/s) | events {} ({:.0}/s) | virtual/wall {:.0} | \
+         seeds {} ({:.2}/s) | applied {} | operations checked {} | {MEMORY}{:.1} MiB | digest {:016x}",
         totals.delivered,
         rate(totals.delivered),
         totals.events,
@@ -369,21 +369,23 @@ fn report(name: &str, run: impl FnOnce() -> Totals) {
     );
 }
 
-/// The most that memory of W2 with short logs may grow after the first hour, in percent. It is 18 % in 24 hours; one byte kept
-/// per entry would be 80 MiB, many times the total.
+/// The most that memory of W2 with short logs may grow after the first hour, in percent. It is 18 % in 24
+/// hours; one byte kept per entry would be 80 MiB, many times the total.
 const GROWTH_MAX_PERCENT: f64 = 25.0;
 
-/// Runs long simulations, each in a process of its own, because the peak memory of a process never falls. Panics if memory grows
-/// with time, or if there are fewer than two durations.
+/// Runs long simulations, each in a process of its own, because the peak memory of a process never falls.
+/// Panics if memory grows with time, or if there are fewer than two durations.
 fn memory(hours: &[u64]) {
     assert!(hours.len() > 1, "growth needs two durations");
     let run = |name: &str, hours: u64, snapshot_after: &[&str]| -> f64 {
         let seconds = (hours * 3_600).to_string();
         println!("{name} for {hours} virtual hours {}", snapshot_after.join(" "));
+
         let program = std::env::current_exe().expect("the path of the program is known");
         let mut command = std::process::Command::new(program);
         let output = command.args([name, "--virtual-seconds", &seconds]).args(snapshot_after).output();
         let output = output.expect("a program can run itself");
+
         let text = String::from_utf8_lossy(&output.stdout);
         print!("{text}");
         assert!(
@@ -391,9 +393,11 @@ fn memory(hours: &[u64]) {
             "{name} for {hours} hours: {}",
             String::from_utf8_lossy(&output.stderr)
         );
+
         let mebibytes = text.split_once(MEMORY).and_then(|(_, rest)| rest.split_once(' '));
         mebibytes.and_then(|(number, _)| number.parse().ok()).expect("the report has the peak memory")
     };
+
     run("w1", 24, &[]);
     let peaks: Vec<f64> =
         hours.iter().map(|hours| run("w2", *hours, &["--snapshot-after", "1000"])).collect();
@@ -406,53 +410,6 @@ fn memory(hours: &[u64]) {
     }
 }
 
-/// The valid arguments, for error messages.
-const USAGE: &str = "expected at most one of w0, w1, w2, w3, memory and sizes, a number of seeds for w3, and any of --bare, \
-     --no-digest, --clients, --snapshot-after ENTRIES and --virtual-seconds SECONDS";
-
-impl Arguments {
-    const WORDS: [&str; 6] = ["w0", "w1", "w2", "w3", "memory", "sizes"];
-
-    /// Parses the arguments. Unknown ones are errors, so that no other benchmark runs by mistake.
-    fn of(arguments: impl Iterator<Item = String>) -> Result<Self, String> {
-        let mut options = Self {
-            what: String::new(),
-            seeds: None,
-            virtual_seconds: None,
-            snapshot_after: None,
-            judge: true,
-            digest: true,
-            clients: false,
-        };
-        // `cargo bench` adds `--bench`.
-        let mut arguments = arguments.filter(|argument| argument != "--bench");
-        while let Some(argument) = arguments.next() {
-            let mut number = || {
-                let number = arguments.next().unwrap_or_default();
-                number.parse().map_err(|_| format!("`{argument}` needs a number, found `{number}`"))
-            };
-            match argument.as_str() {
-                "--bare" => options.judge = false,
-                "--no-digest" => options.digest = false,
-                "--clients" => options.clients = true,
-                "--snapshot-after" => options.snapshot_after = Some(number()?),
-                "--virtual-seconds" => options.virtual_seconds = Some(number()?),
-                word if options.what.is_empty() && Self::WORDS.contains(&word) => {
-                    options.what = word.to_string();
-                }
-                other => match other.parse() {
-                    Ok(seeds) if options.seeds.is_none() => options.seeds = Some(seeds),
-                    _ => return Err(format!("unknown argument `{other}`")),
-                },
-            }
-        }
-        match options.seeds {
-            Some(_) if !["", "w3"].contains(&options.what.as_str()) => Err("seeds are for w3".to_string()),
-            _ => Ok(options),
-        }
-    }
-}
-
 fn main() -> ExitCode {
     let options = match Arguments::of(std::env::args().skip(1)) {
         Ok(options) => options,
@@ -461,6 +418,7 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
+
     let wanted = |name: &str| options.what.is_empty() || options.what == name;
     if wanted("w0") {
         report("W0", || w0(&options));
@@ -474,6 +432,7 @@ fn main() -> ExitCode {
     if wanted("w3") {
         report("W3", || w3(&options));
     }
+
     if options.what.is_empty() {
         memory(&[1, 2]);
     }
