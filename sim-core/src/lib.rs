@@ -34,6 +34,9 @@ mod mark;
 pub mod network;
 mod notebook;
 mod observer;
+#[cfg(feature = "serde")]
+#[doc(hidden)]
+pub mod old_marks;
 mod ordinals;
 mod panics;
 mod pending;

@@ -11,6 +11,7 @@
 //! the writer of the trace chooses. 64-bit hashes and seeds are hexadecimal strings, because many JSON
 //! readers round large numbers.
 
+use crate::old_marks::OldMarks;
 use crate::{Observer, Process, Record, Stamp, VirtualTime};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -210,7 +211,8 @@ impl<F: DeserializeOwned, N: DeserializeOwned> Trace<F, N> {
 
         let mut last = self.lines.last().map_or(VirtualTime::ZERO, |(stamp, _)| stamp.at);
         self.lines.reserve(lines.len());
-        for Line { n, t, record } in lines {
+        let old_marks = OldMarks::of(&self.header);
+        for Line { n, t, mut record } in lines {
             let wrong = |message: String| Err(LineError::from(message).at(self.lines.len() + 2));
             let expected = self.lines.len() as u64 + 1;
             if n != expected {
@@ -220,6 +222,10 @@ impl<F: DeserializeOwned, N: DeserializeOwned> Trace<F, N> {
                 return wrong(format!("time goes back from {last} to {t}"));
             }
             last = t;
+
+            if let Some(old_marks) = &old_marks {
+                old_marks.upgrade(&mut record);
+            }
             self.lines.push((Stamp { number: n, at: t }, record));
         }
 
