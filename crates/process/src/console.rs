@@ -16,13 +16,20 @@ const FAILURE_LINES: usize = 20;
 /// Decides which output the user sees.
 pub(crate) struct Console {
     print: fn(&str),
+    pub(crate) is_muted: bool,
     ordinary_lines: usize,
     failures: BTreeSet<String>,
 }
 
 impl Console {
     pub(crate) const fn new(print: fn(&str)) -> Self {
-        Self { print, ordinary_lines: 0, failures: BTreeSet::new() }
+        Self { print, is_muted: false, ordinary_lines: 0, failures: BTreeSet::new() }
+    }
+
+    fn show(&self, text: &str) {
+        if !self.is_muted {
+            (self.print)(text);
+        }
     }
 
     /// Shows the output of an event without a failure.
@@ -31,9 +38,9 @@ impl Console {
         {
             self.ordinary_lines += 1;
             if self.ordinary_lines <= ORDINARY_LINES_MAX {
-                (self.print)(&format!("{source} | {}", printable(line)));
+                self.show(&format!("{source} | {}", printable(line)));
             } else {
-                (self.print)(
+                self.show(
                     "further standard error is shown only for failures; to keep all of it, end the command \
                      with 2>>FILE",
                 );
@@ -45,7 +52,7 @@ impl Console {
     pub(crate) fn failure(&mut self, heading: &str, details: &str) {
         let kind = heading.replace(|c: char| c.is_ascii_digit(), "");
         if self.failures.len() < FAILURES_MAX && self.failures.insert(kind) {
-            (self.print)(&format!("{heading}{details}"));
+            self.show(&format!("{heading}{details}"));
         }
     }
 }

@@ -104,6 +104,11 @@ impl Program {
         }))
     }
 
+    /// Stops or resumes printing diagnostics. Muted ones still count against the limits.
+    pub fn set_muted(&self, is_muted: bool) {
+        lock(&self.console).is_muted = is_muted;
+    }
+
     /// Returns the implementation whose nodes run in this program.
     #[must_use]
     pub fn implementation(self: &Arc<Self>) -> Implementation {
