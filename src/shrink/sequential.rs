@@ -79,29 +79,44 @@ impl CallLog {
 /// Returns a sequential plan that fails in the same way as the scenario, if there is one.
 pub(super) fn plan(reducer: &mut Reducer, scenario: &Scenario) -> Option<Plan> {
     let log = reducer.observe_run(scenario, CallLog::default())?;
-    let wait = Step::Sleep(Sleep::For(scenario.raft.election_timeout.1));
+    let sequences = log.sequences();
+
     let first = || Nodes { nodes: Target::node(0) };
-    let restore = [Step::Snapshot(first()), wait.clone(), Step::Reboot(first())];
+    let restore = [Step::Snapshot(first()), wait(scenario), Step::Reboot(first())];
+    let mut try_with = |after_each: &[Step]| {
+        candidates(scenario, &sequences, after_each).find_map(|candidate| reducer.fails(&candidate))
+    };
+    try_with(&[]).or_else(|| try_with(&restore))
+}
 
-    for after_each in [&[][..], &restore] {
-        for nodes in BTreeSet::from([1, scenario.nodes.min(2), scenario.nodes]) {
-            for sequence in log.sequences() {
-                let mut candidate = without_faults(scenario, nodes);
-                for operation in sequence {
-                    let within = WITHIN_DEFAULT.max(scenario.raft.election_timeout.1.times(10));
-                    candidate.steps.push(Step::Call(Call { within, ..Call::of(operation.clone()) }));
-                    candidate.steps.extend_from_slice(after_each);
-                }
-                // Followers apply the last command after its answer.
-                candidate.steps.push(wait.clone());
+/// Returns a plan for each sequence and size of cluster, the smallest clusters first.
+fn candidates(
+    scenario: &Scenario,
+    sequences: &[Vec<&Operation>],
+    after_each: &[Step],
+) -> impl Iterator<Item = Plan> {
+    let sizes = BTreeSet::from([1, scenario.nodes.min(2), scenario.nodes]);
+    sizes.into_iter().flat_map(move |nodes| {
+        sequences.iter().map(move |sequence| candidate(scenario, nodes, sequence, after_each))
+    })
+}
 
-                if let Some(plan) = reducer.fails(&plan::written(&candidate)) {
-                    return Some(plan);
-                }
-            }
-        }
+/// Returns a plan in which one client makes these calls.
+fn candidate(scenario: &Scenario, nodes: u16, sequence: &[&Operation], after_each: &[Step]) -> Plan {
+    let within = WITHIN_DEFAULT.max(scenario.raft.election_timeout.1.times(10));
+    let mut candidate = without_faults(scenario, nodes);
+    for &operation in sequence {
+        candidate.steps.push(Step::Call(Call { within, ..Call::of(operation.clone()) }));
+        candidate.steps.extend_from_slice(after_each);
     }
-    None
+
+    // Followers apply the last command after its answer.
+    candidate.steps.push(wait(scenario));
+    plan::written(&candidate)
+}
+
+const fn wait(scenario: &Scenario) -> Step {
+    Step::Sleep(Sleep::For(scenario.raft.election_timeout.1))
 }
 
 /// Returns a scenario without steps that has only the code and the options of another one.
