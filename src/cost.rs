@@ -1,6 +1,6 @@
 //! What a run costs the budget of a search, in events of the built-in node.
 //!
-//! A whole program and a node in a child process are slower, and may hang. Fixed weights keep the results of their searches
+//! A costly node and a node in a child process are slower, and may hang. Fixed weights keep the results of their searches
 //! repeatable. The wall clock counts only if a child process is far slower than they assume.
 
 use crate::adapter::program::has_run_away;
@@ -11,20 +11,20 @@ use crate::violation::Violation;
 /// The cost of a run besides its events: building and checking the scenario and the cluster takes as long as this many events.
 pub(crate) const SET_UP: u64 = 300;
 
-/// The cost of an event of a program. With these weights, the budget of a shrink lasts about a minute.
-const PROGRAM_EVENT: u64 = 4;
+/// The cost of an event of a costly node. With these weights, the budget of a shrink lasts about a minute.
+const COSTLY_EVENT: u64 = 4;
 
-/// The cost of starting a program on one node.
-const PROGRAM_START: u64 = 100;
+/// The cost of starting one costly node.
+const COSTLY_START: u64 = 100;
 
-/// The cost of a program that loops or allocates without end.
-const PROGRAM_HANG: u64 = 50_000;
+/// The cost of a costly node that loops or allocates without end.
+const COSTLY_HANG: u64 = 50_000;
 
 /// Counts the cost of the runs of one search.
 #[derive(Debug)]
 pub(crate) enum Meter {
-    InProcess,
-    Program {
+    Cheap,
+    Costly {
         nodes: u64,
     },
     #[cfg(feature = "cli")]
@@ -43,20 +43,20 @@ impl Meter {
         {
             return Self::Child(child::Meter::start());
         }
-        if build::is_program(scenario) {
-            Self::Program { nodes: scenario.nodes.into() }
+        if build::abilities(scenario).is_costly {
+            Self::Costly { nodes: scenario.nodes.into() }
         } else {
-            Self::InProcess
+            Self::Cheap
         }
     }
 
     /// Returns the cost of the run that has just ended.
     pub(crate) fn cost(&mut self, outcome: &Outcome) -> u64 {
         match self {
-            Self::InProcess => outcome.stats.events,
-            Self::Program { nodes } => {
+            Self::Cheap => outcome.stats.events,
+            Self::Costly { nodes } => {
                 let hangs = breaches(outcome).filter(|found| has_run_away(found)).count() as u64;
-                outcome.stats.events * PROGRAM_EVENT + *nodes * PROGRAM_START + hangs * PROGRAM_HANG
+                outcome.stats.events * COSTLY_EVENT + *nodes * COSTLY_START + hangs * COSTLY_HANG
             }
             #[cfg(feature = "cli")]
             Self::Child(child) => child.cost(outcome),

@@ -20,7 +20,7 @@ use search::Search;
 /// The budget of the search, in events as `cost.rs` counts them. Shrinking its result may take as much again.
 pub const EVENTS_MAX: u64 = 1_500_000;
 
-/// Whole programs and nodes in a child process get this part of the budget: all of it would last many seconds.
+/// Costly nodes and nodes in a child process get this part of the budget: all of it would last many seconds.
 const SLOW_NODE_DIVISOR: u64 = 4;
 
 /// What users of the cluster would suffer.
@@ -108,7 +108,7 @@ fn is_about_safety(property: Property) -> bool {
 /// When the scenario names a node or an injected bug that this build does not have.
 pub fn search(capsule: &Capsule, events: u64) -> Result<Searched, Unavailable> {
     let meter = Meter::of(&capsule.scenario);
-    let events = if matches!(meter, Meter::InProcess) { events } else { events / SLOW_NODE_DIVISOR };
+    let events = if matches!(meter, Meter::Cheap) { events } else { events / SLOW_NODE_DIVISOR };
     let (runs, found) = Search::new(capsule, meter, events).run()?;
     let Some(mut found) = found else { return Ok(Searched { runs, found: None }) };
     found.shrink_within(events, |_| {})?;

@@ -2,7 +2,7 @@
 //! so each branch releases all messages and timers after one of the steps.
 
 use super::{BRANCHES, BRANCHES_PROOF, Budget, Moment, PointOfNoReturn, Stop};
-use crate::execute::build::is_program;
+use crate::execute::build::abilities;
 use crate::execute::{Limits, Outcome, Reseed, Run, Unavailable};
 use crate::record::{BEGINNINGS, MessageFacts, Note, Record};
 use crate::scenario::{End, Expect, Held, Hold, Scenario, Sleep, Step, Target, document};
@@ -18,7 +18,7 @@ const TIMEOUTS: u64 = 10;
 /// The events of a branch beyond those of the scenario.
 const EVENTS_MAX: u64 = 5_000;
 
-/// What the branches of a program or a child process may cost beyond their events. Every HTML report waits for them.
+/// What the branches of a costly node or a child process may cost beyond their events. Every HTML report waits for them.
 const EXTRA_MAX: u64 = 2_000_000;
 
 /// Longer scenarios are skipped.
@@ -43,19 +43,19 @@ impl Observer<MessageFacts, Note> for FirstAfter {
     }
 }
 
-/// Returns whether a scenario begins by holding all messages, and all timers unless they are those of a whole program.
+/// Returns whether a scenario begins by holding all messages, and all timers unless the node owns them.
 #[must_use]
 pub fn is_by_hand(scenario: &Scenario) -> bool {
     match scenario.steps.as_slice() {
         [Step::Hold(_), Step::HoldTimers(_), ..] => true,
-        [Step::Hold(Hold { links: Held::Of(Target::All), .. }), ..] => is_program(scenario),
+        [Step::Hold(Hold { links: Held::Of(Target::All), .. }), ..] => abilities(scenario).owns_timers,
         _ => false,
     }
 }
 
 /// Finds the step after which the failure of a scenario always occurs. Returns `None` if the scenario does not begin by holding
-/// messages and timers, does not fail, has more than 100 steps, fails a liveness check or an expectation, or if its node is a
-/// whole program or runs in a child process, and would take too long.
+/// messages and timers, does not fail, has more than 100 steps, fails a liveness check or an expectation, or if its node is
+/// costly or runs in a child process, and would take too long.
 ///
 /// Branches begin after a step. Equal scenarios give equal results. The result is a sample: it can miss branches that occur
 /// less than once in a hundred.
@@ -84,11 +84,12 @@ fn search(scenario: &Scenario, limits: Limits) -> Result<Option<PointOfNoReturn>
     let mut course: Vec<Moment> = Vec::new();
     let mut places = Vec::new();
     let mut records = 0;
-    // The timers of a program run during a sleep too, but its branches cost too much to try both sides of each.
-    let is_program = is_program(scenario);
-    let is_tried = |step: &usize| !is_program || !matches!(scenario.steps[step - 1], Step::Sleep(_));
-    let steps: Vec<usize> =
-        (if is_program { 1 } else { 2 }..=scenario.steps.len()).filter(is_tried).collect();
+
+    let abilities = abilities(scenario);
+    // Timers may run during a sleep too, but costly branches are not tried on both sides of each.
+    let is_tried = |step: &usize| !abilities.is_costly || !matches!(scenario.steps[step - 1], Step::Sleep(_));
+    let holding_steps = if abilities.owns_timers { 1 } else { 2 };
+    let steps: Vec<usize> = (holding_steps..=scenario.steps.len()).filter(is_tried).collect();
     let moments_in_all = steps.len() as u64 + u64::from(2 * BRANCHES_PROOF / BRANCHES);
     for step in steps {
         let (stopped, after) = branches.up_to(step, records)?;
@@ -97,7 +98,7 @@ fn search(scenario: &Scenario, limits: Limits) -> Result<Option<PointOfNoReturn>
         let place = Place { step, records, after };
         course.push(branches.moment(place, BRANCHES)?);
         places.push(place);
-        if is_program && branches.budget.spent / places.len() as u64 * moments_in_all > EXTRA_MAX {
+        if abilities.is_costly && branches.budget.spent / places.len() as u64 * moments_in_all > EXTRA_MAX {
             return Ok(None);
         }
     }

@@ -12,7 +12,7 @@ pub use crate::view::{Moment, PointOfNoReturn};
 pub use by_hand::{is_by_hand, point_of_no_return_by_hand};
 
 use crate::cost::Meter;
-use crate::execute::build::is_program;
+use crate::execute::build::abilities;
 use crate::execute::{Limits, Outcome, Reseed, Run, Unavailable};
 use crate::record::{BEGINNINGS, MessageFacts, Note, Record};
 use crate::scenario::Scenario;
@@ -31,8 +31,8 @@ pub const BRANCHES_PROOF: u32 = 100;
 /// The most events of all branches together. Longer runs are skipped.
 const EVENTS_MAX: u64 = 16_000_000;
 
-/// The same for a whole program, as its runs are weighed: about a minute.
-const PROGRAM_EVENTS_MAX: u64 = 8_000_000;
+/// The same for a costly node, as its runs are weighed: about a minute.
+const COSTLY_EVENTS_MAX: u64 = 8_000_000;
 
 /// The same for a search that a report waits for.
 const QUICK_EVENTS_MAX: u64 = 2_000_000;
@@ -79,7 +79,7 @@ impl Stop {
 struct Budget {
     meter: Meter,
     spent: u64,
-    /// How much the branches may still cost beyond their events. Only a program or a child process uses this up.
+    /// How much the branches may still cost beyond their events. Only a costly node or a child process uses this up.
     extra: u64,
 }
 
@@ -165,7 +165,7 @@ pub fn point_of_no_return(
     search(scenario, seed, limits, u64::MAX).or_else(Stop::result)
 }
 
-/// Finds the point of no return of a finished run, if that takes about a second at most. Skips programs and child processes.
+/// Finds the point of no return of a finished run, if that takes about a second at most. Skips costly nodes and child processes.
 pub(crate) fn quick_point_of_no_return(
     scenario: &Scenario,
     outcome: &Outcome,
@@ -191,7 +191,7 @@ fn search(
     let outcome = Run::unchecked(scenario).seed(seed).limits(limits).observer(&mut beginnings).run()?;
     let Some((violation, moments)) = moments(&outcome, beginnings.0) else { return Ok(None) };
     let in_all = u64::from(BRANCHES) * MOMENTS_IN_ALL;
-    let events_max = if is_program(scenario) { PROGRAM_EVENTS_MAX } else { EVENTS_MAX };
+    let events_max = if abilities(scenario).is_costly { COSTLY_EVENTS_MAX } else { EVENTS_MAX };
     if Meter::of(scenario).cost(&outcome).saturating_mul(in_all) > events_max {
         return Ok(None);
     }

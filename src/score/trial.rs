@@ -2,7 +2,7 @@
 
 use super::meter::Meter;
 use super::{Figures, Sample, Score, Situation, Variant};
-use crate::execute::Unavailable;
+use crate::execute::{Unavailable, build};
 use crate::node::Declaration;
 use crate::scenario::Seed;
 use crate::{Run, Scenario, adapt, skip_reason};
@@ -48,8 +48,8 @@ impl Trial {
         let mut meter = Meter::new(self.scenario.nodes);
         let outcome = Run::unchecked(&self.scenario).seed(seed).observer(&mut meter).run()?;
         let mut sample = meter.finish(outcome.at);
-        // The calls of a program are in our encoding, not in its own.
-        sample.has_sizes &= outcome.recognition.is_none();
+        // Calls are in our encoding, not in the node's own.
+        sample.has_sizes &= !build::abilities(&self.scenario).makes_calls;
         let reason = match outcome.violation() {
             Some(violation) => format!("{}: {}", violation.property, violation.what),
             None if sample.service.latencies.count() == 0 => {

@@ -38,7 +38,7 @@ impl Cause {
         let failed = rest.first()?;
         let wait = [Step::Sleep(Sleep::For(scenario.raft.election_timeout.1.times(TIMEOUTS)))];
         let mut heal: Vec<Step> = document(HEAL_ALL).expect("these are steps");
-        if reducer.is_program() {
+        if reducer.abilities.can_stall {
             heal.push(
                 document(r#"{ "stall_randomly": { "nodes": "all", "sites": "0%" } }"#)
                     .expect("this is a step"),

@@ -53,7 +53,7 @@ impl Observer<MessageFacts, Note> for ClientLog {
 
 /// Replaces the workload with steps. Returns whether the scenario still fails.
 pub(super) fn as_steps(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    let is_timed = plan.form == Form::Timed && reducer.is_program() && !reducer.budget.is_spent();
+    let is_timed = plan.form == Form::Timed && reducer.abilities.owns_timers && !reducer.budget.is_spent();
     if !(plan.form == Form::ByHand || is_timed) || plan.header.workload.is_none() {
         return false;
     }

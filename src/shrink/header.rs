@@ -86,7 +86,7 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         changed |= attempt(reducer, plan, simplify);
     }
     changed |= fewer_drills(reducer, plan);
-    changed |= reset_program(reducer, plan);
+    changed |= reset_own_settings(reducer, plan);
     changed |= reset_options(reducer, plan, |file| &mut file.raft, &[]);
     for key in changed_fields(&plan.header.raft, &RaftOptions::default()) {
         for by in [8, 4, 2] {
@@ -101,7 +101,7 @@ pub(super) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 
 /// Resets single settings, and lowers none.
 pub(super) fn reset(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    reset_program(reducer, plan)
+    reset_own_settings(reducer, plan)
         | reset_options(reducer, plan, |file| &mut file.raft, &[])
         | reset_options(reducer, plan, |file| &mut file.storage, &["write"])
         | attempt(reducer, plan, |file| never_slow(&mut file.storage.write))
@@ -115,8 +115,8 @@ const fn never_slow(latency: &mut Latency) {
     }
 }
 
-/// Resets the settings of a whole program, and its timeout of calls.
-fn reset_program(reducer: &mut Reducer, plan: &mut Plan) -> bool {
+/// Resets the settings that the node declares, and its timeout of calls.
+fn reset_own_settings(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let without = |name: String| move |file: &mut Scenario| drop(file.program.settings.remove(&name));
     let ways: Vec<_> = plan.header.program.settings.keys().cloned().map(without).collect();
     several(reducer, plan, &ways) | attempt(reducer, plan, |file| file.program.call_timeout = None)

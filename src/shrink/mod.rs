@@ -6,7 +6,7 @@
 //! the same kind on the same link (the wildcards of DEMi, Scott et al., NSDI 2016). What really happened becomes the next
 //! candidate. Random draws are keyed by what they decide, so the rest of the run stays the same.
 //!
-//! A whole program takes another way, which `programs` describes.
+//! A node that owns its timers takes another way, which `phases` describes.
 //!
 //! Owns the definition of "the same failure": the same signature, for a failed step the same `cause`, and with `check_only` the
 //! same `lead_up`. `passes` has the order of the work, and `budget` its limits. Must not know its callers, or capsules.
@@ -15,6 +15,7 @@ mod budget;
 mod cause;
 mod clients;
 mod disks;
+mod floor;
 mod groups;
 mod header;
 mod lead_up;
@@ -22,8 +23,8 @@ mod members;
 mod network;
 mod nodes;
 mod passes;
+mod phases;
 mod plan;
-mod programs;
 mod recorded;
 mod reducer;
 mod resample;

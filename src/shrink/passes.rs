@@ -3,7 +3,7 @@
 use super::budget::{EVENTS_MAX, SHARE};
 use super::plan::{self, Form, Plan};
 use super::reducer::{End, Reducer, SEEDS};
-use super::{LIVELOCK_EVENTS, Recorded, Size, disks, programs, resample, sequential, small_clusters};
+use super::{LIVELOCK_EVENTS, Recorded, Size, disks, phases, resample, sequential, small_clusters};
 use crate::execute::{Limits, Nearest, Outcome};
 use crate::scenario::Scenario;
 use crate::violation::{Property, Violation};
@@ -22,14 +22,14 @@ const PASSES: [(Pass, u64); 7] = [
     (shrink_found, EVENTS_MAX),
 ];
 
-/// The passes for a whole program. Its failures are too rare, for the cost of its runs, to look for others.
-const PASSES_OF_PROGRAMS: [(Pass, u64); 3] = [
+/// The passes for a costly node. Its failures are too rare, for the cost of its runs, to look for others.
+const FRUGAL_PASSES: [(Pass, u64); 3] = [
     (check_liveness_earlier, EVENTS_MAX / 16),
     (shrink_steps, EVENTS_MAX / 8 * 7),
     (shrink_messages, EVENTS_MAX / 4),
 ];
 
-/// The most deliveries of a program that are written out to be shrunk.
+/// The most deliveries that [`shrink_messages`] writes out.
 const DELIVERIES_MAX: u64 = 100;
 
 /// The result depends on what is removed first, so several orders may be tried.
@@ -41,7 +41,7 @@ const GOOD_ENOUGH: u64 = 2;
 
 /// Returns reproductions of a scenario's run or of similar ones, the shortest first, and minimal ones first among equals.
 pub(super) fn reproductions(reducer: &mut Reducer, scenario: Scenario, run: Recorded) -> Vec<Reproduction> {
-    let passes = if reducer.is_program() { &PASSES_OF_PROGRAMS[..] } else { &PASSES[..] };
+    let passes = if reducer.abilities.is_costly { &FRUGAL_PASSES[..] } else { &PASSES[..] };
     let mut search = Search { reducer, scenario, run, found: Vec::new(), results: Vec::new() };
     if search.scenario.test_code.machine {
         search.reducer.budget.allow(EVENTS_MAX / 2);
@@ -173,7 +173,7 @@ fn find_small_cluster(search: &mut Search<'_>) {
     }
 }
 
-/// Shrinks the steps of a program, while the seed decides its messages.
+/// Shrinks the steps, while the seed decides its messages.
 fn shrink_steps(search: &mut Search<'_>) {
     let mut forms = forms(&search.scenario, &search.run);
     // The form by hand is the last resort.
@@ -181,7 +181,7 @@ fn shrink_steps(search: &mut Search<'_>) {
     search.shrink(forms, &ORDERS[..1]);
 }
 
-/// Writes out the messages of a short result of a program, and shrinks them too. This counts only if few remain.
+/// Writes out the messages of a short result, and shrinks them too. This counts only if few remain.
 fn shrink_messages(search: &mut Search<'_>) {
     let Some(Reproduction { plan, size, .. }) = search.results.first() else { return };
     if plan.form == Form::ByHand || size.deliveries > DELIVERIES_MAX {
@@ -193,7 +193,7 @@ fn shrink_messages(search: &mut Search<'_>) {
     let by_hand = forms(&scenario, &run).into_iter().filter(|plan| plan.form == Form::ByHand).collect();
     search.run = run;
     search.shrink(by_hand, &ORDERS[..1]);
-    search.results.retain(|one| one.plan.form != Form::ByHand || one.size.events() <= programs::BY_HAND_MAX);
+    search.results.retain(|one| one.plan.form != Form::ByHand || one.size.events() <= phases::BY_HAND_MAX);
 }
 
 impl Search<'_> {
@@ -250,8 +250,8 @@ impl Search<'_> {
             }
             (self.reducer.nearest, self.reducer.from) = *order;
             let mut plan = first.clone();
-            if self.reducer.is_program() {
-                programs::shrink(self.reducer, &mut plan, self.run.stalls());
+            if self.reducer.abilities.owns_timers {
+                phases::shrink(self.reducer, &mut plan, self.run.stalls());
             } else {
                 self.reducer.shrink(&mut plan);
             }

@@ -2,8 +2,8 @@
 
 use super::stalls::{self, Stalled};
 use crate::adapter::{ELECTION, HEARTBEAT};
+use crate::execute::build::abilities;
 use crate::execute::build::clients::Clients;
-use crate::execute::build::is_program;
 use crate::execute::{Done, How};
 use crate::fuzz::Timeline;
 use crate::record::{MessageFacts, Note, ProgramNote, Record};
@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 /// The form of a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Form {
-    /// Every delivery and every timer is a step. No other message arrives. The timers of a whole program run freely.
+    /// Every delivery and every timer is a step. No other message arrives. Timers that a node owns run freely.
     ByHand,
     /// Messages and timers depend on the seed. Steps have times and name nodes by number.
     Timed,
@@ -56,7 +56,7 @@ impl Plan {
         if self.form == Form::ByHand {
             let links = Held::Of(Target::All);
             timeline.at(Span::ZERO, Step::Hold(Hold { links, capture: false }));
-            if !is_program(&scenario) {
+            if !abilities(&scenario).owns_timers {
                 timeline.at(Span::ZERO, Step::HoldTimers(Nodes { nodes: Target::All }));
             }
         }
@@ -115,7 +115,7 @@ pub(super) struct Recorder {
     /// The number of the first record that was not kept.
     cut_at: Option<u64>,
     /// Whether to look for stalls. Notes are most of the records of other nodes.
-    is_program: bool,
+    can_stall: bool,
     pub(super) stalls: Vec<Stalled>,
 }
 
@@ -138,7 +138,7 @@ enum What {
 impl Observer<MessageFacts, Note> for Recorder {
     fn interest(&self) -> Interest {
         let kinds = [RecordKind::Delivered, RecordKind::TimerFired, RecordKind::Injected, RecordKind::Noted];
-        Interest::of(if self.is_program { &kinds } else { &kinds[..3] })
+        Interest::of(if self.can_stall { &kinds } else { &kinds[..3] })
     }
 
     fn observe(&mut self, stamp: Stamp, record: &Record) {
@@ -334,7 +334,7 @@ fn without_expectations(mut step: Step) -> Step {
 
 impl Recorder {
     pub(super) fn of(scenario: &Scenario) -> Self {
-        Self { is_program: is_program(scenario), ..Self::default() }
+        Self { can_stall: abilities(scenario).can_stall, ..Self::default() }
     }
 
     /// Counts the deliveries and timers up to a record.

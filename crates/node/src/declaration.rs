@@ -205,7 +205,7 @@ pub struct Declaration {
     conventions: Vec<Convention>,
     differences: Vec<Difference>,
     abilities: Abilities,
-    program: Option<Program>,
+    pub(crate) program: Option<Program>,
     previous: Option<String>,
 }
 
@@ -282,12 +282,6 @@ impl Declaration {
     pub fn with_abilities(mut self, change: impl FnOnce(&mut Abilities)) -> Self {
         change(&mut self.abilities);
         self
-    }
-
-    /// Returns what a whole program declares, or `None` if the node is a state machine.
-    #[must_use]
-    pub const fn program(&self) -> Option<&Program> {
-        self.program.as_ref()
     }
 
     /// Adds the previous version, and leaves only the features that both have.

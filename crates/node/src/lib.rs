@@ -60,6 +60,7 @@
 mod abilities;
 mod actions;
 mod builtin;
+mod compat;
 mod declaration;
 mod event;
 mod guest;

@@ -2,13 +2,13 @@
 
 use super::budget::Budget;
 use super::cause::Cause;
+use super::floor::Floor;
 use super::lead_up::LeadUp;
 use super::plan::{Form, Plan, since_begin};
-use super::programs::Floor;
 use super::{Progress, Recorded, Size, clients, disks, groups, header, members, nodes, times, values};
-use crate::execute::build::{is_program, node_of};
+use crate::execute::build::{abilities, node_of};
 use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run, adapt_written};
-use crate::node::Declaration;
+use crate::node::{Abilities, Declaration};
 use crate::record::{MessageFacts, Note};
 use crate::scenario::{self, Expect, InitialMembers, RaftOptions, Scenario, Seed};
 use crate::violation::{Property, RuleId, Signature, Violation};
@@ -75,11 +75,11 @@ pub(super) struct Reducer {
     node: Option<Declaration>,
     /// For a broken invariant: the cluster that it was written for. It may well be false in another one.
     cluster: Option<Shape>,
-    /// For a whole program: what every candidate must keep.
-    floor: Option<Floor>,
-    /// For a whole program: how long a timed candidate runs after its end, because the violation may come later.
+    pub(super) abilities: Abilities,
+    floor: Floor,
+    /// For a node that owns its timers: how long a timed candidate runs after its end, because the violation may come later.
     slack: Span,
-    /// For a whole program: the digests of the candidates that do not fail in the same way.
+    /// For a costly node: the digests of the candidates that do not fail in the same way.
     passed: BTreeSet<u64>,
     /// Whether each candidate gets a new seed.
     pub(super) tries_luck: bool,
@@ -97,7 +97,7 @@ impl Reducer {
     /// Returns a reducer with a full budget that looks for this violation.
     pub(super) fn new(scenario: &Scenario, violation: &Violation, limits: Limits) -> Self {
         let node = node_of(scenario);
-        let floor = is_program(scenario).then(|| Floor::of(scenario));
+        let abilities = abilities(scenario);
         Self {
             limits,
             property: violation.property,
@@ -110,8 +110,9 @@ impl Reducer {
             // If the caller has not fitted the original run to its node, no candidate would fit either.
             node: node.map(|node| node.declaration().clone()).filter(|node| fits(scenario, node)),
             cluster: (violation.rule_id() == Some(RuleId::InvariantBroken)).then(|| Shape::of(scenario)),
-            floor,
-            slack: floor.map_or(Span::ZERO, |_| scenario.raft.election_timeout.1),
+            abilities,
+            floor: Floor::of(scenario, abilities),
+            slack: if abilities.owns_timers { scenario.raft.election_timeout.1 } else { Span::ZERO },
             passed: BTreeSet::new(),
             tries_luck: false,
             is_cut_short: false,
@@ -123,13 +124,9 @@ impl Reducer {
         }
     }
 
-    pub(super) const fn is_program(&self) -> bool {
-        self.floor.is_some()
-    }
-
     /// Returns whether a candidate is a valid file, and uses only features that its node declares.
     pub(super) fn may_run(&self, scenario: &Scenario) -> bool {
-        self.floor.is_none_or(|floor| floor.is_kept_by(scenario))
+        self.floor.is_kept_by(scenario)
             && self.cluster.as_ref().is_none_or(|shape| *shape == Shape::of(scenario))
             && scenario.check().is_ok()
             && self.node.as_ref().is_none_or(|node| fits(scenario, node))
@@ -173,7 +170,7 @@ impl Reducer {
         if self.budget.is_spent() || !self.may_run(&scenario) {
             return None;
         }
-        let digest = self.is_program().then(|| self.digest(&scenario, plan.form));
+        let digest = self.abilities.is_costly.then(|| self.digest(&scenario, plan.form));
         if digest.is_some_and(|digest| self.passed.contains(&digest)) {
             return None;
         }

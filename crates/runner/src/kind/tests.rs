@@ -2,15 +2,17 @@
 
 use super::{Files, Kinds, NodeKind, Recovered};
 use crate::adapter::{Durable, InServer, LOG, NodeConfig, ProcessConfig};
+use crate::explore::Course;
 use crate::{Driver, DynObserver, Executor, Limits, Outcome, build};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{Damage, Directive, Members, Record};
 use seaworthy_checker::violation::Property;
-use seaworthy_node::Declaration;
-use seaworthy_scenario::{File, Scenario};
+use seaworthy_node::{Abilities, Builtin, BuiltinSettings, Declaration, Implementation};
+use seaworthy_scenario::{End, File, Scenario};
 use sim_core::{FileId, ProcessId, Stamp};
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The built-in node, which claims to have only a log, to notice no damage to it, never to start again, and not to report reads.
@@ -114,4 +116,32 @@ fn the_liveness_check_asks_each_node_whether_it_would_start() {
     };
     assert!(is_ever_healed(1));
     assert!(!is_ever_healed(2));
+}
+
+#[test]
+fn a_run_depends_only_on_the_abilities_that_concern_it() {
+    let scenario_with = |name: &str, change: fn(&mut Abilities)| {
+        let declaration = Declaration::new(name, "1").with_abilities(change);
+        seaworthy_node::register(Implementation::new::<Builtin>(declaration, BuiltinSettings::default()));
+        Scenario {
+            implementation: Some(name.into()),
+            end: End::Stop("no steps".into()),
+            ..Scenario::new("mixed", 3)
+        }
+    };
+    let can_explore = |scenario: &Scenario| Course::of(scenario, 1, Limits::default()).is_ok();
+    let is_inferred = |scenario: &Scenario| {
+        let kinds = build::kinds(scenario, &BTreeMap::new()).unwrap();
+        build::rules(&kinds[ProcessId(0)], &scenario.raft, true).program.is_some()
+    };
+
+    let costly = scenario_with("only-costly", |it| it.is_costly = true);
+    assert!(build::abilities(&costly).is_costly);
+    assert!(can_explore(&costly) && !is_inferred(&costly));
+
+    let timed = scenario_with("only-timers", |it| it.owns_timers = true);
+    assert!(!can_explore(&timed) && !is_inferred(&timed));
+
+    let inferred = scenario_with("only-inferred", |it| it.has_inferred_records = true);
+    assert!(can_explore(&inferred) && is_inferred(&inferred));
 }

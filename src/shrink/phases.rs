@@ -1,4 +1,4 @@
-//! Shrinks the run of a whole program.
+//! Shrinks in phases, for a node that owns its timers.
 //!
 //! Its timers cannot be held, and it draws by its clock. So a failure needs its heartbeats, and a change that moves one message
 //! draws the rest of the run again. The steps are therefore reduced first, while the seed decides the messages. A candidate that
@@ -95,52 +95,4 @@ fn remove(reducer: &mut Reducer, plan: &mut Plan) {
 fn is_patient(scenario: &Scenario) -> bool {
     let End::Live(live) = &scenario.end else { return true };
     live.within.is_none_or(|within| within >= scenario.raft.election_timeout.1.times(30))
-}
-
-/// What a candidate must keep, so that its failure means the same.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Floor {
-    /// Many programs are not written for one or two voters.
-    voters: usize,
-    /// The timeout of calls, in percent of the shortest election timeout. If it is too short, no call can succeed.
-    call_timeout: u64,
-}
-
-impl Floor {
-    pub(super) fn of(scenario: &Scenario) -> Self {
-        let voters =
-            scenario.members.as_ref().map_or_else(|| scenario.nodes.into(), |members| members.voters.len());
-        let election = scenario.raft.election_timeout.0;
-        let call = scenario.program.call_timeout.map_or(election, |call| call.min(election));
-        Self { voters: voters.min(3), call_timeout: call.nanos() * 100 / election.nanos().max(1) }
-    }
-
-    pub(super) fn is_kept_by(self, candidate: &Scenario) -> bool {
-        let own = Self::of(candidate);
-        own.voters >= self.voters && own.call_timeout >= self.call_timeout
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_candidate_keeps_three_voters_and_time_for_its_calls() {
-        let scenario =
-            |fields: &str| Scenario::parse("floor", &format!(r#"{{ "name": "floor", {fields} }}"#)).unwrap();
-        let fast = r#""raft": { "heartbeat": "5ms", "election_timeout": ["20ms", "40ms"] }"#;
-        let short = r#""program": { "call_timeout": "10ms" }"#;
-        let floor = Floor::of(&scenario(&format!(r#""nodes": 5, {fast}, {short}"#)));
-        for (fields, is_kept) in [
-            (r#""nodes": 3"#, true),
-            (r#""nodes": 2"#, false),
-            (r#""nodes": 4, "members": { "voters": [0, 1] }"#, false),
-            (format!(r#""nodes": 3, {fast}, {short}"#).as_str(), true),
-            (format!(r#""nodes": 3, {short}"#).as_str(), false),
-        ] {
-            assert_eq!(floor.is_kept_by(&scenario(fields)), is_kept, "{fields}");
-        }
-        assert!(Floor::of(&scenario(r#""nodes": 2"#)).is_kept_by(&scenario(r#""nodes": 2"#)));
-    }
 }
