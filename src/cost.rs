@@ -1,14 +1,15 @@
 //! What a run costs the budget of a search, in events of the built-in node.
 //!
-//! A costly node and a node in a child process are slower, and may hang. Fixed weights keep the results of their searches
-//! repeatable. The wall clock counts only if a child process is far slower than they assume.
+//! A costly node and a node in a child process are slower, and may hang. Fixed weights keep the results of
+//! their searches repeatable. The wall clock counts only if a child process is far slower than they assume.
 
 use crate::adapter::program::has_run_away;
 use crate::execute::{Outcome, build};
 use crate::scenario::Scenario;
 use crate::violation::Violation;
 
-/// The cost of a run besides its events: building and checking the scenario and the cluster takes as long as this many events.
+/// The cost of a run besides its events: building and checking the scenario and the cluster takes as long as
+/// this many events.
 pub(crate) const SET_UP: u64 = 300;
 
 /// The cost of an event of a costly node. With these weights, the budget of a shrink lasts about a minute.

@@ -1,5 +1,5 @@
-//! Draws the scenarios of a search for harm. All have the node and the injected bug of the failure, and fail only for
-//! linearizability.
+//! Draws the scenarios of a search for harm. All have the node and the injected bug of the failure, and fail
+//! only for linearizability.
 
 use super::rounds::Rounds;
 use crate::capsule::Capsule;
@@ -36,7 +36,7 @@ impl<'a> Candidates<'a> {
         minimal.chain([original]).map(|scenario| self.watched(scenario)).collect()
     }
 
-    /// Returns a new scenario: one that `fuzz` could draw, or rounds of leaders with the options of the failure.
+    /// Returns a new scenario: one that `fuzz` could draw, or rounds of leaders with the failure's options.
     pub(super) fn drawn(&mut self) -> Scenario {
         let mut draws = self.next_draws();
         let seed = draws.bits();
@@ -64,7 +64,8 @@ impl<'a> Candidates<'a> {
         RandomStream::new(self.capsule.seed.0, "harm", self.count)
     }
 
-    /// Returns a cluster of voters with fast links and disks. It has the options of the failure, which the bug may need.
+    /// Returns a cluster of voters with fast links and disks. It has the options of the failure, which the
+    /// bug may need.
     fn calm_cluster(&self, draws: &mut RandomStream) -> Scenario {
         let minimal = self.capsule.story.as_ref().filter(|_| draws.below(4) > 0);
         let model = minimal.map_or(&self.capsule.scenario, |reproduction| &reproduction.scenario);

@@ -1,11 +1,12 @@
-//! Searches on from a broken rule for its harm: wrong answers to clients, or nodes that apply different commands.
+//! Searches on from a broken rule for its harm: wrong answers to clients, or nodes that apply different
+//! commands.
 //!
-//! A run ends at its first violation, when mostly nothing is lost yet. The runs of this search have `check_only`, so they go on.
-//! One counts if it first breaks the rule of the failure, has no fault outside the fault model, and then does harm. The result is
-//! an ordinary capsule.
+//! A run ends at its first violation, when mostly nothing is lost yet. The runs of this search have
+//! `check_only`, so they go on. One counts if it first breaks the rule of the failure, has no fault outside
+//! the fault model, and then does harm. The result is an ordinary capsule.
 //!
-//! `search` has the order of the runs and their budget, `candidates` draws their scenarios, and `rounds` the steps that look for
-//! harm. None of them may know a bug, or the command line.
+//! `search` has the order of the runs and their budget, `candidates` draws their scenarios, and `rounds` the
+//! steps that look for harm. None of them may know a bug, or the command line.
 
 mod candidates;
 mod rounds;
@@ -26,11 +27,12 @@ const SLOW_NODE_DIVISOR: u64 = 4;
 /// What users of the cluster would suffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Harm {
-    /// The cluster replaced a write that it had acknowledged, and the answers to clients are not linearizable.
+    /// The cluster replaced an acknowledged write, and the answers to clients are not linearizable.
     LostWrite,
     /// The answers to clients are not linearizable for another reason, such as a stale read.
     WrongAnswer,
-    /// Different commands were applied at one index, or led to different states: on two nodes, or on one that has restarted.
+    /// Different commands were applied at one index, or led to different states: on two nodes, or on one that
+    /// has restarted.
     TwoStates,
 }
 
@@ -78,7 +80,7 @@ pub struct Searched {
     pub found: Option<(Harm, Capsule)>,
 }
 
-/// Returns whether a search could add to a failure. It cannot if the failure is harm already, or is not about safety.
+/// Returns whether a search could add to a failure: not if it is harm already, or is not about safety.
 #[must_use]
 pub fn is_worth_a_search(capsule: &Capsule) -> bool {
     let Violation { property, .. } = capsule.violation;
@@ -100,8 +102,9 @@ fn is_about_safety(property: Property) -> bool {
         && !Property::SERVICE.contains(&property)
 }
 
-/// Searches for the harm of the rule that a capsule breaks, within a budget such as [`EVENTS_MAX`], and shrinks the run that it
-/// finds. Equal capsules give equal results, unless a node in a child process is so slow that time runs out.
+/// Searches for the harm of the rule that a capsule breaks, within a budget such as [`EVENTS_MAX`], and
+/// shrinks the run that it finds. Equal capsules give equal results, unless a node in a child process is so
+/// slow that time runs out.
 ///
 /// # Errors
 ///

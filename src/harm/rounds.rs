@@ -1,8 +1,8 @@
-//! Draws the steps that turn a broken rule into harm: rounds in which a part of the cluster elects a leader and takes writes, and
-//! reads at the end.
+//! Draws the steps that turn a broken rule into harm: rounds in which a part of the cluster elects a leader
+//! and takes writes, and reads at the end.
 //!
-//! Raft's rules keep what one leader has committed safe from the next one. So each round has another leader, whose voters have
-//! often missed the round before. All faults are within the fault model.
+//! Raft's rules keep what one leader has committed safe from the next one. So each round has another leader,
+//! whose voters have often missed the round before. All faults are within the fault model.
 
 use crate::record::Role;
 use crate::scenario::{
@@ -24,7 +24,8 @@ pub(super) struct Rounds<'a> {
     steps: Vec<Step>,
     /// The longest usual time for a request and its answer, with a write at both ends.
     round_trip: Span,
-    /// Whether clients write, or the steps only propose commands. A proposal needs no session, and so no earlier commit.
+    /// Whether clients write, or the steps only propose commands. A proposal needs no session, and so no
+    /// earlier commit.
     has_clients: bool,
     /// The node of the last round.
     last: Option<u16>,
@@ -53,16 +54,22 @@ impl<'a> Rounds<'a> {
             // Opens the sessions of the clients.
             let node = self.any_node();
             self.elect(node);
-            (0..CLIENTS).for_each(|_| self.write(node));
+            for _ in 0..CLIENTS {
+                self.write(node);
+            }
             self.sleep(self.round_trip.times(4));
             self.last = Some(node);
+
             if self.draws.below(4) > 0 {
                 self.separate(&[node]);
                 self.write(node);
                 self.sleep(self.round_trip);
             }
         }
-        (0..self.draws.between(2, 4)).for_each(|_| self.round());
+
+        for _ in 0..self.draws.between(2, 4) {
+            self.round();
+        }
         self.finish()
     }
 
@@ -71,6 +78,7 @@ impl<'a> Rounds<'a> {
         let culprit = culprit.map(|node| node.0).filter(|node| *node < self.scenario.nodes);
         let culprit = culprit.unwrap_or_else(|| self.any_node());
         let node = Target::Node(culprit);
+
         // Keeps later messages and writes from repairing the breach.
         match self.draws.below(6) {
             0 => self.steps.push(Step::Reboot(Nodes { nodes: node })),
@@ -84,6 +92,7 @@ impl<'a> Rounds<'a> {
             _ => self.pause(),
         }
         self.last = Some(culprit);
+
         self.steps.extend([
             Step::Disarm(all()),
             Step::Resume(all()),
@@ -91,10 +100,13 @@ impl<'a> Rounds<'a> {
             Step::ReleaseApplies(all()),
             Step::ReleaseTimers(all()),
         ]);
+
         if self.draws.below(6) == 0 {
             self.steps.extend([Step::Heal, Step::Provoke(Provoke::default())]);
         } else {
-            (0..self.draws.below(3)).for_each(|_| self.round());
+            for _ in 0..self.draws.below(3) {
+                self.round();
+            }
         }
         self.finish()
     }
@@ -109,6 +121,7 @@ impl<'a> Rounds<'a> {
         }
         let side: Vec<u16> = (0..size).map(|_| others.swap_remove(self.draws.index(others.len()))).collect();
         let node = side[0];
+
         self.steps.extend([Step::Heal, Step::Restart(Nodes { nodes: Target::Crashed })]);
         self.separate(&side);
         if self.draws.below(4) == 0 {
@@ -120,6 +133,7 @@ impl<'a> Rounds<'a> {
             let count = u32::from(self.scenario.nodes - 1) * *self.draws.pick(&[1, 1, 2, 2, 3, 4]);
             self.steps.push(Step::DropAfter(DropAfter { from: Target::Node(node), count }));
         }
+
         self.elect(node);
         if self.draws.below(4) == 0 {
             self.separate(&[node]);
@@ -179,7 +193,8 @@ impl<'a> Rounds<'a> {
         self.steps.push(if self.has_clients {
             let append = Operation::Append(KeyValue { key: KEY.parse().expect("it is a key"), value });
             let client = format!("writer{}", self.writes % CLIENTS).parse().expect("it is a name");
-            // A client that waits through the next rounds may get a late answer, but makes no other call meanwhile.
+            // A client that waits through the next rounds may get a late answer, but makes no other call
+            // meanwhile.
             let within = self.round_trip.times(*self.draws.pick(&[6, 30]));
             Step::Call(Call { client, to: Some(to), within, wait: false, ..Call::of(append) })
         } else {

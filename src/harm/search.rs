@@ -1,7 +1,7 @@
 //! The order of the runs of a search for harm, their budget, and which of them count.
 //!
-//! A run that breaks the rule is continued in several ways. If one of them breaks more properties, it is nearer to harm, and the
-//! search goes on from there.
+//! A run that breaks the rule is continued in several ways. If one of them breaks more properties, it is
+//! nearer to harm, and the search goes on from there.
 
 use super::candidates::Candidates;
 use super::{Harm, is_about_safety};
@@ -105,7 +105,8 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Runs a scenario as closely as possible, and keeps its harm. Returns the outcome if the run begins by breaking the rule.
+    /// Runs a scenario as closely as possible, and keeps its harm. Returns the outcome if the run begins by
+    /// breaking the rule.
     fn attempt(&mut self, scenario: &Scenario) -> Result<Option<Outcome>, Unavailable> {
         if self.left == 0 {
             return Ok(None);
@@ -114,11 +115,13 @@ impl<'a> Search<'a> {
             self.left = self.left.saturating_sub(SET_UP);
             return Ok(None);
         }
+
         let outcome = self.play(scenario, Manner::AsNear(Nearest::Oldest))?;
         if outcome.tolerated.first().is_none_or(|first| LeadUp::of(&outcome, first).rule != self.lead_up.rule)
         {
             return Ok(None);
         }
+
         for violation in outcome.violation().into_iter().chain(&outcome.tolerated) {
             let rank = Rank::of(violation);
             if self.counts(violation, &outcome) && self.found.as_ref().is_none_or(|(best, _)| rank < *best) {

@@ -1,5 +1,5 @@
-//! Finds the point of no return in a scenario whose steps deliver every message and fire every timer. Nothing in it is random,
-//! so each branch releases all messages and timers after one of the steps.
+//! Finds the point of no return in a scenario whose steps deliver every message and fire every timer. Nothing
+//! in it is random, so each branch releases all messages and timers after one of the steps.
 
 use super::{BRANCHES, BRANCHES_PROOF, Budget, Moment, PointOfNoReturn, Stop};
 use crate::execute::build::abilities;
@@ -18,7 +18,8 @@ const TIMEOUTS: u64 = 10;
 /// The events of a branch beyond those of the scenario.
 const EVENTS_MAX: u64 = 5_000;
 
-/// What the branches of a costly node or a child process may cost beyond their events. Every HTML report waits for them.
+/// What the branches of a costly node or a child process may cost beyond their events. Every HTML report
+/// waits for them.
 const EXTRA_MAX: u64 = 2_000_000;
 
 /// Longer scenarios are skipped.
@@ -53,12 +54,12 @@ pub fn is_by_hand(scenario: &Scenario) -> bool {
     }
 }
 
-/// Finds the step after which the failure of a scenario always occurs. Returns `None` if the scenario does not begin by holding
-/// messages and timers, does not fail, has more than 100 steps, fails a liveness check or an expectation, or if its node is
-/// costly or runs in a child process, and would take too long.
+/// Finds the step after which the failure of a scenario always occurs. Returns `None` if the scenario does
+/// not begin by holding messages and timers, does not fail, has more than 100 steps, fails a liveness check
+/// or an expectation, or if its node is costly or runs in a child process, and would take too long.
 ///
-/// Branches begin after a step. Equal scenarios give equal results. The result is a sample: it can miss branches that occur
-/// less than once in a hundred.
+/// Branches begin after a step. Equal scenarios give equal results. The result is a sample: it can miss
+/// branches that occur less than once in a hundred.
 ///
 /// # Errors
 ///
@@ -95,7 +96,7 @@ fn search(scenario: &Scenario, limits: Limits) -> Result<Option<PointOfNoReturn>
         let (stopped, after) = branches.up_to(step, records)?;
         let Some(after) = after.filter(|after| after.number < violation.record) else { continue };
         records = stopped.records;
-        let place = Place { step, records, after };
+        let place = BranchPoint { step, records, after };
         course.push(branches.moment(place, BRANCHES)?);
         places.push(place);
         if abilities.is_costly && branches.budget.spent / places.len() as u64 * moments_in_all > EXTRA_MAX {
@@ -139,7 +140,8 @@ impl Branches<'_> {
         Scenario { steps, end, expect: Expect::Pass, events_max: None, ..self.scenario.clone() }
     }
 
-    /// Runs the scenario up to a step. Also returns the first event after `records` records, or else the first record.
+    /// Runs the scenario up to a step. Also returns the first event after `records` records, or else the
+    /// first record.
     fn up_to(&self, step: usize, records: u64) -> Result<(Outcome, Option<Stamp>), Unavailable> {
         let cut = self.cut(step, Vec::new());
         let mut first = FirstAfter { records, event: None, any: None };
@@ -147,7 +149,7 @@ impl Branches<'_> {
         Ok((outcome, first.event.or(first.any)))
     }
 
-    fn moment(&mut self, place: Place, of: u32) -> Result<Moment, Stop> {
+    fn moment(&mut self, place: BranchPoint, of: u32) -> Result<Moment, Stop> {
         let mut more: Vec<Step> = document(RELEASE_ALL).expect("these are steps");
         let longest = self.scenario.raft.election_timeout.1;
         more.push(Step::Sleep(Sleep::For(Span::from_nanos(longest.nanos().saturating_mul(TIMEOUTS)))));
@@ -165,7 +167,7 @@ impl Branches<'_> {
 
 /// A moment after a step.
 #[derive(Clone, Copy)]
-struct Place {
+struct BranchPoint {
     step: usize,
     records: u64,
     after: Stamp,

@@ -1,8 +1,9 @@
 //! Finds the point of no return of a failure: the moment after which it always occurs.
 //!
-//! Runs many branches from several moments of a failed run. A branch keeps the steps of the scenario and redraws all randomness
-//! after its moment. The share of branches that fail is the likelihood of the failure at that moment (Antithesis calls this bug
-//! likelihood over time). Debugging best begins at the point of no return.
+//! Runs many branches from several moments of a failed run. A branch keeps the steps of the scenario and
+//! redraws all randomness after its moment. The share of branches that fail is the likelihood of the failure
+//! at that moment (Antithesis calls this bug likelihood over time). Debugging best begins at the point of no
+//! return.
 
 mod by_hand;
 
@@ -79,7 +80,7 @@ impl Stop {
 struct Budget {
     meter: Meter,
     spent: u64,
-    /// How much the branches may still cost beyond their events. Only a costly node or a child process uses this up.
+    /// How much the branches may still cost beyond their events. Only costly nodes and child processes do.
     extra: u64,
 }
 
@@ -109,8 +110,8 @@ struct Branches<'a> {
 }
 
 impl Branches<'_> {
-    /// Returns whether a branch fails. Any violated property counts, because the first one to be noticed is random. Only
-    /// expectations of the file are kept apart from properties of the cluster.
+    /// Returns whether a branch fails. Any violated property counts, because the first one to be noticed is
+    /// random. Only expectations of the file are kept apart from properties of the cluster.
     fn fails(&mut self, after: Stamp, which: usize) -> Result<bool, Stop> {
         let next = self.seeds[which];
         let outcome = if after.number == 0 {
@@ -150,9 +151,11 @@ impl Branches<'_> {
     }
 }
 
-/// Finds the point of no return of a failing run. Returns `None` if the run passes, or if its branches would take minutes.
+/// Finds the point of no return of a failing run. Returns `None` if the run passes, or if its branches would
+/// take minutes.
 ///
-/// Equal runs give equal results. The result is a sample: it can miss branches that occur less than once in a hundred.
+/// Equal runs give equal results. The result is a sample: it can miss branches that occur less than once in a
+/// hundred.
 ///
 /// # Errors
 ///
@@ -165,7 +168,8 @@ pub fn point_of_no_return(
     search(scenario, seed, limits, u64::MAX).or_else(Stop::result)
 }
 
-/// Finds the point of no return of a finished run, if that takes about a second at most. Skips costly nodes and child processes.
+/// Finds the point of no return of a finished run, if that takes about a second at most. Skips costly nodes
+/// and child processes.
 pub(crate) fn quick_point_of_no_return(
     scenario: &Scenario,
     outcome: &Outcome,
@@ -190,11 +194,13 @@ fn search(
     let mut beginnings = Beginnings::default();
     let outcome = Run::unchecked(scenario).seed(seed).limits(limits).observer(&mut beginnings).run()?;
     let Some((violation, moments)) = moments(&outcome, beginnings.0) else { return Ok(None) };
+
     let in_all = u64::from(BRANCHES) * MOMENTS_IN_ALL;
     let events_max = if abilities(scenario).is_costly { COSTLY_EVENTS_MAX } else { EVENTS_MAX };
     if Meter::of(scenario).cost(&outcome).saturating_mul(in_all) > events_max {
         return Ok(None);
     }
+
     let mut stream = RandomStream::new(seed, "futures", 0);
     let mut branches = Branches {
         scenario,
@@ -205,6 +211,7 @@ fn search(
         budget: Budget::new(scenario, events_max),
         cost_max,
     };
+
     let last = moments.len() - 1;
     let mut course = Vec::new();
     let mut indexes = Vec::new();
@@ -215,6 +222,7 @@ fn search(
         }
         course.push(branches.moment(moments[index], BRANCHES)?);
         indexes.push(index);
+
         // Branches can be longer than the run was.
         let left = MOMENTS_IN_ALL.saturating_sub(number as u64);
         let spent = branches.budget.spent;
@@ -222,6 +230,7 @@ fn search(
             return Ok(None);
         }
     }
+
     // Start after the last moment with a branch that passes.
     let mut first_all_fail =
         course.iter().rposition(|moment| moment.failed < moment.of).map_or(0, |passing| passing + 1);
@@ -231,6 +240,7 @@ fn search(
     let Some(mut high) = indexes.get(first_all_fail).copied() else {
         return Ok(Some(PointOfNoReturn { course, since: None, before: None }));
     };
+
     let mut low = first_all_fail.checked_sub(1).map(|passing| indexes[passing]);
     while let Some(passing) = low.filter(|passing| high - passing > 1) {
         let middle = passing.midpoint(high);
@@ -240,19 +250,20 @@ fn search(
             low = Some(middle);
         }
     }
+
     let since = Some(Moment { after: moments[high], failed: BRANCHES_PROOF, of: BRANCHES_PROOF });
     let before = low.map(|passing| branches.moment(moments[passing], BRANCHES_PROOF)).transpose()?;
     Ok(Some(PointOfNoReturn { course, since, before }))
 }
 
-/// Returns the first violation and the moments at which randomness can be redrawn: the beginning, and each event up to the
-/// violation.
+/// Returns the first violation and the moments at which randomness can be redrawn: the beginning, and each
+/// event up to the violation.
 fn moments(outcome: &Outcome, beginnings: Vec<Stamp>) -> Option<(&Violation, Vec<Stamp>)> {
     let violation = outcome.violation()?;
     let mut moments = vec![Stamp { number: 0, at: VirtualTime::ZERO }];
     moments.extend(beginnings.into_iter().filter(|began| began.number <= violation.record));
-    // Most violations occur in the last event, after which nothing random can prevent them. Liveness violations and failed
-    // expectations are noticed after some time instead.
+    // Most violations occur in the last event, after which nothing random can prevent them. Liveness
+    // violations and failed expectations are noticed after some time instead.
     let breaks_in_event = !violation.property.needs_live_end() && violation.property != Property::Expectation;
     if breaks_in_event && moments.len() > 1 {
         moments.pop();

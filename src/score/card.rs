@@ -149,7 +149,9 @@ impl Scorecard {
                 own.name
             ));
         }
-        other.contenders.into_iter().for_each(|contender| self.add(contender));
+        for contender in other.contenders {
+            self.add(contender);
+        }
         Ok(())
     }
 }

@@ -18,9 +18,11 @@ const TITLES: [[&str; 2]; HEADINGS.len()] = [
     ["call p99", "ms"],
     ["calls served", "per second"],
 ];
-const STYLE: &str = "text{font:12px system-ui,sans-serif;fill:#1b1f24}.head{font-weight:700}.soft{fill:#57606a}\
+const STYLE: &str = "text{font:12px system-ui,sans-serif;fill:#1b1f24}.head{font-weight:700}\
+                     .soft{fill:#57606a}\
                      .bad{fill:#b3261e;font-weight:700}.paper{fill:#fff}path{stroke:#d0d7de}\
-                     @media(prefers-color-scheme:dark){text{fill:#e6edf3}.soft{fill:#a3adb8}.bad{fill:#ff8d85}\
+                     @media(prefers-color-scheme:dark){text{fill:#e6edf3}.soft{fill:#a3adb8}\
+                     .bad{fill:#ff8d85}\
                      .paper{fill:#0f1318}path{stroke:#363f49}}";
 
 // In pixels.
@@ -59,6 +61,7 @@ impl Canvas {
         self.body += &format!("<path d=\"M{MARGIN} {}H{}\"/>\n", self.y - 7, WIDTH - MARGIN);
         self.y += 10;
         self.text((MARGIN, LEFT), "head", name);
+
         for (contender, colour) in card.contenders.iter().zip(COLOURS.iter().cycle()) {
             match contender.figures(name) {
                 Ok(figures) => {
@@ -71,6 +74,7 @@ impl Canvas {
                             Cell::Never => (BAR, "bad"),
                             Cell::Absent => (0, "soft"),
                         };
+
                         let x = LEFT + index * PANEL;
                         self.bar(x, length, colour);
                         self.text((x + length + 4, WIDTH), class, &cell.text());
@@ -107,16 +111,19 @@ fn scales(card: &Scorecard) -> [u64; TITLES.len()] {
 pub fn chart(card: &Scorecard) -> String {
     let mut canvas = Canvas { body: String::new(), y: MARGIN + 10 };
     let title = format!(
-        "Seeds {}, virtual time. Shorter is better, except for calls served. Each column has one scale from 0.",
+        "Seeds {}, virtual time. Shorter is better, except for calls served. \
+         Each column has one scale from 0.",
         card.seed_range()
     );
     canvas.text((MARGIN, WIDTH), "soft", &title);
     canvas.y += LINE + 6;
+
     for (contender, colour) in card.contenders.iter().zip(COLOURS.iter().cycle()) {
         canvas.bar(MARGIN, 11, colour);
         canvas.text((MARGIN + 16, WIDTH), "", contender.caveat().as_ref().unwrap_or(&contender.label));
         canvas.y += LINE;
     }
+
     canvas.y += 8;
     for (line, class) in ["head", "soft"].into_iter().enumerate() {
         for (index, title) in TITLES.iter().enumerate() {
@@ -124,13 +131,16 @@ pub fn chart(card: &Scorecard) -> String {
         }
         canvas.y += LINE;
     }
+
     let scales = scales(card);
     for situation in &card.situations {
         canvas.situation(card, &situation.name, scales);
     }
+
     let Canvas { body, y: height } = canvas;
     format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\">\n\
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" \
+         viewBox=\"0 0 {WIDTH} {height}\">\n\
          <title>Seaworthy scorecard</title>\n<style>{STYLE}</style>\n\
          <rect width=\"100%\" height=\"100%\" class=\"paper\"/>\n{body}</svg>\n"
     )

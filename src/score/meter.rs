@@ -113,7 +113,8 @@ impl Meter {
         match text {
             START => {
                 self.calls.take(now);
-                (self.start, self.sample) = (now, Sample::default());
+                self.start = now;
+                self.sample = Sample::default();
             }
             CATCH_UP => {
                 for node in &self.up {
@@ -131,8 +132,13 @@ impl Meter {
                 self.sample.elections += 1;
                 self.leader = Some(process);
             }
-            Note::Members { members, .. } => _ = self.members.insert(process, Members::clone(members)),
-            Note::Installed(snapshot) => _ = self.applied.insert(process, snapshot.index),
+            Note::Members { members, .. } => {
+                self.members.insert(process, Members::clone(members));
+            }
+
+            Note::Installed(snapshot) => {
+                self.applied.insert(process, snapshot.index);
+            }
             Note::Program(note) => {
                 if let ProgramNote::Rewound { index, .. } = **note {
                     self.applied.insert(process, index);
@@ -168,6 +174,7 @@ impl Observer<MessageFacts, Note> for Meter {
         if self.end.is_some() {
             return;
         }
+
         match record {
             Record::Noted { process, note } => self.note(stamp.at, *process, note),
             Record::Sent { id, bytes, .. } if id.from.0 < self.nodes && id.to.0 < self.nodes => {
@@ -176,8 +183,12 @@ impl Observer<MessageFacts, Note> for Meter {
                 self.sample.has_sizes |= *bytes != SIZE_UNKNOWN;
             }
             Record::Marked { text } => self.caption(stamp.at, text),
-            Record::Booted { process, .. } if process.0 < self.nodes => _ = self.up.insert(*process),
-            Record::Crashed { process, .. } => _ = self.up.remove(process),
+            Record::Booted { process, .. } if process.0 < self.nodes => {
+                self.up.insert(*process);
+            }
+            Record::Crashed { process, .. } => {
+                self.up.remove(process);
+            }
             _ => {}
         }
     }

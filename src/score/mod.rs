@@ -1,7 +1,8 @@
 //! The scorecard: how well a Raft serves its clients in a fixed set of situations, and at what cost.
 //!
-//! A [`Situation`] is a scenario with clients. A [`Trial`] fits it to a node and a [`Variant`] of the options, and measures
-//! runs from their records. A [`Scorecard`] holds the results. Must not depend on threads, files or the command line.
+//! A [`Situation`] is a scenario with clients. A [`Trial`] fits it to a node and a [`Variant`] of the
+//! options, and measures runs from their records. A [`Scorecard`] holds the results. Must not depend on
+//! threads, files or the command line.
 
 mod card;
 mod chart;

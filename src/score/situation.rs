@@ -51,8 +51,10 @@ impl Situation {
             return Err("a run that fails has no score: expected a scenario that passes".into());
         }
         super::meter::check_captions(&scenario.steps)?;
+
         let mut fields: Map<String, Value> = document(text)?;
         fields.retain(|key, _| !["$schema", "shows"].contains(&key.as_str()));
+
         // Another crate in a user's program can make `serde_json` keep the order of keys.
         let mut sorted = Value::Object(fields.clone());
         sorted.sort_all_objects();

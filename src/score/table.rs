@@ -9,7 +9,7 @@ const WIDTH: usize = 80;
 const CELL: usize = 7;
 const LABEL: usize = WIDTH - CELL * HEADINGS.len();
 
-/// Returns the scorecard as lines that are safe to print. With fewer than 80 `columns`, it has several tables.
+/// Returns the scorecard as lines that are safe to print. Below 80 `columns`, it has several tables.
 #[must_use]
 pub fn table(card: &Scorecard, columns: usize, ascii: bool) -> Vec<String> {
     let columns = columns.clamp(LABEL + CELL, WIDTH);
@@ -33,6 +33,7 @@ fn part(card: &Scorecard, shown: &[usize], columns: usize, ascii: bool) -> (Vec<
     };
     let wrapped = |text: &str, width| wrap(&[inert(text, ascii)], width);
     let heading = |line: usize| format!("{:LABEL$}{}", "", row(HEADINGS.map(|heading| heading[line].into())));
+
     let mut lines = vec![heading(0), heading(1)];
     let mut notes = Vec::new();
     for situation in card.situations.iter().map(|situation| &situation.name) {
@@ -41,6 +42,7 @@ fn part(card: &Scorecard, shown: &[usize], columns: usize, ascii: bool) -> (Vec<
             if card.contenders.len() > 1 {
                 lines.extend(wrapped(&contender.label, columns - 2).iter().map(|line| format!("  {line}")));
             }
+
             let parts = match contender.figures(situation) {
                 Ok(figures) => {
                     if let runs @ 1.. = figures.runs_not_caught_up {
@@ -65,6 +67,7 @@ fn part(card: &Scorecard, shown: &[usize], columns: usize, ascii: bool) -> (Vec<
                     wrapped(&why, columns - LABEL - 1).iter().map(|line| format!(" {line}")).collect()
                 }
             };
+
             for part in parts {
                 // A long label keeps a line of its own.
                 let label = lines.pop_if(|line| width(line) <= LABEL).unwrap_or_default();
@@ -72,6 +75,7 @@ fn part(card: &Scorecard, shown: &[usize], columns: usize, ascii: bool) -> (Vec<
             }
         }
     }
+
     notes.extend(card.contenders.iter().filter_map(Contender::caveat));
     let subject =
         if let [only] = &card.contenders[..] { format!("{}: seeds", only.label) } else { "Seeds".into() };

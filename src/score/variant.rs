@@ -38,15 +38,14 @@ impl FromStr for Variant {
             depth += i64::from("[{".contains(c)) - i64::from("]}".contains(c));
             c == ',' && depth == 0
         };
+
         let mut options = Map::new();
         for part in text.split(is_separator) {
             let (key, value) = part.split_once('=').ok_or("expected OPTION=VALUE, such as pre_vote=false")?;
             let value = value.trim();
             let plain = |_| value.split_once("..").map_or_else(|| json!(value), |range| json!(range));
-            if options
-                .insert(key.trim().to_owned(), serde_json::from_str(value).unwrap_or_else(plain))
-                .is_some()
-            {
+            let value = serde_json::from_str(value).unwrap_or_else(plain);
+            if options.insert(key.trim().to_owned(), value).is_some() {
                 return Err("an option is set twice: expected each value in a --with of its own");
             }
         }

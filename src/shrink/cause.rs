@@ -1,5 +1,6 @@
-//! Tells apart the causes of a failed step. Its signature is not enough: an `assert` that comes too early after `heal` fails
-//! with the same words if `heal` is removed, and one about a lost command if the command is never proposed.
+//! Tells apart the causes of a failed step. Its signature is not enough: an `assert` that comes too early
+//! after `heal` fails with the same words if `heal` is removed, and one about a lost command if the command
+//! is never proposed.
 //!
 //! Two failures have the same cause if the same repairs make the step pass.
 
@@ -32,7 +33,8 @@ pub(super) struct Cause {
 }
 
 impl Cause {
-    /// Tries the repairs on a scenario that has this violation. Returns `None` unless a step of the scenario has failed.
+    /// Tries the repairs on a scenario that has this violation. Returns `None` unless a step of the scenario
+    /// has failed.
     pub(super) fn of(reducer: &mut Reducer, scenario: &Scenario, violation: &Violation) -> Option<Self> {
         let (before, rest) = scenario.steps.split_at_checked(failed_step(violation)?)?;
         let failed = rest.first()?;
@@ -65,7 +67,8 @@ fn is_fault(step: &Step) -> bool {
         || step.blocks().into_iter().flatten().any(is_fault)
 }
 
-/// Returns whether `last` passes after `steps`. A step that waits for the effect of a fault fails without it, and is dropped.
+/// Returns whether `last` passes after `steps`. A step that waits for the effect of a fault fails without it,
+/// and is dropped.
 fn passes_after(reducer: &mut Reducer, scenario: &Scenario, mut steps: Vec<Step>, last: &Step) -> bool {
     steps.push(last.clone());
     let mut repaired = Scenario { steps, end: plan::over(), ..scenario.clone() };
@@ -73,7 +76,9 @@ fn passes_after(reducer: &mut Reducer, scenario: &Scenario, mut steps: Vec<Step>
         let Some(outcome) = reducer.outcome(&repaired) else { return false };
         let Some(violation) = outcome.violation() else { return true };
         match failed_step(violation).filter(|index| index + 1 < repaired.steps.len()) {
-            Some(index) => drop(repaired.steps.remove(index)),
+            Some(index) => {
+                repaired.steps.remove(index);
+            }
             None => return false,
         }
     }

@@ -1,9 +1,9 @@
 //! Replaces a workload with steps, because its operations depend on the number of nodes and on random draws.
 //!
-//! First tries proposals and reads at the nodes themselves. If only a client can see the violation, tries calls of named
-//! clients.
+//! First tries proposals and reads at the nodes themselves. If only a client can see the violation, tries
+//! calls of named clients.
 
-use super::plan::{Event, Form, Plan, delivery_of, since_begin};
+use super::plan::{Form, Plan, TimedStep, delivery_of, since_begin};
 use super::reducer::Reducer;
 use crate::execute::build::clients::Clients;
 use crate::execute::{Done, How, Outcome};
@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 
 /// The node that a call of a named client goes to.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Which {
+enum AskedNode {
     First,
     Last,
 }
@@ -57,13 +57,15 @@ pub(super) fn as_steps(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     if !(plan.form == Form::ByHand || is_timed) || plan.header.workload.is_none() {
         return false;
     }
+
     let mut log = ClientLog::default();
     let observer: &mut dyn Observer<MessageFacts, Note> = &mut log;
     let Some((outcome, done)) = reducer.run_observed(plan, reducer.left(), observer) else { return false };
+
     let calls = |which| of_clients(plan, &log, &done, &outcome, which);
     let candidates = match is_timed {
         true => [of_nodes(&with_requests(plan, &log), &log), None, None],
-        false => [of_nodes(plan, &log), calls(Which::First), calls(Which::Last)],
+        false => [of_nodes(plan, &log), calls(AskedNode::First), calls(AskedNode::Last)],
     };
     for candidate in candidates.into_iter().flatten() {
         if let Some(done) = reducer.fails(&candidate) {
@@ -78,7 +80,7 @@ pub(super) fn as_steps(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 fn with_requests(plan: &Plan, log: &ClientLog) -> Plan {
     let clients = Clients::of(&plan.header);
     let mut plan = plan.clone();
-    let requests = log.asked.iter().map(|(stamp, id, ..)| Event {
+    let requests = log.asked.iter().map(|(stamp, id, ..)| TimedStep {
         at: since_begin(stamp.at),
         step: Step::DeliverOne(delivery_of(&clients, id)),
     });
@@ -93,6 +95,7 @@ fn of_nodes(plan: &Plan, log: &ClientLog) -> Option<Plan> {
     let clients = Clients::of(&plan.header);
     let asked: Vec<(DeliverOne, bool, record::ReadKind)> =
         log.asked.iter().map(|(_, id, read, kind)| (delivery_of(&clients, id), *read, *kind)).collect();
+
     let mut number = 0;
     let mut events = Vec::new();
     for event in &plan.events {
@@ -116,18 +119,27 @@ fn of_nodes(plan: &Plan, log: &ClientLog) -> Option<Plan> {
             step if is_of_clients(step) => continue,
             step => step.clone(),
         };
-        events.push(Event { at: event.at, step });
+        events.push(TimedStep { at: event.at, step });
     }
+
     Some(Plan { header: Scenario { workload: None, ..plan.header.clone() }, events, ..plan.clone() })
 }
 
-/// Replaces each call of a worker with a call of a named client, at the node that received the request first or last.
-fn of_clients(plan: &Plan, log: &ClientLog, done: &[Done], outcome: &Outcome, which: Which) -> Option<Plan> {
+/// Replaces each call of a worker with a call of a named client, at the node that received the request first
+/// or last.
+fn of_clients(
+    plan: &Plan,
+    log: &ClientLog,
+    done: &[Done],
+    outcome: &Outcome,
+    which: AskedNode,
+) -> Option<Plan> {
     let workers = plan.header.workload.as_ref()?.clients;
     let nodes = plan.header.nodes;
     let name = |worker: u16| format!("c{worker}").parse::<Name>().ok();
     let broke = outcome.violation()?.record;
-    let mut events: Vec<(u64, Event)> = Vec::new();
+
+    let mut events: Vec<(u64, TimedStep)> = Vec::new();
     for done in done.iter().filter(|done| done.how != How::Skipped && done.after.number < broke) {
         let mut step = done.step.clone();
         if super::is_set_up(&step) || matches!(step, Step::StartClients(_) | Step::StopClients(_)) {
@@ -138,8 +150,9 @@ fn of_clients(plan: &Plan, log: &ClientLog, done: &[Done], outcome: &Outcome, wh
                 *target = Target::Client(Client::Name(name(*worker)?));
             }
         }
-        events.push((done.after.number, Event { at: since_begin(done.after.at), step }));
+        events.push((done.after.number, TimedStep { at: since_begin(done.after.at), step }));
     }
+
     for (index, (stamp, process, call)) in log.calls.iter().enumerate() {
         let Some(worker) = process.0.checked_sub(nodes).filter(|worker| *worker < workers) else { continue };
         let next = log.calls[index + 1..].iter().find(|(_, other, _)| other == process);
@@ -148,10 +161,11 @@ fn of_clients(plan: &Plan, log: &ClientLog, done: &[Done], outcome: &Outcome, wh
             |at: &Stamp, id: &MessageId| id.from == *process && (stamp.number..until).contains(&at.number);
         let mut asked = log.asked.iter().filter(|(at, id, ..)| is_its(at, id));
         let one = match which {
-            Which::First => asked.next(),
-            Which::Last => asked.next_back(),
+            AskedNode::First => asked.next(),
+            AskedNode::Last => asked.next_back(),
         };
         let Some((_, id, ..)) = one else { continue };
+
         let call = Call {
             client: name(worker)?,
             to: Some(Target::Node(id.to.0)),
@@ -159,8 +173,9 @@ fn of_clients(plan: &Plan, log: &ClientLog, done: &[Done], outcome: &Outcome, wh
             wait: false,
             ..Call::of(operation(call)?)
         };
-        events.push((stamp.number - 1, Event { at: since_begin(stamp.at), step: Step::Call(call) }));
+        events.push((stamp.number - 1, TimedStep { at: since_begin(stamp.at), step: Step::Call(call) }));
     }
+
     events.sort_by_key(|(number, _)| *number);
     let events = events.into_iter().map(|(_, event)| event).collect();
     Some(Plan { header: Scenario { workload: None, ..plan.header.clone() }, events, ..plan.clone() })

@@ -1,8 +1,9 @@
-//! Replaces the history of a cluster that makes no progress with initial disks: what its nodes held when the liveness check
-//! began.
+//! Replaces the history of a cluster that makes no progress with initial disks: what its nodes held when the
+//! liveness check began.
 //!
-//! The new run knows nothing about roles, connections or pending messages, as if all nodes had crashed at once. If the cluster
-//! still makes no progress, only the disks are at fault, and the scenario is as short as it can be.
+//! The new run knows nothing about roles, connections or pending messages, as if all nodes had crashed at
+//! once. If the cluster still makes no progress, only the disks are at fault, and the scenario is as short as
+//! it can be.
 
 use super::plan::{Form, Plan};
 use super::reducer::{Reducer, SEEDS};
@@ -15,12 +16,12 @@ use sim_core::{Interest, Observer, ProcessId, Span, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The state of the cluster before a record.
-struct Until {
+struct ClusterBefore {
     cluster: ClusterState,
     last: u64,
 }
 
-impl Observer<MessageFacts, Note> for Until {
+impl Observer<MessageFacts, Note> for ClusterBefore {
     fn interest(&self) -> Interest {
         ClusterState::INTEREST
     }
@@ -32,8 +33,8 @@ impl Observer<MessageFacts, Note> for Until {
     }
 }
 
-/// Returns a plan that begins with the state of the nodes at `ending`, when the liveness check began, and has no events.
-/// Returns `None` if the cluster then makes progress. `limits` bound each run.
+/// Returns a plan that begins with the state of the nodes at `ending`, when the liveness check began, and has
+/// no events. Returns `None` if the cluster then makes progress. `limits` bound each run.
 pub(super) fn as_initial_state(
     reducer: &mut Reducer,
     scenario: &Scenario,
@@ -44,7 +45,8 @@ pub(super) fn as_initial_state(
     for (node, disk) in disks::beginnings(scenario) {
         cluster.begin_with(node, disk);
     }
-    let until = reducer.observe_run(scenario, Until { cluster, last: ending.number })?;
+    let until = reducer.observe_run(scenario, ClusterBefore { cluster, last: ending.number })?;
+
     let nodes = &until.cluster.nodes;
     let in_memory = initial_states(scenario, nodes, in_memory);
     let on_disk = initial_states(scenario, nodes, on_disk);
@@ -59,6 +61,7 @@ pub(super) fn as_initial_state(
             }
         }
     }
+
     // The first candidate is random, and was decided before `ending`.
     candidates.into_iter().find_map(|header| {
         let plan = Plan { form: Form::Timed, header, events: Vec::new(), over: Span::ZERO };
@@ -67,14 +70,14 @@ pub(super) fn as_initial_state(
 }
 
 /// Term, vote and log.
-type Held<'a> = (u64, Option<ProcessId>, &'a LogState);
+type PersistentState<'a> = (u64, Option<ProcessId>, &'a LogState);
 
 /// Returns the state in memory, as if all writes were durable.
-const fn in_memory(node: &NodeState) -> Held<'_> {
+const fn in_memory(node: &NodeState) -> PersistentState<'_> {
     if node.up { (node.term, node.vote, &node.log) } else { on_disk(node) }
 }
 
-const fn on_disk(node: &NodeState) -> Held<'_> {
+const fn on_disk(node: &NodeState) -> PersistentState<'_> {
     (node.durable.term, node.durable.vote, &node.durable.log)
 }
 
@@ -92,7 +95,11 @@ fn without_events(scenario: &Scenario) -> Scenario {
 }
 
 /// Returns the initial state of each node. Commands get new names: only whether two are equal matters.
-fn initial_states(scenario: &Scenario, nodes: &[NodeState], held: fn(&NodeState) -> Held<'_>) -> States {
+fn initial_states(
+    scenario: &Scenario,
+    nodes: &[NodeState],
+    held: fn(&NodeState) -> PersistentState<'_>,
+) -> States {
     let mut commands: BTreeMap<Hash64, usize> = BTreeMap::new();
     let mut states = BTreeMap::new();
     for (number, node) in (0..).zip(nodes) {
@@ -102,6 +109,7 @@ fn initial_states(scenario: &Scenario, nodes: &[NodeState], held: fn(&NodeState)
             states.extend(scenario.initial.get(&key).map(|state| (key, state.clone())));
             continue;
         }
+
         let (term, vote, log) = held(node);
         let entry = |(term, command): (u64, Hash64)| {
             let count = commands.len() + 1;
@@ -148,7 +156,9 @@ pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     if plan.header.initial.is_empty() {
         return false;
     }
-    let mut changed = attempt(reducer, plan, low_terms) | attempt(reducer, plan, without_commands);
+
+    let mut changed = attempt(reducer, plan, low_terms);
+    changed |= attempt(reducer, plan, without_commands);
     // Remove half of all logs, then a quarter, and so on down to single entries.
     for reduce_each_way in [without_first, without_last] {
         let mut by = end(&plan.header.initial).div_ceil(2);
@@ -158,14 +168,19 @@ pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
             by = if went { by.min(end(&plan.header.initial)) } else { by / 2 };
         }
     }
+
     let once: [fn(&mut InitialState); 4] = [
         |state| *state = InitialState::default(),
         |state| state.vote = None,
         |state| state.term = None,
         |state| state.snapshot = None,
     ];
-    let often: [fn(&mut InitialState); 2] =
-        [|state| state.log.truncate(state.log.len() / 2), |state| drop(state.log.pop())];
+    let often: [fn(&mut InitialState); 2] = [
+        |state| state.log.truncate(state.log.len() / 2),
+        |state| {
+            state.log.pop();
+        },
+    ];
     for key in plan.header.initial.keys().copied().collect::<Vec<_>>() {
         for change in once {
             changed |= attempt(reducer, plan, at(key, change));
@@ -231,13 +246,17 @@ fn up_to(snapshot: InitialSnapshot, index: u64) -> Option<InitialSnapshot> {
 }
 
 fn without_commands(states: &mut States) {
-    states.values_mut().flat_map(|state| &mut state.log).for_each(|entry| entry.command = None);
+    for entry in states.values_mut().flat_map(|state| &mut state.log) {
+        entry.command = None;
+    }
 }
 
 /// Renumbers the terms from 1.
 fn low_terms(states: &mut States) {
     let mut terms = BTreeSet::new();
-    each_term(states, |term| _ = terms.insert(*term));
+    each_term(states, |term| {
+        terms.insert(*term);
+    });
     let ranks: BTreeMap<u64, u64> = terms.into_iter().filter(|term| *term > 0).zip(1..).collect();
     each_term(states, |term| *term = ranks.get(term).copied().unwrap_or(0));
 }
@@ -245,6 +264,8 @@ fn low_terms(states: &mut States) {
 fn each_term(states: &mut States, mut change: impl FnMut(&mut u64)) {
     for state in states.values_mut() {
         let own = state.term.iter_mut().chain(state.log.iter_mut().map(|entry| &mut entry.term));
-        own.chain(state.snapshot.iter_mut().map(|snapshot| &mut snapshot.term)).for_each(&mut change);
+        for term in own.chain(state.snapshot.iter_mut().map(|snapshot| &mut snapshot.term)) {
+            change(term);
+        }
     }
 }

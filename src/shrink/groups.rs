@@ -1,4 +1,5 @@
-//! Removes all similar events at once: of one kind, on one link, at one node or line. This is cheap when there are many events.
+//! Removes all similar events at once: of one kind, on one link, at one node or line. This is cheap when
+//! there are many events.
 
 use super::plan::Plan;
 use super::reducer::Reducer;
@@ -43,6 +44,7 @@ pub(super) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         }
         let mut groups: Vec<(String, usize)> = groups.into_iter().collect();
         groups.sort_by_key(|(_, count)| Reverse(*count));
+
         for (name, _) in groups {
             let mut candidate = plan.clone();
             candidate.events.retain(|event| group_of(&event.step).as_ref() != Some(&name));

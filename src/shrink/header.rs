@@ -72,7 +72,12 @@ pub(super) fn coarse(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 
 /// Applies all changes at once. If that fails, tries each half, and so on: few settings are ever needed.
 fn several(reducer: &mut Reducer, plan: &mut Plan, ways: &[impl Fn(&mut Scenario)]) -> bool {
-    if attempt(reducer, plan, |file| ways.iter().for_each(|simplify| simplify(file))) {
+    let all_at_once = |file: &mut Scenario| {
+        for simplify in ways {
+            simplify(file);
+        }
+    };
+    if attempt(reducer, plan, all_at_once) {
         return true;
     }
     let (one, other) = ways.split_at(ways.len() / 2);
@@ -117,7 +122,11 @@ const fn never_slow(latency: &mut Latency) {
 
 /// Resets the settings that the node declares, and its timeout of calls.
 fn reset_own_settings(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    let without = |name: String| move |file: &mut Scenario| drop(file.program.settings.remove(&name));
+    let without = |name: String| {
+        move |file: &mut Scenario| {
+            file.program.settings.remove(&name);
+        }
+    };
     let ways: Vec<_> = plan.header.program.settings.keys().cloned().map(without).collect();
     several(reducer, plan, &ways) | attempt(reducer, plan, |file| file.program.call_timeout = None)
 }

@@ -1,5 +1,5 @@
-//! What came before the violation of a run with `check_only`. Such a run shows the harm of a broken rule, and so must its minimal
-//! reproduction.
+//! What came before the violation of a run with `check_only`. Such a run shows the harm of a broken rule, and
+//! so must its minimal reproduction.
 
 use crate::execute::Outcome;
 use crate::violation::{Facts, Signature, Violation};
@@ -11,14 +11,16 @@ pub(crate) struct LeadUp {
     pub(crate) rule: Option<Signature>,
     /// Whether the run had a fault that Raft need not survive.
     pub(crate) has_fault: bool,
-    /// Whether two nodes applied entries that differ only in their terms, such as the empty entries of two leaders.
+    /// Whether two nodes applied entries that differ only in their terms, such as the empty entries of two
+    /// leaders.
     pub(crate) has_equal_commands: bool,
 }
 
 impl LeadUp {
     /// Returns what came before a violation of a run, which may be a tolerated one.
     pub(crate) fn of(outcome: &Outcome, violation: &Violation) -> Self {
-        // Linearizability is checked at the end, but it was lost with the last call that contradicts the others.
+        // Linearizability is checked at the end, but it was lost with the last call that contradicts the
+        // others.
         let record = violation.conflicting_calls().into_iter().max().unwrap_or(violation.record);
         Self {
             rule: outcome.tolerated.first().filter(|first| first.record <= record).map(Violation::signature),

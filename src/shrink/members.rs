@@ -10,6 +10,7 @@ pub(super) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     if plan.form == Form::Written {
         return false;
     }
+
     let mut changed = false;
     'smaller: loop {
         for members in smaller(&plan.header) {
@@ -39,6 +40,7 @@ pub(super) fn smaller(header: &Scenario) -> Vec<InitialMembers> {
         learners.sort_unstable();
         InitialMembers { voters, learners }
     };
+
     let count = own.voters.len();
     let mut smaller = Vec::new();
     for are_learners in [false, true] {

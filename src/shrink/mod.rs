@@ -1,15 +1,17 @@
 //! Shrinks a failing run to a minimal reproduction: the shortest scenario that fails in the same way.
 //!
-//! First looks for shorter failures of the same scenario with other random draws. Then writes a short one out in full: every
-//! delivery, timer, fault and command becomes a step at its time, about nodes by number. Then removes all that is not needed. A
-//! candidate runs as closely as possible: a delivery whose message is no longer sent is skipped, or delivers another message of
-//! the same kind on the same link (the wildcards of DEMi, Scott et al., NSDI 2016). What really happened becomes the next
-//! candidate. Random draws are keyed by what they decide, so the rest of the run stays the same.
+//! First looks for shorter failures of the same scenario with other random draws. Then writes a short one out
+//! in full: every delivery, timer, fault and command becomes a step at its time, about nodes by number. Then
+//! removes all that is not needed. A candidate runs as closely as possible: a delivery whose message is no
+//! longer sent is skipped, or delivers another message of the same kind on the same link (the wildcards of
+//! DEMi, Scott et al., NSDI 2016). What really happened becomes the next candidate. Random draws are keyed by
+//! what they decide, so the rest of the run stays the same.
 //!
 //! A node that owns its timers takes another way, which `phases` describes.
 //!
-//! Owns the definition of "the same failure": the same signature, for a failed step the same `cause`, and with `check_only` the
-//! same `lead_up`. `passes` has the order of the work, and `budget` its limits. Must not know its callers, or capsules.
+//! Owns the definition of "the same failure": the same signature, for a failed step the same `cause`, and
+//! with `check_only` the same `lead_up`. `passes` has the order of the work, and `budget` its limits. Must
+//! not know its callers, or capsules.
 
 mod budget;
 mod cause;
@@ -81,18 +83,20 @@ pub struct Shrunk {
 pub struct Progress {
     /// The number of candidates that have run.
     pub candidates: u32,
-    /// The steps of the shortest candidate that fails, without those that only pass time; `None` before the first one.
+    /// The steps of the shortest candidate that fails, without those that only pass time; `None` before the
+    /// first one.
     pub steps: Option<usize>,
 }
 
 /// Shrinks a failing run. Returns `None` if it does not fail, or if no reproduction was found.
 ///
-/// The result breaks the same rule. If a step has failed, that step fails for the same reason, and the same repairs make it
-/// pass: waiting, healing, or leaving out the faults. The result may have another seed, with which the failure comes sooner.
-/// Equal runs give equal results, byte for byte, unless a node in a child process is so slow that time runs out.
+/// The result breaks the same rule. If a step has failed, that step fails for the same reason, and the same
+/// repairs make it pass: waiting, healing, or leaving out the faults. The result may have another seed, with
+/// which the failure comes sooner. Equal runs give equal results, byte for byte, unless a node in a child
+/// process is so slow that time runs out.
 ///
-/// The reproduction of a livelock contains its own limit of events ([`Scenario::events_max`]), which may be lower than that of
-/// the run. It then also exceeds the run's limit, in at most twice the time.
+/// The reproduction of a livelock contains its own limit of events ([`Scenario::events_max`]), which may be
+/// lower than that of the run. It then also exceeds the run's limit, in at most twice the time.
 ///
 /// # Errors
 ///
@@ -126,6 +130,7 @@ pub(crate) fn shrink_within(
     let mut scenario = Scenario { seed: Seed(seed), expect: Expect::Pass, ..scenario.clone() };
     let run = Recorded::run(&scenario, seed, limits)?;
     let Some(violation) = run.outcome.violation() else { return Ok(None) };
+
     let limits = Limits { events_max: limits.within(&scenario).events_max.max(1) };
     let mut original = Original { limits, size: run.size(), ended: run.outcome.at, replays: 0 };
     let is_convergence = violation.property == Property::Convergence;
@@ -133,6 +138,7 @@ pub(crate) fn shrink_within(
         // A scenario without a liveness check can livelock too, but it may not expect a liveness violation.
         scenario.end = End::default();
     }
+
     let mut reducer = Reducer::new(&scenario, violation, limits);
     reducer.observer = Box::new(observer);
     reducer.budget.keep(events);
@@ -140,6 +146,7 @@ pub(crate) fn shrink_within(
     let is_it = |outcome: &Outcome| reducer.found(outcome).is_some();
     reducer.needs_bug =
         scenario.mutation.is_some() && reducer::fails_without_bug(&scenario, limits, is_it) == Some(false);
+
     if !is_convergence {
         // A violation that comes much later is no improvement.
         reducer.limits.events_max = limits.events_max.min(4 * run.outcome.stats.events + 10_000);
@@ -152,6 +159,7 @@ pub(crate) fn shrink_within(
         reducer.patience =
             Some(Span::from_nanos(run.outcome.at.nanos().saturating_sub(ending.at.nanos()) / 8));
     }
+
     original.shortest(&mut reducer, Scenario { events_max: None, ..scenario }, run)
 }
 
@@ -165,7 +173,7 @@ struct Original {
 }
 
 impl Original {
-    /// Shrinks a livelock with a tenth of its limit of events, and then with the whole limit and a new budget.
+    /// Shrinks a livelock with a tenth of its event limit, and then with the whole limit and a new budget.
     fn shrink_livelock(
         &mut self,
         reducer: &mut Reducer,
@@ -175,11 +183,13 @@ impl Original {
         let soon = whole.min((whole / 10).clamp(LIVELOCK_EVENTS.0, LIVELOCK_EVENTS.1));
         // Do not try the whole limit if a few candidates would use up the budget.
         let again = (soon < whole && whole <= EVENTS_MAX / 4).then_some(whole);
+
         for events_max in [soon].into_iter().chain(again) {
             let scenario = Scenario { events_max: Some(events_max), ..scenario.clone() };
             let run = Recorded::run(&scenario, scenario.seed.0, self.limits)?;
             self.replays += 1;
-            (reducer.limits, reducer.budget) = (Limits { events_max }, Budget::of(&scenario));
+            reducer.limits = Limits { events_max };
+            reducer.budget = Budget::of(&scenario);
             if let Some(found) = self.shortest(reducer, scenario, run)? {
                 return Ok(Some(found));
             }
@@ -196,6 +206,7 @@ impl Original {
     ) -> Result<Option<Shrunk>, Unavailable> {
         let reproductions = passes::reproductions(reducer, scenario, run);
         self.replays += reducer.budget.runs;
+
         // Each check of a livelock takes as long as the original run, so only two are checked.
         for Reproduction { plan, outcome, size, is_minimal } in reproductions.into_iter().take(2) {
             if self.is_limit_exceeded(reducer, &plan)? {
@@ -219,8 +230,9 @@ impl Original {
         Ok(None)
     }
 
-    /// Returns whether the reproduction of a livelock also exceeds the original limit, in at most twice the time of the run.
-    /// With its lower limit alone it could be just a long run. Other reproductions need no check.
+    /// Returns whether the reproduction of a livelock also exceeds the original limit, in at most twice the
+    /// time of the run. With its lower limit alone it could be just a long run. Other reproductions need no
+    /// check.
     fn is_limit_exceeded(&mut self, reducer: &Reducer, plan: &Plan) -> Result<bool, Unavailable> {
         if plan.header.events_max.is_none_or(|events_max| events_max >= self.limits.events_max) {
             return Ok(true);

@@ -1,6 +1,6 @@
 //! Removes nodes and renumbers those after them.
 
-use super::plan::{Event, Form, Plan};
+use super::plan::{Form, Plan, TimedStep};
 use super::reducer::Reducer;
 use crate::scenario::{NodeKey, Pin, Scenario, Step, Target};
 use std::collections::BTreeMap;
@@ -11,6 +11,7 @@ pub(super) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     if plan.form == Form::Written {
         return false;
     }
+
     let mut changed = false;
     let mut node = plan.header.nodes;
     while node > 0 && plan.header.nodes > 1 {
@@ -20,6 +21,7 @@ pub(super) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
             changed = true;
         }
     }
+
     // Four nodes need the same quorum as five, so removing two may work where removing one does not.
     let count = plan.header.nodes;
     let pairs = (0..count).rev().flat_map(|high| (0..high).rev().map(move |low| (low, high)));
@@ -29,6 +31,7 @@ pub(super) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
             return true;
         }
     }
+
     // Let another node do what the removed one did.
     for gone in (0..plan.header.nodes).rev() {
         for successor in (0..plan.header.nodes).filter(|successor| *successor != gone) {
@@ -62,7 +65,7 @@ pub(super) fn without(plan: &Plan, gone: u16) -> Plan {
     let header = header_without(&plan.header, gone);
     let events = plan.events.iter().filter_map(|event| {
         let step = step_without(&event.step, gone)?;
-        Some(Event { at: event.at, step })
+        Some(TimedStep { at: event.at, step })
     });
     Plan { header, events: events.collect(), ..plan.clone() }
 }
@@ -81,6 +84,7 @@ const fn moved(node: u16, gone: u16) -> Option<u16> {
 fn header_without(header: &Scenario, gone: u16) -> Scenario {
     let mut header = header.clone();
     header.nodes -= 1;
+
     let list = |nodes: &mut Vec<u16>| *nodes = nodes.iter().filter_map(|node| moved(*node, gone)).collect();
     list(&mut header.down);
     if let Some(members) = &mut header.members {
@@ -90,19 +94,27 @@ fn header_without(header: &Scenario, gone: u16) -> Scenario {
             header.members = None;
         }
     }
+
     move_keys(&mut header.initial, gone);
     for state in header.initial.values_mut() {
         state.vote = state.vote.and_then(|vote| moved(vote, gone));
     }
     move_keys(&mut header.node_options, gone);
-    header.past.iter_mut().for_each(|past| move_keys(&mut past.behind, gone));
+    if let Some(past) = &mut header.past {
+        move_keys(&mut past.behind, gone);
+    }
     move_keys(&mut header.clocks, gone);
     move_keys(&mut header.storage.nodes, gone);
+
     header.network.links.retain_mut(|rule| {
         target_without(&mut rule.from, gone).is_some() && target_without(&mut rule.to, gone).is_some()
     });
     header.pins.retain_mut(|pin| match pin {
-        Pin::ElectionTimeout(pin) => moved(pin.node, gone).map(|node| pin.node = node).is_some(),
+        Pin::ElectionTimeout(pin) => {
+            let Some(node) = moved(pin.node, gone) else { return false };
+            pin.node = node;
+            true
+        }
         Pin::Message(pin) => {
             target_without(&mut pin.from, gone).is_some() && target_without(&mut pin.to, gone).is_some()
         }
@@ -126,7 +138,9 @@ fn step_without(step: &Step, gone: u16) -> Option<Step> {
             return None;
         }
     }
-    step.targets_mut().into_iter().try_for_each(|target| target_without(target, gone))?;
+    for target in step.targets_mut() {
+        target_without(target, gone)?;
+    }
     Some(step)
 }
 
@@ -149,5 +163,6 @@ fn target_without(target: &mut Target, gone: u16) -> Option<()> {
         // Other targets are resolved during the run.
         _ => {}
     }
+
     Some(())
 }

@@ -39,7 +39,8 @@ const ORDERS: [(Nearest, End); 3] =
 /// A result with this many events is not improved further.
 const GOOD_ENOUGH: u64 = 2;
 
-/// Returns reproductions of a scenario's run or of similar ones, the shortest first, and minimal ones first among equals.
+/// Returns reproductions of a scenario's run or of similar ones, the shortest first, and minimal ones first
+/// among equals.
 pub(super) fn reproductions(reducer: &mut Reducer, scenario: Scenario, run: Recorded) -> Vec<Reproduction> {
     let passes = if reducer.abilities.is_costly { &FRUGAL_PASSES[..] } else { &PASSES[..] };
     let mut search = Search { reducer, scenario, run, found: Vec::new(), results: Vec::new() };
@@ -80,7 +81,8 @@ struct Search<'a> {
     results: Vec<Reproduction>,
 }
 
-/// Shrinks a failure of a test's state machine to a sequence of calls, if it needs no fault but a restart from a snapshot.
+/// Shrinks a failure of a test's state machine to a sequence of calls, if it needs no fault but a restart
+/// from a snapshot.
 fn shrink_sequence_of_calls(search: &mut Search<'_>) {
     if search.run.outcome.violation().is_some_and(Violation::may_come_from_test_machine)
         && let Some(plan) = sequential::plan(search.reducer, &search.scenario)
@@ -126,7 +128,8 @@ fn start_from_final_disks(search: &mut Search<'_>) {
     search.shrink(vec![if is_enough { soon } else { plan }], &ORDERS[..1]);
 }
 
-/// Looks for shorter runs with other seeds, fewer nodes and fewer steps, unless a few entries on the disks cause the failure.
+/// Looks for shorter runs with other seeds, fewer nodes and fewer steps, unless a few entries on the disks
+/// cause the failure.
 fn find_other_runs(search: &mut Search<'_>) {
     // An expectation of the file, a livelock, or the harm of a broken rule depends on the whole run.
     let needs_whole_run = search.run.outcome.violation().is_some_and(Violation::is_failed_step)
@@ -218,6 +221,7 @@ impl Search<'_> {
             if self.results.len() > before {
                 break;
             }
+
             let reducer = &mut *self.reducer;
             (reducer.nearest, reducer.from) = ORDERS[0];
             // Use the full limit: even a run that cannot be shrunk is a reproduction.
@@ -226,8 +230,9 @@ impl Search<'_> {
             // A run that failed the short liveness check may wait for something else at the end.
             let others = || patience.and_then(|_| reducer.fails_with_some_seed(&form, limits, SEEDS));
             let Some(first) = first.or_else(others) else { continue };
-            // The reason why such a cluster makes no progress changes over time. Find a time limit with the same reason, or use
-            // the full one.
+
+            // The reason why such a cluster makes no progress changes over time. Find a time limit with the
+            // same reason, or use the full one.
             for parts in patience.map_or(0..0, |_| 16..32) {
                 reducer.patience = patience.map(|patience| Span::from_nanos(patience.nanos() / 16 * parts));
                 if reducer.fails(&first).is_some() {
@@ -235,6 +240,7 @@ impl Search<'_> {
                 }
                 reducer.patience = None;
             }
+
             self.shrink_in_each_order(&first, orders);
             self.reducer.patience = None;
         }
@@ -248,6 +254,7 @@ impl Search<'_> {
             if self.results.len() > before && !self.reducer.budget.was_cheap() {
                 return;
             }
+
             (self.reducer.nearest, self.reducer.from) = *order;
             let mut plan = first.clone();
             if self.reducer.abilities.owns_timers {
@@ -255,6 +262,7 @@ impl Search<'_> {
             } else {
                 self.reducer.shrink(&mut plan);
             }
+
             let Some(plan) = self.reducer.with_full_check(plan) else { continue };
             let is_cut_short = self.reducer.budget.is_spent() || self.reducer.is_cut_short;
             if is_cut_short && self.has_minimal() {

@@ -1,20 +1,22 @@
 //! Shrinks in phases, for a node that owns its timers.
 //!
-//! Its timers cannot be held, and it draws by its clock. So a failure needs its heartbeats, and a change that moves one message
-//! draws the rest of the run again. The steps are therefore reduced first, while the seed decides the messages. A candidate that
-//! passes may only have been unlucky, so when nothing more can go, all are tried again with other seeds. What a
-//! bad network has done then becomes steps too, and is reduced in the same way.
+//! Its timers cannot be held, and it draws by its clock. So a failure needs its heartbeats, and a change that
+//! moves one message draws the rest of the run again. The steps are therefore reduced first, while the seed
+//! decides the messages. A candidate that passes may only have been unlucky, so when nothing more can go, all
+//! are tried again with other seeds. What a bad network has done then becomes steps too, and is reduced in
+//! the same way.
 
 use super::plan::{Form, Plan};
 use super::reducer::{Reducer, Simplify};
-use super::stalls::{self, Stalled};
+use super::stalls::{self, RecordedStall};
 use super::{clients, groups, header, network, nodes, times, values};
 use crate::scenario::{End, Scenario};
 
-/// The most events of a reproduction in which every delivery is a step. A longer one is harder to read than its faults alone.
+/// The most events of a reproduction in which every delivery is a step. A longer one is harder to read than
+/// its faults alone.
 pub(super) const BY_HAND_MAX: u64 = 30;
 
-/// The most steps of a reproduction that names the messages of a bad network, unless it had as many without them.
+/// The most steps of a reproduction that names a bad network's messages, unless it had as many without them.
 const PINNED_MAX: usize = 20;
 
 /// The number of candidates with other seeds after which the search gives up, if none of them fails.
@@ -39,16 +41,18 @@ const REMOVE_BY_LUCK: &[Simplify] = &[header::coarse, header::reset, nodes::fewe
 const POLISH: &[Simplify] =
     &[stalls::earlier, times::rounded, values::simpler, network::simpler_pins, Reducer::minimise];
 
-/// Simplifies a plan with the budget that is allowed now, and leaves a part of it for the checks of the result.
-pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, stalls: &[Stalled]) {
+/// Simplifies a plan with the budget that is allowed now, and leaves a part of it for checking the result.
+pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, stalls: &[RecordedStall]) {
     let began = reducer.budget.events;
     let all = reducer.budget.left();
     // What a phase leaves goes to the next one.
     let allow_until = |reducer: &mut Reducer, percent: u64| {
         reducer.budget.allow((began + all / 100 * percent).saturating_sub(reducer.budget.events));
     };
+
     allow_until(reducer, 45);
     remove(reducer, plan);
+
     allow_until(reducer, 70);
     if plan.form == Form::Timed
         && let Some(mut pinned) = network::with_pins(reducer, plan)
@@ -58,6 +62,7 @@ pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, stalls: &[Stalled])
             *plan = pinned;
         }
     }
+
     reducer.is_cut_short = true;
     if plan.form != Form::ByHand || plan.events.len() as u64 <= BY_HAND_MAX {
         allow_until(reducer, 84);
@@ -68,6 +73,7 @@ pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, stalls: &[Stalled])
         reducer.finish(plan);
         reducer.is_cut_short = reducer.budget.is_spent();
     }
+
     allow_until(reducer, 100);
 }
 
@@ -91,7 +97,7 @@ fn remove(reducer: &mut Reducer, plan: &mut Plan) {
     }
 }
 
-/// Returns whether a correct cluster passes the end of a scenario with any seed: it has time for 30 elections.
+/// Returns whether a correct cluster passes the end of a scenario with any seed: it allows 30 elections.
 fn is_patient(scenario: &Scenario) -> bool {
     let End::Live(live) = &scenario.end else { return true };
     live.within.is_none_or(|within| within >= scenario.raft.election_timeout.1.times(30))

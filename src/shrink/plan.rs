@@ -1,6 +1,6 @@
 //! The scenario that is being shrunk, as events with times, in one of three forms.
 
-use super::stalls::{self, Stalled};
+use super::stalls::{self, RecordedStall};
 use crate::adapter::{ELECTION, HEARTBEAT};
 use crate::execute::build::abilities;
 use crate::execute::build::clients::Clients;
@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 /// The form of a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Form {
-    /// Every delivery and every timer is a step. No other message arrives. Timers that a node owns run freely.
+    /// Every delivery and timer is a step. No other message arrives. Timers that a node owns run freely.
     ByHand,
     /// Messages and timers depend on the seed. Steps have times and name nodes by number.
     Timed,
@@ -28,7 +28,7 @@ pub(super) enum Form {
 
 /// A step and when it is due.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Event {
+pub(super) struct TimedStep {
     pub(super) at: Span,
     pub(super) step: Step,
 }
@@ -39,7 +39,7 @@ pub(super) struct Plan {
     pub(super) form: Form,
     /// Everything except the steps.
     pub(super) header: Scenario,
-    pub(super) events: Vec<Event>,
+    pub(super) events: Vec<TimedStep>,
     /// When the run ends.
     pub(super) over: Span,
 }
@@ -52,6 +52,7 @@ impl Plan {
             scenario.steps = self.events.iter().map(|event| event.step.clone()).collect();
             return scenario;
         }
+
         let mut timeline = Timeline::default();
         if self.form == Form::ByHand {
             let links = Held::Of(Target::All);
@@ -60,6 +61,7 @@ impl Plan {
                 timeline.at(Span::ZERO, Step::HoldTimers(Nodes { nodes: Target::All }));
             }
         }
+
         for event in &self.events {
             timeline.at(event.at, event.step.clone());
         }
@@ -78,7 +80,7 @@ impl Plan {
         let done = done.into_iter().filter(|done| done.how != How::Skipped && done.after.number < last);
         let events = done
             .filter(|done| !is_set_up(&done.step))
-            .map(|done| Event { at: since_begin(done.after.at), step: done.step })
+            .map(|done| TimedStep { at: since_begin(done.after.at), step: done.step })
             .collect();
         Self { events, over: self.over_at(broke.at), ..self.clone() }
     }
@@ -109,27 +111,27 @@ pub(super) fn twice(at: VirtualTime) -> Span {
 /// Records deliveries, Raft timers, faults and stalls.
 #[derive(Debug, Default)]
 pub(super) struct Recorder {
-    seen: Vec<(u64, SeenEvent)>,
+    seen: Vec<(u64, RecordedEvent)>,
     /// Deliveries and timers that were counted but not kept.
     beyond: (u64, u64),
     /// The number of the first record that was not kept.
     cut_at: Option<u64>,
     /// Whether to look for stalls. Notes are most of the records of other nodes.
     can_stall: bool,
-    pub(super) stalls: Vec<Stalled>,
+    pub(super) stalls: Vec<RecordedStall>,
 }
 
 /// The most events that are kept. Longer runs are never written out.
 const SEEN_MAX: usize = 400_000;
 
 #[derive(Clone, Debug)]
-struct SeenEvent {
+struct RecordedEvent {
     at: VirtualTime,
-    what: What,
+    what: RecordedKind,
 }
 
 #[derive(Clone, Debug)]
-enum What {
+enum RecordedKind {
     Message(MessageId),
     Timer(u16, TimerKind),
     Fault(Box<Fault>),
@@ -143,28 +145,29 @@ impl Observer<MessageFacts, Note> for Recorder {
 
     fn observe(&mut self, stamp: Stamp, record: &Record) {
         let what = match record {
-            Record::Delivered { id, .. } => What::Message(*id),
+            Record::Delivered { id, .. } => RecordedKind::Message(*id),
             Record::TimerFired { process, timer } if *timer == ELECTION => {
-                What::Timer(process.0, TimerKind::Election)
+                RecordedKind::Timer(process.0, TimerKind::Election)
             }
             Record::TimerFired { process, timer } if *timer == HEARTBEAT => {
-                What::Timer(process.0, TimerKind::Heartbeat)
+                RecordedKind::Timer(process.0, TimerKind::Heartbeat)
             }
-            Record::Injected { fault } => What::Fault(Box::new(fault.clone())),
+            Record::Injected { fault } => RecordedKind::Fault(Box::new(fault.clone())),
             Record::Noted { process, note: Note::Program(note) } => {
                 if let ProgramNote::Stalled(stall) = &**note {
-                    self.stalls.push(Stalled { stamp, node: process.0, stall: stall.clone() });
+                    self.stalls.push(RecordedStall { stamp, node: process.0, stall: stall.clone() });
                 }
                 return;
             }
             _ => return,
         };
+
         if self.seen.len() < SEEN_MAX {
-            self.seen.push((stamp.number, SeenEvent { at: stamp.at, what }));
+            self.seen.push((stamp.number, RecordedEvent { at: stamp.at, what }));
         } else {
             self.cut_at.get_or_insert(stamp.number);
-            self.beyond.0 += u64::from(matches!(what, What::Message(_)));
-            self.beyond.1 += u64::from(matches!(what, What::Timer(..)));
+            self.beyond.0 += u64::from(matches!(what, RecordedKind::Message(_)));
+            self.beyond.1 += u64::from(matches!(what, RecordedKind::Timer(..)));
         }
     }
 }
@@ -180,8 +183,8 @@ pub(super) struct FailedRun<'a> {
     pub(super) ending: Option<Stamp>,
 }
 
-/// Writes a run out up to the violation, with every delivery and timer as a step. This already includes the effects of the
-/// file's network settings and network faults.
+/// Writes a run out up to the violation, with every delivery and timer as a step. This already includes the
+/// effects of the file's network settings and network faults.
 pub(super) fn by_hand(scenario: &Scenario, failed: &FailedRun<'_>) -> Plan {
     let FailedRun { done, recorder, property, broke, ending } = *failed;
     let header = header_by_hand(scenario, property);
@@ -190,43 +193,50 @@ pub(super) fn by_hand(scenario: &Scenario, failed: &FailedRun<'_>) -> Plan {
         (End::Live(_), Some(ending)) => (ending, None),
         _ => (broke, ending),
     };
+
     let mut last_copy: BTreeMap<MessageId, u64> = BTreeMap::new();
     for (number, seen) in &recorder.seen {
-        if let What::Message(id) = &seen.what {
+        if let RecordedKind::Message(id) = &seen.what {
             last_copy.insert(id.original(), *number);
         }
     }
+
     let clients = Clients::of(scenario);
-    let mut events: Vec<(u64, Event)> = Vec::new();
+    let mut events: Vec<(u64, TimedStep)> = Vec::new();
     for done in done.iter().filter(|done| done.how != How::Skipped && done.after.number < broke.number) {
         if let Some(step) = without_messages(&done.step) {
-            events.push((done.after.number, Event { at: since_begin(done.after.at), step }));
+            events.push((done.after.number, TimedStep { at: since_begin(done.after.at), step }));
         }
     }
+
     let ends = ending.map_or(u64::MAX, |ending| ending.number);
     if let Some(ending) = ending.filter(|_| scenario.workload.is_some()) {
         let stop = Step::StopClients(ClientSet { clients: None });
-        events.push((ending.number, Event { at: since_begin(ending.at), step: stop }));
+        events.push((ending.number, TimedStep { at: since_begin(ending.at), step: stop }));
     }
+
     for (number, seen) in recorder.seen.iter().filter(|(number, _)| *number <= broke.number) {
         let at = since_begin(seen.at);
         let step = match &seen.what {
             // Faults before the end come from steps that are already included.
-            What::Fault(fault) if *number > ends => {
+            RecordedKind::Fault(fault) if *number > ends => {
                 let heals = healing(fault, scenario.nodes);
-                events.extend(heals.into_iter().map(|step| (number - 1, Event { at, step })));
+                events.extend(heals.into_iter().map(|step| (number - 1, TimedStep { at, step })));
                 continue;
             }
-            What::Fault(_) => continue,
-            What::Message(id) => {
+            RecordedKind::Fault(_) => continue,
+            RecordedKind::Message(id) => {
                 let copy = last_copy.get(&id.original()) != Some(number);
                 Step::DeliverOne(DeliverOne { copy, ..delivery_of(&clients, id) })
             }
-            What::Timer(node, timer) => Step::Tick(Tick { nodes: Target::Node(*node), timer: *timer }),
+            RecordedKind::Timer(node, timer) => {
+                Step::Tick(Tick { nodes: Target::Node(*node), timer: *timer })
+            }
         };
         // An event writes its first record when it begins, so it comes before steps that follow that record.
-        events.push((number - 1, Event { at, step }));
+        events.push((number - 1, TimedStep { at, step }));
     }
+
     events.sort_by_key(|(number, _)| *number);
     let mut events = events.into_iter().map(|(_, event)| event).collect();
     stalls::write_out(&mut events, &recorder.stalls, broke.number, ending);
@@ -240,7 +250,8 @@ pub(super) fn delivery_of(clients: &Clients, id: &MessageId) -> DeliverOne {
     DeliverOne { term: Some(id.epoch), nth: Some(id.ordinal), ..one }
 }
 
-/// Returns the settings for a scenario whose deliveries and timers are steps. A liveness check keeps the network of the file.
+/// Returns the settings for a scenario whose deliveries and timers are steps. A liveness check keeps the
+/// network of the file.
 pub(super) fn header_by_hand(scenario: &Scenario, property: Property) -> Scenario {
     let steps = Vec::new();
     let pins = Vec::new();
@@ -269,12 +280,14 @@ fn healing(fault: &Fault, nodes: u16) -> Vec<Step> {
         {
             Vec::new()
         }
+
         Fault::HealDisk { process } => {
             let nodes = || Nodes { nodes: Target::Node(process.0) };
             let honest = LieAboutFsync { nodes: Target::Node(process.0), on: false };
             let heals = [Step::FreeDisk(nodes()), Step::LieAboutFsync(honest), Step::Disarm(nodes())];
             heals.into_iter().chain([Step::ReleaseWrites(nodes())]).collect()
         }
+
         Fault::Restart { .. }
         | Fault::Resume { .. }
         | Fault::Crash { .. }
@@ -303,7 +316,7 @@ pub(super) fn timed(scenario: &Scenario, failed: &FailedRun<'_>) -> Plan {
 /// Returns the plan with the steps of the file.
 pub(super) fn written(scenario: &Scenario) -> Plan {
     let header = Scenario { steps: Vec::new(), ..scenario.clone() };
-    let events = scenario.steps.iter().map(|step| Event { at: Span::ZERO, step: step.clone() }).collect();
+    let events = scenario.steps.iter().map(|step| TimedStep { at: Span::ZERO, step: step.clone() }).collect();
     Plan { form: Form::Written, header, events, over: Span::ZERO }
 }
 
@@ -322,7 +335,9 @@ fn without_expectations(mut step: Step) -> Step {
         Step::LeaveJoint(leave) => leave.expect = Answer::Any,
         Step::Transfer(transfer) => transfer.expect = Answer::Any,
         Step::Read(read) => {
-            (read.expect, read.at_least_index, read.bind) = (ReadAnswer::Any, None, None);
+            read.expect = ReadAnswer::Any;
+            read.at_least_index = None;
+            read.bind = None;
             // Deliveries are steps of their own, so this step must not wait for them.
             read.within = Span::ZERO;
         }
@@ -340,9 +355,9 @@ impl Recorder {
     /// Counts the deliveries and timers up to a record.
     pub(super) fn counts(&self, last: u64) -> (u64, u64) {
         let until = || self.seen.iter().filter(move |(number, _)| *number <= last);
-        let count = |is: fn(&What) -> bool| until().filter(|(_, seen)| is(&seen.what)).count() as u64;
-        let deliveries = count(|what| matches!(what, What::Message(_)));
-        let timers = count(|what| matches!(what, What::Timer(..)));
+        let count = |is: fn(&RecordedKind) -> bool| until().filter(|(_, seen)| is(&seen.what)).count() as u64;
+        let deliveries = count(|what| matches!(what, RecordedKind::Message(_)));
+        let timers = count(|what| matches!(what, RecordedKind::Timer(..)));
         if self.is_cut(last) {
             (deliveries + self.beyond.0, timers + self.beyond.1)
         } else {

@@ -1,8 +1,8 @@
 //! A recorded run with everything that a plan needs, and its size.
 
 use super::disks;
-use super::plan::{self, Event, FailedRun, Form, Plan, Recorder};
-use super::stalls::Stalled;
+use super::plan::{self, FailedRun, Form, Plan, Recorder, TimedStep};
+use super::stalls::RecordedStall;
 use crate::execute::{Done, Limits, Manner, Nearest, Outcome, Run, Unavailable};
 use crate::scenario::{Scenario, Step};
 use crate::violation::{Property, Violation};
@@ -17,7 +17,8 @@ use std::collections::BTreeMap;
 pub struct Size {
     /// The number of delivered messages.
     pub deliveries: u64,
-    /// The number of faults, commands, other steps, Raft timers and stalls, and of entries and snapshots on the initial disks.
+    /// The number of faults, commands, other steps, Raft timers and stalls, and of entries and snapshots on
+    /// the initial disks.
     pub externals: u64,
 }
 
@@ -66,7 +67,7 @@ impl Recorded {
     }
 
     /// Returns the stalls that have happened.
-    pub(super) fn stalls(&self) -> &[Stalled] {
+    pub(super) fn stalls(&self) -> &[RecordedStall] {
         &self.recorder.stalls
     }
 
@@ -76,8 +77,8 @@ impl Recorded {
             && self.outcome.violation().is_some_and(|found| found.property == Property::Convergence)
     }
 
-    /// Returns the size as a reproduction. For an endless run only steps count, because it has as many messages as its limit
-    /// allows.
+    /// Returns the size as a reproduction. For an endless run only steps count, because it has as many
+    /// messages as its limit allows.
     pub(super) fn size_as_reproduction(&self) -> Size {
         if self.is_endless() {
             let externals = self.done.iter().filter(|done| counts(&done.step)).count() + self.stalls().len();
@@ -107,14 +108,14 @@ pub(crate) struct ByHand {
 impl ByHand {
     /// Returns the scenario with exactly these events and the settings of `scenario`.
     pub(crate) fn scenario(self, scenario: &Scenario, property: Property) -> Scenario {
-        let events = self.events.into_iter().map(|(at, step)| Event { at, step }).collect();
+        let events = self.events.into_iter().map(|(at, step)| TimedStep { at, step }).collect();
         let header = plan::header_by_hand(scenario, property);
         Plan { form: Form::ByHand, header, events, over: self.over }.scenario()
     }
 }
 
-/// Returns all events of a run up to the first violation or its end, its size and its outcome. The list is empty if the run is
-/// too long to be written out.
+/// Returns all events of a run up to the first violation or its end, its size and its outcome. The list is
+/// empty if the run is too long to be written out.
 pub(crate) fn by_hand(
     scenario: &Scenario,
     seed: u64,
@@ -146,8 +147,8 @@ pub(crate) fn as_it_ran(scenario: &Scenario, limits: Limits) -> Result<Option<Sc
     Ok(run.outcome.violation().map(|violation| plan::timed(scenario, &run.failed_run(violation)).scenario()))
 }
 
-/// Runs a scenario as closely as possible. Returns a scenario with the steps that really ran up to a violation of that run, which
-/// may be a tolerated one, and the outcome.
+/// Runs a scenario as closely as possible. Returns a scenario with the steps that really ran up to a
+/// violation of that run, which may be a tolerated one, and the outcome.
 pub(crate) fn up_to(
     violation: &Violation,
     scenario: &Scenario,
@@ -177,7 +178,8 @@ impl FailedRun<'_> {
     }
 }
 
-/// Returns whether a step counts by itself. Steps that deliver messages, fire timers or ask for stalls count by their effect.
+/// Returns whether a step counts by itself. Steps that deliver messages, fire timers or ask for stalls count
+/// by their effect.
 const fn counts(step: &Step) -> bool {
     !matches!(
         step,

@@ -1,5 +1,5 @@
-//! Looks for shorter failures of the same kind, with fewer nodes, fewer steps or another seed. They are faster to shrink, and
-//! their results are shorter.
+//! Looks for shorter failures of the same kind, with fewer nodes, fewer steps or another seed. They are
+//! faster to shrink, and their results are shorter.
 
 use super::plan::Plan;
 use super::reducer::Reducer;
@@ -10,22 +10,22 @@ use crate::violation::Property;
 use sim_core::{RandomStream, Span};
 
 /// A run with its scenario and its number of events.
-pub(super) struct Other {
+pub(super) struct FailingVariant {
     pub(super) events: u64,
     pub(super) scenario: Scenario,
     pub(super) run: Recorded,
 }
 
-/// Adds a run to the list of the shortest if it fails in the same way and belongs there. Among equals, the first that was found
-/// comes first. Returns whether it was added.
-fn keep(shortest: &mut Vec<Other>, reducer: &Reducer, scenario: Scenario, run: Recorded) -> bool {
+/// Adds a run to the list of the shortest if it fails in the same way and belongs there. Among equals, the
+/// first that was found comes first. Returns whether it was added.
+fn keep(shortest: &mut Vec<FailingVariant>, reducer: &Reducer, scenario: Scenario, run: Recorded) -> bool {
     let events = run.size().events();
     let index = shortest.partition_point(|one| one.events <= events);
     let is_known = shortest.iter().any(|one| one.events == events && one.scenario.seed == scenario.seed);
     if index >= KEPT || is_known || reducer.found(&run.outcome).is_none() {
         return false;
     }
-    shortest.insert(index, Other { events, scenario, run });
+    shortest.insert(index, FailingVariant { events, scenario, run });
     shortest.truncate(KEPT);
     true
 }
@@ -33,13 +33,19 @@ fn keep(shortest: &mut Vec<Other>, reducer: &Reducer, scenario: Scenario, run: R
 /// The number of runs to shrink: which of them gives the shortest result is random.
 const KEPT: usize = 5;
 
-/// Returns the shortest other runs that fail in the same way, the shortest first. They must have less than half of the events,
-/// or just fewer events for a liveness violation. `limits` bound each run.
-pub(super) fn runs(reducer: &mut Reducer, scenario: &Scenario, limits: Limits, before: Size) -> Vec<Other> {
-    let mut found: Vec<Other> = Vec::new();
+/// Returns the shortest other runs that fail in the same way, the shortest first. They must have less than
+/// half of the events, or just fewer events for a liveness violation. `limits` bound each run.
+pub(super) fn runs(
+    reducer: &mut Reducer,
+    scenario: &Scenario,
+    limits: Limits,
+    before: Size,
+) -> Vec<FailingVariant> {
+    let mut found: Vec<FailingVariant> = Vec::new();
     // A liveness violation needs few steps or none, because the check comes at the end.
     let worth = if reducer.property.needs_live_end() { 1 } else { 2 };
     let longest = before.events().div_ceil(worth);
+
     let mut idle = 0;
     for number in 0.. {
         // The longer the shortest run is, the longer the search goes on.
@@ -48,6 +54,7 @@ pub(super) fn runs(reducer: &mut Reducer, scenario: &Scenario, limits: Limits, b
             break;
         }
         idle += 1;
+
         let draws = &mut RandomStream::new(scenario.seed.0, "again", number);
         // Shorter runs are most likely similar to those that are short already.
         let base = draws.index(2 * KEPT);
@@ -56,6 +63,7 @@ pub(super) fn runs(reducer: &mut Reducer, scenario: &Scenario, limits: Limits, b
         if !reducer.may_run(&other) {
             continue;
         }
+
         let Some(run) = reducer.record(&other, limits) else { break };
         if run.size().events() < longest && keep(&mut found, reducer, other, run) {
             idle = 0;
@@ -64,9 +72,9 @@ pub(super) fn runs(reducer: &mut Reducer, scenario: &Scenario, limits: Limits, b
     found
 }
 
-/// Runs the same scenario with the liveness check after a 64th of the time, then a 32nd, and so on up to a half. If the cluster
-/// is already stuck by then, the run is much shorter.
-/// Returns `None` if it is not, if the run is short, or if the budget does not allow such runs.
+/// Runs the same scenario with the liveness check after a 64th of the time, then a 32nd, and so on up to a
+/// half. If the cluster is already stuck by then, the run is much shorter. Returns `None` if it is not, if
+/// the run is short, or if the budget does not allow such runs.
 pub(super) fn with_earlier_check(
     reducer: &mut Reducer,
     scenario: &Scenario,
@@ -76,16 +84,20 @@ pub(super) fn with_earlier_check(
     if run.is_endless() || run.size().events() < 1_000 {
         return None;
     }
+
     // A livelock needs its whole limit. Other runs need not last much longer than the original.
     let longest = scenario.events_max.map_or(2 * run.outcome.stats.events + 1_000, |_| u64::MAX);
     let limits = Limits { events_max: reducer.limits.events_max.min(longest) };
     let whole = plan::timed(scenario, &run.failed_run(violation));
+
     (1..=6).rev().find_map(|half| {
         let over = Span::from_nanos(whole.over.nanos() >> half);
         let mut plan = Plan { over, ..whole.clone() };
         plan.events.retain(|event| event.at < over);
         let other = plan.scenario();
-        reducer.may_run(&other).then_some(())?;
+        if !reducer.may_run(&other) {
+            return None;
+        }
         let run = reducer.record(&other, limits)?;
         reducer.found(&run.outcome).is_some().then_some((other, run))
     })
@@ -101,6 +113,7 @@ fn drawn(scenario: &Scenario, property: Property, draws: &mut RandomStream) -> S
     if !property.needs_live_end() {
         plan.header.end = plan::over();
     }
+
     let count = draws.between(1, u64::from(scenario.nodes));
     while u64::from(plan.header.nodes) > count {
         let gone = draws.below(u64::from(plan.header.nodes));
@@ -109,6 +122,7 @@ fn drawn(scenario: &Scenario, property: Property, draws: &mut RandomStream) -> S
     if draws.coin() {
         header::some(&mut plan.header, draws);
     }
+
     // Keep no steps, all of them, or a part.
     let quarters = draws.below(5);
     plan.events.retain(|_| draws.below(4) < quarters);

@@ -1,7 +1,8 @@
 //! Reproduces a failure of a test's state machine with one client that waits for each answer.
 //! The only fault that it tries is a restart from a snapshot.
 //!
-//! Most such failures depend only on the sequence of commands. Other passes must remove a call and its messages together.
+//! Most such failures depend only on the sequence of commands. Other passes must remove a call and its
+//! messages together.
 
 use super::plan::{self, Plan};
 use super::reducer::Reducer;
@@ -18,7 +19,8 @@ const SUSPECTS_MAX: usize = 8;
 struct CallLog {
     /// The commands that took effect, in the order of the log.
     executed: Vec<Operation>,
-    /// The calls that have neither taken effect nor returned an answer, by their record. The one that panics is among them.
+    /// The calls that have neither taken effect nor returned an answer, by their record. The one that panics
+    /// is among them.
     pending: BTreeMap<u64, Operation>,
     /// The record of each client's open call.
     open: BTreeMap<u64, u64>,
@@ -33,6 +35,7 @@ impl Observer<MessageFacts, Note> for CallLog {
 
     fn observe(&mut self, stamp: Stamp, record: &Record) {
         let Record::Noted { note, .. } = record else { return };
+
         match note {
             Note::Call(call) => {
                 let operation = match &call.action {
@@ -48,8 +51,8 @@ impl Observer<MessageFacts, Note> for CallLog {
                 self.submitted.extend(self.open.get(client).filter(is_command).map(|call| (*command, *call)));
             }
             Note::Apply { command, effect: Effect::Done, .. } => {
-                self.executed
-                    .extend(self.submitted.remove(command).and_then(|call| self.pending.remove(&call)));
+                let Some(call) = self.submitted.remove(command) else { return };
+                self.executed.extend(self.pending.remove(&call));
             }
             Note::Return(back) => {
                 if let Some(call) = self.open.remove(&back.client)
@@ -64,7 +67,8 @@ impl Observer<MessageFacts, Note> for CallLog {
 }
 
 impl CallLog {
-    /// Returns the sequences to try: the commands alone, and with each suspect. A query may have seen any of their states.
+    /// Returns the sequences to try: the commands alone, and with each suspect. A query may have seen any of
+    /// their states.
     fn sequences(&self) -> Vec<Vec<&Operation>> {
         let mut sequences = vec![self.executed.iter().collect()];
         for suspect in self.pending.values().rev().take(SUSPECTS_MAX) {

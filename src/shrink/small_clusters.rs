@@ -1,5 +1,5 @@
-//! Looks for small clusters that make no progress for the same reason. A short reproduction can hardly be reduced further, but
-//! two nodes with one term on disk may show the same failure with less.
+//! Looks for small clusters that make no progress for the same reason. A short reproduction can hardly be
+//! reduced further, but two nodes with one term on disk may show the same failure with less.
 
 use super::plan::Plan;
 use super::reducer::Reducer;
@@ -11,7 +11,7 @@ use sim_core::RandomStream;
 /// The most clusters. Those that are not shorter are not run.
 const TRIES: u64 = 5_000;
 
-/// Smaller reproductions are also tried with this many nodes, so that one can lag behind and another can be down.
+/// Smaller reproductions are also tried with this many nodes, so that one can lag while another is down.
 const NODES: u16 = 3;
 
 /// Returns the shortest plan among small clusters that fails in the same way and is shorter than this one.
@@ -43,12 +43,14 @@ fn size(plan: &Plan) -> u64 {
 fn drawn(plan: &Plan, draws: &mut RandomStream) -> Plan {
     let mut plan = plan.clone();
     plan.header.seed = Seed(draws.bits());
+
     while plan.header.nodes > 2 && draws.below(3) == 0 {
         let gone = draws.below(u64::from(plan.header.nodes));
         plan = nodes::without(&plan, u16::try_from(gone).expect("there are no more nodes"));
     }
     if plan.header.nodes < NODES && draws.below(4) == 0 {
-        (plan.header.nodes, plan.header.members) = (NODES, None);
+        plan.header.nodes = NODES;
+        plan.header.members = None;
     }
     if draws.below(3) == 0 {
         let smaller = members::smaller(&plan.header);
@@ -56,6 +58,7 @@ fn drawn(plan: &Plan, draws: &mut RandomStream) -> Plan {
             plan.header.members = Some(draws.pick(&smaller).clone());
         }
     }
+
     if draws.below(3) > 0 {
         // A snapshot covers committed entries, so most nodes must have it.
         let has_snapshots = draws.below(3) == 0;
@@ -64,11 +67,13 @@ fn drawn(plan: &Plan, draws: &mut RandomStream) -> Plan {
         plan.header.initial = (0..plan.header.nodes).map(held).collect();
         plan.header.initial.retain(|_, state| *state != InitialState::default());
     }
+
     if let End::Live(live) = &mut plan.header.end
         && draws.below(4) == 0
     {
         live.core = Core::Quorum(Quorum::default());
     }
+
     // Keep no events, or a part.
     let quarters = draws.below(8).saturating_sub(4);
     plan.events.retain(|_| draws.below(4) < quarters);

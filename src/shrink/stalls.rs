@@ -1,6 +1,6 @@
 //! Stalls of threads as events: writes out those that a run has drawn, and simplifies them.
 
-use super::plan::{Event, Plan, since_begin};
+use super::plan::{Plan, TimedStep, since_begin};
 use super::reducer::Reducer;
 use crate::record::{Frame, Stall};
 use crate::scenario::{Frames, StallThread, Step, Target};
@@ -8,17 +8,23 @@ use sim_core::{Span, Stamp};
 
 /// A stall that has happened.
 #[derive(Clone, Debug)]
-pub(super) struct Stalled {
+pub(super) struct RecordedStall {
     pub(super) stamp: Stamp,
     pub(super) node: u16,
     pub(super) stall: Stall,
 }
 
-/// Replaces the steps that ask for stalls by one step for each stall up to `last`, so that the run stays the same. Stalls that
-/// are in progress at `ending` end there.
-pub(super) fn write_out(events: &mut Vec<Event>, stalls: &[Stalled], last: u64, ending: Option<Stamp>) {
+/// Replaces the steps that ask for stalls by one step for each stall up to `last`, so that the run stays the
+/// same. Stalls that are in progress at `ending` end there.
+pub(super) fn write_out(
+    events: &mut Vec<TimedStep>,
+    stalls: &[RecordedStall],
+    last: u64,
+    ending: Option<Stamp>,
+) {
     events.retain(|event| !matches!(event.step, Step::Stall(_) | Step::StallRandomly(_)));
-    for Stalled { stamp, node, stall } in stalls.iter().filter(|one| one.stamp.number <= last) {
+
+    for RecordedStall { stamp, node, stall } in stalls.iter().filter(|one| one.stamp.number <= last) {
         let Stall { site, nth, span } = stall;
         let left = ending.map(|ending| ending.at.since(stamp.at).max(Span::from_nanos(1)));
         let step = Step::Stall(StallThread {
@@ -29,26 +35,28 @@ pub(super) fn write_out(events: &mut Vec<Event>, stalls: &[Stalled], last: u64, 
             nth: *nth,
             span: left.map_or(*span, |left| left.min(*span)),
         });
+
         // `nth` counts the visits of one instant, so the step comes after all that is earlier.
         let now = since_begin(stamp.at);
         let at = Span::from_nanos(now.nanos().saturating_sub(1));
-        events.insert(events.partition_point(|event| event.at < now), Event { at, step });
+        events.insert(events.partition_point(|event| event.at < now), TimedStep { at, step });
     }
 }
 
-/// Asks for each stall at the beginning, or else with the event before it. It then needs no pause of its own, and still happens
-/// if its thread comes a little earlier.
+/// Asks for each stall at the beginning, or else with the event before it. It then needs no pause of its own,
+/// and still happens if its thread comes a little earlier.
 pub(super) fn earlier(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = false;
     for index in 0..plan.events.len() {
-        let Some(Event { at, step: Step::Stall(_) }) = plan.events.get(index).cloned() else { continue };
+        let Some(TimedStep { at, step: Step::Stall(_) }) = plan.events.get(index).cloned() else { continue };
         let before = plan.events[..index].last().map_or(Span::ZERO, |event| event.at);
         for earlier in [Span::ZERO, before].into_iter().filter(|earlier| *earlier < at) {
             let mut candidate = plan.clone();
             candidate.events[index].at = earlier;
             candidate.events.sort_by_key(|event| event.at);
             if let Some(done) = reducer.fails(&candidate) {
-                (*plan, changed) = (done, true);
+                *plan = done;
+                changed = true;
                 break;
             }
         }
@@ -64,13 +72,14 @@ pub(super) fn simpler(stall: &StallThread) -> Vec<Step> {
     first.into_iter().chain(rounder).map(Step::Stall).collect()
 }
 
-/// Names the frames of stalls by their functions where that is exact enough, because a fix moves the lines: a stall at a line
-/// that has moved never happens. Then leaves out the outer frames that are not needed.
-pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan, stalls: &[Stalled]) {
+/// Names the frames of stalls by their functions where that is exact enough, because a fix moves the lines: a
+/// stall at a line that has moved never happens. Then leaves out the outer frames that are not needed.
+pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan, stalls: &[RecordedStall]) {
     let function = |name: &String| {
         let mut frames = stalls.iter().flat_map(|one| &one.stall.site.frames);
         frames.find(|frame| frame.to_string() == *name).map_or(name, |frame| &frame.function).clone()
     };
+
     for index in 0..plan.events.len() {
         let Some(Step::Stall(stall)) = plan.events.get(index).map(|event| event.step.clone()) else {
             continue;
@@ -79,6 +88,7 @@ pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan, stalls: &[St
         let functions: Vec<String> = lines.iter().map(function).collect();
         let names =
             [&functions, lines].into_iter().flat_map(|names| (1..=names.len()).map(|count| &names[..count]));
+
         for names in names.take_while(|names| *names != &lines[..]) {
             let mut candidate = plan.clone();
             candidate.events[index].step =
@@ -104,13 +114,14 @@ mod tests {
         let stalled = |number: u64, at: u64| {
             let frames = vec![Frame { function: "run".into(), file: "a.go".into(), line: 7 }];
             let site = Site { call: "Lock".into(), is_after: at > 0, frames };
-            Stalled {
+            RecordedStall {
                 stamp: stamp(number, at),
                 node: 2,
                 stall: Stall { site, nth: 3, span: Span::from_nanos(50) },
             }
         };
-        let event = |at: u64, step: &str| Event { at: Span::from_nanos(at), step: document(step).unwrap() };
+        let event =
+            |at: u64, step: &str| TimedStep { at: Span::from_nanos(at), step: document(step).unwrap() };
         let stall = |at: u64, side: &str, span: &str| {
             let fields =
                 format!(r#""nodes": 2, "{side}": "Lock", "at": "a.go:7", "nth": 3, "for": "{span}""#);

@@ -1,6 +1,6 @@
 //! Makes times short and round.
 
-use super::plan::{Event, Form, Plan};
+use super::plan::{Form, Plan, TimedStep};
 use super::reducer::Reducer;
 use crate::scenario::End;
 use sim_core::Span;
@@ -13,6 +13,7 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     if plan.form == Form::Written {
         return false;
     }
+
     let before = plan.events.clone();
     for most in [1, 2, 5, 10].map(Span::from_millis) {
         let all: Vec<Span> = pauses(plan).iter().map(|pause| *pause.min(&most)).collect();
@@ -20,6 +21,7 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
             break;
         }
     }
+
     let mut index = 0;
     while let Some(pause) = pauses(plan).get(index).copied() {
         for shorter in ROUND.map(Span::from_millis) {
@@ -27,6 +29,7 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
             if shorter >= pause && (is_round(pause) || shorter.nanos() / 10 > pause.nanos()) {
                 break;
             }
+
             let mut some = pauses(plan);
             if some.get(index) != Some(&pause) {
                 break;
@@ -38,6 +41,7 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         }
         index += 1;
     }
+
     let mut changed = plan.events != before;
     // Start the liveness check as soon as all steps are done. A livelock needs its time.
     while let (End::Live(_), None) = (&plan.header.end, plan.header.events_max) {
@@ -53,7 +57,8 @@ pub(super) fn shorter(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     changed
 }
 
-/// Removes or rounds each pause, with few attempts for each: first with all later events moved too, and then without them.
+/// Removes or rounds each pause, with few attempts for each: first with all later events moved too, and then
+/// without them.
 pub(super) fn rounded(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let mut changed = false;
     let mut index = 0;
@@ -92,7 +97,7 @@ fn is_round(pause: Span) -> bool {
 /// Returns the pause before each event.
 fn pauses(plan: &Plan) -> Vec<Span> {
     let mut now = 0;
-    let pause = |event: &Event| {
+    let pause = |event: &TimedStep| {
         let pause = event.at.nanos().saturating_sub(now);
         now = now.max(event.at.nanos());
         Span::from_nanos(pause)
@@ -106,7 +111,7 @@ fn accept(reducer: &mut Reducer, plan: &mut Plan, pauses: &[Span]) -> bool {
     let rest = Span::from_nanos(plan.over.nanos().saturating_sub(last.nanos()));
     let mut candidate = plan.clone();
     let mut now = Span::ZERO;
-    for (Event { at, .. }, pause) in candidate.events.iter_mut().zip(pauses) {
+    for (TimedStep { at, .. }, pause) in candidate.events.iter_mut().zip(pauses) {
         now = now.plus(*pause);
         *at = now;
     }
@@ -114,6 +119,7 @@ fn accept(reducer: &mut Reducer, plan: &mut Plan, pauses: &[Span]) -> bool {
     if candidate.events == plan.events {
         return false;
     }
+
     let Some(done) = reducer.fails(&candidate) else { return false };
     if done.events.len() > plan.events.len() {
         return false;

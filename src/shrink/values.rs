@@ -1,6 +1,6 @@
 //! Simplifies single steps.
 
-use super::plan::{Event, Plan};
+use super::plan::{Plan, TimedStep};
 use super::reducer::Reducer;
 use crate::scenario::{Crash, CrashAt, DeliverOne, MemberChanges, Propose, Step, Target};
 
@@ -12,6 +12,7 @@ pub(super) fn simpler(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         for step in simpler_than(&plan.events[index].step) {
             let mut candidate = plan.clone();
             candidate.events[index].step = step.clone();
+
             // The result must not have more events.
             if let Some(done) = reducer.fails(&candidate)
                 && done.events.len() <= plan.events.len()
@@ -34,6 +35,7 @@ pub(super) fn together(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         let (count, one) = at_once(&plan.events[index..]);
         let mut candidate = plan.clone();
         candidate.events.drain(index + 1..index + count.max(1));
+
         if let Some(one) = one.filter(|_| count > 1) {
             candidate.events[index].step = Step::Propose(one);
             if let Some(done) = reducer.fails(&candidate)
@@ -49,7 +51,7 @@ pub(super) fn together(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 }
 
 /// Counts the proposals to the same node at the beginning, and returns the step that merges them.
-fn at_once(events: &[Event]) -> (usize, Option<Propose>) {
+fn at_once(events: &[TimedStep]) -> (usize, Option<Propose>) {
     let steps = events.iter().map_while(|event| match &event.step {
         Step::Propose(propose) => Some(propose),
         _ => None,
@@ -72,6 +74,7 @@ pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan) {
             DeliverOne { nth: None, ..one.clone() },
             DeliverOne { term: None, ..one.clone() },
         ];
+
         for less in less.into_iter().filter(|less| *less != one) {
             let mut candidate = plan.clone();
             candidate.events[index].step = Step::DeliverOne(less);
@@ -89,10 +92,12 @@ pub(super) fn shorter_names(reducer: &mut Reducer, plan: &mut Plan) {
 /// Restores short names: deliveries are logged with full names even where the candidate had less.
 fn keep_short_names(done: &mut Plan, candidate: &Plan) {
     for (event, tried) in done.events.iter_mut().zip(&candidate.events) {
-        if let (Step::DeliverOne(one), Step::DeliverOne(less)) = (&mut event.step, &tried.step)
+        if let Step::DeliverOne(one) = &mut event.step
+            && let Step::DeliverOne(less) = &tried.step
             && (&one.from, &one.to, one.kind) == (&less.from, &less.to, less.kind)
         {
-            (one.term, one.nth) = (less.term, less.nth);
+            one.term = less.term;
+            one.nth = less.nth;
         }
     }
 }
@@ -112,6 +117,7 @@ fn simpler_than(step: &Step) -> Vec<Step> {
             ];
             less.into_iter().filter(|less| less != propose).map(Step::Propose).collect()
         }
+
         Step::Crash(crash) if crash.keep.is_some() || crash.torn.is_some() => {
             vec![Step::Crash(Crash::of(crash.nodes.clone()))]
         }

@@ -1,5 +1,6 @@
-//! Few faults, each aimed at messages of one kind and one term, and perhaps crashes at storage operations (after Winter et al.,
-//! "Randomized testing of Byzantine fault tolerant algorithms", OOPSLA 2023, which aims at rounds).
+//! Few faults, each aimed at messages of one kind and one term, and perhaps crashes at storage operations
+//! (after Winter et al., "Randomized testing of Byzantine fault tolerant algorithms", OOPSLA 2023, which aims
+//! at rounds).
 //!
 //! Nothing else goes wrong, so the effects come from these faults alone.
 
@@ -18,14 +19,19 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for(seed, "aimed");
     let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
     let nodes = scenario.nodes;
+
     let network = &mut scenario.network;
     network.latency = Latency::Uniform(MS(1), MS(*stream.pick(&[3, 5, 10])));
-    (network.loss, network.corrupt, network.duplicate) = (Ratio::ZERO, Ratio::ZERO, Ratio::ZERO);
+    network.loss = Ratio::ZERO;
+    network.corrupt = Ratio::ZERO;
+    network.duplicate = Ratio::ZERO;
     network.reorder = Ratio::ZERO;
+
     for _ in 0..stream.between(1, 5) {
         let pin = pin(&mut stream, &scenario);
         scenario.pins.push(Pin::Message(pin));
     }
+
     let mut timeline = Timeline::default();
     work::proposals(&mut timeline, &mut stream_for(seed, "proposals"), features, nodes, horizon);
     work::campaigns(&mut timeline, &mut stream_for(seed, "campaigns"), nodes, horizon);
@@ -38,6 +44,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     }
     swarm::changes(&mut timeline, seed, features, nodes, horizon);
     leads_again::draw(&mut timeline, &mut stream_for(seed, "staged"), &scenario, horizon);
+
     scenario.steps = timeline.steps(horizon);
     scenario
 }
@@ -56,15 +63,18 @@ fn pin(stream: &mut RandomStream, scenario: &Scenario) -> MessagePin {
         _ if nodes < 2 => (Target::All, Target::All),
         _ => (Target::node(from), Target::node((from + other) % nodes)),
     };
+
     let any = u8::try_from(stream.index(STANDARD_KINDS)).unwrap_or(0);
     let kind = if stream.below(4) > 0 { *stream.pick(&DECISIVE) } else { any };
     let kind = MessageKind::from_index(kind).expect("it is a place in the list of kinds");
+
     let (shortest, longest) = scenario.raft.election_timeout;
     let fate = match stream.below(3) {
         0 => Fate::Drop,
         1 => Fate::Latency(stream.span(MS(10), shortest)),
         _ => Fate::Latency(stream.span(shortest, longest.plus(longest))),
     };
+
     let term = Some(stream.between(1, 6));
     let nth = stream.coin().then(|| u32::try_from(stream.below(6)).unwrap_or(0));
     MessagePin { from, to, kind, term, nth, fate, with_entries: false }

@@ -12,8 +12,8 @@ pub const CANARY_RUNS: u64 = 500;
 /// A seed that campaigns are unlikely to use.
 const SEED: u64 = 0xca_0a_71;
 
-/// Returns the number of the run, from 1, in which a strategy finds the bug. Returns `None` if it does not, or if this build
-/// has no injected bugs ([`has_canary`]). The result is the same for every campaign.
+/// Returns the number of the run, from 1, in which a strategy finds the bug. Returns `None` if it does not,
+/// or if this build has no injected bugs ([`has_canary`]). The result is the same for every campaign.
 #[must_use]
 pub fn canary(strategy: Strategy) -> Option<u64> {
     if !has_canary() {

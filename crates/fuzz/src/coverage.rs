@@ -1,7 +1,7 @@
 //! Protocol coverage: the states that a cluster reached, as far as they differ for Raft.
 //!
-//! Owns the definition of a state. It ignores node numbers, the absolute values of terms and indexes, and everything except
-//! elections and logs. It only reads records, so measuring coverage does not change a run.
+//! Owns the definition of a state. It ignores node numbers, the absolute values of terms and indexes, and
+//! everything except elections and logs. It only reads records, so measuring coverage does not change a run.
 
 use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
@@ -19,8 +19,8 @@ const KINDS: u8 = 12;
 pub struct States {
     /// All states.
     pub reached: BTreeSet<u64>,
-    /// States in which something could go wrong: two nodes believe that they lead, a log conflicts with the leader's, or a
-    /// message of an old term is in flight.
+    /// States in which something could go wrong: two nodes believe that they lead, a log conflicts with the
+    /// leader's, or a message of an old term is in flight.
     pub dangerous: BTreeSet<u64>,
 }
 
@@ -76,10 +76,12 @@ impl Coverage {
         let terms = ranks(nodes.iter().map(|node| node.term));
         let ends = ranks(nodes.iter().map(|node| node.log.last_term()));
         let commit = nodes.iter().map(|node| node.commit).max().unwrap_or(0);
+
         let leads = |node: &&NodeState| node.up && node.leads();
         // Without a leader, compare logs with the one that would win an election.
         let leader = nodes.iter().filter(leads).max_by_key(|node| node.term);
         let best = nodes.iter().max_by_key(|node| (node.log.last_term(), node.log.last_index()));
+
         let mut dangerous = nodes.iter().filter(leads).count() > 1;
         let mut states: Vec<u64> = Vec::new();
         for node in nodes {
@@ -98,12 +100,16 @@ impl Coverage {
             states.push(parts.into_iter().fold(0, |all, part| all << 8 | part));
         }
         states.sort_unstable();
+
         let stale = self.in_flight.keys().take_while(|(term, _)| *term < newest);
         let stale = stale.fold(0u64, |all, (_, kind)| all | 1 << kind);
         dangerous |= stale > 0;
+
         let mut digest = Digest::new();
         digest.word(stale);
-        states.into_iter().for_each(|node| digest.word(node));
+        for node in states {
+            digest.word(node);
+        }
         self.states.reached.insert(digest.value());
         if dangerous {
             self.states.dangerous.insert(digest.value());
@@ -170,7 +176,9 @@ mod tests {
 
     fn of(history: &[(Stamp, Record)], nodes: u16) -> States {
         let mut coverage = Coverage::new(nodes);
-        history.iter().for_each(|(stamp, record)| coverage.observe(*stamp, record));
+        for (stamp, record) in history {
+            coverage.observe(*stamp, record);
+        }
         coverage.states()
     }
 

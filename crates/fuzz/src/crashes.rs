@@ -1,5 +1,6 @@
-//! Crashes in the middle of an operation with several writes: at one storage operation, or at each one in turn with each outcome
-//! that the disk allows (Pillai et al., "All file systems are not created equal", OSDI 2014).
+//! Crashes in the middle of an operation with several writes: at one storage operation, or at each one in
+//! turn with each outcome that the disk allows (Pillai et al., "All file systems are not created equal", OSDI
+//! 2014).
 
 use crate::swarm::work::{if_any, if_follows, if_led};
 use crate::swarm::{self, Features, MS};
@@ -57,14 +58,17 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         clients: false,
         ..Features::draw(seed).without_faults()
     };
+
     let mut scenario =
         Scenario { network: NetworkOptions::default(), ..swarm::cluster(seed, Some(nodes), features) };
     scenario.network.latency = Latency::Uniform(MS(1), MS(2));
     scenario.storage = StorageOptions::default();
     // Followers must vote although they have a leader.
-    (scenario.raft.check_quorum, scenario.raft.lease_reads, scenario.raft.snapshot_chunk) =
-        (false, false, 65_536);
+    scenario.raft.check_quorum = false;
+    scenario.raft.lease_reads = false;
+    scenario.raft.snapshot_chunk = 65_536;
     scenario.end = End::Live(Live { stable_for: Some(MS(1)), ..Live::default() });
+
     let mut steps = vec![campaign(0), sleep(20), write(stream, 0, "a"), sleep(20)];
     if stream.coin() {
         steps.extend([
@@ -73,6 +77,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
             sleep(20),
         ]);
     }
+
     let (victim, operation) = operation(stream, nodes, &mut steps);
     let when = *stream.pick(&[CrashPoint::Before, CrashPoint::Before, CrashPoint::Torn]);
     let keep = (when == CrashPoint::Before).then(|| positions(stream.below(16)));
@@ -84,6 +89,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         Step::Disarm(one(victim)),
         Step::Restart(one(victim)),
     ]);
+
     // What it writes after its recovery must fit what it has found.
     let bytes = (stream.below(4) == 0).then_some(LARGE);
     let after = if_led(vec![Step::Propose(Propose { bytes, ..Propose::to_leader("after") })]);
@@ -94,11 +100,12 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     scenario.steps(steps)
 }
 
-/// Adds the steps that prepare an operation. Returns the node that writes, and the steps that start the operation.
+/// Adds the steps that prepare an operation. Returns the node that writes, and the steps that start it.
 fn operation(stream: &mut RandomStream, nodes: u16, steps: &mut Vec<Step>) -> (u16, Vec<Step>) {
     let any = *stream.pick(&[0, 1]);
     let in_flight = InFlight::Drop;
     let isolate = |node| Step::Isolate(Isolate { nodes: Target::node(node), in_flight });
+
     match stream.weighted(&[2, 3, 3, 2, 2, 1]) {
         // It installs a snapshot.
         0 => {
@@ -133,7 +140,9 @@ fn operation(stream: &mut RandomStream, nodes: u16, steps: &mut Vec<Step>) -> (u
                 when: CrashPoint::Torn,
                 keep: None,
             }));
-            steps.extend([if_all_up(nodes, Step::Snapshot(one(any)))].into_iter().filter(|_| stream.coin()));
+            if stream.coin() {
+                steps.push(if_all_up(nodes, Step::Snapshot(one(any))));
+            }
             steps.extend([write(stream, 0, "c"), sleep(10)]);
             (any, vec![Step::Restart(one(any)), write(stream, 0, "d")])
         }
@@ -152,7 +161,8 @@ fn positions(bits: u64) -> Vec<u8> {
     (1..=64).filter(|position| bits >> (position - 1) & 1 == 1).collect()
 }
 
-/// Returns what may survive of `count` operations, besides nothing: every subset, or of many every prefix and all but each one.
+/// Returns what may survive of `count` operations, besides nothing: every subset, or of many every prefix and
+/// all but each one.
 fn survivors(count: u32) -> Vec<u64> {
     if count <= SUBSETS_UP_TO {
         return (1..1 << count).collect();
@@ -162,29 +172,31 @@ fn survivors(count: u32) -> Vec<u64> {
     (1..=count).map(prefix).chain((0..count - 1).map(|lost| prefix(count) ^ 1 << lost)).collect()
 }
 
-/// Moves the last `crash_at` of a scenario to each storage operation in turn, until the node reaches none. Calls `fails` with the
-/// scenario for each outcome, and returns the first for which that is so. It also returns the number of operations that the crash
-/// undid, or `None` if there was no crash.
+/// Moves the last `crash_at` of a scenario to each storage operation in turn, until the node reaches none.
+/// Calls `fails` with the scenario for each outcome, and returns the first for which that is so. It also
+/// returns the number of operations that the crash undid, or `None` if there was no crash.
 fn sweep_with(
     scenario: &Scenario,
     mut fails: impl FnMut(&Scenario) -> (bool, Option<u32>),
 ) -> Option<Scenario> {
-    let place = scenario.steps.iter().rposition(|step| matches!(step, Step::CrashAt(_)))?;
+    let index = scenario.steps.iter().rposition(|step| matches!(step, Step::CrashAt(_)))?;
     let mut varied = scenario.clone();
     let mut attempt = |coming, when, keep: Option<u64>| {
-        if let Step::CrashAt(crash) = &mut varied.steps[place] {
-            (crash.operation, crash.when, crash.keep) =
-                (OperationRef::Coming(coming), when, keep.map(positions));
+        if let Step::CrashAt(crash) = &mut varied.steps[index] {
+            crash.operation = OperationRef::Coming(coming);
+            crash.when = when;
+            crash.keep = keep.map(positions);
         }
         let (has_failed, undone) = fails(&varied);
         if has_failed { Err(Box::new(varied.clone())) } else { Ok(undone) }
     };
+
     let mut all = || {
         for coming in 1..=OPERATIONS_MAX {
             let Some(undone) = attempt(coming, CrashPoint::Before, Some(0))? else { break };
-            survivors(undone)
-                .into_iter()
-                .try_for_each(|kept| attempt(coming, CrashPoint::Before, Some(kept)).map(drop))?;
+            for kept in survivors(undone) {
+                attempt(coming, CrashPoint::Before, Some(kept))?;
+            }
             attempt(coming, CrashPoint::Torn, None)?;
         }
         Ok(())
@@ -192,7 +204,7 @@ fn sweep_with(
     all().err().map(|failing: Box<Scenario>| *failing)
 }
 
-/// Returns the first variant of a scenario that fails, if any, among those with its last crash at another point.
+/// Returns the first failing variant of a scenario, if any, among those with its last crash at another point.
 pub(super) fn sweep(scenario: &Scenario, seed: u64) -> Option<Scenario> {
     sweep_with(scenario, |varied| {
         // The run itself reports a node that is not available.

@@ -1,8 +1,9 @@
 //! Draws scenarios that are dense with faults, for a costly node. Knows only what the node declares.
 //!
-//! Such a run costs a hundred times as much as one of a state machine, so it has more faults, and a short liveness check. Its
-//! bugs need a goroutine that stalls, or a call that is late, for as long as an election takes. All times are multiples of the
-//! shortest election timeout. As in `swarm`, each run leaves out a random part of the faults.
+//! Such a run costs a hundred times as much as one of a state machine, so it has more faults, and a short
+//! liveness check. Its bugs need a goroutine that stalls, or a call that is late, for as long as an election
+//! takes. All times are multiples of the shortest election timeout. As in `swarm`, each run leaves out a
+//! random part of the faults.
 
 use crate::swarm::work::{self, if_any, if_follows, if_led};
 use crate::swarm::{faults, members};
@@ -82,6 +83,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration) -> Scenari
         scenario.raft.heartbeat = Span::from_nanos(heartbeat);
         scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
     }
+
     let mut drawing = Drawing { stream, scenario, timeline: Timeline::default() };
     let horizon = drawing.between(1_500, 3_500);
     drawing.options(node);
@@ -93,6 +95,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration) -> Scenari
         drawing.commands(horizon);
     }
     drawing.happenings(node, horizon);
+
     // A node may retry less and less often while the faults last.
     let within = Some(horizon.times(2).plus(drawing.percent(6_000)));
     let end = End::Live(Live { within, stable_for: Some(drawing.percent(100)), ..Live::default() });
@@ -125,17 +128,18 @@ impl Drawing {
         if node.abilities().makes_calls && call_timeout != scenario.raft.election_timeout.0 {
             scenario.program.call_timeout = Some(call_timeout);
         }
+
         for setting in node.settings() {
             if setting.values.len() > 1 && stream.below(5) < 2 {
-                scenario
-                    .program
-                    .settings
-                    .insert(setting.name.clone(), stream.pick(&setting.values[1..]).clone());
+                let value = stream.pick(&setting.values[1..]);
+                scenario.program.settings.insert(setting.name.clone(), value.clone());
             }
         }
+
         let raft = &mut scenario.raft;
-        (raft.pre_vote, raft.check_quorum, raft.noop_on_election) =
-            (stream.below(4) == 0, stream.coin(), stream.coin());
+        raft.pre_vote = stream.below(4) == 0;
+        raft.check_quorum = stream.coin();
+        raft.noop_on_election = stream.coin();
         raft.entries_per_append = *stream.pick(&[2, 64]);
         raft.snapshot_after = *stream.pick(&[None, Some(2), Some(2), Some(8)]);
         raft.snapshot_keep = *stream.pick(&[0, 1, 3, 10]) * u64::from(raft.snapshot_after.is_some());
@@ -147,6 +151,7 @@ impl Drawing {
         let slow = self.percent(350);
         let write = self.one_of(&[1, 3, 8]);
         let slow_write = self.percent(250);
+
         let Self { stream, scenario, .. } = self;
         let mut mostly =
             |usual: Span, slow: Span, shares: &[u32]| match Ratio::from_percent(*stream.pick(shares)) {
@@ -157,14 +162,16 @@ impl Drawing {
             };
         let latency = mostly(usual, slow, &[0, 1, 4, 15]);
         scenario.storage.write = mostly(write, slow_write, &[0, 1, 3]);
+
         scenario.storage.crash = *stream.pick(&[Keep::Lose, Keep::Prefix]);
         if node.abilities().storage == Storage::OwnFiles {
-            (scenario.storage.crash, scenario.storage.torn) =
-                (*stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any]), stream.coin());
+            scenario.storage.crash = *stream.pick(&[Keep::Lose, Keep::Prefix, Keep::Any]);
+            scenario.storage.torn = stream.coin();
         } else if node.has_course_faults() {
             scenario.storage =
                 StorageOptions { write: Latency::Constant(Span::from_micros(1)), ..Default::default() };
         }
+
         let loss = Ratio::from_percent(*stream.pick(&[0, 0, 2, 10]));
         scenario.network = NetworkOptions { latency, loss, ..NetworkOptions::default() };
     }
@@ -185,10 +192,12 @@ impl Drawing {
         if self.stream.below(3) == 0 {
             let mut workload = work::workload(&mut self.stream, &self.scenario);
             let timeout = self.between(50, 300);
-            (workload.timeout, workload.give_up, workload.operations) =
-                (timeout, timeout.times(4), 3 * workload.operations);
+            workload.timeout = timeout;
+            workload.give_up = timeout.times(4);
+            workload.operations *= 3;
             self.scenario.workload = Some(workload);
         }
+
         let gap = *self.stream.pick(&[20, 60, 150, 400]);
         let mut at = self.percent(100);
         for number in 1.. {
@@ -196,6 +205,7 @@ impl Drawing {
             if at >= horizon {
                 break;
             }
+
             let others = Target::List(vec![Target::Followers, Target::Candidates, Target::Crashed]);
             let leaders = Target::AllBut(Box::new(others));
             let propose = Propose { to: leaders.clone(), ..Propose::to_leader(format!("x{number}")) };
@@ -209,13 +219,11 @@ impl Drawing {
             Happening::Heal => *self.stream.pick(&[4, 8, 16]),
             _ => *self.stream.pick(&[0, 0, 1, 2, 8]),
         });
-        if HAPPENINGS
-            .iter()
-            .zip(weights)
-            .any(|((happening, _), weight)| *happening == Happening::Change && weight > 0)
-        {
+        let mut weighted = HAPPENINGS.iter().zip(weights);
+        if weighted.any(|((happening, _), weight)| *happening == Happening::Change && weight > 0) {
             self.scenario.members = members::initial(&mut self.stream, self.scenario.nodes);
         }
+
         let gap = *self.stream.pick(&[80, 200, 600]);
         let mut at = self.percent(200);
         loop {
@@ -235,9 +243,11 @@ impl Drawing {
         let nodes = |nodes| Nodes { nodes };
         let victim = if hits_leader { Target::Leader } else { one.clone() };
         let aimed = |step| if hits_leader { if_led(vec![step]) } else { step };
+
         let in_flight = *self.stream.pick(&[InFlight::Drop, InFlight::Keep]);
         let longest = *self.stream.pick(&[5, 300]);
         let mut later = at.plus(self.between(1, longest));
+
         let (step, undo) = match happening {
             Happening::Partition => {
                 let group =
@@ -292,8 +302,15 @@ impl Drawing {
                 None,
             ),
         };
-        step.into_iter().for_each(|step| self.timeline.at(at, step));
-        undo.into_iter().filter(|_| later < horizon).for_each(|undo| self.timeline.at(later, undo));
+
+        if let Some(step) = step {
+            self.timeline.at(at, step);
+        }
+        if let Some(undo) = undo
+            && later < horizon
+        {
+            self.timeline.at(later, undo);
+        }
     }
 }
 

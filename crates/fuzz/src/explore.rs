@@ -7,7 +7,7 @@ use seaworthy_scenario::Scenario;
 /// The states of a search in the portfolio, and with `--strategy explore`. Seven cost about as much as a run.
 const STATES: [u32; 2] = [25, 400];
 
-/// In the portfolio, one in this many runs of `crashes` tries every crash point. That costs as much as 30 runs.
+/// In the portfolio, one in this many runs of `crashes` tries every crash point, at the cost of 30 runs.
 const SWEEP_RARITY: u64 = 20;
 
 /// Draws a short run with few messages in flight, so that a small budget covers several events.
@@ -17,8 +17,9 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     scenario
 }
 
-/// Finishes a drawn scenario that has its node and its injected bug. If the seed belongs to [`Strategy::Explore`] or
-/// [`Strategy::Crashes`], searches around its run, and returns the scenario of a failing branch if there is one.
+/// Finishes a drawn scenario that has its node and its injected bug. If the seed belongs to
+/// [`Strategy::Explore`] or [`Strategy::Crashes`], searches around its run, and returns the scenario of a
+/// failing branch if there is one.
 ///
 /// The portfolio does not search around other nodes: most of them must be rebuilt for every event.
 #[must_use]

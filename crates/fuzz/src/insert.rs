@@ -3,8 +3,8 @@
 use seaworthy_scenario::Step;
 use sim_core::RandomStream;
 
-/// Inserts each group of steps at a random place, in their order. The places are those at which time has just passed: other steps
-/// may rely on the one before them.
+/// Inserts each group of steps at a random place, in their order. The places are those at which time has just
+/// passed: other steps may rely on the one before them.
 pub(crate) fn insert(stream: &mut RandomStream, steps: &mut Vec<Step>, groups: Vec<Vec<Step>>) {
     let passes_time = |place: &usize| matches!(steps[place - 1], Step::Sleep(_) | Step::Provoke(_));
     let mut places: Vec<usize> = (1..=steps.len()).filter(passes_time).collect();

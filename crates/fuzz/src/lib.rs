@@ -10,15 +10,15 @@
 //! for index in 0..20 {
 //!     let seed = run_seed(1, index);
 //!     let scenario = draw(seed);
-//!     let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().expect("the scenario names no injected bug");
+//!     let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().expect("no bug is named");
 //!     assert!(outcome.verdict.as_expected(), "seed {seed:#x}: {:?}", outcome.violation());
 //!     tally.add(&outcome, true);
 //! }
 //! println!("{}", tally.text());
 //! ```
 //!
-//! [`draw`] mixes all strategies, and [`draw_by`] uses one [`Strategy`]. [`Tally`] counts what the runs have covered.
-//! A [`Scope`] narrows what is drawn.
+//! [`draw`] mixes all strategies, and [`draw_by`] uses one [`Strategy`]. [`Tally`] counts what the runs have
+//! covered. A [`Scope`] narrows what is drawn.
 
 mod aimed;
 mod canary;

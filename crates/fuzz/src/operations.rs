@@ -1,4 +1,5 @@
-//! What operators do to a cluster, between chains of faults or among random ones: one kind of operation in each run, or a drill.
+//! What operators do to a cluster, between chains of faults or among random ones: one kind of operation in
+//! each run, or a drill.
 
 use crate::insert::insert;
 use crate::swarm::faults::crash_at;
@@ -17,7 +18,7 @@ type Groups = Vec<Vec<Step>>;
 
 /// What an operator does in one run.
 #[derive(Clone, Copy)]
-enum Kind {
+enum Procedure {
     Drill,
     OtherOptions,
     Replacement,
@@ -30,7 +31,7 @@ enum Kind {
     EntriesLost,
 }
 
-impl Kind {
+impl Procedure {
     const WEIGHTS: [(Self, u32); 10] = [
         (Self::Drill, 12),
         (Self::OtherOptions, 4),
@@ -56,42 +57,44 @@ impl Kind {
 /// Draws the scenario of a seed.
 pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let stream = &mut stream_for(seed, "operations");
-    let (kind, _) = Kind::WEIGHTS[stream.weighted(&Kind::WEIGHTS.map(|(_, weight)| weight))];
+    let (kind, _) = Procedure::WEIGHTS[stream.weighted(&Procedure::WEIGHTS.map(|(_, weight)| weight))];
     let mut scenario = if kind.fits_random_faults() && stream.below(3) == 0 {
         swarm::draw(seed, nodes)
     } else {
         reactive::draw(seed, nodes)
     };
+
     let node = random_node(stream, scenario.nodes);
     let nodes = scenario.nodes;
     let groups = match kind {
-        Kind::Drill => return with_drill(stream, scenario),
-        Kind::OtherOptions => other_options(stream, &mut scenario),
-        Kind::Replacement => replacement(stream, node, nodes),
-        Kind::NewCluster => new_cluster(stream, node, nodes),
-        Kind::Backup => vec![vec![Step::Backup(one(node))], stopped(node, Step::Restore(one(node)))],
-        Kind::LostFile => {
+        Procedure::Drill => return with_drill(stream, scenario),
+        Procedure::OtherOptions => other_options(stream, &mut scenario),
+        Procedure::Replacement => replacement(stream, node, nodes),
+        Procedure::NewCluster => new_cluster(stream, node, nodes),
+        Procedure::Backup => vec![vec![Step::Backup(one(node))], stopped(node, Step::Restore(one(node)))],
+        Procedure::LostFile => {
             let file = *stream.pick(&[File::Log, File::Tail, File::Snapshot]);
             vec![stopped(node, Step::LoseFile(LoseFile { nodes: Target::node(node), file }))]
         }
-        Kind::HandOver => hand_over(stream, &mut scenario),
-        Kind::FailedRead => {
+        Procedure::HandOver => hand_over(stream, &mut scenario),
+        Procedure::FailedRead => {
             let fail = Step::FailRead(FailRead { nodes: Target::node(node), after: stream.below(3) });
             vec![stopped(node, fail), vec![Step::Restart(one(node))]]
         }
-        Kind::Redirect => {
+        Procedure::Redirect => {
             let to = Target::node(node);
             let reaches = Target::node(other_node(stream, node, nodes));
             vec![vec![Step::Redirect(Redirect { from: Target::All, to, reaches })], vec![Step::Heal]]
         }
-        Kind::EntriesLost => entries_lost(stream, node, nodes),
+        Procedure::EntriesLost => entries_lost(stream, node, nodes),
     };
+
     insert(stream, &mut scenario.steps, groups);
     scenario
 }
 
-/// Lets the nodes begin with the previous version and change to the current one, one after the other. Some runs go the other
-/// way, stop halfway, or return.
+/// Lets the nodes begin with the previous version and change to the current one, one after the other. Some
+/// runs go the other way, stop halfway, or return.
 pub(crate) fn add_upgrade(seed: u64, scenario: &mut Scenario) {
     let stream = &mut stream_for(seed, "upgrade");
     let restart =
@@ -99,12 +102,14 @@ pub(crate) fn add_upgrade(seed: u64, scenario: &mut Scenario) {
     let old = Version::Previous;
     let new = Version::Current;
     let (first, second) = if stream.below(4) == 0 { (new, old) } else { (old, new) };
+
     let mut order: Vec<u16> = (0..scenario.nodes).collect();
     stream.shuffle(&mut order);
     if stream.below(3) == 0 {
         order.truncate(1 + stream.index(order.len()));
     }
     let back = if stream.below(4) == 0 { &order[..] } else { &[] };
+
     let turns = order.iter().map(|node| (*node, second)).chain(back.iter().map(|node| (*node, first)));
     let groups =
         turns.map(|(node, version)| vec![restart(Target::node(node), version), pause(stream, 60)]).collect();
@@ -138,6 +143,7 @@ fn with_drill(stream: &mut RandomStream, mut scenario: Scenario) -> Scenario {
     if let End::Live(live) = &mut scenario.end {
         *live = Live { core: Core::All, drills: vec![drill], ..live.clone() };
     }
+
     scenario.raft.transfer_on_shutdown |= matches!(drill, Drill::RollingUpgrade | Drill::StuckFollower);
     match drill {
         Drill::Overload => {
@@ -168,11 +174,13 @@ fn other_options(stream: &mut RandomStream, scenario: &mut Scenario) -> Groups {
     change.in_flight_messages = (stream.below(3) == 0).then(|| *stream.pick(&[1, 256]));
     change.apply_window = (stream.below(4) == 0).then_some(2);
     change.uncommitted_bytes = (stream.below(4) == 0).then(|| stream.between(1, 200));
+
     let mut order: Vec<u16> = (0..scenario.nodes).collect();
     stream.shuffle(&mut order);
     order.truncate(1 + stream.index(order.len()));
     let back = stream.coin().then(|| (order[0], RaftChange::default()));
     let turns = order.into_iter().map(|node| (node, change.clone())).chain(back);
+
     let restart = |(node, raft)| {
         let restart = RestartWith { nodes: Target::node(node), raft: Some(Box::new(raft)), version: None };
         vec![Step::RestartWith(restart), write("options", node), pause(stream, 40)]
@@ -200,6 +208,7 @@ fn new_cluster(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
         groups.push(vec![Step::Backup(one(node))]);
         steps.extend([Step::Crash(Crash::of(Target::node(node))), Step::Restore(one(node))]);
     }
+
     let all = Nodes { nodes: Target::All };
     steps.extend([
         Step::Heal,
@@ -208,6 +217,7 @@ fn new_cluster(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
         Step::Sleep(Sleep::For(MS(1))),
     ]);
     steps.push(swarm::work::if_follows(Target::node(node), vec![Step::Campaign(Target::node(node))]));
+
     for other in (0..nodes).filter(|other| *other != node) {
         let add = Change::of_leader(MemberChanges(vec![MemberChange::AddVoter(Target::node(other))]));
         steps.extend([
@@ -217,6 +227,7 @@ fn new_cluster(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
             if_led(vec![Step::Change(add)]),
         ]);
     }
+
     groups.push(steps);
     groups
 }

@@ -7,7 +7,8 @@ use seaworthy_scenario::{
 };
 use sim_core::{ClockChange, CrashKeeps, Fault, Latency, ProcessId, Ratio, Span};
 
-/// Returns the step that injects `fault`, or `None` if no step does exactly that. All faults in plans have a step.
+/// Returns the step that injects `fault`, or `None` if no step does exactly that. All faults in plans have a
+/// step.
 #[must_use]
 pub fn step_of(fault: &Fault) -> Option<Step> {
     let node = |process: &ProcessId| Target::node(process.0);
@@ -20,6 +21,7 @@ pub fn step_of(fault: &Fault) -> Option<Step> {
         to: to.as_ref().map(node),
         kind: kind(of),
     };
+
     Some(match fault {
         Fault::Cut { from, to, in_flight } => Step::Cut(Cut { ends: ends(from, to), in_flight: *in_flight }),
         Fault::Restore { from, to } => Step::Join(Links { ends: ends(from, to) }),

@@ -16,7 +16,7 @@ pub enum Strategy {
     /// Each seed picks one of the other strategies, some more often than others.
     #[default]
     Portfolio,
-    /// Every kind of fault, with a random part of them switched off (Groce et al., "Swarm testing", ISSTA 2012).
+    /// Every kind of fault, with a random part switched off (Groce et al., "Swarm testing", ISSTA 2012).
     Swarm,
     /// Links with priorities, a few of which change during the run.
     Priority,
@@ -28,13 +28,14 @@ pub enum Strategy {
     Splice,
     /// Chains of faults that react to the state of the protocol.
     Reactive,
-    /// Every order of the next few events at a dangerous moment. [`explored`](crate::explored) does that search.
+    /// Every order of the next few events at a dangerous moment. [`explored`](crate::explored) tries them.
     Explore,
     /// Old clusters, large commands and snapshots, and limited bandwidths.
     Sizes,
     /// What operators do: other options, replaced nodes, backups and more.
     Operations,
-    /// A crash within an operation with several writes. [`explored`](crate::explored) tries every point and outcome.
+    /// A crash within an operation with several writes. [`explored`](crate::explored) tries every point and
+    /// outcome.
     Crashes,
 }
 
@@ -54,8 +55,9 @@ impl Strategy {
         Self::Crashes,
     ];
 
-    /// The shares of the strategies in the portfolio, in percent. `reactive` finds the bugs that need several steps in order.
-    /// Only `swarm` has all faults of disks, and each of the others is the fastest for some bugs.
+    /// The shares of the strategies in the portfolio, in percent. `reactive` finds the bugs that need several
+    /// steps in order. Only `swarm` has all faults of disks, and each of the others is the fastest for some
+    /// bugs.
     pub const SHARES: [(Self, u32); 10] = [
         (Self::Swarm, 20),
         (Self::Priority, 3),
@@ -150,8 +152,9 @@ pub(crate) fn draw_sized(strategy: Strategy, seed: u64, nodes: Option<u16>) -> S
     scenario
 }
 
-/// Draws the scenario of a seed for a node, without what that node cannot do. For a costly node, the portfolio has scenarios of
-/// its own. For a node with a previous version, three of four scenarios have a rolling upgrade or downgrade.
+/// Draws the scenario of a seed for a node, without what that node cannot do. For a costly node, the
+/// portfolio has scenarios of its own. For a node with a previous version, three of four scenarios have a
+/// rolling upgrade or downgrade.
 #[must_use]
 pub fn draw_for(strategy: Strategy, seed: u64, node: &Declaration) -> Scenario {
     draw_sized_for(strategy, seed, None, node)
@@ -244,7 +247,8 @@ mod tests {
     fn every_operation_and_empty_values_are_drawn() {
         let texts = |strategy| (0..400).map(|seed| draw_by(strategy, seed).to_text()).collect::<String>();
         let operations = texts(Strategy::Operations);
-        let words = "restart_with hand_over replace force_new_cluster redirect fail_read lose_file backup restore with_entries";
+        let words = "restart_with hand_over replace force_new_cluster redirect fail_read lose_file \
+                     backup restore with_entries";
         for word in words.split(' ') {
             assert!(operations.contains(&format!("\"{word}\":")), "{word}");
         }

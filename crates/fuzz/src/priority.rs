@@ -1,9 +1,11 @@
-//! Priorities for causal chains: each directed link is a chain, and a few links change their priority during the run (after
-//! Ozkan et al., "Randomized testing of distributed systems with probabilistic guarantees", OOPSLA 2018).
+//! Priorities for causal chains: each directed link is a chain, and a few links change their priority during
+//! the run (after Ozkan et al., "Randomized testing of distributed systems with probabilistic guarantees",
+//! OOPSLA 2018).
 //!
-//! There is no scheduler, so a priority is a class of latency. Each class is twice as slow as the one before, so messages on a
-//! fast link arrive before those on a slow one. Each of the d - 1 change points moves one link, or all links from or to a node,
-//! to another class. This is enough for bugs that need d messages in a certain order.
+//! There is no scheduler, so a priority is a class of latency. Each class is twice as slow as the one before,
+//! so messages on a fast link arrive before those on a slow one. Each of the d - 1 change points moves one
+//! link, or all links from or to a node, to another class. This is enough for bugs that need d messages in a
+//! certain order.
 
 use crate::swarm::{self, Features, MS, faults, interventions, work};
 use crate::timeline::Timeline;
@@ -19,9 +21,12 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut stream = stream_for(seed, "priority");
     let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
     let nodes = scenario.nodes;
+
     // Only the classes may reorder messages.
-    (scenario.network.loss, scenario.network.corrupt) = (Ratio::ZERO, Ratio::ZERO);
+    scenario.network.loss = Ratio::ZERO;
+    scenario.network.corrupt = Ratio::ZERO;
     scenario.network.reorder = Ratio::ZERO;
+
     // The slowest class is between barely noticeable and longer than an election timeout.
     let slowest = stream.between(3, 8);
     for from in 0..nodes {
@@ -31,6 +36,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
             scenario.network.links.push(LinkRule { latency, ..rule });
         }
     }
+
     let mut timeline = Timeline::default();
     let depth = *stream.pick(&[2, 3, 5]);
     for _ in 1..depth {
@@ -46,6 +52,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         };
         timeline.at(at, Step::SetLink(LinkRule { latency, ..LinkRule::new(from, to) }));
     }
+
     work::proposals(&mut timeline, &mut stream_for(seed, "proposals"), features, nodes, horizon);
     work::campaigns(&mut timeline, &mut stream_for(seed, "campaigns"), nodes, horizon);
     let mut timers = stream_for(seed, "timers");
@@ -60,6 +67,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         interventions::reads(&mut timeline, &mut stream_for(seed, "reads"), nodes, horizon);
     }
     swarm::changes(&mut timeline, seed, features, nodes, horizon);
+
     scenario.steps = timeline.steps(horizon);
     scenario
 }

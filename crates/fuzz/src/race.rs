@@ -17,11 +17,13 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     features.snapshots |= stream.coin();
     let mut scenario = swarm::cluster(seed, nodes, features);
     let horizon = swarm::horizon(&mut stream, &scenario, (200, 1_000));
+
     let percent = |stream: &mut RandomStream, least, most| {
         Ratio::from_percent(u32::try_from(stream.between(least, most)).unwrap_or(0))
     };
     scenario.network.latency = Latency::Uniform(MS(1), MS(*stream.pick(&[5, 20, 60, 150])));
-    (scenario.network.loss, scenario.network.corrupt) = (Ratio::ZERO, Ratio::ZERO);
+    scenario.network.loss = Ratio::ZERO;
+    scenario.network.corrupt = Ratio::ZERO;
     scenario.network.reorder = percent(&mut stream, 10, 70);
     scenario.network.reorder_by = MS(stream.between(20, 400));
     scenario.network.fifo = false;
@@ -29,6 +31,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     if stream.below(3) == 0 {
         scenario.storage.write = Latency::Uniform(Span::ZERO, MS(stream.between(5, 60)));
     }
+
     let mut timeline = Timeline::default();
     rivals(&mut timeline, &mut stream_for(seed, "rivals"), &scenario);
     work::campaigns(&mut timeline, &mut stream_for(seed, "campaigns"), scenario.nodes, horizon);
@@ -40,6 +43,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         interventions::applies(&mut timeline, &mut stream_for(seed, "applies"), scenario.nodes, horizon);
     }
     swarm::changes(&mut timeline, seed, features, scenario.nodes, horizon);
+
     scenario.steps = timeline.steps(horizon);
     scenario
 }

@@ -16,17 +16,22 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let drawn = Features::draw(seed).without_faults();
     let features = Features { uneven: false, members: stream.coin(), clients: stream.below(3) == 0, ..drawn };
     let mut scenario = swarm::cluster(seed, nodes, features);
+
     // Fast links let more happen within a lease or a timeout. Drills are harder on slow ones.
     let has_drill = matches!(&scenario.end, End::Live(live) if !live.drills.is_empty());
     let latency = Latency::Uniform(MS(1), MS(if has_drill { 10 } else { *stream.pick(&[1, 2, 5]) }));
     let duplicate = if stream.below(4) == 0 { scenario.network.duplicate } else { Ratio::ZERO };
     scenario.network = NetworkOptions { latency, duplicate, ..NetworkOptions::default() };
+
     if let Some(workload) = &mut scenario.workload {
-        (workload.start, workload.timeout) = (Span::ZERO, MS(stream.between(20, 80)));
+        workload.start = Span::ZERO;
+        workload.timeout = MS(stream.between(20, 80));
         workload.think.1 = MS(*stream.pick(&[10, 40, 100]));
     }
+
     if !features.mixed && stream.below(5) == 0 {
-        (scenario.raft.check_quorum, scenario.raft.lease_reads) = (true, true);
+        scenario.raft.check_quorum = true;
+        scenario.raft.lease_reads = true;
     }
     if scenario.raft.lease_reads {
         scenario.raft.clock_drift_max = Ratio::from_percent(*stream.pick(&[1, 10, 30]));
@@ -34,6 +39,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         let late = || ClockOptions { offset: Some(Span::from_secs(86_400)), ..ClockOptions::default() };
         scenario.clocks = (0..scenario.nodes).map(|node| (NodeKey(node), late())).collect();
     }
+
     let on = part(&mut stream, Trigger::ALL, &[Trigger::TwoLeaders, Trigger::OldMessage]);
     let with = part(&mut stream, Reaction::ALL, &[Reaction::Deliver]);
     // Options that matter only together with a trigger or an action.
@@ -44,9 +50,11 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         scenario.raft.snapshot_chunk = scenario.raft.snapshot_chunk.min(*stream.pick(&[65_536, 16]));
         if stream.coin() {
             // Followers then compact their logs while a snapshot may still be on its way.
-            (scenario.raft.snapshot_after, scenario.raft.snapshot_keep) = (Some(stream.between(1, 2)), 0);
+            scenario.raft.snapshot_after = Some(stream.between(1, 2));
+            scenario.raft.snapshot_keep = 0;
         }
     }
+
     for later in (0..stream.between(2, 4)).rev() {
         // Some liveness checks begin in the middle of a chain.
         let stop_after = (later == 0 && stream.coin()).then(|| stream.span(MS(5), MS(400)));
@@ -58,6 +66,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
             stop_after,
         }));
     }
+
     if stream.below(3) == 0 {
         // The cluster must also recover from its disks alone.
         scenario.steps.push(Step::Crash(Crash::of(Target::All)));

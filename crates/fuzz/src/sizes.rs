@@ -1,6 +1,7 @@
 //! Old clusters and large data: a scenario of another strategy, with some of its sizes near a power of two.
 //!
-//! High terms and indexes cost nothing, so most runs have them. Long logs and large values cost time, so few do.
+//! High terms and indexes cost nothing, so most runs have them. Long logs and large values cost time, so few
+//! do.
 
 use crate::insert::insert;
 use crate::swarm::MS;
@@ -23,10 +24,14 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let is_reactive = stream.below(3) > 0;
     let mut scenario = if is_reactive { reactive::draw(seed, nodes) } else { swarm::draw(seed, nodes) };
     scenario.storage.capacity = None;
-    scenario.storage.nodes.values_mut().for_each(|disk| disk.capacity = None);
+    for disk in scenario.storage.nodes.values_mut() {
+        disk.capacity = None;
+    }
+
     if stream.below(4) > 0 {
         scenario.past = Some(past(stream, &mut scenario));
     }
+
     let mut entries = scenario.past.as_ref().map_or(0, |past| past.entries);
     if scenario.past.is_none() || stream.below(4) == 0 {
         for number in 1..=stream.between(1, 2) {
@@ -44,15 +49,18 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     if is_reactive && stream.below(16) == 0 {
         entries += long_session(stream, &mut scenario);
     }
+
     if stream.below(5) == 0 {
         scenario.network.bandwidth = bandwidth(stream);
     }
     if stream.below(5) == 0 {
         scenario.storage.bandwidth = bandwidth(stream);
     }
+
     if let (End::Live(live), 0) = (&mut scenario.end, stream.below(8)) {
         *live = Live { core: Core::All, drills: vec![Drill::Idle], ..live.clone() };
     }
+
     fit_options(stream, &mut scenario, entries.into());
     slow_node(stream, &mut scenario);
     if let (Some(workload), 0) = (&mut scenario.workload, stream.below(6)) {
@@ -87,9 +95,11 @@ fn past(stream: &mut RandomStream, scenario: &mut Scenario) -> Past {
         scenario.raft.sessions_max = size(stream, &[(2, 4), (6, 4), (8, 6), (10, 1)]).max(1);
         past.sessions = scenario.raft.sessions_max - u32::from(stream.below(3) == 0);
     }
+
     let [term, index] = [(); 2].map(|()| *stream.pick(&BITS));
     past.term = if stream.coin() { near(stream, term, 2) } else { stream.between(1, 9) };
     past.index = near(stream, index, 8).max(past.commands() + u64::from(past.entries));
+
     let voters =
         scenario.members.as_ref().map_or_else(|| scenario.nodes.into(), |members| members.voters.len());
     for _ in 0..(voters - 1) / 2 {
@@ -105,7 +115,9 @@ fn past(stream: &mut RandomStream, scenario: &mut Scenario) -> Past {
         ];
         let node = NodeKey(random_node(stream, scenario.nodes));
         let lacks = *stream.pick(&lacks);
-        past.behind.extend((lacks > 0).then_some((node, lacks)));
+        if lacks > 0 {
+            past.behind.insert(node, lacks);
+        }
     }
     past
 }
@@ -127,12 +139,15 @@ fn commands(stream: &mut RandomStream, number: u64) -> Propose {
 /// Lets one client make hundreds of calls, so that its numbers and its values grow. Returns how many.
 fn long_session(stream: &mut RandomStream, scenario: &mut Scenario) -> u32 {
     let Some(workload) = &mut scenario.workload else { return 0 };
-    (workload.clients, workload.keys, workload.operations, workload.think) = (1, 1, 400, (MS(0), MS(1)));
+    workload.clients = 1;
+    workload.keys = 1;
+    workload.operations = 400;
+    workload.think = (MS(0), MS(1));
     scenario.steps.extend([Step::Heal, Step::Sleep(Sleep::For(MS(stream.between(2_000, 6_000))))]);
     workload.operations
 }
 
-/// Sometimes limits the bandwidth of the links to one node, or of its disk, so that it falls behind the others.
+/// Sometimes limits the bandwidth of the links to one node, or of its disk, so that it falls behind.
 fn slow_node(stream: &mut RandomStream, scenario: &mut Scenario) {
     let node = random_node(stream, scenario.nodes);
     if scenario.nodes > 1 && stream.below(10) == 0 {
@@ -152,10 +167,12 @@ fn bandwidth(stream: &mut RandomStream) -> Bandwidth {
 fn fit_options(stream: &mut RandomStream, scenario: &mut Scenario, entries: u64) {
     let state = scenario.past.as_ref().map_or(0, |past| u64::from(past.bytes) + 8 * u64::from(past.sessions));
     let Scenario { raft, node_options, .. } = scenario;
+
     if entries > PARTS_MAX {
         raft.entries_per_append =
             (*stream.pick(&[64, 256, 10_000])).max(u32::try_from(entries / PARTS_MAX).unwrap_or(1));
-        (raft.bytes_per_append, raft.in_flight_bytes) = (raft.bytes_per_append.and(Some(4_096)), None);
+        raft.bytes_per_append = raft.bytes_per_append.and(Some(4_096));
+        raft.in_flight_bytes = None;
         raft.unapplied_entries = raft.unapplied_entries.map(|max| max + entries / 4);
         raft.apply_window = raft.apply_window.and(Some(64));
     }
@@ -163,6 +180,7 @@ fn fit_options(stream: &mut RandomStream, scenario: &mut Scenario, entries: u64)
         let least = u32::try_from(state / PARTS_MAX).unwrap_or(u32::MAX);
         raft.snapshot_chunk = (*stream.pick(&[256, 4_096, 65_536, 1 << 20])).max(least);
     }
+
     if entries > PARTS_MAX || state > 500 {
         raft.snapshot_after = raft.snapshot_after.map(|after| after.max(3 + entries / PARTS_MAX));
         node_options.clear();

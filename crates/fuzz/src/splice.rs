@@ -1,8 +1,9 @@
-//! Combines two scenarios: removes, repeats and moves steps, appends the end of one scenario to the beginning of the other, and
-//! changes an option.
+//! Combines two scenarios: removes, repeats and moves steps, appends the end of one scenario to the beginning
+//! of the other, and changes an option.
 //!
-//! This changes the scenario, not the random draws behind it, so the remaining steps keep their meaning. Steps that damage
-//! disks or break Raft's fault model are removed, because only their own strategy knows which of them may be combined.
+//! This changes the scenario, not the random draws behind it, so the remaining steps keep their meaning.
+//! Steps that damage disks or break Raft's fault model are removed, because only their own strategy knows
+//! which of them may be combined.
 
 use crate::portfolio::{Strategy, draw_sized};
 use crate::swarm::MS;
@@ -38,6 +39,7 @@ fn combine(seed: u64, stream: &mut RandomStream, mut scenario: Scenario, mut oth
         core::mem::swap(&mut scenario, &mut other);
     }
     scenario.seed = seaworthy_scenario::Seed(seed);
+
     let mut steps = core::mem::take(&mut scenario.steps);
     let mut tail = other.steps;
     if stream.below(4) > 0 {
@@ -45,15 +47,18 @@ fn combine(seed: u64, stream: &mut RandomStream, mut scenario: Scenario, mut oth
         let begin = stream.index(tail.len() + 1);
         steps.append(&mut tail.split_off(begin));
     }
+
     // Limit the pins: a scenario may be the result of many combinations.
     if stream.below(3) == 0 && scenario.pins.len() < PINS_MAX {
         scenario.pins.append(&mut other.pins);
     }
+
     let fits = |step: &Step| fits(step, &scenario);
     steps.retain(fits);
     let mut steps = varied(stream, steps, scenario.nodes);
     // Leave time for the effects of the last step.
     steps.push(Step::Sleep(Sleep::For(stream.span(MS(50), MS(500)))));
+
     scenario.steps = steps;
     switch(stream, &mut scenario);
     scenario
@@ -79,12 +84,14 @@ fn varied(stream: &mut RandomStream, steps: Vec<Step>, nodes: u16) -> Vec<Step> 
     let doubled = stream.below(10);
     let moved = stream.below(15);
     let shifted = stream.below(30);
+
     let mut varied = Vec::new();
     let mut happens = |hundredths: u64| stream.below(100) < hundredths;
     let mut draws = Vec::new();
     for _ in &steps {
         draws.push([happens(dropped), happens(doubled), happens(moved), happens(shifted)]);
     }
+
     for (mut step, [is_dropped, is_doubled, is_moved, is_shifted]) in steps.into_iter().zip(draws) {
         if is_dropped {
             continue;
@@ -113,10 +120,14 @@ fn swap(step: &mut Step, one: u16, other: u16) {
         && let Predicate::Count(_) = condition.that
     {
         // Swap the condition and its steps together.
-        condition.then.iter_mut().for_each(|step| swap(step, one, other));
+        for step in &mut condition.then {
+            swap(step, one, other);
+        }
     }
     if can_move(step) {
-        step.targets_mut().into_iter().for_each(|target| swap_in(target, one, other));
+        for target in step.targets_mut() {
+            swap_in(target, one, other);
+        }
     }
 }
 
@@ -124,7 +135,11 @@ fn swap_in(target: &mut Target, one: u16, other: u16) {
     match target {
         Target::Node(number) if *number == one => *number = other,
         Target::Node(number) if *number == other => *number = one,
-        Target::List(items) => items.iter_mut().for_each(|item| swap_in(item, one, other)),
+        Target::List(items) => {
+            for item in items {
+                swap_in(item, one, other);
+            }
+        }
         Target::AllBut(inner) => swap_in(inner, one, other),
         _ => {}
     }
@@ -161,6 +176,7 @@ const fn can_move(step: &Step) -> bool {
 fn switch(stream: &mut RandomStream, scenario: &mut Scenario) {
     let raft = &mut scenario.raft;
     let own_quorums = scenario.node_options.values().any(|change| change.check_quorum.is_some());
+
     match stream.below(12) {
         0 => raft.noop_on_election = !raft.noop_on_election,
         1 => raft.pre_vote = !raft.pre_vote,

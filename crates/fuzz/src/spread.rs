@@ -5,10 +5,11 @@ use crate::{duration, stream_for};
 use seaworthy_scenario::{RaftOptions, Scenario, Sleep, Step};
 use sim_core::Span;
 
-/// Inserts steps in their order, at random times of the scenario's steps. They should take no time themselves.
+/// Inserts steps in order, at random times of the scenario's steps. They should take no time themselves.
 ///
-/// Sleeps are split, so the scenario's steps keep their times. A `provoke` cannot be split: its share comes just before it.
-/// Calls that do not wait then queue at their clients, and run during its faults. The liveness check waits for the rest.
+/// Sleeps are split, so the scenario's steps keep their times. A `provoke` cannot be split: its share comes
+/// just before it. Calls that do not wait then queue at their clients, and run during its faults. The
+/// liveness check waits for the rest.
 pub fn spread(scenario: &mut Scenario, seed: u64, steps: Vec<Step>) {
     let drawn = core::mem::take(&mut scenario.steps);
     let total: u64 = drawn.iter().map(|step| nanos_of(step, &scenario.raft)).sum();

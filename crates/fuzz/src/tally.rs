@@ -51,8 +51,8 @@ pub struct Tally {
     /// Runs that skipped a drill.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub skipped_drill: u64,
-    /// How often each property was checked before any waiver, by name. For linearizability: the number of operations. For
-    /// convergence: the number of runs.
+    /// How often each property was checked before any waiver, by name. For linearizability: the number of
+    /// operations. For convergence: the number of runs.
     pub judged: BTreeMap<String, u64>,
     /// The waivers, and what else went wrong although the runs passed.
     #[serde(default, skip_serializing_if = "Warnings::is_empty")]
@@ -92,7 +92,9 @@ fn add_to(sums: &mut BTreeMap<String, u64>, name: &str, count: u64, is_first: bo
     } else if count > 0 {
         match sums.get_mut(name) {
             Some(sum) => *sum += count,
-            None => drop(sums.insert(name.to_string(), count)),
+            None => {
+                sums.insert(name.to_string(), count);
+            }
         }
     }
 }
@@ -124,6 +126,7 @@ impl Tally {
         let happened = &outcome.happened;
         let one = u64::from;
         let is_first = self.runs == 0;
+
         self.runs += 1;
         self.events += outcome.stats.events;
         self.committed += one(happened.committed > 0);
@@ -145,6 +148,7 @@ impl Tally {
         self.excused += one(outcome.excused.is_some());
         self.skipped_drill += one(!outcome.skipped_drills.is_empty());
         self.situations.add(&happened.situations);
+
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
         self.warnings.add(outcome);
         let lives = is_live && outcome.excused.is_none() && !outcome.is_waived(Property::Convergence);
@@ -155,6 +159,7 @@ impl Tally {
         {
             add_to(&mut self.judged, property.name(), count, is_first);
         }
+
         let mut digest = Digest::new();
         digest.pair(self.digest, outcome.digest);
         self.digest = digest.value();
@@ -184,11 +189,13 @@ impl Tally {
             situations,
             digest,
         } = next;
+
         self.warnings.merge(warnings);
         if self.recognition.is_none() {
             self.recognition.clone_from(recognition);
         }
         self.situations.add(situations);
+
         for (sum, next) in [
             (&mut self.runs, runs),
             (&mut self.events, events),
@@ -213,6 +220,7 @@ impl Tally {
                 *sum = sum.saturating_add(*count);
             }
         }
+
         let mut both = Digest::new();
         both.pair(self.digest, *digest);
         self.digest = both.value();
@@ -252,7 +260,8 @@ impl Tally {
         unchecked.find(|(properties, _)| properties.contains(&property)).map(|(_, why)| why.as_str())
     }
 
-    /// Returns the properties that had nothing to check in any run, and were neither waived nor left out for a program.
+    /// Returns the properties that had nothing to check in any run, and were neither waived nor left out for
+    /// a program.
     pub fn never_checked(&self) -> impl Iterator<Item = Property> {
         let is_unchecked = |property: &Property| self.judged.get(property.name()) == Some(&0);
         Property::ALL.iter().copied().filter(is_unchecked).filter(|property| {
@@ -288,6 +297,7 @@ impl Tally {
             let permille = count.saturating_mul(1_000).checked_div(self.runs).unwrap_or(0);
             format!("{count} ({}.{}%)", permille / 10, permille % 10)
         };
+
         let others = [
             ("client operations", format!("{} called, {} answered", self.client_calls, self.client_answers)),
             ("skipped the liveness check", share(self.excused)),
@@ -295,25 +305,27 @@ impl Tally {
         ];
         let rows = self.actions().into_iter().map(|(name, runs)| (name, share(runs))).chain(others);
         let mut lines: Vec<String> = rows.map(|(name, value)| format!("  {name:<32}{value}")).collect();
-        lines.extend(
-            self.recognition
-                .as_ref()
-                .map(|_| format!("  {:<32}{}", "stalled a goroutine", share(self.stalled))),
-        );
+        if self.recognition.is_some() {
+            lines.push(format!("  {:<32}{}", "stalled a goroutine", share(self.stalled)));
+        }
+
         lines.push("  disk faults".to_string());
         let faults = DISK_FAULTS.iter().filter_map(|name| self.disk_faults.get_key_value(*name));
         lines.extend(faults.map(|(name, count)| format!("    {name:<30}{}", share(*count))));
+
         lines.push("  checks".to_string());
         let checked = Property::ALL.iter().filter(|property| self.why_unchecked(**property).is_none());
         let judged = checked.filter_map(|property| self.judged.get_key_value(property.name()));
         lines.extend(judged.map(|(name, count)| format!("    {name:<30}{count}")));
-        lines.extend(
-            (!self.warnings.waived.is_empty()).then(|| "  waived in runs, and then broken".to_string()),
-        );
+
+        if !self.warnings.waived.is_empty() {
+            lines.push("  waived in runs, and then broken".to_string());
+        }
         for (property, runs) in &self.warnings.waived {
             let broken = self.warnings.broken.get(property).unwrap_or(&0);
             lines.push(format!("    {:<30}{runs}, {broken}", property.name()));
         }
+
         lines.extend(self.estimate().iter().flat_map(what_is_left));
         lines.push(format!("  {:<32}{:016x}", "digest of all runs", self.digest));
         lines.join("\n")
@@ -358,8 +370,8 @@ mod tests {
         assert_eq!(there, whole, "and the sums do not");
     }
 
-    /// Crashes a node twice while it writes a command, once to the log and once next to it. Returns in how many of twenty runs
-    /// data was lost, and in how many the command was.
+    /// Crashes a node twice while it writes a command, once to the log and once next to it. Returns in how
+    /// many of twenty runs data was lost, and in how many the command was.
     fn lost(keep: &str) -> (u64, u64) {
         let text = format!(
             r#"{{ "name": "lost", "nodes": 1, "storage": {{ "crash": "{keep}", "write": {{ "constant": "50ms" }} }},
@@ -387,7 +399,9 @@ mod tests {
     /// Returns the text for one run in which only this happened, as lines.
     fn rows(happened: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
         let mut outcome = Run::new(&draw(1)).seed(1).limits(LIMITS).run().unwrap();
-        (outcome.happened, outcome.excused, outcome.voided) = (happened, None, Vec::new());
+        outcome.happened = happened;
+        outcome.excused = None;
+        outcome.voided = Vec::new();
         outcome.stats.unsynced_lost = 0;
         change(&mut outcome);
         let mut tally = Tally::default();
@@ -403,6 +417,7 @@ mod tests {
             let moved: Vec<&String> = rows.iter().filter(|row| !quiet.contains(row)).collect();
             assert_eq!(moved, [row]);
         };
+
         let none = RunStats::default;
         moved(RunStats { committed: 7, ..none() }, "committed something 1 (100.0%)");
         moved(RunStats { elections: 2, ..none() }, "held several elections 1 (100.0%)");
@@ -411,6 +426,7 @@ mod tests {
         moved(RunStats { operation_crashes: 2, ..none() }, "crashed at a storage operation 1 (100.0%)");
         moved(RunStats { answers: 2, ..none() }, "client operations 0 called, 2 answered");
         moved(RunStats { operations_judged: 2, ..none() }, "linearizability 2");
+
         for (sort, name) in DISK_FAULTS.into_iter().enumerate() {
             let mut happened = none();
             happened.disk_faults[sort] = 3;
@@ -421,6 +437,7 @@ mod tests {
             happened.judged[position] = 3;
             moved(happened, &format!("{} 3", property.name()));
         }
+
         assert_eq!(rows(RunStats { elections: 1, ..none() }, |_| ()), quiet);
         let lost = rows(none(), |outcome| outcome.stats.unsynced_lost = 2);
         let moved: Vec<&String> = lost.iter().filter(|row| !quiet.contains(row)).collect();

@@ -18,7 +18,8 @@ impl Timeline {
     /// Returns the steps in order, with sleeps between them and up to `horizon`.
     #[must_use]
     pub fn steps(mut self, horizon: Span) -> Vec<Step> {
-        // The sort is stable: steps with equal times stay in the order in which they were added. It moves each step only once.
+        // The sort is stable: steps with equal times stay in the order in which they were added. It moves
+        // each step only once.
         self.steps.sort_by_cached_key(|(at, _)| *at);
         let mut steps = Vec::with_capacity(2 * self.steps.len() + 1);
         let mut now = Span::ZERO;

@@ -1,4 +1,5 @@
-//! What went wrong in runs that passed: waivers, what was broken after them, nodes that never started again, and notes.
+//! What went wrong in runs that passed: waivers, what was broken after them, nodes that never started again,
+//! and notes.
 //!
 //! Owns the sums and the sentences for one run and for many. No sum depends on the order of the runs.
 
@@ -110,12 +111,14 @@ impl Warnings {
                 lost.index
             ));
         }
+
         // With `check_only`, the first broken rule is the cause of the loss.
         let names_rule = outcome.lost_entry.is_none()
             || outcome.causes.iter().any(|(cause, _)| *cause == Cause::CheckOnly);
         if let Some(first) = outcome.tolerated.first().filter(|_| names_rule) {
             lines.push(format!("warning: {} was broken, {excuse}: {}", first.property, first.headline()));
         }
+
         for (_, because) in &outcome.causes {
             // A property can be violated before it is waived.
             let is_violated =
@@ -123,8 +126,11 @@ impl Warnings {
             let waived =
                 outcome.voided.iter().filter(|(property, why)| why == because && !is_violated(property));
             let names = some_names(waived.map(|(property, _)| *property));
-            lines.extend((!names.is_empty()).then(|| format!("waived, because {because}: {names}")));
+            if !names.is_empty() {
+                lines.push(format!("waived, because {because}: {names}"));
+            }
         }
+
         if outcome.tolerated.len() > usize::from(names_rule) {
             lines.push(format!(
                 "broken after that: {}",
@@ -181,11 +187,13 @@ impl Warnings {
             node_stayed_down,
             notes,
         } = next;
+
         add_runs(&mut self.with_waiver, *with_waiver);
         add_runs(&mut self.with_breach, *with_breach);
         add_runs(&mut self.lost_entry, *lost_entry);
         add_runs(&mut self.lost_write, *lost_write);
         add_runs(&mut self.node_stayed_down, *node_stayed_down);
+
         add_counts(&mut self.causes, causes.clone());
         add_counts(&mut self.waived, waived.clone());
         add_counts(&mut self.broken, broken.clone());
@@ -198,7 +206,8 @@ impl Warnings {
         self.lost_write.or(self.lost_entry).or(self.with_breach)
     }
 
-    /// Returns whether something went wrong, and not only a property was waived. Then even a quiet report has the warnings.
+    /// Returns whether something went wrong, and not only a property was waived. Then even a quiet report has
+    /// the warnings.
     #[must_use]
     pub fn is_urgent(&self) -> bool {
         self.worst().or(self.node_stayed_down).is_some()
@@ -246,6 +255,7 @@ impl Warnings {
             let excuse = excuse(self.causes.keys().copied());
             lines.push(format!("warning: {what}, {excuse} ({}, such as seed {seed}{rest})", in_runs(runs)));
         }
+
         if let Some(Runs { runs, .. }) = self.with_waiver {
             let mut causes = Vec::from_iter(&self.causes);
             if causes.len() > NAMED_MAX {
@@ -262,12 +272,14 @@ impl Warnings {
                 some_names(self.broken.keys().copied())
             ));
         }
+
         if let Some(Runs { runs, seed }) = self.node_stayed_down {
             lines.push(format!(
                 "a node with a damaged disk never started again in {}, such as seed {seed}",
                 in_runs(runs)
             ));
         }
+
         let mut notes = Vec::from_iter(&self.notes);
         notes.sort_by_key(|(_, runs)| Reverse(**runs));
         let notes: Vec<String> =

@@ -51,7 +51,9 @@ impl<M> Action<M> {
     pub fn perform(self, host: &mut impl Host<M>) {
         match self {
             Self::Send(to, message) => host.send(to, message),
-            Self::Persist(write) => _ = host.persist(&write),
+            Self::Persist(write) => {
+                host.persist(&write);
+            }
             Self::SetMetadata(bytes) => host.set_metadata(bytes.as_slice()),
             Self::SetTimer(timer, range) => host.set_timer(timer, range),
             Self::RearmTimer(timer) => host.rearm_timer(timer),
@@ -73,8 +75,9 @@ impl<M> Action<M> {
 
 /// A [`Host`] that only records its calls.
 ///
-/// Use it to test a node alone, or in code that cannot borrow the real host, such as async tasks: keep one from the start of the
-/// node, and [perform](Action::perform) its list after each event. Both hosts then give writes the same ids.
+/// Use it to test a node alone, or in code that cannot borrow the real host, such as async tasks: keep one
+/// from the start of the node, and [perform](Action::perform) its list after each event. Both hosts then give
+/// writes the same ids.
 #[derive(Clone, Debug)]
 pub struct Actions<M> {
     /// The time that [`Host::now`] returns.

@@ -1,4 +1,5 @@
-//! What an implementation says about itself: its name, its features and conventions, and how it differs from the Raft paper.
+//! What an implementation says about itself: its name, its features and conventions, and how it differs from
+//! the Raft paper.
 
 use crate::{Abilities, BUILTIN, Program, Recognition, Setting, TimeoutRange, Transition};
 #[cfg(doc)]
@@ -9,9 +10,13 @@ use seaworthy_checker::violation::Property;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 
-/// Defines an enum with one row per variant: documentation, name in Rust, name in files, and a phrase for messages.
+/// Defines an enum with one row per variant: documentation, name in Rust, name in files, and a phrase for
+/// messages.
 macro_rules! table {
-    ($(#[$doc:meta])+ $type:ident $noun:literal { $($(#[$row:meta])+ $variant:ident $name:literal $phrase:literal;)+ }) => {
+    (
+        $(#[$doc:meta])+
+        $type:ident $noun:literal { $($(#[$row:meta])+ $variant:ident $name:literal $phrase:literal;)+ }
+    ) => {
         $(#[$doc])+
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[non_exhaustive]
@@ -47,7 +52,8 @@ macro_rules! table {
                 Self::ALL.iter().copied().find(|one| one.name() == name).ok_or_else(|| {
                     let names = [$($name),+];
                     let hint = did_you_mean(name, names);
-                    format!("there is no {} `{}`: expected one of {}{hint}", $noun, escaped(name), names.join(", "))
+                    let all = names.join(", ");
+                    format!("there is no {} `{}`: expected one of {all}{hint}", $noun, escaped(name))
                 })
             }
         }
@@ -57,9 +63,10 @@ macro_rules! table {
 table! {
     /// Something that a node can do besides elections and log replication.
     ///
-    /// `run` skips a scenario that needs a feature which the node lacks, and `fuzz` draws scenarios without it.
+    /// `run` skips a scenario that needs a feature the node lacks, and `fuzz` draws scenarios without it.
     Feature "feature" {
-        /// Follows [`Options::noop_on_election`]. A node without a choice declares [`Difference::AlwaysNoop`] or nothing.
+        /// Follows [`Options::noop_on_election`]. A node without a choice declares [`Difference::AlwaysNoop`]
+        /// or nothing.
         OptionalNoop "optional_noop" "an empty entry after an election";
         /// Follows [`Options::pre_vote`].
         PreVote "pre_vote" "PreVote";
@@ -83,7 +90,8 @@ table! {
         LeaseReads "lease_reads" "lease reads";
         /// Ends its lease when its clock goes back. Reads are then checked after such a jump too.
         ClockGoesBack "clock_goes_back" "leases that end when the clock goes back";
-        /// Handles an [`Event::Change`] that adds or removes one voter, and can start outside the configuration.
+        /// Handles an [`Event::Change`] that adds or removes one voter, and can start outside the
+        /// configuration.
         ConfigurationChanges "configuration_changes" "configuration changes";
         /// Handles changes of several voters, through a joint configuration that the leader leaves by itself.
         JointConsensus "joint_consensus" "joint consensus";
@@ -93,7 +101,8 @@ table! {
         Learners "learners" "learners";
         /// Keeps leading after its own removal if [`Options::step_down_on_removal`] is off.
         LeadAfterRemoval "lead_after_removal" "a leader that stays after its removal";
-        /// Handles [`Event::SnapshotTaken`] and [`Event::Compact`], and sends snapshots to followers that need them.
+        /// Handles [`Event::SnapshotTaken`] and [`Event::Compact`], and sends snapshots to followers that
+        /// need them.
         Snapshots "snapshots" "snapshots";
         /// Handles [`Event::SendSnapshot`].
         SendSnapshot "send_snapshot" "sending a snapshot on request";
@@ -117,17 +126,18 @@ table! {
         CatchUpKeep "catch_up_keep" "a limit on the entries kept for a follower that catches up";
         /// Follows [`Options::unapplied_entries_max`].
         UnappliedEntries "unapplied_entries" "back pressure from the state machine";
-        /// Repeats data only for a reason, and keeps the in-flight limits that it declares. Every run checks that.
+        /// Repeats data only for a reason, and keeps its declared in-flight limits. Every run checks that.
         FlowControl "flow_control" "checked flow control";
-        /// Passes the drills that check service, so `fuzz` may draw them. Drills in a scenario file run on every node.
+        /// Passes the drills that check service, so `fuzz` may draw them. Drills in a scenario file run on
+        /// every node.
         Drills "drills" "drills in random scenarios";
-        /// Handles [`Event::HandOver`], and refuses a transfer to a node that is silent or stuck. Without it, the host chooses
-        /// the successor by the acknowledgements that the node has received.
+        /// Handles [`Event::HandOver`], and refuses a transfer to a node that is silent or stuck. Without it,
+        /// the host chooses the successor by the acknowledgements that the node has received.
         HandOver "hand_over" "choosing its own successor";
         /// Sends the log again to a follower that comes back with a wiped or an older disk.
         Refill "refill" "refilling a follower that has lost its data";
-        /// Survives old clusters, large commands and the operations of the manual, so `fuzz` may draw them. Such
-        /// steps in a scenario file run on every node.
+        /// Survives old clusters, large commands and the operations of the manual, so `fuzz` may draw them.
+        /// Such steps in a scenario file run on every node.
         Operations "operations" "sizes and operations in random scenarios";
         /// Implements [`Node::set_term`](crate::Node::set_term).
         SetTerm "set_term" "a way to change the term in a message";
@@ -135,10 +145,10 @@ table! {
 }
 
 table! {
-    /// A way in which a correct node may differ from the built-in one. The checks respect it, and `run` skips scenarios that
-    /// cannot hold with it.
+    /// A way in which a correct node may differ from the built-in one. The checks respect it, and `run` skips
+    /// scenarios that cannot hold with it.
     Difference "difference" {
-        /// A configuration takes effect when its entry is applied, as in etcd, instead of when it is appended.
+        /// A configuration takes effect when its entry is applied, as in etcd, not when it is appended.
         ConfigurationOnApply "configuration_on_apply" "uses a configuration only once it is applied";
         /// A new leader always appends an empty entry.
         AlwaysNoop "always_noop" "always appends an entry after an election";
@@ -146,11 +156,12 @@ table! {
         LateSends "late_sends" "sends queued messages late";
         /// The node panics on purpose when it notices that a disk has lost durable data.
         PanicsAfterDataLoss "panics_after_data_loss" "panics after a disk has lost durable data";
-        /// A leader takes over and passes on a commit index that it has heard from the leader of an earlier term.
+        /// A leader takes over and passes on a commit index received from the leader of an earlier term.
         InheritedCommitIndex "inherited_commit_index" "takes over the commit index of an earlier leader";
         /// A new leader refuses proposals and changes until a quorum has answered it.
         SlowStart "slow_start" "refuses proposals right after its election";
-        /// A follower refuses votes for an election timeout after a message from its leader, even without CheckQuorum.
+        /// A follower refuses votes for an election timeout after a message from its leader, even without
+        /// CheckQuorum.
         StickyLeader "sticky_leader" "refuses votes while it has a leader";
         /// A leader that has lost its quorum refuses proposals, and stays leader even with CheckQuorum.
         PausesWithoutQuorum "pauses_without_quorum" "pauses instead of stepping down without a quorum";
@@ -166,23 +177,25 @@ table! {
 }
 
 table! {
-    /// A way in which a node works, and to which the host adapts. Checks, scenarios and reports stay the same.
+    /// A way of working to which the host adapts. Checks, scenarios and reports stay the same.
     Convention "convention" {
-        /// [`Host::persist`] acts as if it blocked: the host holds the node's later actions and all its events until the write
-        /// is durable. The node gets no [`Event::Durable`].
+        /// [`Host::persist`] acts as if it blocked: the host holds the node's later actions and all its
+        /// events until the write is durable. The node gets no [`Event::Durable`].
         BlockingStorage "blocking_storage" "blocking storage";
-        /// The node counts [`Event::Tick`]s as [`Start::ticks`] says. The host runs the election and heartbeat timers, and turns
-        /// them and [`Event::Campaign`] into ticks.
+        /// The node counts [`Event::Tick`]s as [`Start::ticks`] says. The host runs the election and
+        /// heartbeat timers, and turns them and [`Event::Campaign`] into ticks.
         Ticks "ticks" "ticks";
         /// Ids start at 1 in all that the node gets and does. Its node 1 is node 0 in scenarios and reports.
         IdsFromOne "ids_from_one" "ids from 1";
-        /// The node's log begins with an entry of term 0 that holds the founding configuration. The host supplies it at every
-        /// start, until it is compacted. The node's index 2 is index 1 in scenarios and reports.
+        /// The node's log begins with an entry of term 0 that holds the founding configuration. The host
+        /// supplies it at every start, until it is compacted. The node's index 2 is index 1 in scenarios and
+        /// reports.
         FoundingEntry "founding_entry" "a founding entry";
-        /// Messages arrive in order and at most once, as over TCP. A loss breaks the connection: see [`Event::Reconnected`].
+        /// Messages arrive in order and at most once, as over TCP. A loss breaks the connection: see
+        /// [`Event::Reconnected`].
         OrderedTransport "ordered_transport" "an ordered transport";
-        /// The node need not answer a proposal or a change. It counts as accepted once the node, as the leader, has it in its
-        /// log. [`Host::refuse_proposal`] refuses a proposal later.
+        /// The node need not answer a proposal or a change. It counts as accepted once the node, as the
+        /// leader, has it in its log. [`Host::refuse_proposal`] refuses a proposal later.
         LateAnswers "late_answers" "late answers";
     }
 }
@@ -210,7 +223,7 @@ pub struct Declaration {
 }
 
 impl Declaration {
-    /// Declares a node that elects leaders and replicates a log as in the Raft paper, and has no other feature.
+    /// Declares a node that elects leaders and replicates a log as in the Raft paper, with no other feature.
     ///
     /// # Panics
     ///
@@ -224,24 +237,26 @@ impl Declaration {
     ///
     /// # Errors
     ///
-    /// Unless both have 1 to 64 ASCII letters, digits and `.`, `_`, `+`, `-`, and begin with a letter or digit.
+    /// Unless both have 1 to 64 ASCII letters, digits and `.`, `_`, `+`, `-`, and begin with a letter or
+    /// digit.
     pub fn try_new(name: &str, version: &str) -> Result<Self, String> {
         for (what, word) in [("name", name), ("version", version)] {
             let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "._+-".contains(c));
             if !is_plain || word.len() > 64 || !word.starts_with(|c: char| c.is_ascii_alphanumeric()) {
                 let word = escaped(&word.chars().take(70).collect::<String>());
                 return Err(format!(
-                    "the {what} `{word}` is invalid: expected 1 to 64 letters, digits and . _ + -, first a letter or digit"
+                    "the {what} `{word}` is invalid: expected 1 to 64 letters, digits and . _ + -, first a \
+                     letter or digit"
                 ));
             }
         }
-        let (features, conventions, differences) = Default::default();
+
         Ok(Self {
             name: name.into(),
             version: version.into(),
-            features,
-            conventions,
-            differences,
+            features: Vec::new(),
+            conventions: Vec::new(),
+            differences: Vec::new(),
             abilities: Abilities::default(),
             program: None,
             previous: None,
@@ -320,8 +335,8 @@ impl Declaration {
         (self.name() != BUILTIN).then(|| self.label())
     }
 
-    /// Returns the first feature that the node lacks to change `count` members at once. A change of no member leaves a joint
-    /// configuration.
+    /// Returns the first feature that the node lacks to change `count` members at once. A change of no member
+    /// leaves a joint configuration.
     #[must_use]
     pub fn lacks_for_change(
         &self,

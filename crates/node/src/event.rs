@@ -15,8 +15,8 @@ use std::sync::Arc;
 pub struct Start {
     /// The id of this node. Nodes are numbered from 0, except with [`Convention::IdsFromOne`].
     pub id: NodeId,
-    /// The configuration that the cluster was founded with, before the first log entry. A node that joins later is not in it.
-    /// The snapshot and the log may hold later ones.
+    /// The configuration that the cluster was founded with, before the first log entry. A node that joins
+    /// later is not in it. The snapshot and the log may hold later ones.
     pub configuration: Configuration,
     /// The options of the scenario. Each [`Feature`] names those that belong to it.
     pub options: Options,
@@ -67,11 +67,13 @@ pub struct Ticks {
     pub tick_ns: u64,
     /// The ticks between two heartbeats.
     pub heartbeat: u64,
-    /// The shortest election timeout. The node may use up to four times as many ticks, and best uses at least one more.
+    /// The shortest election timeout. The node may use up to four times as many ticks, and best uses at least
+    /// one more.
     pub election: u64,
 }
 
-/// Something that happens to a node. An event that names a [`Feature`] or a [`Convention`] comes only if the node declares it.
+/// Something that happens to a node. An event that names a [`Feature`] or a [`Convention`] comes only if the
+/// node declares it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Event<M> {
@@ -92,29 +94,31 @@ pub enum Event<M> {
     Campaign,
     /// The state machine has applied everything up to this index. That may be long after [`Host::apply`].
     Applied(LogIndex),
-    /// A client reads ([`Feature::Reads`]). Answer, now or later, with [`Host::serve_read`] or [`Host::refuse_read`].
+    /// A client reads ([`Feature::Reads`]). Answer, now or later, with [`Host::serve_read`] or
+    /// [`Host::refuse_read`].
     Read {
         /// The id for the answer. This node never gets it again, but other nodes may.
         id: ReadId,
         /// What the answer may rely on.
         mode: ReadMode,
     },
-    /// An operator asks to transfer the leadership ([`Feature::Transfer`]). Answer only to [refuse](Host::refuse).
+    /// An operator asks to transfer the leadership ([`Feature::Transfer`]). Answer only to
+    /// [refuse](Host::refuse).
     Transfer {
         /// The new leader.
         to: NodeId,
     },
-    /// The leader is about to be shut down, and should choose a successor ([`Feature::HandOver`]). Answer only to
-    /// [refuse](Host::refuse).
+    /// The leader is about to be shut down, and should choose a successor ([`Feature::HandOver`]). Answer
+    /// only to [refuse](Host::refuse).
     HandOver {
         /// The nodes that may become the leader.
         among: Vec<NodeId>,
     },
-    /// An operator changes the configuration ([`Feature::ConfigurationChanges`]). Answer with [`Host::accept`] or
-    /// [`Host::refuse`]. [`Configuration::changed`] computes the result.
+    /// An operator changes the configuration ([`Feature::ConfigurationChanges`]). Answer with
+    /// [`Host::accept`] or [`Host::refuse`]. [`Configuration::changed`] computes the result.
     Change(ChangeRequest),
-    /// The state machine took a snapshot ([`Feature::Snapshots`]). Persist it with [`Write::snapshot`], then compact the log
-    /// except for the last [`Options::snapshot_keep`] entries that it covers.
+    /// The state machine took a snapshot ([`Feature::Snapshots`]). Persist it with [`Write::snapshot`], then
+    /// compact the log except for the last [`Options::snapshot_keep`] entries that it covers.
     SnapshotTaken {
         /// The last applied index.
         index: LogIndex,
@@ -126,7 +130,8 @@ pub enum Event<M> {
         /// How many of these entries to keep.
         keep: u64,
     },
-    /// An operator asks the leader to send its snapshot ([`Feature::SendSnapshot`]). Answer only to [refuse](Host::refuse).
+    /// An operator asks the leader to send its snapshot ([`Feature::SendSnapshot`]). Answer only to
+    /// [refuse](Host::refuse).
     SendSnapshot {
         /// The receiver.
         to: NodeId,
@@ -137,9 +142,9 @@ pub enum Event<M> {
     Unreachable(NodeId),
     /// One tick has passed ([`Convention::Ticks`]).
     Tick,
-    /// The connection to a node broke, and there is a new one ([`Convention::OrderedTransport`]): messages in either direction
-    /// were lost, or that node has restarted. The sender of a lost message gets this at its next timer or message once the link
-    /// works, and the receiver right before the next message.
+    /// The connection to a node broke, and there is a new one ([`Convention::OrderedTransport`]): messages in
+    /// either direction were lost, or that node has restarted. The sender of a lost message gets this at its
+    /// next timer or message once the link works, and the receiver right before the next message.
     Reconnected(NodeId),
 }
 

@@ -1,4 +1,5 @@
-//! Hides the types of a node and its messages, so that the simulator is compiled once for all implementations.
+//! Hides the types of a node and its messages, so that the simulator is compiled once for all
+//! implementations.
 
 use crate::actions::Converting;
 use crate::{Actions, Convention, Declaration, Event, MessageFacts, Node, NodeId, Start, Term};
@@ -62,8 +63,8 @@ impl Implementation {
         self.program.clone()?.downcast().ok()
     }
 
-    /// Marks the nodes as running in a child process. Searches then make fewer runs. Once `outage` is set, every run ends with
-    /// it as an error: that a program does not start says nothing about its Raft.
+    /// Marks the nodes as running in a child process. Searches then make fewer runs. Once `outage` is set,
+    /// every run ends with it as an error: that a program does not start says nothing about its Raft.
     #[doc(hidden)]
     #[must_use]
     pub fn in_child_process(self, outage: Arc<OnceLock<String>>) -> Self {
@@ -90,8 +91,9 @@ impl Implementation {
         &self.declaration
     }
 
-    /// Adds the version that this one replaces. Scenarios can then restart a node with either, on the disk that the other has
-    /// written, and `fuzz` draws rolling upgrades and downgrades. They use only the features that both versions have.
+    /// Adds the version that this one replaces. Scenarios can then restart a node with either, on the disk
+    /// that the other has written, and `fuzz` draws rolling upgrades and downgrades. They use only the
+    /// features that both versions have.
     ///
     /// # Errors
     ///
@@ -130,7 +132,8 @@ impl Implementation {
         Self { start: Arc::new(start), ..self }
     }
 
-    /// Returns whether its nodes can be in one cluster with those of `other`: both have the same type of message.
+    /// Returns whether its nodes can be in one cluster with those of `other`: both have the same type of
+    /// message.
     #[must_use]
     pub fn can_talk_to(&self, other: &Self) -> bool {
         self.message_type == other.message_type

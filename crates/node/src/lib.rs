@@ -1,7 +1,8 @@
 //! Connects any Raft implementation to the Seaworthy simulator.
 //!
-//! A [`Node`] is the Raft state machine of one server. [`Event`]s go in, and it acts through a [`Host`]. The simulator is the
-//! rest of the server: the network, timers, a write-ahead log on a disk that fails, a key-value store and its clients.
+//! A [`Node`] is the Raft state machine of one server. [`Event`]s go in, and it acts through a [`Host`]. The
+//! simulator is the rest of the server: the network, timers, a write-ahead log on a disk that fails, a
+//! key-value store and its clients.
 //!
 //! This node elects itself in a cluster of one. `docs/your-raft.md` builds a complete Raft in the same way.
 //!

@@ -7,18 +7,20 @@ use core::fmt::Debug;
 ///
 /// # Rules
 ///
-/// - **Be deterministic.** The same events must cause the same actions. Take the time from [`Host::now`], timeouts from
-///   [`Host::set_timer`] and other randomness from [`Start::seed`]. Use no threads, and do not let the order of a hash map decide
-///   the order of actions.
+/// - **Be deterministic.** The same events must cause the same actions. Take the time from [`Host::now`],
+///   timeouts from [`Host::set_timer`] and other randomness from [`Start::seed`]. Use no threads, and do not
+///   let the order of a hash map decide the order of actions.
 /// - **Keep all state in the node.** A crash drops it, and [`Node::start`] makes a new one from the disk.
-/// - **Wait for the disk.** [`Host::persist`] only begins a write. Hold back every message that promises something until
-///   [`Event::Durable`] arrives, or declare [`BlockingStorage`](crate::Convention::BlockingStorage).
-/// - **Act in the order in which things happen.** The checks run after every action: report that you lead before you send as
-///   the leader, and persist or report an entry before you commit it.
+/// - **Wait for the disk.** [`Host::persist`] only begins a write. Hold back every message that promises
+///   something until [`Event::Durable`] arrives, or declare
+///   [`BlockingStorage`](crate::Convention::BlockingStorage).
+/// - **Act in the order in which things happen.** The checks run after every action: report that you lead
+///   before you send as the leader, and persist or report an entry before you commit it.
 ///
-/// A panic crashes this node only, and violates the property `no_panic`. The actions of that event are lost with it.
+/// A panic crashes this node only, and violates the property `no_panic`. That event's actions are lost.
 pub trait Node: Send + Sized + 'static {
-    /// A message between nodes. The simulator delays, drops and duplicates it, but never changes or serializes it.
+    /// A message between nodes. The simulator delays, drops and duplicates it, but never changes or
+    /// serializes it.
     type Message: Clone + Debug + Send + Sync + 'static;
 
     /// What all nodes of an [`Implementation`](crate::Implementation) share. Often `()`.
@@ -33,14 +35,15 @@ pub trait Node: Send + Sized + 'static {
     /// Returns the leader that this node knows of, which may be itself. Clients are sent there.
     fn leader(&self) -> Option<NodeId>;
 
-    /// Describes a message in the terms of the Raft paper, for checks, views and scenario steps that select messages.
+    /// Describes a message in the terms of the Raft paper, for checks, views and scenario steps that select
+    /// messages.
     ///
-    /// A heartbeat without a log position is an `AppendEntries` with `prev_index` 0, and its response has `match_index` 0. If a
-    /// request or response for a vote, entries or a snapshot has no term, give 0: the host fills in the sender's.
-    /// [`MessageFacts::other`] describes a kind that the paper lacks.
+    /// A heartbeat without a log position is an `AppendEntries` with `prev_index` 0, and its response has
+    /// `match_index` 0. If a request or response for a vote, entries or a snapshot has no term, give 0: the
+    /// host fills in the sender's. [`MessageFacts::other`] describes a kind that the paper lacks.
     fn describe(message: &Self::Message) -> MessageFacts;
 
-    /// Returns the size of a message on the wire in bytes, for scenarios that count traffic. The default is 64.
+    /// Returns a message's size on the wire in bytes, for scenarios that count traffic. The default is 64.
     fn size(message: &Self::Message) -> u32 {
         let _ = message;
         64
@@ -49,13 +52,15 @@ pub trait Node: Send + Sized + 'static {
     /// Changes the term in a granted vote or an `AppendEntries`, for the injected bugs that make a node
     /// accept stale messages. Called only if the node declares [`Feature::SetTerm`](crate::Feature::SetTerm).
     fn set_term(message: &mut Self::Message, term: Term) {
-        let _ = (message, term);
+        let _ = message;
+        let _ = term;
         panic!("the node declares the feature `set_term`, but does not implement `Node::set_term`");
     }
 
     /// Returns a copy of the node, if it can be cloned. The debugger needs copies.
     ///
-    /// By default there is none: the simulator then starts a new node and replays the events, when it first uses a copy.
+    /// By default there is none: the simulator then starts a new node and replays the events, when it first
+    /// uses a copy.
     fn duplicate(&self) -> Option<Self> {
         None
     }

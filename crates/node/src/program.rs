@@ -12,7 +12,7 @@ pub struct Program {
     pub settings: Vec<Setting>,
     /// The bugs that `--mutation` can switch on in it, each with its description.
     pub bugs: Vec<(String, String)>,
-    /// Its heartbeat interval in nanoseconds and its election timeouts, if it does not take them from the scenario.
+    /// Its heartbeat interval in nanoseconds and its election timeouts, if no scenario can set them.
     pub timing: Option<(u64, TimeoutRange)>,
     /// What the checks can know about it.
     pub recognition: Recognition,
@@ -22,9 +22,11 @@ pub struct Program {
     pub lacks_commands: bool,
     /// Whether it is half done, and loses its state in a crash.
     pub lacks_persistence: bool,
-    /// Whether the search draws only the faults that courses assume: crashes, partitions, stalls, and lost or late messages.
+    /// Whether the search draws only the faults that courses assume: crashes, partitions, stalls, and lost or
+    /// late messages.
     pub has_course_faults: bool,
-    /// Whether its timing is only a guess, so that the expectations of scenarios wait as long as a course's tester does.
+    /// Whether its timing is only a guess, so that the expectations of scenarios wait as long as a course's
+    /// tester does.
     pub is_lab: bool,
 }
 

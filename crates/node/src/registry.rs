@@ -1,6 +1,7 @@
 //! The implementations that this program has, by name.
 //!
-//! Scenarios, capsules and campaign results hold only a name, never a command: a file must not decide which program runs.
+//! Scenarios, capsules and campaign results hold only a name, never a command: a file must not decide which
+//! program runs.
 
 use crate::{BUILTIN, Builtin, Implementation};
 use std::sync::{LazyLock, PoisonError, RwLock};
@@ -8,7 +9,7 @@ use std::sync::{LazyLock, PoisonError, RwLock};
 static REGISTRY: LazyLock<RwLock<Vec<Implementation>>> =
     LazyLock::new(|| RwLock::new(vec![Builtin::implementation()]));
 
-/// Makes an implementation available to every scenario that names it. Replaces an earlier one of the same name.
+/// Makes an implementation available to every scenario that names it. Replaces one of the same name.
 ///
 /// # Panics
 ///
@@ -23,8 +24,8 @@ pub fn register(implementation: Implementation) {
     }
 }
 
-/// Returns the implementation for `name` or `name@version`. The version is not compared: a failure of one version is replayed on
-/// the next to see whether it is fixed.
+/// Returns the implementation for `name` or `name@version`. The version is not compared: a failure of one
+/// version is replayed on the next to see whether it is fixed.
 #[must_use]
 pub fn find(label: &str) -> Option<Implementation> {
     let name = label.split_once('@').map_or(label, |(name, _)| name);

@@ -114,7 +114,9 @@ impl Tamperer {
             durable.snapshot.as_ref().is_some_and(|snapshot| snapshot.index >= durable.last_index());
         match self.bug {
             Tampering::VoteForgotten => durable.hard.vote = None,
-            Tampering::LastEntryForgotten if !is_covered => _ = durable.log.pop(),
+            Tampering::LastEntryForgotten if !is_covered => {
+                durable.log.pop();
+            }
             _ => {}
         }
     }
@@ -141,6 +143,7 @@ impl Tamperer {
             }
             _ => {}
         }
+
         Some(event)
     }
 
@@ -170,6 +173,7 @@ impl Tamperer {
     /// Changes a write. Returns the report that can no longer be inferred from it.
     fn change_write(&mut self, write: &mut Write) -> Option<Report> {
         self.written = self.written.next();
+
         match (self.bug, write.hard) {
             (Tampering::VoteNotPersisted, Some(HardState { term, vote: Some(candidate) })) => {
                 write.hard = Some(HardState { term, vote: None });

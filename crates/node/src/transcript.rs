@@ -85,7 +85,7 @@ impl Transcript {
             transcript.lives().push(Life { node, start: start.clone(), exchanges: Vec::new() });
             let first = transcript.begin(life, None, actions);
             let inner = original.start(start, actions);
-            let watched = Watched { inner, transcript: transcript.clone(), life };
+            let watched = TranscribedNode { inner, transcript: transcript.clone(), life };
             watched.end(&actions.list[first..]);
             Box::new(watched)
         })
@@ -108,13 +108,13 @@ impl Transcript {
     }
 }
 
-struct Watched {
+struct TranscribedNode {
     inner: Box<dyn AnyNode>,
     transcript: Transcript,
     life: usize,
 }
 
-impl Watched {
+impl TranscribedNode {
     fn end(&self, actions: &[Action<Envelope>]) {
         let answer = Answer { actions: actions.to_vec(), leader: self.inner.known_leader() };
         let mut lives = self.transcript.lives();
@@ -122,7 +122,7 @@ impl Watched {
     }
 }
 
-impl AnyNode for Watched {
+impl AnyNode for TranscribedNode {
     fn step(&mut self, event: Event<Envelope>, actions: &mut Actions<Envelope>) {
         let first = self.transcript.begin(self.life, Some(event.clone()), actions);
         self.inner.step(event, actions);

@@ -32,7 +32,7 @@ pub(super) type Simplify = fn(&mut Reducer, &mut Plan) -> bool;
 const COARSE: &[Simplify] =
     &[header::coarse, clients::as_steps, groups::fewer, nodes::fewer, members::fewer, Reducer::minimise];
 
-/// What is repeated until nothing changes. With fewer calls, replacing clients with steps is more likely to work.
+/// What is repeated until nothing changes. With fewer calls, replacing clients with steps works more often.
 const FINE: &[Simplify] = &[
     header::fine,
     disks::simpler,
@@ -77,7 +77,8 @@ pub(super) struct Reducer {
     cluster: Option<Shape>,
     pub(super) abilities: Abilities,
     floor: Floor,
-    /// For a node that owns its timers: how long a timed candidate runs after its end, because the violation may come later.
+    /// For a node that owns its timers: how long a timed candidate runs after its end, because the violation
+    /// may come later.
     slack: Span,
     /// For a costly node: the digests of the candidates that do not fail in the same way.
     passed: BTreeSet<u64>,
@@ -143,9 +144,9 @@ impl Reducer {
         self.fails_within(&other, self.left())
     }
 
-    /// Runs a candidate with its own seed and then with others; the result has the seed that failed. `limits` bound each run.
-    /// If the file sets a time for the liveness check, only its own seed counts: with other seeds a correct cluster may take
-    /// longer.
+    /// Runs a candidate with its own seed and then with others; the result has the seed that failed. `limits`
+    /// bound each run. If the file sets a time for the liveness check, only its own seed counts: with other
+    /// seeds a correct cluster may take longer.
     pub(super) fn fails_with_some_seed(&mut self, plan: &Plan, limits: Limits, seeds: u64) -> Option<Plan> {
         let mut other = plan.clone();
         let is_bounded = matches!(&plan.header.end, scenario::End::Live(live) if live.within.is_some());
@@ -170,15 +171,18 @@ impl Reducer {
         if self.budget.is_spent() || !self.may_run(&scenario) {
             return None;
         }
+
         let digest = self.abilities.is_costly.then(|| self.digest(&scenario, plan.form));
         if digest.is_some_and(|digest| self.passed.contains(&digest)) {
             return None;
         }
+
         let (outcome, done) = self.run_scenario(scenario, plan.form, limits, &mut ())?;
         let Some(violation) = self.found(&outcome) else {
             self.passed.extend(digest.filter(|_| outcome.stats.events < limits.events_max));
             return None;
         };
+
         // A violation that is noticed only at the end would come later with each candidate.
         if longer.is_some_and(|longer| since_begin(violation.at) >= longer.over) {
             self.slack = Span::ZERO;
@@ -193,6 +197,7 @@ impl Reducer {
         {
             return None;
         }
+
         let broke = Stamp { number: violation.record, at: violation.at };
         let done = plan.as_done(done, broke, outcome.ending);
         self.progress.steps = self.progress.steps.into_iter().chain([done.events.len()]).min();
@@ -237,6 +242,7 @@ impl Reducer {
         if let scenario::End::Live(live) = &mut scenario.end {
             live.within = live.within.or(self.patience);
         }
+
         let mut done = Vec::new();
         let outcome = Run::unchecked(&scenario)
             .limits(limits)
@@ -245,6 +251,7 @@ impl Reducer {
             .observer(observer)
             .run()
             .ok()?;
+
         self.budget.pay(&outcome);
         self.progress.candidates += 1;
         (self.observer)(self.progress);
@@ -277,8 +284,8 @@ impl Reducer {
         Some(run)
     }
 
-    /// Returns the first violation if it is the one that is being shrunk. A livelock must also occur in the same phase: either
-    /// during the steps or during the liveness check.
+    /// Returns the first violation if it is the one that is being shrunk. A livelock must also occur in the
+    /// same phase: either during the steps or during the liveness check.
     pub(super) fn found<'a>(&self, outcome: &'a Outcome) -> Option<&'a Violation> {
         let is_there = self.is_endless.is_none_or(|endless| endless == outcome.ending.is_none());
         let found = outcome.violation().filter(|found| is_there && found.signature() == self.signature);
@@ -303,6 +310,7 @@ impl Reducer {
                     End::Last => ((length - tried).saturating_sub(chunk), length - tried),
                     End::First => (tried, (tried + chunk).min(length)),
                 };
+
                 let mut candidate = plan.clone();
                 candidate.events.drain(begin..end);
                 match self.fails(&candidate) {
@@ -315,6 +323,7 @@ impl Reducer {
                     _ => tried += end - begin,
                 }
             }
+
             if chunk > 1 {
                 chunk = chunk.div_ceil(2).min(plan.events.len().max(1));
             } else if !went || self.budget.is_spent() {
@@ -350,8 +359,8 @@ impl Reducer {
         ways.iter().fold(false, |changed, simplify| simplify(self, plan) | changed)
     }
 
-    /// Shortens the names of messages, which are logged in full. A short name can match another message, so that one event more
-    /// can go.
+    /// Shortens the names of messages, which are logged in full. A short name can match another message, so
+    /// that one event more can go.
     fn fewest(&mut self, plan: &mut Plan) {
         loop {
             values::shorter_names(self, plan);
@@ -378,8 +387,8 @@ impl Reducer {
         shorter.map(|done| *plan = done).is_some()
     }
 
-    /// Checks that the cluster makes no progress for the full time either, and that no event can go then. Tries other seeds if
-    /// needed, because the reason for the missing progress changes over time.
+    /// Checks that the cluster makes no progress for the full time either, and that no event can go then.
+    /// Tries other seeds if needed, because the reason for the missing progress changes over time.
     pub(super) fn with_full_check(&mut self, plan: Plan) -> Option<Plan> {
         let Some(patience) = self.patience.take() else { return Some(plan) };
         let limits = self.limits;
@@ -405,14 +414,15 @@ impl Reducer {
         scenario
     }
 
-    /// Checks the reproduction as its reader will run it: parsed from its file, strictly, twice with the same outcome. Returns
-    /// the outcome and the size.
+    /// Checks the reproduction as its reader will run it: parsed from its file, strictly, twice with the same
+    /// outcome. Returns the outcome and the size.
     pub(super) fn verified(&mut self, plan: &Plan) -> Option<(Outcome, Size)> {
         let reproduction = self.reproduction(plan);
         let read = Scenario::parse("the minimal reproduction", &reproduction.to_json())
             .ok()
             .filter(|read| *read == reproduction)?;
         let read = Scenario { attachments: reproduction.attachments, ..read };
+
         let once = Recorded::run(&read, read.seed.0, self.limits).ok()?;
         let again = Run::unchecked(&read).limits(self.limits).run().ok()?;
         self.budget.runs += 2;
@@ -420,6 +430,7 @@ impl Reducer {
         let is_repeated =
             once.outcome == again || (!read.test_code.is_empty() && self.found(&once.outcome).is_some());
         let same = is_repeated && self.found(&again).is_some();
+
         if same && self.needs_bug {
             self.budget.runs += 1;
             if fails_without_bug(&read, self.limits, |outcome| self.found(outcome).is_some())? {
@@ -440,7 +451,7 @@ fn fits(scenario: &Scenario, node: &Declaration) -> bool {
     fitted == *scenario
 }
 
-/// Returns whether a scenario also fails without its injected bug, or `None` if this build does not have the bug.
+/// Returns whether a scenario also fails without its injected bug, or `None` if this build lacks the bug.
 pub(super) fn fails_without_bug(
     scenario: &Scenario,
     limits: Limits,

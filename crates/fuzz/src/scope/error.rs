@@ -6,7 +6,7 @@ use core::fmt;
 use seaworthy_scenario::NODES_MAX;
 use sim_core::Span;
 
-/// Why no scenario fits a [`Scope`](super::Scope). Values that the scope does not set are those of the last draw.
+/// Why no scenario fits a [`Scope`](super::Scope). Values that it leaves open are those of the last draw.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ScopeError {
@@ -81,11 +81,13 @@ impl fmt::Display for ScopeError {
             }
             Self::ShortDuration { duration, election_timeout } => write!(
                 f,
-                "a duration of {duration}: expected at least the shortest election timeout ({election_timeout})"
+                "a duration of {duration}: expected at least the shortest election timeout \
+                 ({election_timeout})"
             ),
             Self::SlowHeartbeat { heartbeat, election_timeout } => write!(
                 f,
-                "a heartbeat of {heartbeat}: expected at most half of the shortest election timeout ({election_timeout})"
+                "a heartbeat of {heartbeat}: expected at most half of the shortest election timeout \
+                 ({election_timeout})"
             ),
             Self::FixedElectionTimeout => {
                 f.write_str("a fixed `election_timeout` can split votes forever: expected a range")

@@ -4,7 +4,8 @@ use super::{FaultKind, kinds, retain_drills, retain_steps};
 use seaworthy_scenario::{Core, End, NetworkOptions, Reaction, Scenario, Step, Trigger};
 use sim_core::{Bandwidth, Latency, Span};
 
-/// A healthy link carries this many messages in a row within the shortest election timeout: 10ms each at the default.
+/// A healthy link carries this many messages in a row within the shortest election timeout: 10ms each at the
+/// default.
 const MESSAGES_PER_TIMEOUT: u64 = 15;
 
 /// A healthy disk completes this many writes in a row within the shortest election timeout.
@@ -50,7 +51,8 @@ pub(super) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
     }
 }
 
-/// Keeps the allowed triggers or reactions of a chain. A list that loses all its faults gets all allowed choices instead.
+/// Keeps the allowed triggers or reactions of a chain. A list that loses all its faults gets all allowed
+/// choices instead.
 fn retain_choices<T: Copy>(
     choices: &mut Vec<T>,
     all: &[T],

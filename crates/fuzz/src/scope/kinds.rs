@@ -6,8 +6,8 @@ use seaworthy_scenario::{Drill, Pin, Reaction, Step, Trigger};
 
 /// A kind of fault that a search may inject. A fault of several kinds occurs only if all of them are allowed.
 ///
-/// Every search has commands, reads, snapshots, early elections and leadership transfers. Latencies always vary a little, so a
-/// message may overtake another. Drills need `Messages`, and the kinds that they inject.
+/// Every search has commands, reads, snapshots, early elections and leadership transfers. Latencies always
+/// vary a little, so a message may overtake another. Drills need `Messages`, and the kinds that they inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum FaultKind {
@@ -19,17 +19,20 @@ pub enum FaultKind {
     Crashes,
     /// Paused nodes, paused state machines and stalled threads.
     Pauses,
-    /// Slow and hanging disks. With `Crashes`, also failed reads and writes, full disks and corruption, which stop a node.
+    /// Slow and hanging disks. With `Crashes`, also failed reads and writes, full disks and corruption, which
+    /// stop a node.
     Disks,
     /// Clocks that differ, drift or jump, timers that fire early, and fixed election timeouts.
     Clocks,
-    /// Configuration changes, learners and nodes that join later. The liveness check may stop nodes that are not members.
+    /// Configuration changes, learners and nodes that join later. The liveness check may stop nodes that are
+    /// not members.
     Membership,
-    /// Planned handovers, and requests that reach the wrong node. With `Crashes`, also restarts with other options or versions.
-    /// With `Membership` and `DataLoss` too, replaced nodes. With `Messages` as well, a new cluster forced from one node.
+    /// Planned handovers, and requests that reach the wrong node. With `Crashes`, also restarts with other
+    /// options or versions. With `Membership` and `DataLoss` too, replaced nodes. With `Messages` as well, a
+    /// new cluster forced from one node.
     Operations,
-    /// Faults outside Raft's model, which waive some checks: wiped disks, lost files, old backups and disks that ignore syncs.
-    /// Needs `Crashes`.
+    /// Faults outside Raft's model, which waive some checks: wiped disks, lost files, old backups and disks
+    /// that ignore syncs. Needs `Crashes`.
     DataLoss,
 }
 
@@ -39,7 +42,7 @@ impl FaultKind {
         [Partitions, Messages, Crashes, Pauses, Disks, Clocks, Membership, Operations, DataLoss];
 }
 
-/// The kinds of an ending that heals only a quorum. It crashes or cuts off the other nodes, and drops messages.
+/// The kinds of an ending that heals only a quorum. It crashes or cuts off the others, and drops messages.
 pub(super) const OF_QUORUM_ENDING: &[FaultKind] = &[Partitions, Messages, Crashes];
 
 /// Returns the kinds of fault that a step causes or undoes, without those of the steps that it runs.
@@ -175,7 +178,7 @@ pub(super) const fn of_drill(drill: Drill) -> &'static [FaultKind] {
     }
 }
 
-/// Returns the kinds of fault that a strategy cannot do without, including those of its search after the draw.
+/// Returns the kinds of fault that a strategy needs, including those of its search after the draw.
 pub(super) const fn of_strategy(strategy: Strategy) -> &'static [FaultKind] {
     match strategy {
         Strategy::Priority | Strategy::Aimed => &[Messages],

@@ -1,7 +1,8 @@
 //! Narrows the search to some cluster sizes, options, kinds of fault and sizes.
 //!
-//! The strategies know only the number of nodes. This module fits the scenario that they have drawn to the rest of the scope,
-//! and draws again if it cannot. So no strategy can override the scope, and a search without one pays nothing.
+//! The strategies know only the number of nodes. This module fits the scenario that they have drawn to the
+//! rest of the scope, and draws again if it cannot. So no strategy can override the scope, and a search
+//! without one pays nothing.
 
 mod error;
 mod faults;
@@ -26,10 +27,12 @@ use std::sync::Arc;
 /// The most draws for one seed. If one draw in ten fits a scope, one seed in 10^11 finds none.
 const DRAWS_MAX: usize = 256;
 
-/// The number of draws that keep the strategy of the seed, so that conflicts do not change the shares of the portfolio.
+/// The number of draws that keep the strategy of the seed, so that conflicts do not change the shares of the
+/// portfolio.
 const DRAWS_OF_OWN_STRATEGY: usize = 32;
 
-/// A function that changes drawn options. It is called several times for a scenario, and must depend only on its argument.
+/// A function that changes drawn options. It is called several times for a scenario, and must depend only on
+/// its argument.
 pub type OptionsChange = Arc<dyn Fn(&mut RaftOptions) + Send + Sync>;
 
 /// The scenarios that a search may draw. The default is all that `seaworthy fuzz` draws.
@@ -77,7 +80,8 @@ impl Scope {
         Err(conflict.expect("there is at least one draw"))
     }
 
-    /// Does the search of [`explored`](crate::explored) for the scenario of a seed, unless it needs an excluded kind of fault.
+    /// Does the search of [`explored`](crate::explored) for the scenario of a seed, unless it needs an
+    /// excluded kind of fault.
     #[must_use]
     pub fn explored(&self, seed: u64, scenario: Scenario) -> Scenario {
         match self.check_strategy(self.strategy.of(seed), Some(scenario.nodes)) {

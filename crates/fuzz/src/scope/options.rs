@@ -99,7 +99,7 @@ fn resolve(drawn: &RaftOptions, change: &OptionsChange) -> RaftOptions {
     changed(&fitted, change)
 }
 
-/// Checks that options are valid, that a correct cluster makes progress with them, and that the node follows them.
+/// Checks that options are valid, let a correct cluster make progress, and are followed by the node.
 fn check(raft: &RaftOptions, node: Option<&Declaration>) -> Result<(), ScopeError> {
     let mut bare = Scenario { raft: raft.clone(), ..Scenario::new("options", 1) };
     validate(&bare)?;
@@ -156,7 +156,9 @@ fn fit_node_options(scenario: &mut Scenario, drawn: &RaftOptions, change: &Optio
         }
     };
 
-    node_options.values_mut().for_each(fit);
+    for own in node_options.values_mut() {
+        fit(own);
+    }
     node_options.retain(|_, own| *own != RaftChange::default());
 
     for_each_step(steps, |step| {
@@ -211,7 +213,8 @@ fn fit_reads(scenario: &mut Scenario) {
     }
 }
 
-/// Removes the drawn clock jumps, which would waive the checks of reads. Allows those of `provoke`, which a node must notice.
+/// Removes the drawn clock jumps, which would waive the checks of reads. Allows those of `provoke`, which a
+/// node must notice.
 fn fit_clocks_to_leases(scenario: &mut Scenario) {
     retain_steps(
         &mut scenario.steps,

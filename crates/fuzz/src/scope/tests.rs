@@ -39,7 +39,7 @@ const CHANGES: &[fn(&mut RaftOptions)] = &[
     |raft| raft.apply_delay = Some(sim_core::Latency::Constant(MS(100))),
 ];
 
-struct Observed {
+struct ObservedRun {
     nodes: usize,
     outcome: Outcome,
     records: Vec<(Stamp, Record)>,
@@ -47,7 +47,7 @@ struct Observed {
 }
 
 /// Runs the scenario of a seed, which must be valid and pass.
-fn observe(scope: &Scope, seed: u64) -> Observed {
+fn observe(scope: &Scope, seed: u64) -> ObservedRun {
     let scenario = scope.draw(seed, None).unwrap();
     assert_eq!(scenario.check(), Ok(()), "seed {seed} of {scope:?}");
 
@@ -56,7 +56,7 @@ fn observe(scope: &Scope, seed: u64) -> Observed {
     let outcome = Run::new(&scenario).limits(LIMITS).observer(&mut records).log(&mut steps).run().unwrap();
     assert!(outcome.verdict.as_expected(), "seed {seed} of {scope:?}: {:?}", outcome.violation());
 
-    Observed { nodes: scenario.nodes.into(), outcome, records, steps }
+    ObservedRun { nodes: scenario.nodes.into(), outcome, records, steps }
 }
 
 fn with_options(change: fn(&mut RaftOptions)) -> Scope {
@@ -118,7 +118,7 @@ fn kind_of(record: &Record, nodes: usize) -> Option<FaultKind> {
 }
 
 /// Returns the kinds of fault that occurred in a run.
-fn kinds_in(run: &Observed) -> BTreeSet<FaultKind> {
+fn kinds_in(run: &ObservedRun) -> BTreeSet<FaultKind> {
     let ending = run.outcome.ending.map_or(u64::MAX, |stamp| stamp.number);
     let mut kinds = BTreeSet::new();
 
@@ -149,7 +149,7 @@ fn kinds_in(run: &Observed) -> BTreeSet<FaultKind> {
 }
 
 /// Returns whether a node reported a configuration without `node`.
-fn was_outsider(run: &Observed, node: sim_core::ProcessId) -> bool {
+fn was_outsider(run: &ObservedRun, node: sim_core::ProcessId) -> bool {
     run.records.iter().any(|(_, record)| {
         matches!(record, Record::Noted { note: Note::Members { members, .. }, .. } if !members.contains(node))
     })

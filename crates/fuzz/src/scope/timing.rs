@@ -1,7 +1,7 @@
 //! Stretches or compresses all times of a drawn scenario.
 //!
-//! The strategies are tuned for election timeouts of a few hundred milliseconds. With the same proportions, other timeouts get
-//! the same races in the same number of events.
+//! The strategies are tuned for election timeouts of a few hundred milliseconds. With the same proportions,
+//! other timeouts get the same races in the same number of events.
 
 use super::for_each_step;
 use crate::duration::{proportion, scaled};
@@ -135,7 +135,7 @@ impl Timed for Pin {
     }
 }
 
-/// Scales all times except those of the Raft options. Offsets and jumps of clocks stay: no timer depends on them.
+/// Scales all times except those of the Raft options. Clock offsets and jumps stay: no timer depends on them.
 pub(super) fn scale(scenario: &mut Scenario, by: Scale) {
     scenario.network.scale(by);
     scenario.storage.scale(by);

@@ -1,8 +1,9 @@
 //! Disk faults: failed writes, full disks, corruption, lost syncs and wiped disks; also clean shutdowns.
 //!
-//! A failed write or a full disk stops the node, which restarts later. Corruption and misdirected writes affect a minority of
-//! the disks, each at most once: the node repairs the data from a second copy, or stays down. Lost syncs and wiped disks break
-//! Raft's fault model and waive some properties, so few runs have them.
+//! A failed write or a full disk stops the node, which restarts later. Corruption and misdirected writes
+//! affect a minority of the disks, each at most once: the node repairs the data from a second copy, or stays
+//! down. Lost syncs and wiped disks break Raft's fault model and waive some properties, so few runs have
+//! them.
 
 use super::MS;
 use crate::random_node;
@@ -42,17 +43,20 @@ pub(crate) fn failing(timeline: &mut Timeline, stream: &mut RandomStream, nodes:
     }
 }
 
-/// Corrupts a byte, or misdirects an append, on a minority of the disks. The node then restarts from that disk, after a clean
-/// shutdown or a crash. After a crash, data that the node had not acknowledged may exist in one copy only.
+/// Corrupts a byte, or misdirects an append, on a minority of the disks. The node then restarts from that
+/// disk, after a clean shutdown or a crash. After a crash, data that the node had not acknowledged may exist
+/// in one copy only.
 pub(crate) fn rotting(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for node in minority(stream, nodes) {
         let at = stream.span(MS(200), horizon);
         let down = at.plus(MS(stream.between(0, 400)));
         let back = down.plus(MS(stream.between(0, 300)));
+
         let file = *stream.pick(&[File::Log, File::Log, File::Tail, File::Snapshot]);
         let bits = u32::try_from(stream.between(1, 3)).unwrap_or(1);
         let rot = |file| Step::Rot(Rot { nodes: node.clone(), file, at: FilePlace::Random, bits });
         let of = || node.clone();
+
         let mut then = vec![Step::ReleaseWrites(all_of(of())), Step::Shutdown(all_of(of()))];
         if stream.coin() {
             then = vec![Step::Crash(Crash::of(of()))];
@@ -74,6 +78,7 @@ pub(crate) fn rotting(timeline: &mut Timeline, stream: &mut RandomStream, nodes:
                 then = vec![Step::MisdirectWrite(misdirect)];
             }
         }
+
         let follows = RoleIs { of: of(), is: Role::Follower, term: None };
         timeline.at(at, when(Predicate::Role(follows), then));
         timeline.at(down, Step::Crash(Crash::of(of())));

@@ -39,6 +39,7 @@ pub(crate) fn uneven(stream: &mut RandomStream, features: Features, scenario: &m
             scenario.network.links.push(rule);
         }
     }
+
     if !features.disks {
         return;
     }
@@ -55,6 +56,7 @@ pub(crate) fn uneven(stream: &mut RandomStream, features: Features, scenario: &m
         };
         scenario.storage.nodes.insert(NodeKey(random_node(stream, nodes)), disk);
     }
+
     if stream.below(8) == 0 {
         scenario.storage.capacity = Some(stream.between(4_000, 40_000));
     }
@@ -117,6 +119,7 @@ fn clocks(stream: &mut RandomStream, scenario: &Scenario) -> BTreeMap<NodeKey, C
         let ppm = u32::try_from(stream.between(0, u64::from(most))).unwrap_or(0);
         let signed = i32::try_from(ppm).unwrap_or(0);
         let offset = stream.coin().then(|| MS(stream.between(0, 100_000)));
+
         let clock = match stream.below(4) {
             0 => ClockOptions { drift: Some(Drift::from_ppm(signed)), offset, ..ClockOptions::default() },
             1 => ClockOptions { drift: Some(Drift::from_ppm(-signed)), offset, ..ClockOptions::default() },

@@ -35,6 +35,7 @@ pub(crate) fn plan(
     let crash_in_write = weight(4);
     let crash_mode = weight(2);
     let clock = weight(2);
+
     let disks = u32::from(features.disks);
     let lasting = *stream.pick(&[(MS(5), MS(60)), (MS(20), MS(400)), (MS(100), MS(1_000))]);
     let end = VirtualTime::ZERO.after(horizon);
@@ -60,6 +61,7 @@ pub(crate) fn plan(
         clock: u32::from(features.clocks) * clock,
         clock_ppm_max: scenario.raft.clock_drift_max.ppm(),
     };
+
     let plan = FaultPlan::draw(&mix, scenario.nodes, &usual(scenario), scenario.seed.0, 0);
     let mut odd_modes = BTreeSet::new();
     // Drop faults beyond the horizon: the end of the scenario heals everything.
@@ -89,12 +91,14 @@ fn usual(scenario: &Scenario) -> Settings {
     }
 }
 
-/// Corrects the faults that undo others. A plan restores default settings, but a link or disk may have had its own.
+/// Corrects the faults that undo others. A plan restores default settings, but a link or disk may differ.
 ///
-/// For links and disks, default settings in a fault always mean "restore". Crash modes are drawn from all modes, so `odd_modes`
-/// remembers which disks have a drawn one: the next such fault for that disk restores it.
+/// For links and disks, default settings in a fault always mean "restore". Crash modes are drawn from all
+/// modes, so `odd_modes` remembers which disks have a drawn one: the next such fault for that disk restores
+/// it.
 fn own(fault: Fault, scenario: &Scenario, odd_modes: &mut BTreeSet<ProcessId>) -> Fault {
     let usual = usual(scenario);
+
     match fault {
         Fault::SetQuality { from, to, quality } if quality == usual.link => {
             let is_it =
@@ -127,6 +131,7 @@ pub(crate) fn storm(
     let proposes = stream.below(4) > 0;
     let in_write = features.disks && stream.coin();
     let back = stream.between(1, 4);
+
     let mut at = MS(stream.between(150, 500));
     let mut number = 0;
     while at < horizon {
@@ -134,6 +139,7 @@ pub(crate) fn storm(
         if proposes {
             work::on_leader(timeline, at, Step::Propose(Propose::to_leader(format!("storm{number}"))));
         }
+
         let gone = at.plus(MS(*stream.pick(&[0, 1, 3, 8, 30])));
         let in_flight = if stream.coin() { InFlight::Keep } else { InFlight::Drop };
         let coming = stream.between(1, 6);
@@ -144,6 +150,7 @@ pub(crate) fn storm(
         } else {
             work::on_leader(timeline, gone, Step::Isolate(Isolate { nodes: Target::Leader, in_flight }));
         }
+
         at = at.plus(MS(stream.between(gap / 2, gap)));
         if number % back == 0 {
             let node = random_node(stream, nodes);
@@ -154,8 +161,8 @@ pub(crate) fn storm(
     }
 }
 
-/// Crashes a node at one of its next storage operations, just before a command makes it write. The node is the leader or a
-/// follower.
+/// Crashes a node at one of its next storage operations, just before a command makes it write. The node is
+/// the leader or a follower.
 pub(crate) fn in_writes(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for number in 1..=stream.between(1, 4) {
         let at = stream.span(MS(150), horizon);

@@ -1,5 +1,5 @@
-//! Interventions: held, lost, duplicated and reordered messages, early and fixed timers, paused state machines and clients, and
-//! clock jumps.
+//! Interventions: held, lost, duplicated and reordered messages, early and fixed timers, paused state
+//! machines and clients, and clock jumps.
 
 use super::{MS, work};
 use crate::random_node;
@@ -17,6 +17,7 @@ pub(crate) fn messages(timeline: &mut Timeline, stream: &mut RandomStream, nodes
     for _ in 0..stream.between(1, 6) {
         let at = stream.span(MS(50), horizon);
         let until = at.plus(MS(stream.between(10, 400)));
+
         let from = random_node(stream, nodes);
         let to = (from + 1 + random_node(stream, nodes.max(2) - 1)) % nodes;
         let kind = u8::try_from(stream.index(STANDARD_KINDS)).unwrap_or(0);
@@ -24,6 +25,7 @@ pub(crate) fn messages(timeline: &mut Timeline, stream: &mut RandomStream, nodes
         let end =
             |stream: &mut RandomStream, node| if stream.coin() { None } else { Some(Target::node(node)) };
         let pending = Pending { from: end(stream, from), to: end(stream, to), kind };
+
         match stream.below(7) {
             0 | 1 if from != to => {
                 let links = if stream.below(4) == 0 {
@@ -70,6 +72,7 @@ pub(crate) fn reads(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u
 pub(crate) fn timers(timeline: &mut Timeline, stream: &mut RandomStream, scenario: &Scenario, horizon: Span) {
     let nodes = scenario.nodes;
     let (min, max) = scenario.raft.election_timeout;
+
     for _ in 0..stream.between(1, 6) {
         let at = stream.span(MS(20), horizon);
         let node = random_node(stream, nodes);

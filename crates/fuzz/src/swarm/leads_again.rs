@@ -1,6 +1,7 @@
 //! A sequence of steps in which a node leads again while its old messages are still in flight.
 //!
-//! It needs three changes of leader and two delays in order. `reactive` gets there too, but takes several times as many runs.
+//! It needs three changes of leader and two delays in order. `reactive` gets there too, but takes several
+//! times as many runs.
 
 use super::{MS, work};
 use crate::timeline::Timeline;
@@ -34,9 +35,9 @@ fn in_flight(stream: &mut RandomStream) -> InFlight {
     if stream.coin() { InFlight::Keep } else { InFlight::Drop }
 }
 
-/// Holds the messages of a new leader to enough followers for a majority. Reads make it send many messages. It hands over
-/// leadership and gets it back. Only then do these followers receive the old messages. Their responses are held until the
-/// others have elected a new leader, and then the old leader gets a read.
+/// Holds the messages of a new leader to enough followers for a majority. Reads make it send many messages.
+/// It hands over leadership and gets it back. Only then do these followers receive the old messages. Their
+/// responses are held until the others have elected a new leader, and then the old leader gets a read.
 fn leads_again(stream: &mut RandomStream, number: u64, scenario: &Scenario) -> Vec<Step> {
     let [first, late, other] = ["again", "hears", "next"].map(|word| name(word, number));
     let old = || Target::Named(first.clone());
@@ -45,17 +46,20 @@ fn leads_again(stream: &mut RandomStream, number: u64, scenario: &Scenario) -> V
     let old_messages = || Held::OneWay { from: old(), to: late_followers() };
     let responses = || Held::OneWay { from: Target::all_but(old()), to: old() };
     let ends = || Ends::OneWay { from: old(), to: Target::all_but(old()) };
+
     let deliver = |from, to, index| {
         let kind = MessageKind::from_index(index);
         Step::Deliver(Deliver { from: Some(from), to: Some(to), kind, count: HowMany::All })
     };
     let hand_over = |to| Step::Transfer(Transfer { from: Target::Leader, to, expect: Answer::Any });
     let read = |kind, within| Step::Read(Read { at: old(), within, ..Read::at_leader(kind) });
+
     let mut positions: Vec<u16> = (0..=(scenario.nodes - 1) / 2).collect();
     stream.shuffle(&mut positions);
     let mut positions = positions.into_iter().map(Target::Follower);
     let followers = positions.len() as u64;
     let successor = positions.next().unwrap_or(Target::Follower(0));
+
     let mut steps = vec![
         Step::Bind(Bind { name: first.clone(), to: Target::Leader }),
         Step::Bind(Bind { name: late.clone(), to: Target::List(positions.collect()) }),
@@ -65,29 +69,36 @@ fn leads_again(stream: &mut RandomStream, number: u64, scenario: &Scenario) -> V
     for _ in 0..stream.between(3, 10) {
         steps.extend([read(ReadKind::ReadIndex, Span::ZERO), pause(stream, Span::ZERO, MS(5))]);
     }
+
     steps.extend([pause(stream, MS(1), MS(30)), work::if_led(vec![hand_over(next())])]);
     steps.extend([pause(stream, MS(5), MS(30)), work::if_led(vec![hand_over(old())])]);
     steps.push(pause(stream, MS(5), MS(40)));
+
     steps.push(Step::Hold(Hold { links: responses(), capture: stream.coin() }));
-    // The first message brings the followers to the term in which they then receive messages of an earlier one.
+    // The first message brings the followers to the term in which they then receive messages of an earlier
+    // one.
     steps.extend([
         deliver(old(), late_followers(), 0),
         pause(stream, MS(1), MS(20)),
         deliver(old(), late_followers(), 2),
     ]);
+
     steps.push(Step::Cut(Cut { ends: ends(), in_flight: in_flight(stream) }));
     steps.push(until_nodes_vote_again(stream, scenario));
     steps.push(work::if_follows(next(), vec![Step::Campaign(next())]));
     steps.push(pause(stream, MS(3), MS(30)));
     steps.push(work::if_led(vec![Step::Propose(Propose::to_leader(format!("more{number}x")))]));
     steps.push(pause(stream, MS(3), MS(30)));
+
     if stream.coin() {
         steps.push(read(ReadKind::ReadIndex, Span::ZERO));
     }
     steps.push(deliver(late_followers(), old(), 3));
     steps.push(read(*stream.pick(&[ReadKind::Lease, ReadKind::ReadIndex]), MS(1)));
+
     steps.extend([old_messages(), responses()].map(|links| Step::Release(HeldLinks { links })));
     steps.push(Step::Join(Links { ends: ends() }));
+
     let if_followed = |then| work::if_led(vec![work::if_any(Target::Followers, followers, then)]);
     // A new leader has sent few rounds of heartbeats. Names are known only in the block that binds them.
     let begin = if_followed(vec![hand_over(Target::Follower(u16::from(stream.coin())))]);

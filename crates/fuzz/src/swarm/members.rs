@@ -24,16 +24,18 @@ pub(crate) fn initial(stream: &mut RandomStream, nodes: u16) -> Option<InitialMe
     Some(InitialMembers { voters, learners })
 }
 
-/// Adds configuration changes, each after a command, because a leader that has committed nothing rejects them.
+/// Adds configuration changes, each after a command: a leader that has committed nothing rejects them.
 pub(crate) fn changes(timeline: &mut Timeline, stream: &mut RandomStream, nodes: u16, horizon: Span) {
     for number in 1..=stream.between(1, 6) {
         let before = stream.span(MS(150), horizon);
         let at = before.plus(MS(stream.between(0, 60)));
         work::on_leader(timeline, before, Step::Propose(Propose::to_leader(format!("change{number}"))));
+
         let mut changed: Vec<u16> = (0..nodes).collect();
         stream.shuffle(&mut changed);
         let several = if stream.coin() { 1 } else { stream.between(1, 3) };
         changed.truncate(usize::try_from(several).unwrap_or(1));
+
         let mut list = Vec::new();
         for node in changed {
             let node = Target::node(node);
@@ -43,6 +45,7 @@ pub(crate) fn changes(timeline: &mut Timeline, stream: &mut RandomStream, nodes:
                 _ => MemberChange::Remove(node),
             });
         }
+
         let transition = *stream.pick(&[Transition::Auto, Transition::Implicit, Transition::Explicit]);
         let change = Change { transition, ..Change::of_leader(MemberChanges(list)) };
         work::on_leader(timeline, at, Step::Change(change));

@@ -1,9 +1,11 @@
-//! Draws complete scenarios: cluster, options, configuration, network, disks, clocks, clients, faults and proposals.
+//! Draws complete scenarios: cluster, options, configuration, network, disks, clocks, clients, faults and
+//! proposals.
 //!
-//! This is swarm testing: each run leaves out a random part of the features (Groce et al., "Swarm testing", ISSTA 2012), and
-//! there are many short runs with few commands instead of a few long ones. Many faults hit the leader, because Raft bugs
-//! cluster around changes of leader. A correct node survives all of it. One scenario in fifty has faults outside Raft's model
-//! (disks that ignore syncs or are wiped), and the runner then waives the properties that they break.
+//! This is swarm testing: each run leaves out a random part of the features (Groce et al., "Swarm testing",
+//! ISSTA 2012), and there are many short runs with few commands instead of a few long ones. Many faults hit
+//! the leader, because Raft bugs cluster around changes of leader. A correct node survives all of it. One
+//! scenario in fifty has faults outside Raft's model (disks that ignore syncs or are wiped), and the runner
+//! then waives the properties that they break.
 //!
 //! Each purpose has its own random stream, so a new draw does not change the others.
 
@@ -97,12 +99,13 @@ impl Features {
     }
 }
 
-/// Draws a cluster with its options, links, disks, clocks, clients and configuration. Nothing happens in it yet.
+/// Draws a cluster with its options, links, disks, clocks, clients and configuration. It has no steps yet.
 pub(crate) fn cluster(seed: u64, nodes: Option<u16>, features: Features) -> Scenario {
     let mut size = stream_for(seed, "size");
     let nodes = nodes.unwrap_or_else(|| [1, 2, 3, 4, 5, 7][size.weighted(&[1, 3, 54, 6, 33, 3])]);
     let mut scenario = Scenario::new("fuzz", nodes);
     scenario.seed = seaworthy_scenario::Seed(seed);
+
     options::draw(&mut stream_for(seed, "options"), features, &mut scenario);
     environment::draw(&mut stream_for(seed, "world"), features, &mut scenario);
     if features.uneven {
@@ -114,6 +117,7 @@ pub(crate) fn cluster(seed: u64, nodes: Option<u16>, features: Features) -> Scen
     if features.members {
         scenario.members = members::initial(&mut stream_for(seed, "initial"), nodes);
     }
+
     scenario.end = end(&mut stream_for(seed, "end"), &scenario);
     service::draw(&mut stream_for(seed, "service"), &mut scenario);
     scenario
@@ -135,6 +139,7 @@ pub(crate) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     let mut scenario = cluster(seed, nodes, features);
     let nodes = scenario.nodes;
     let horizon = horizon(&mut stream, &scenario, (500, 1_600));
+
     let mut timeline = Timeline::default();
     faults::plan(&mut timeline, &mut stream_for("faults"), features, &scenario, horizon);
     if stream.coin() {
@@ -143,6 +148,7 @@ pub(crate) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     if features.disks && stream.coin() {
         faults::in_writes(&mut timeline, &mut stream_for("writes"), nodes, horizon);
     }
+
     if !features.clients || stream.below(3) > 0 {
         work::proposals(&mut timeline, &mut stream_for("proposals"), features, nodes, horizon);
     }
@@ -152,6 +158,7 @@ pub(crate) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     changes(&mut timeline, seed, features, nodes, horizon);
     intervene(&mut timeline, stream_for, features, &scenario, horizon);
     leads_again::draw(&mut timeline, &mut stream_for("staged"), &scenario, horizon);
+
     scenario.steps = timeline.steps(horizon);
     scenario
 }
@@ -191,6 +198,7 @@ fn intervene(
     if shutdowns.below(8) == 0 {
         disks::shutdowns(timeline, &mut shutdowns, nodes, horizon);
     }
+
     if features.messages {
         interventions::messages(timeline, &mut stream_for("messages"), nodes, horizon);
     }
@@ -206,6 +214,7 @@ fn intervene(
     if features.snapshots {
         interventions::compactions(timeline, &mut stream_for("compactions"), nodes, horizon);
     }
+
     let mut breaks = stream_for("breaks");
     if features.clients && breaks.below(4) == 0 {
         interventions::breaks(timeline, &mut breaks, horizon);

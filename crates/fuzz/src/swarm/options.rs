@@ -23,6 +23,7 @@ fn base(stream: &mut RandomStream, features: Features) -> RaftOptions {
     let (min, max) = *stream.pick(&timeouts);
     // At least two heartbeats must fit into the shortest election timeout, or elections never end.
     let heartbeat = (*stream.pick(&[50, 50, 25, 100])).min(min / 3);
+
     let mut raft = RaftOptions {
         heartbeat: MS(heartbeat),
         election_timeout: (MS(min), MS(max)),
@@ -36,6 +37,7 @@ fn base(stream: &mut RandomStream, features: Features) -> RaftOptions {
     };
     raft.lease_reads = raft.check_quorum && stream.coin();
     raft.clock_drift_max = Ratio::from_percent(u32::try_from(stream.between(1, 10)).unwrap_or(1));
+
     if stream.below(4) == 0 {
         bounds(stream, &mut raft);
     }
@@ -51,6 +53,7 @@ fn base(stream: &mut RandomStream, features: Features) -> RaftOptions {
     if stream.below(8) == 0 {
         raft.sessions_max = u32::try_from(stream.between(1, 3)).unwrap_or(1);
     }
+
     if features.snapshots {
         raft.snapshot_after = Some(*stream.pick(&[1, 1, 2, 3, 5, 10]));
         raft.snapshot_keep = *stream.pick(&[0, 0, 0, 1, 1, 5]);
@@ -67,8 +70,8 @@ fn bounds(stream: &mut RandomStream, raft: &mut RaftOptions) {
     raft.uncommitted_bytes = some(stream, 200);
 }
 
-/// Draws different options for one node, as during a rolling upgrade. With leases, the shortest election timeout and
-/// `check_quorum` stay the same, because they must agree on all nodes.
+/// Draws different options for one node, as during a rolling upgrade. With leases, the shortest election
+/// timeout and `check_quorum` stay the same, because they must agree on all nodes.
 pub(crate) fn change(stream: &mut RandomStream, base: &RaftOptions) -> RaftChange {
     let mut change = RaftChange::default();
     let mut some = || stream.below(3) == 0;
@@ -79,6 +82,7 @@ pub(crate) fn change(stream: &mut RandomStream, base: &RaftOptions) -> RaftChang
     let entries = some();
     let priority = some();
     let chunk = some();
+
     change.noop_on_election = noop.then_some(!base.noop_on_election);
     change.pre_vote = pre_vote.then_some(!base.pre_vote);
     change.check_quorum = (check_quorum && !base.lease_reads).then_some(!base.check_quorum);
@@ -89,6 +93,7 @@ pub(crate) fn change(stream: &mut RandomStream, base: &RaftOptions) -> RaftChang
         change.snapshot_after = Some(stream.between(1, 10));
         change.snapshot_chunk = Some(*stream.pick(&[100, 1_000]));
     }
+
     if stream.coin() {
         // A node whose timeouts all came first could keep the only node with a complete log from campaigning.
         let (min, max) = base.election_timeout;

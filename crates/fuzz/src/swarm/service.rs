@@ -3,7 +3,8 @@
 use seaworthy_scenario::{Core, Drill, End, Scenario};
 use sim_core::RandomStream;
 
-/// One in this many runs that heal all nodes has a drill. With one in every run, fewer runs would search for safety bugs.
+/// One in this many runs that heal all nodes has a drill. With one in every run, fewer runs would search for
+/// safety bugs.
 const DRILL_RARITY: u64 = 8;
 
 /// The drills that few nodes have the features for. The strategy `operations` draws them.
@@ -32,13 +33,16 @@ pub(super) fn draw(stream: &mut RandomStream, scenario: &mut Scenario) {
         drill = Some(*stream.pick(&usual));
         live.drills.extend(drill);
     }
+
     raft.transfer_on_shutdown = stream.below(8) == 0 || drill == Some(Drill::RollingRestart);
     if stream.below(8) == 0 || drill == Some(Drill::SlowStateMachine) {
         raft.unapplied_entries = Some(stream.between(1, 6));
     }
     if drill == Some(Drill::CatchUp) && stream.below(4) > 0 {
         // The hard case: a snapshot takes longer to send than to become outdated.
-        (raft.snapshot_after, raft.snapshot_keep, raft.snapshot_chunk) = (Some(1), 0, 4);
+        raft.snapshot_after = Some(1);
+        raft.snapshot_keep = 0;
+        raft.snapshot_chunk = 4;
     } else if raft.snapshot_after.is_some() && stream.below(4) == 0 {
         raft.catch_up_keep = stream.below(4);
     }

@@ -20,7 +20,9 @@ fn four_hundred() -> impl Iterator<Item = Scenario> {
 fn each_step(steps: &[Step], see: &mut impl FnMut(&Step)) {
     for step in steps {
         see(step);
-        step.blocks().into_iter().for_each(|block| each_step(block, see));
+        for block in step.blocks() {
+            each_step(block, see);
+        }
     }
 }
 
@@ -91,6 +93,7 @@ fn every_option_is_drawn() {
         Some(change) => scenario.raft.with(change),
         None => scenario.raft.clone(),
     };
+
     let raft: Vec<RaftOptions> =
         each().flat_map(|one| (0..one.nodes).map(move |node| own(one, node))).collect();
     let network: Vec<NetworkOptions> = each().map(|one| one.network.clone()).collect();
@@ -99,6 +102,7 @@ fn every_option_is_drawn() {
     let disks: Vec<DiskOptions> =
         storage.iter().flat_map(|storage| storage.nodes.values().copied()).collect();
     let clocks: Vec<ClockOptions> = each().flat_map(|one| one.clocks.values().copied()).collect();
+
     let any_link = LinkRule::new(Target::All, Target::All);
     for (drawn, there) in [
         varied(&raft, &RaftOptions::default()),
@@ -133,6 +137,7 @@ fn slow_disks_return_to_the_settings_of_the_scenario() {
     let mut slowed = 0;
     let mut changed = 0;
     let mut as_others = 0;
+
     // Few scenarios have both a disk with its own settings and a change of its crash mode.
     for scenario in (0..2_000).map(|index| draw(run_seed(1, index), None)) {
         for node in 0..scenario.nodes {
@@ -146,12 +151,14 @@ fn slow_disks_return_to_the_settings_of_the_scenario() {
                 Step::SetCrashMode(set) => set.nodes == Target::node(node),
                 _ => false,
             };
+
             // Two faults of a kind never overlap: every second one restores the settings.
             let slow: Vec<&Step> = of("slow_disk").filter(is_of).collect();
             for pair in slow.chunks(2) {
                 assert_ne!(Some(pair[0]), usual.as_ref(), "nothing becomes slower");
                 assert!(pair.len() < 2 || Some(pair[1]) == usual.as_ref(), "{:?} is not {usual:?}", pair[1]);
             }
+
             let modes: Vec<&Step> = of("set_crash_mode").filter(is_of).collect();
             let others = scenario.storage.of(u16::MAX);
             let others = step_of(&Fault::SetCrashMode { process, mode: crash_mode(&others) });
@@ -160,9 +167,11 @@ fn slow_disks_return_to_the_settings_of_the_scenario() {
             for pair in modes.chunks(2).filter(|pair| pair.len() == 2) {
                 assert_eq!(Some(pair[1]), keeps.as_ref());
             }
-            (slowed, changed) = (slowed + slow.len(), changed + modes.len());
+            slowed += slow.len();
+            changed += modes.len();
         }
     }
+
     assert!(slowed > 50 && changed > 50, "{slowed} {changed}");
     assert!(as_others > 0, "one that differs may be made to keep what the others do");
 }

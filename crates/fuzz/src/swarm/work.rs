@@ -20,6 +20,7 @@ pub(crate) fn workload(stream: &mut RandomStream, scenario: &Scenario) -> Worklo
         put_empty: 0,
     };
     mix.get += u32::from(stream.coin());
+
     let mut reads = ReadMix {
         log: small(stream, 1),
         read_index: small(stream, 2),
@@ -28,6 +29,7 @@ pub(crate) fn workload(stream: &mut RandomStream, scenario: &Scenario) -> Worklo
         local: 0,
     };
     reads.log += u32::from(reads == ReadMix { log: 0, read_index: 0, lease: 0, follower: 0, local: 0 });
+
     let timeout = MS(stream.between(40, 200));
     Workload {
         clients: u16::try_from(stream.between(1, 3)).unwrap_or(1),
@@ -80,6 +82,7 @@ pub(crate) fn proposals(
     for number in 1..=stream.between(least, 8) {
         let at = stream.span(MS(100), horizon);
         let command = format!("x{number}");
+
         if stream.below(4) == 0 {
             let node = random_node(stream, nodes);
             let propose = Propose { to: Target::node(node), ..Propose::to_leader(command) };

@@ -33,8 +33,8 @@ const SENT: Message = Message::TimeoutNow { term: Term(0) };
 
 /// Sends a message of the outputs, and leaves one in its place that owns no memory.
 ///
-/// Rebuilds the two most frequent messages from their fields: the host then knows the variant at compile time, and no copy
-/// stalls on recent stores.
+/// Rebuilds the two most frequent messages from their fields: the host then knows the variant at compile
+/// time, and no copy stalls on recent stores.
 #[inline(always)]
 fn send(to: NodeId, message: &mut Message, host: &mut impl Host<Message>) {
     match *message {
@@ -47,6 +47,7 @@ fn send(to: NodeId, message: &mut Message, host: &mut impl Host<Message>) {
             let result = AppendResult::Accepted { match_index };
             host.send(to, Message::AppendEntriesResponse { term, round, holds, result });
         }
+
         Message::AppendEntries {
             term,
             prev_log_index,
@@ -61,6 +62,7 @@ fn send(to: NodeId, message: &mut Message, host: &mut impl Host<Message>) {
                 Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, round },
             );
         }
+
         _ => host.send(to, core::mem::replace(message, SENT)),
     }
 }
@@ -104,7 +106,8 @@ impl Builtin {
                     let view = self.raft.view();
                     host.persist_from(write, (view.base, view.log));
                     let Write { hard: _, snapshot, log, compact: _ } = write;
-                    (*snapshot, *log) = (None, None);
+                    *snapshot = None;
+                    *log = None;
                 }
                 Output::RearmTimer(timer) => host.rearm_timer(*timer),
                 Output::Event(report) => {
@@ -132,6 +135,7 @@ impl Builtin {
                 Output::ReadRefused { id, .. } => host.refuse_read(*id),
             }
         }
+
         if may_own_memory {
             self.outputs.clear();
         } else {
@@ -180,6 +184,7 @@ impl Node for Builtin {
             Event::Unreachable(node) => Input::Unreachable(node),
             Event::Tick | Event::Reconnected(_) => return,
         };
+
         self.raft.step(host.now(), input, &mut self.outputs);
         self.perform(host);
     }

@@ -7,7 +7,8 @@ use crate::{
 };
 use seaworthy_checker::record::DeathKind;
 
-/// The most starts of a timer in a row with a delay far below the heartbeat interval. Such a run would seem to hang.
+/// The most starts of a timer in a row with a delay far below the heartbeat interval. Such a run would seem
+/// to hang.
 const SHORT_DELAYS_MAX: u32 = 100;
 
 /// Ends the messages that ids from 1 cause.
@@ -68,6 +69,7 @@ impl Contract {
             | Action::Report(Report::Vote { candidate: node, .. }) => self.check_node(*node),
             Action::Report(Report::Membership { membership, .. }) => self.check_members(membership),
             Action::Persist(write) => self.check_write(write, writes),
+
             Action::SetTimer(timer, range) if range.min_ns == 0 || range.min_ns > range.max_ns => {
                 Err(format!(
                     "sets its {} timer to {}..{} ns: expected at least 1 ns, and the shorter delay first",
@@ -84,6 +86,7 @@ impl Contract {
                 Err(format!("rearms its {} timer, which it has never set", timer.name()))
             }
             Action::RearmTimer(timer) => self.check_delay(*timer),
+
             Action::Report(Report::Appended { first, .. }) if first.0 > u64::MAX / 2 => {
                 Err(format!("reports entries from index {first}, which no log reaches"))
             }
@@ -92,7 +95,8 @@ impl Contract {
                 Ok(())
             }
             Action::Install(snapshot) => {
-                (self.applied, self.installed) = (snapshot.index, Some(snapshot.index));
+                self.applied = snapshot.index;
+                self.installed = Some(snapshot.index);
                 self.check_members(&snapshot.membership)
             }
             _ => Ok(()),
@@ -125,15 +129,20 @@ impl Contract {
     }
 
     fn check_write(&self, write: &Write, writes: &Writes) -> Result<(), String> {
-        write.hard.and_then(|hard| hard.vote).map_or(Ok(()), |vote| self.check_node(vote))?;
+        if let Some(vote) = write.hard.and_then(|hard| hard.vote) {
+            self.check_node(vote)?;
+        }
+
         let mut base = writes.state.base.0;
         let mut last = writes.state.last_index();
         if let Some(snapshot) = &write.snapshot {
             self.check_snapshot(snapshot, writes)?;
             if !writes.holds(snapshot.index, snapshot.term) {
-                (base, last) = (snapshot.index, snapshot.index);
+                base = snapshot.index;
+                last = snapshot.index;
             }
         }
+
         if let Some(log) = &write.log {
             if log.first <= base || log.first > last.next() {
                 let first = log.first;
@@ -148,6 +157,7 @@ impl Contract {
                 }
             }
         }
+
         if write.compact > last {
             return Err(format!(
                 "compacts its log up to {}, but has written it only up to {last}",
@@ -166,6 +176,7 @@ impl Contract {
                 writes.snapshot_index()
             ));
         }
+
         if index > self.applied {
             return Err(format!(
                 "persists a snapshot up to {index} that it has not installed: install it first"
@@ -176,6 +187,7 @@ impl Contract {
                 "persists its snapshot up to {index}, but has written no entry of term {term} there"
             ));
         }
+
         self.check_members(&snapshot.membership)
     }
 }

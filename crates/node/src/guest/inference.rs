@@ -1,4 +1,5 @@
-//! Passes the actions of a guest to the host, with the reports that follow from them and without repeated ones.
+//! Passes the actions of a guest to the host, with the reports that follow from them and without repeated
+//! ones.
 //!
 //! [`Host::report`] states what a node must report. [`seaworthy_checker::inference`] derives the rest.
 
@@ -87,6 +88,7 @@ impl Inference {
             if let Err(what) = self.contract.check(&action, &self.writes) {
                 invalid(&what);
             }
+
             match action {
                 Action::Send(to, mut message) => {
                     fill_in_term(&mut message.facts, self.hard.term);
@@ -158,6 +160,7 @@ impl Inference {
             | Report::SnapshotInstalled { .. }
             | Report::Compacted { .. } => false,
         };
+
         if is_news {
             host.report(report);
             self.follow_log(report, host);
@@ -211,6 +214,7 @@ impl Inference {
             commit: self.commit.0,
             snapshot: stored.snapshot.as_ref().map(|snapshot| snapshot.index.0),
         };
+
         for inferred in self.rules.infer(known, evidence) {
             let report = match inferred {
                 Inferred::Term(term) => {
@@ -232,6 +236,7 @@ impl Inference {
                 }
                 Inferred::Compact { base } => Report::Compacted { base: LogIndex(base) },
             };
+
             host.report(&report);
             self.follow_log(&report, host);
         }
@@ -253,6 +258,7 @@ impl Inference {
         if let Some(HardState { term, vote }) = write.hard {
             self.infer(hard_state(term, vote), None, host);
         }
+
         if let Some(snapshot) = &write.snapshot {
             if self.contract.installed.take_if(|index| *index == snapshot.index).is_none() {
                 host.report(&Report::SnapshotTaken { index: snapshot.index, term: snapshot.term });
@@ -264,6 +270,7 @@ impl Inference {
                 self.writes.issue(&first, false, host);
             }
         }
+
         if let Some(log) = &write.log {
             let indexed = (log.first.0..).map(LogIndex).zip(log.entries.as_slice());
             let same = indexed.take_while(|(index, entry)| self.writes.entry(*index) == Some(entry)).count();
@@ -271,9 +278,11 @@ impl Inference {
             let count = (log.entries.len() - same) as u64;
             self.infer(Evidence::Stored { from, count }, Some(log), host);
         }
+
         if let Some(bytes) = self.metadata.pack(&write) {
             host.set_metadata(&bytes);
         }
+
         if write.compact <= self.writes.state.base.0 {
             write.compact = LogIndex::ZERO;
         } else {
@@ -284,6 +293,7 @@ impl Inference {
             }
             host.report(&Report::Compacted { base: write.compact });
         }
+
         self.writes.issue(&write, true, host);
         let writes = &self.writes;
         self.unwritten

@@ -49,7 +49,8 @@ impl Journal {
 }
 
 impl Instance {
-    /// Starts a node. With `may_be_cloned`, a node without [`duplicate`](crate::Node::duplicate) keeps all its events.
+    /// Starts a node. With `may_be_cloned`, a node without [`duplicate`](crate::Node::duplicate) keeps all
+    /// its events.
     pub(super) fn start(
         implementation: &Implementation,
         start: &Start,

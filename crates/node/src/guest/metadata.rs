@@ -6,7 +6,8 @@ use super::contract::invalid;
 use crate::{LogIndex, Payload, Start, Write};
 use std::collections::BTreeMap;
 
-/// Begins the bytes of a node with fields. Parts follow, each with an index and a length. Index 0 is the node's metadata.
+/// Begins the bytes of a node with fields. Parts follow, each with an index and a length. Index 0 is the
+/// node's metadata.
 const MARK: &[u8] = b"\xFF\0fields";
 
 #[derive(Clone, Debug)]
@@ -37,7 +38,8 @@ impl Metadata {
     }
 
     pub(super) fn set_own(&mut self, bytes: Payload) {
-        (self.own, self.has_changed) = (bytes, true);
+        self.own = bytes;
+        self.has_changed = true;
     }
 
     pub(super) fn set_fields(&mut self, index: LogIndex, bytes: Payload) {
@@ -52,8 +54,10 @@ impl Metadata {
     pub(super) fn pack(&mut self, write: &Write) -> Option<Vec<u8>> {
         let written = write.log.as_ref().map(|log| log.first..log.first.advanced_by(log.entries.len()));
         if let Some(written) = &written {
-            self.has_changed |= !self.fields.split_off(&written.start).is_empty();
+            let overwritten = self.fields.split_off(&written.start);
+            self.has_changed |= !overwritten.is_empty();
         }
+
         for (index, bytes) in self.new_fields.drain(..) {
             if !written.as_ref().is_some_and(|written| written.contains(&index)) {
                 invalid(&format!(
@@ -63,6 +67,7 @@ impl Metadata {
             self.fields.insert(index, bytes);
             self.has_changed = true;
         }
+
         let packed = core::mem::take(&mut self.has_changed).then(|| self.bytes());
         // Only now, because a crash may keep the entries of a write and lose its compaction.
         if write.compact > LogIndex::ZERO {

@@ -1,8 +1,8 @@
 //! Runs any implementation as one node type, and keeps the promises that the traits make to it.
 //!
-//! A guest gets only the events that it declared, and learns of durable writes in order. Its actions are adapted to its
-//! conventions (`conventions/`), pass the injected bug (`tampering.rs`), are validated (`contract.rs`), and get the reports that
-//! it left out (`inference.rs`).
+//! A guest gets only the events that it declared, and learns of durable writes in order. Its actions are
+//! adapted to its conventions (`conventions/`), pass the injected bug (`tampering.rs`), are validated
+//! (`contract.rs`), and get the reports that it left out (`inference.rs`).
 
 mod contract;
 mod conventions;
@@ -18,7 +18,7 @@ use crate::{
     Actions, BadChange, Change, ChangeRequest, Difference, Entry, Envelope, Event, Feature, Host,
     Implementation, LogIndex, MessageFacts, Node, NodeId, PersistId, Refusal, Start, Tampering,
 };
-use conventions::Adapted;
+use conventions::AdaptedNode;
 use inference::Inference;
 use metadata::Metadata;
 
@@ -54,7 +54,7 @@ pub struct Guest {
 enum Phase {
     /// The server repairs its log. Like a real one, it starts Raft only afterwards.
     Repairing(Box<Start>),
-    Running(Box<Adapted>),
+    Running(Box<AdaptedNode>),
 }
 
 impl Guest {
@@ -76,7 +76,7 @@ impl Guest {
             tamperer.change_start(start);
         }
         self.actions.now = host.now();
-        let node = Adapted::start(&self.settings, start, &mut self.actions);
+        let node = AdaptedNode::start(&self.settings, start, &mut self.actions);
         self.inference.begin(&self.actions.list, host);
         self.phase = Phase::Running(Box::new(node));
         self.perform(host);
@@ -98,8 +98,8 @@ impl Guest {
         self.perform(host);
     }
 
-    /// Performs the actions, and lets the node go on with the events that waited. A panic then loses only the actions of its own
-    /// event.
+    /// Performs the actions, and lets the node go on with the events that waited. A panic then loses only the
+    /// actions of its own event.
     fn perform(&mut self, host: &mut impl Host<Envelope>) {
         loop {
             if let Some(tamperer) = &mut self.tamperer {

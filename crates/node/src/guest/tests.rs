@@ -4,24 +4,28 @@ use crate::*;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
-type Seen = Arc<Mutex<Vec<Event<()>>>>;
+type EventLog = Arc<Mutex<Vec<Event<()>>>>;
 
-/// Performs the next list of actions at its start and at each `Campaign`, and records all events. Cannot be cloned.
-struct Puppet(VecDeque<Vec<Action<()>>>, Seen);
+/// Performs the next list of actions at its start and each `Campaign`, and records events. Cannot be cloned.
+struct Puppet(VecDeque<Vec<Action<()>>>, EventLog);
 
 impl Node for Puppet {
     type Message = ();
-    type Settings = (Vec<Vec<Action<()>>>, Seen);
+    type Settings = (Vec<Vec<Action<()>>>, EventLog);
 
     fn start((script, seen): &Self::Settings, _: &Start, host: &mut impl Host<()>) -> Self {
         let mut script = VecDeque::from(script.clone());
-        script.pop_front().into_iter().flatten().for_each(|action| action.perform(host));
+        for action in script.pop_front().into_iter().flatten() {
+            action.perform(host);
+        }
         Self(script, seen.clone())
     }
 
     fn handle(&mut self, event: Event<()>, host: &mut impl Host<()>) {
         if event == Event::Campaign {
-            self.0.pop_front().into_iter().flatten().for_each(|action| action.perform(host));
+            for action in self.0.pop_front().into_iter().flatten() {
+                action.perform(host);
+            }
         }
         self.1.lock().unwrap().push(event);
     }
@@ -39,7 +43,7 @@ impl Node for Puppet {
 struct Rig {
     guest: Guest,
     host: Actions<Envelope>,
-    seen: Seen,
+    seen: EventLog,
 }
 
 fn three() -> Configuration {
@@ -48,7 +52,7 @@ fn three() -> Configuration {
 
 impl Rig {
     fn new(script: Vec<Vec<Action<()>>>, is_repairing: bool) -> Self {
-        let seen = Seen::default();
+        let seen = EventLog::default();
         let mut host = Actions::default();
         let implementation =
             Implementation::new::<Puppet>(Declaration::new("puppet", "1"), (script, seen.clone()));

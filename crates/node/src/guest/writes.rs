@@ -1,4 +1,5 @@
-//! The writes of a guest: the state that they add up to, and the order in which it learns that they are durable.
+//! The writes of a guest: the state that they add up to, and the order in which it learns that they are
+//! durable.
 
 use crate::{Durable, Entry, Envelope, Host, LogIndex, PersistId, Term, Write};
 use std::collections::VecDeque;

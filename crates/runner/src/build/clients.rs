@@ -16,7 +16,7 @@ pub struct Clients {
     first: u16,
     /// The number of clients in the workload.
     workers: u16,
-    /// The clients of `call` steps, each with its position. A map, because a scenario may have thousands of them.
+    /// The clients of `call` steps, each with its position. A map, because a scenario may have thousands.
     callers: BTreeMap<Name, u16>,
 }
 
@@ -85,6 +85,7 @@ impl Clients {
                 workload,
             })
         };
+
         // Clients must expect duplicates if the network can make them.
         let doubles = scenario.network.duplicate > Ratio::ZERO
             || scenario.network.links.iter().any(|rule| rule.duplicate.is_some());
@@ -93,6 +94,7 @@ impl Clients {
             let options = ScriptOptions { clients, timeout, doubles };
             ClientConfig::Scripted { id, servers, options }
         };
+
         let configs = (0..workers).filter_map(worker).chain((workers..clients).map(caller));
         configs.map(|config| ProcessConfig::Client(Box::new(config)))
     }

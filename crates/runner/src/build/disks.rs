@@ -32,6 +32,7 @@ pub(super) fn set_up(
     if let Some(bytes) = disk.capacity {
         inject(sim, &Fault::LimitDisk { process: node, bytes: Some(bytes) });
     }
+
     if let Some(disk) = initial {
         sim.declare(Directive::InitialDisk { node, disk: contents(disk).expect(JUST_WRITTEN) }.into());
         put(sim, node, kind, disk, seed);
@@ -98,6 +99,7 @@ fn durable(scenario: &Scenario, node: ProcessId, initial: &InitialState) -> Dura
         term: Term(initial.current_term()),
         vote: initial.vote.map(|vote| node_id(ProcessId(vote))),
     };
+
     let snapshot = initial.snapshot.map(|snapshot| {
         let machine = Machine::new(machine_options(&scenario.options_of(node.0)));
         let (log, machine) = history(scenario, snapshot, machine);
@@ -109,6 +111,7 @@ fn durable(scenario: &Scenario, node: ProcessId, initial: &InitialState) -> Dura
             data: adapter::snapshot_bytes(log, &machine),
         })
     });
+
     let base = initial
         .snapshot
         .map_or_else(Default::default, |snapshot| (LogIndex(snapshot.index), Term(snapshot.term)));
@@ -123,9 +126,9 @@ fn entry(entry: &InitialEntry) -> Entry {
     Entry { term: Term(entry.term), kind }
 }
 
-/// Returns the log hash and the state machine at the end of a snapshot, computed from the logs in the scenario. A log that
-/// reaches back to the beginning must agree with a snapshot in its middle. Entries that no log of the scenario contains count
-/// as empty.
+/// Returns the log hash and the state machine at the end of a snapshot, computed from the logs in the
+/// scenario. A log that reaches back to the beginning must agree with a snapshot in its middle. Entries that
+/// no log of the scenario contains count as empty.
 fn history(scenario: &Scenario, end: InitialSnapshot, mut machine: Machine) -> (Hash64, Machine) {
     let at = |state: &InitialState| {
         let offset = usize::try_from(end.index.checked_sub(state.base() + 1)?).ok()?;
@@ -136,6 +139,7 @@ fn history(scenario: &Scenario, end: InitialSnapshot, mut machine: Machine) -> (
         machine.apply(end.index, &[]);
         return (Hash64::default(), machine);
     };
+
     let (mut log, mut machine) = match state.snapshot {
         Some(snapshot) => history(scenario, snapshot, machine),
         None => (Hash64::default(), machine),

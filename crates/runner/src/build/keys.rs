@@ -1,7 +1,7 @@
 //! Assigns numbers to the keys that a scenario names.
 //!
-//! `k7` is key 7 of the workload. Every other name gets its own number, in the order in which the scenario names them, outside
-//! the range of the workload.
+//! `k7` is key 7 of the workload. Every other name gets its own number, in the order in which the scenario
+//! names them, outside the range of the workload.
 
 use seaworthy_kv as kv;
 use seaworthy_scenario::{InRounds, Key, Predicate, Scenario, Step};
@@ -32,8 +32,8 @@ impl Default for Numbering {
 }
 
 impl Numbering {
-    /// Adds the keys of further steps to `numbers`. Returns false if one states the number that an earlier name got: all keys
-    /// must then be numbered again.
+    /// Adds the keys of further steps to `numbers`. Returns false if one states the number that an earlier
+    /// name got: all keys must then be numbered again.
     pub(crate) fn extend(&mut self, numbers: &mut BTreeMap<Key, kv::Key>, steps: &[Step]) -> bool {
         let mut keys = Vec::new();
         of_steps(steps, &mut keys);
@@ -83,7 +83,9 @@ fn of_predicate(predicate: &Predicate, keys: &mut Vec<Key>) {
     if let Predicate::Value(asked) = predicate {
         keys.push(asked.key.clone());
     }
-    predicate.parts().iter().for_each(|part| of_predicate(part, keys));
+    for part in predicate.parts() {
+        of_predicate(part, keys);
+    }
 }
 
 #[cfg(test)]

@@ -27,6 +27,7 @@ pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) ->
             is_repairing: false,
         })))
     };
+
     let usual = match names::implementation(scenario)? {
         Some(named) => named,
         // With a bug around it, or next to other implementations, the built-in node runs like any other.
@@ -37,6 +38,7 @@ pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) ->
         }
     };
     let mut kinds = vec![guest(usual.clone())?; scenario.nodes.into()];
+
     let first = own.get(&0).unwrap_or(&usual);
     let others = (0..scenario.nodes).map(|node| own.get(&node).unwrap_or(&usual));
     if let Some((node, other)) = (0..).zip(others).find(|(_, other)| !other.can_talk_to(first)) {
@@ -47,6 +49,7 @@ pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) ->
         );
         return Err(Unavailable { name, message });
     }
+
     for (node, implementation) in own {
         let name = implementation.declaration().label();
         let Some(kind) = kinds.get_mut(usize::from(*node)) else {
@@ -54,7 +57,9 @@ pub(crate) fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) ->
                 format!("there is no node {node} to run {name}: the cluster has {} nodes", scenario.nodes);
             return Err(Unavailable { name, message });
         };
-        bug.map_or(Ok(()), |bug| names::check_bug(bug, implementation.declaration()))?;
+        if let Some(bug) = bug {
+            names::check_bug(bug, implementation.declaration())?;
+        }
         *kind = guest(implementation.clone())?;
     }
     Ok(Kinds(kinds))

@@ -175,10 +175,12 @@ pub(crate) fn cluster<'w>(
             (kind.process(config, purpose == Purpose::Inspection), rules(kind, &options, scenario.strict))
         })
         .unzip();
+
     let clients = Clients::of(scenario);
     let configs: Vec<_> = nodes.into_iter().chain(clients.configs(scenario)).collect();
     let bystanders = u16::try_from(configs.len()).unwrap_or(u16::MAX) - scenario.nodes;
     let settings = Settings { link: scenario.network.quality(), bystanders, ..Settings::default() };
+
     let tracks_servers = purpose == Purpose::Recording || clients::binds_an_answering_node(&scenario.steps);
     let requests = RequestTracker::new(scenario.nodes, tracks_servers);
     let disks = (0..scenario.nodes).map(|node| scenario.storage.of(node));
@@ -189,11 +191,13 @@ pub(crate) fn cluster<'w>(
     if kinds.any_differs(Difference::ConfigurationOnApply) {
         stats.expect_configurations_on_apply();
     }
+
     let observer = Observers { judge: Judge::new(scenario.nodes), requests, stats, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);
     if let Some(replicas) = crate::user_code::replicas(scenario)? {
         *sim.notebook_mut() = SharedModel::with(Some(replicas));
     }
+
     sim.declare(Directive::Rules(node_rules).into());
     let initial = disks::initial(scenario);
     for node in ProcessId::all(scenario.nodes) {
@@ -201,15 +205,19 @@ pub(crate) fn cluster<'w>(
         disks::set_up(&mut sim, scenario, node, &kinds[node], disk, seed);
         clocks::set_up(&mut sim, scenario, node);
         if kinds[node].declaration().follows(Convention::OrderedTransport) {
-            ProcessId::all(scenario.nodes).for_each(|to| sim.keep_order(node, to));
+            for to in ProcessId::all(scenario.nodes) {
+                sim.keep_order(node, to);
+            }
         }
     }
+
     for rule in &scenario.network.links {
         for (from, to) in links(scenario, &clients, &rule.from, &rule.to) {
             let quality = rule.over(sim.quality(from, to));
             sim.inject(&Fault::SetQuality { from, to, quality }).expect("the scenario was checked");
         }
     }
+
     for pin in &scenario.pins {
         let links = match pin {
             Pin::Message(pin) => links(scenario, &clients, &pin.from, &pin.to),
@@ -223,7 +231,7 @@ pub(crate) fn cluster<'w>(
 /// A link: sender and receiver.
 pub(crate) type Link = (ProcessId, ProcessId);
 
-/// Returns the links of a link rule or a pin. Before the run begins, targets can only be numbers, `all` and clients.
+/// Returns the links of a link rule or a pin. Before the run, targets can only be numbers, `all` and clients.
 fn links(scenario: &Scenario, clients: &Clients, from: &Target, to: &Target) -> Vec<Link> {
     let to = ends(scenario, clients, to);
     let pairs =

@@ -9,7 +9,8 @@ use seaworthy_scenario::Scenario;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 
-/// A scenario cannot run: it is invalid, or it needs a node, an injected bug or code of a test that this program does not have.
+/// A scenario cannot run: it is invalid, or it needs a node, an injected bug or code of a test that this
+/// program does not have.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Unavailable {
     /// The name.
@@ -59,12 +60,14 @@ pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
         if names().any(|own| own == name) {
             return Ok(None);
         }
+
         let shown: Vec<String> = names().map(escaped).collect();
         let node = node.declaration().name();
         let hint = did_you_mean(name, shown.iter().map(String::as_str));
         let message = format!("{node} is a whole program, and has no injected bug `{}`{hint}", escaped(name));
         return Err(Unavailable { name: name.clone(), message });
     }
+
     let bug = scenario.mutation.as_deref().map(injected_bug).transpose()?;
     if let Some(bug) = bug
         && let Some(implementation) = implementation(scenario)?
@@ -119,7 +122,7 @@ pub fn named_implementation(label: &str) -> Result<Implementation, Unavailable> 
     })
 }
 
-/// Returns the implementation that a scenario names, if its test has attached it or this program has registered it.
+/// Returns the implementation that a scenario names, if its test attached it or this program registered it.
 #[must_use]
 pub fn node_of(scenario: &Scenario) -> Option<Implementation> {
     let label = scenario.implementation.as_deref()?;
@@ -147,8 +150,8 @@ pub fn is_program(scenario: &Scenario) -> bool {
     node_of(scenario).is_some_and(|node| node.declaration().program().is_some())
 }
 
-/// Returns a field and an error message if the scenario names an injected bug, a difference or a feature that does not exist.
-/// A build without injected bugs accepts every name of one.
+/// Returns a field and an error message if the scenario names an injected bug, a difference or a feature that
+/// does not exist. A build without injected bugs accepts every name of one.
 #[must_use]
 pub fn unknown_name(scenario: &Scenario) -> Option<(&'static str, String)> {
     let names =
@@ -160,9 +163,11 @@ pub fn unknown_name(scenario: &Scenario) -> Option<(&'static str, String)> {
             format!("there is no difference or convention `{}`: expected one of {all}{hint}", escaped(name));
         return Some(("not_for", error));
     }
+
     if let Some(error) = scenario.needs.iter().find_map(|name| name.parse::<Feature>().err()) {
         return Some(("needs", error));
     }
+
     // Another implementation may be a program with bugs of its own. That is checked once it is running.
     let is_builtin = |label: &str| label.split('@').next() == Some(BUILTIN);
     let name = scenario.mutation.as_deref()?;

@@ -21,6 +21,7 @@ pub(super) fn disks(scenario: &Scenario, past: &Past) -> Vec<(ProcessId, Durable
         let data = adapter::snapshot_bytes(Hash64::default(), &machine);
         Arc::new(Snapshot { index: LogIndex(index), term, membership: Arc::clone(&membership), data })
     };
+
     let disk = |node: ProcessId| {
         let (base, last) = Some(past.range_of(node.0)).filter(|(_, last)| *last > 0)?;
         let snapshot = (base > 0).then(|| snapshot(base));
@@ -29,6 +30,7 @@ pub(super) fn disks(scenario: &Scenario, past: &Past) -> Vec<(ProcessId, Durable
         let base = snapshot.as_ref().map_or_else(Default::default, |snapshot| (snapshot.index, term));
         Some((node, Durable { hard: HardState { term, vote: None }, snapshot, base, log }))
     };
+
     ProcessId::all(scenario.nodes)
         .filter(|node| membership.contains(node_id(*node)))
         .filter_map(disk)
@@ -48,6 +50,8 @@ fn machine(scenario: &Scenario, past: &Past) -> Machine {
         apply(SessionId(1), 1, Operation::Put { key: Key(u32::MAX), value: Value::new(&bytes) });
         apply(SessionId(1), 2, Operation::CloseSession);
     }
-    (0..past.sessions).for_each(|_| apply(SessionId::NONE, 0, Operation::OpenSession));
+    for _ in 0..past.sessions {
+        apply(SessionId::NONE, 0, Operation::OpenSession);
+    }
     machine
 }

@@ -4,8 +4,8 @@ use seaworthy_scenario::{ProgramOptions, RaftOptions, Scenario};
 use serde_json::Value;
 use sim_core::Bandwidth;
 
-/// Returns every option of a run after defaults and overrides, one subject per line. Options that are off or absent by default
-/// are listed only if they are set.
+/// Returns every option of a run after defaults and overrides, one subject per line. Options that are off or
+/// absent by default are listed only if they are set.
 #[must_use]
 pub fn resolved(scenario: &Scenario) -> Vec<String> {
     let mut lines =
@@ -24,6 +24,7 @@ pub fn resolved(scenario: &Scenario) -> Vec<String> {
     if scenario.program != ProgramOptions::default() {
         lines.push(format!("program   {}", json(&scenario.program)));
     }
+
     let network = &scenario.network;
     lines.push(format!(
         "network   latency {}, loss {}, duplicate {}, reorder {} by {}, corrupt {}, fifo {}",
@@ -39,6 +40,7 @@ pub fn resolved(scenario: &Scenario) -> Vec<String> {
         |bandwidth: Bandwidth| (!bandwidth.is_unlimited()).then(|| format!("  bandwidth {bandwidth}"));
     lines.extend(limit(network.bandwidth));
     lines.extend(network.links.iter().map(|rule| format!("  link    {}", json(rule))));
+
     let storage = &scenario.storage;
     let capacity = storage.capacity.map_or_else(|| "none".to_string(), |bytes| bytes.to_string());
     lines.push(format!(
@@ -52,9 +54,11 @@ pub fn resolved(scenario: &Scenario) -> Vec<String> {
     for (node, disk) in &storage.nodes {
         lines.push(format!("  node {node}  {}", json(&disk)));
     }
+
     for (node, clock) in &scenario.clocks {
         lines.push(format!("clock     node {node} {}", json(clock)));
     }
+
     lines.extend(scenario.workload.iter().map(|workload| format!("workload  {}", json(workload))));
     lines.extend(scenario.pins.iter().map(|pin| format!("pin       {}", json(pin))));
     lines.push(format!("end       {}", json(&scenario.end)));

@@ -20,12 +20,14 @@ impl HealthyCluster<'_, '_> {
         self.require_feature(Feature::Operations)?;
         let node = self.follower(Self::can_spare, SPARE)?;
         self.settle()?;
+
         let leader = self.leader;
         let began = self.state(self.leader).log.last_index();
         let first_base = self.state(leader).log.base();
         self.crash(node)?;
         self.pass(self.times.election.1.plus(self.times.heartbeat))?;
         self.write_past_a_snapshot(Some(began))?;
+
         let before = chunks_sent(self.sim(), leader);
         self.restart(node)?;
         let index = self.state(node).log.last_index();
@@ -34,8 +36,10 @@ impl HealthyCluster<'_, '_> {
         self.lose_chunks(node)?;
         let is_needless = has_entries && chunks_sent(self.sim(), leader) > before;
         self.demand(!is_needless, leader, Facts::NeedlessSnapshot { to: node, index })?;
+
         self.settle()?;
         self.write_past_a_snapshot(None)?;
+
         // Now it answers, but stores nothing.
         self.on(node, Step::HoldWrites)?;
         self.members.retain(|member| *member != node);
@@ -64,6 +68,7 @@ impl HealthyCluster<'_, '_> {
             .catch_up_time()
             .plus(self.times.election.1.plus(self.times.heartbeat.times(2)).times(losses));
         let deadline = self.sim().now().after(within);
+
         let has_all = |sim: &Cluster<'_>| state_of(sim, node).log.last_index() >= last;
         while !has_all(self.sim()) && self.sim().now() < deadline {
             let lost = chunks_sent(self.sim(), leader) + LOSES_ONE_IN;
@@ -74,6 +79,7 @@ impl HealthyCluster<'_, '_> {
                 kind: Some(MessageKind::INSTALL_SNAPSHOT.index()),
             })?;
         }
+
         self.demand(has_all(self.sim()), node, Facts::LagsWithoutLoad { within })
     }
 
@@ -95,7 +101,8 @@ impl HealthyCluster<'_, '_> {
         self.require_snapshots(None)
     }
 
-    /// Returns the number of entries after which every member has taken a snapshot, of those that take them often.
+    /// Returns the number of entries after which every member has taken a snapshot, of those that take them
+    /// often.
     fn snapshot_interval(&self) -> u64 {
         self.members.iter().filter_map(|node| self.snapshot_after(*node)).max().unwrap_or(0)
     }
@@ -106,7 +113,8 @@ impl HealthyCluster<'_, '_> {
             .filter(|after| *after <= SNAPSHOT_AFTER_MAX && self.has(Feature::Snapshots))
     }
 
-    /// Checks that the members take snapshots by themselves, and that those after the index `since` have shortened their logs.
+    /// Checks that the members take snapshots by themselves, and that those after the index `since` have
+    /// shortened their logs.
     fn require_snapshots(&mut self, since: Option<u64>) -> Result<(), Abort> {
         for node in self.members.clone() {
             let Some(after) = self.snapshot_after(node) else { continue };

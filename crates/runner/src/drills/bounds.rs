@@ -57,21 +57,30 @@ impl HealthyCluster<'_, '_> {
         let max = self.options(leader).uncommitted_bytes.filter(|max| *max <= 1 << 20).unwrap_or(0);
         require(max > 0, "`uncommitted_bytes` of at most 1048576")?;
         require(!self.state(leader).members.is_quorum(|node| node == leader), "a second voter")?;
+
         let size = u32::try_from(max / 4).unwrap_or(u32::MAX).max(32);
         let mut first = None;
         let forwards = self.all_have(|raft| raft.forward_proposals);
         for proposer in [leader, leader].into_iter().chain(forwards.then_some(followers[0])) {
             self.settle()?;
-            followers.iter().try_for_each(|node| self.on(*node, Step::HoldWrites))?;
+            for node in &followers {
+                self.on(*node, Step::HoldWrites)?;
+            }
             let before = self.state(leader).log.last_index();
-            (0..8).try_for_each(|_| self.propose_at(proposer, Some(size)).map(drop))?;
+            for _ in 0..8 {
+                self.propose_at(proposer, Some(size))?;
+            }
             self.pass(self.times.round_trip)?;
+
             let bytes = (self.state(leader).log.last_index() - before) * u64::from(size);
             self.demand(bytes <= max.max(size.into()), leader, Facts::TooMuchUncommitted { bytes, max })?;
             let before = *first.get_or_insert(bytes);
             self.demand(bytes >= before, leader, Facts::AcceptsLess { bytes, before })?;
-            followers.iter().try_for_each(|node| self.on(*node, Step::ReleaseWrites))?;
+            for node in &followers {
+                self.on(*node, Step::ReleaseWrites)?;
+            }
         }
+
         self.settle()?;
         self.write()
     }
@@ -85,6 +94,7 @@ impl HealthyCluster<'_, '_> {
             "`lease_reads` on all nodes or on none",
         )?;
         require(self.has_all_members(), "all members")?;
+
         let mut first = BTreeMap::new();
         for _ in 0..3 {
             self.load(8)?;
@@ -115,15 +125,17 @@ impl HealthyCluster<'_, '_> {
         self.settle()?;
         self.write()?;
         self.settle()?;
+
         let compacts = self.has(Feature::Snapshots);
         for node in self.members.clone() {
             let base = self.state(node).durable.log.base();
             if compacts {
                 self.on(node, Step::Snapshot)?;
             }
+
             let files = [File::Log, File::Tail, File::Snapshot]
                 .map(|role| self.executor.driver.kinds[node].file(role));
-            let idle = Idle {
+            let idle = IdleNode {
                 node,
                 options: self.options(node),
                 compacts,
@@ -134,6 +146,7 @@ impl HealthyCluster<'_, '_> {
             self.wait(self.times.election.1.times(2), |sim| {
                 idle.excess(sim).is_none() && sim.syncs_under_way(node) == 0
             })?;
+
             let excess = idle.excess(self.sim());
             let holds = excess.is_none();
             let (kept, count, max) = excess.unwrap_or((Kept::Sessions, 0, 0));
@@ -144,7 +157,7 @@ impl HealthyCluster<'_, '_> {
 }
 
 /// A node that has nothing to do.
-struct Idle {
+struct IdleNode {
     node: ProcessId,
     options: RaftOptions,
     compacts: bool,
@@ -155,7 +168,7 @@ struct Idle {
     files: [Option<FileId>; 3],
 }
 
-impl Idle {
+impl IdleNode {
     /// Returns what it has too much of, how much, and the limit.
     fn excess(&self, sim: &Cluster<'_>) -> Option<(Kept, u64, u64)> {
         let state = state_of(sim, self.node);
@@ -172,6 +185,7 @@ impl Idle {
                 self.options.sessions_max.into(),
             ),
         ];
+
         let is_excess = |(_, count, max): &(Kept, u64, u64)| count > max;
         counts.into_iter().find(is_excess).or_else(|| {
             // Only the files of our server have a known format.
@@ -182,6 +196,7 @@ impl Idle {
                 if state.durable.log.base() > self.base { entries.sum::<u64>() + FIXED } else { u64::MAX };
             let machine = node.store()?.snapshot().len() as u64;
             let items = length(&state.log) + 2 * u64::from(sim.count());
+
             let sizes = [
                 (Kept::BytesInTail, tail?, TAIL_MAX + FIXED),
                 (Kept::BytesInLog, log?, log_max),

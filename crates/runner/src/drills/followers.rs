@@ -12,7 +12,9 @@ impl HealthyCluster<'_, '_> {
     pub(super) fn slow_disks(&mut self) -> Result<(), Abort> {
         let followers = self.followers();
         require(!followers.is_empty(), "a follower")?;
-        followers.iter().try_for_each(|node| self.on(*node, Step::HoldWrites))?;
+        for node in &followers {
+            self.on(*node, Step::HoldWrites)?;
+        }
         self.propose()?;
         self.pass(self.times.election.1.times(2))?;
         self.read(self.leader, ReadKind::ReadIndex, self.times.request())?;
@@ -41,7 +43,8 @@ impl HealthyCluster<'_, '_> {
         self.settle()?;
         self.crash(node)?;
         self.on(node, if is_wiped { Step::Wipe } else { Step::Restore })?;
-        // A quorum of other nodes has every entry, and the drill fails if there is an election. So no promise of it matters.
+        // A quorum of other nodes has every entry, and the drill fails if there is an election. So no promise
+        // of it matters.
         self.executor.driver.declare_contents(node);
         self.executor.driver.damages.losses.remove(&node);
         self.executor.driver.direct(Directive::Replaced { node });
@@ -58,12 +61,14 @@ impl HealthyCluster<'_, '_> {
             self.load(1)?;
         }
         self.restart(node)?;
+
         // Only now is the size of the snapshot known.
         let options = self.options(self.leader);
         if options.snapshot_after.is_some() && options.catch_up_keep.max(options.snapshot_keep) < self.lag() {
             self.settle()?;
             return require(false, "a `catch_up_keep` that covers the writes during a snapshot");
         }
+
         let within = self.catch_up_time();
         let deadline = self.sim().now().after(within);
         let lags =

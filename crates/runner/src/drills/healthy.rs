@@ -22,7 +22,8 @@ pub(super) struct Times {
     /// Two messages and four syncs.
     pub(super) round_trip: Span,
     batch: Span,
-    /// What an entry may wait for besides round trips: a batch, the state machine, and the heartbeat that ends back pressure.
+    /// What an entry may wait for besides round trips: a batch, the state machine, and the heartbeat that
+    /// ends back pressure.
     pub(super) waiting: Span,
 }
 
@@ -48,12 +49,14 @@ impl Times {
         Span::from_nanos(self.election.0.nanos() / divisor)
     }
 
-    /// Returns the time for a request at the leader: one round trip, and three for a probe and for messages that are overtaken.
+    /// Returns the time for a request at the leader: one round trip, and three for a probe and for messages
+    /// that are overtaken.
     pub(super) fn request(self) -> Span {
         self.round_trip.times(4).plus(self.waiting.times(3))
     }
 
-    /// Returns the time between the writes of a load. Even with one entry per round trip, a follower takes them twice as fast.
+    /// Returns the time between the writes of a load. Even with one entry per round trip, a follower takes
+    /// them twice as fast.
     pub(super) fn pace(self) -> Span {
         self.round_trip.plus(self.waiting).times(2)
     }
@@ -81,6 +84,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
             .expect("the liveness check ends with a leader");
         let NodeState { members: configuration, term, .. } = state_of(&executor.driver.sim, leader);
         require(configuration.is_voter(leader), "a leader that is a voter")?;
+
         let members: Vec<ProcessId> = running.filter(|node| configuration.contains(*node)).collect();
         let options: Vec<RaftOptions> =
             members.iter().map(|node| executor.driver.options_of(node.0)).collect();
@@ -94,6 +98,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
             times.batch <= times.part(4),
             "a `batch_delay` of at most a quarter of the shortest election timeout",
         )?;
+
         let mut cluster = Self { executor, members, leader, term, times, commands: 0 };
         cluster.remove_faults()?;
         Ok(cluster)
@@ -104,6 +109,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         let driver = &mut executor.driver;
         let link = healed_link(driver);
         let quality = LinkQuality { latency: fast_enough(link.latency, times.part(30)), ..link };
+
         for process in all_nodes(&driver.sim) {
             if !members.contains(&process) {
                 driver.inject(&Fault::Crash { process })?;
@@ -113,6 +119,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
                 driver.inject(&Fault::SetQuality { from: process, to, quality })?;
             }
             driver.sim.timer(process, crate::adapter::ELECTION).lengthen_pinned(times.election.0);
+
             let disk = healed_disk(driver, process);
             let [write, notice] = [disk.write, disk.notice].map(|usual| fast_enough(usual, times.part(150)));
             let quality = Box::new(DiskQuality { write, notice, ..disk });
@@ -120,6 +127,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
                 driver.inject(&Fault::SetDisk { process, quality })?;
             }
         }
+
         driver.inject(&Fault::DropPending { from: None, to: None, kind: None })?;
         // In place of heartbeats that were just dropped.
         driver.sim.timer(self.leader, crate::adapter::HEARTBEAT).fire();
@@ -217,7 +225,8 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         self.wait(span, |_| false).map(drop)
     }
 
-    /// Returns the number of messages that a member may need to catch up, one after the other: an entry or a snapshot chunk each.
+    /// Returns the number of messages that a member may need to catch up, one after the other: an entry or a
+    /// snapshot chunk each.
     pub(super) fn lag(&self) -> u64 {
         let applied = self.members.iter().map(|node| self.state(*node).applied).min().unwrap_or(0);
         let log = &self.state(self.leader).log;

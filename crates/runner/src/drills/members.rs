@@ -12,18 +12,20 @@ use sim_core::ProcessId;
 
 impl HealthyCluster<'_, '_> {
     pub(super) fn change_members(&mut self) -> Result<(), Abort> {
-        [Feature::Learners, Feature::JointConsensus]
-            .into_iter()
-            .try_for_each(|feature| self.require_feature(feature))?;
+        self.require_feature(Feature::Learners)?;
+        self.require_feature(Feature::JointConsensus)?;
+
         let (node, with) = self.leaving_voter()?;
         let mut without = with.clone();
         without.voters.retain(|voter| *voter != node);
         without.learners.push(node);
         without.learners.sort_unstable();
+
         self.change(MemberChange::AddLearner(Target::Node(node.0)), Transition::Implicit)?;
         self.await_members("make a voter a learner", |members| *members == without)?;
         self.settle()?;
         self.traffic(true)?;
+
         if self.has(Feature::ExplicitJoint) {
             self.change(MemberChange::AddVoter(Target::Node(node.0)), Transition::Explicit)?;
             self.load(2)?;

@@ -1,5 +1,5 @@
-//! Checks service after the liveness check: each drill disturbs a healthy cluster in one routine way, and checks time
-//! limits and sizes.
+//! Checks service after the liveness check: each drill disturbs a healthy cluster in one routine way, and
+//! checks time limits and sizes.
 //!
 //! `healthy.rs` sets the cluster up and derives the time limits; the other files have the drills.
 
@@ -109,6 +109,7 @@ impl HealthyCluster<'_, '_> {
         require(!self.executor.driver.is_waived(Property::Convergence), "disks that kept their data")?;
         // Nothing is written before `rejoin`, so that the log of its follower could win an election.
         self.traffic(drill != Drill::Rejoin)?;
+
         match drill {
             Drill::All => unreachable!("`expanded` replaces it"),
             Drill::Requests => self.all_requests(),
@@ -137,6 +138,7 @@ impl HealthyCluster<'_, '_> {
             Abort::Skip(_) => self.settle().and(Err(abort)),
             Abort::Halt(_) => Err(abort),
         })?;
+
         self.settle()?;
         self.await_reads()
     }

@@ -49,9 +49,11 @@ impl HealthyCluster<'_, '_> {
         self.require_feature(Feature::Operations)?;
         let has_previous = self.members.iter().any(|node| self.executor.driver.runs_previous(*node))
             || self.executor.driver.kinds.declarations().all(|node| node.previous().is_some());
-        // The time limits follow from the options that nodes have now, and a step can only return to the first ones.
+        // The time limits follow from the options that nodes have now, and a step can only return to the
+        // first ones.
         let may_change = self.executor.driver.operated.options.is_empty();
         require(has_previous || may_change, "a previous version, or nodes with their first options")?;
+
         let own = self.options(self.leader);
         let other = RaftChange {
             entries_per_append: self
@@ -65,6 +67,7 @@ impl HealthyCluster<'_, '_> {
                 .then_some((own.snapshot_chunk * 3).min(1 << 20)),
             ..RaftChange::default()
         };
+
         for (raft, version) in [(other, Version::Previous), (RaftChange::default(), Version::Current)] {
             self.roll(may_change.then_some(raft), has_previous.then_some(version))?;
         }
@@ -103,6 +106,7 @@ impl HealthyCluster<'_, '_> {
         require(voters > 1 && self.can_spare(old), "three voters")?;
         // A voter that is about to leave is no successor.
         require(!self.state(old).members.is_joint(), "a configuration that is not joint")?;
+
         let node = self.follower(Self::is_voter, "a second voter")?;
         self.settle()?;
         let rest_suffices =
@@ -110,9 +114,11 @@ impl HealthyCluster<'_, '_> {
         let holds_disk = rest_suffices && self.executor.driver.draws(&"drill").coin();
         self.on(node, if holds_disk { Step::HoldWrites } else { Step::HoldApplies })?;
         self.shut_down(old)?;
+
         let operation = "hand over to a node that can serve".to_string();
         let within = self.times.election.0;
         self.demand(self.leader != node, old, Facts::OperationNotDone { operation, within })?;
+
         self.on(node, if holds_disk { Step::ReleaseWrites } else { Step::ReleaseApplies })?;
         self.restart(old)?;
         self.settle()?;
@@ -145,6 +151,7 @@ impl HealthyCluster<'_, '_> {
             !rest.voters.is_empty() && rest.is_quorum(|node| self.members.contains(&node)),
             "a quorum without the leader",
         )?;
+
         let to = Target::Node(old.0);
         let changes = MemberChanges(vec![MemberChange::Remove(Target::Node(old.0))]);
         self.executor.step(&Step::Change(Change {
@@ -153,10 +160,12 @@ impl HealthyCluster<'_, '_> {
             transition: Transition::Auto,
             expect: Answer::Any,
         }))?;
-        // Clients do not stop for it. The leader finishes their commands first, so slow ones would be an excuse.
+        // Clients do not stop for it. The leader finishes their commands first, so slow ones would be an
+        // excuse.
         if self.times.waiting <= self.times.round_trip.times(2) {
             self.propose()?;
         }
+
         self.await_successor(self.sim().now())?;
         self.crash(old)?;
         self.all_requests()
@@ -181,16 +190,20 @@ impl HealthyCluster<'_, '_> {
         let followers = self.followers();
         let successor =
             |sim: &Cluster<'_>| followers.iter().copied().find(|node| state_of(sim, *node).leads());
+
         let deadline = began.after(within);
         if successor(self.sim()).is_none() && self.sim().now() < deadline {
             self.executor.driver.run_to(deadline, |sim| successor(sim).is_some())?;
         }
         let new = successor(self.sim()).filter(|_| self.sim().now() < deadline);
         if let Some(new) = new {
-            (self.leader, self.term) = (new, self.state(new).term);
+            self.leader = new;
+            self.term = self.state(new).term;
         }
         self.demand(new.is_some(), old, Facts::NoSuccessor { within })?;
-        // With a small `snapshot_keep`, a follower that lacks one entry may need a whole snapshot before it can help to commit.
+
+        // With a small `snapshot_keep`, a follower that lacks one entry may need a whole snapshot before it
+        // can help to commit.
         let base = self.state(self.leader).log.base();
         let can_help =
             |sim: &Cluster<'_>| followers.iter().all(|node| state_of(sim, *node).log.last_index() >= base);

@@ -14,7 +14,8 @@ use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Span, VirtualTime};
 
 impl HealthyCluster<'_, '_> {
-    /// Makes one request of each kind. A read comes first, because a new leader must serve it without the help of a write.
+    /// Makes one request of each kind. A read comes first, because a new leader must serve it without the
+    /// help of a write.
     pub(super) fn all_requests(&mut self) -> Result<(), Abort> {
         let times = self.times;
         self.read(self.leader, ReadKind::ReadIndex, times.request())?;
@@ -25,6 +26,7 @@ impl HealthyCluster<'_, '_> {
                 self.read(follower, ReadKind::Follower, times.request())?;
             }
         }
+
         // A lease must last from one heartbeat until the answers to the next. Drift shortens it at both ends.
         let renewal = times.heartbeat.plus(times.round_trip);
         let drift = u64::from(self.options(self.leader).clock_drift_max.ppm());
@@ -40,6 +42,7 @@ impl HealthyCluster<'_, '_> {
     pub(super) fn steady_load(&mut self) -> Result<(), Abort> {
         self.require_feature(Feature::Operations)?;
         self.settle()?;
+
         let leader = self.leader;
         let within = self.times.request();
         // Shorter than a batch, unless that would need very many requests.
@@ -47,27 +50,24 @@ impl HealthyCluster<'_, '_> {
             0 => within.nanos() / 64,
             batch => (batch / 2).clamp(within.nanos() / 256, within.nanos() / 64),
         };
+
         let deadline = self.sim().now().after(within);
         let first = self.propose()?;
         let index = first.index(self.sim()).unwrap_or(0);
         self.executor.driver.sim.observer_mut().requests.track_reads(true);
         self.traffic(false)?;
         self.executor.driver.sim.observer_mut().requests.track_reads(false);
+
         let waits = |cluster: &Self| {
-            cluster
-                .sim()
-                .observer()
-                .requests
-                .tracked_reads()
-                .iter()
-                .find(|read| read.end.is_none())
-                .map(|read| read.node)
+            let reads = cluster.sim().observer().requests.tracked_reads();
+            reads.iter().find(|read| read.end.is_none()).map(|read| read.node)
         };
         while (self.state(leader).applied < index || waits(self).is_some()) && self.sim().now() < deadline {
             self.pass(Span::from_nanos(gap.max(1)))?;
             self.propose()?;
             self.traffic(false)?;
         }
+
         self.demand(self.state(leader).applied >= index, leader, Facts::WriteNotServed { within })?;
         let node = waits(self).unwrap_or(leader);
         let kind = if node == leader { record::ReadKind::ReadIndex } else { record::ReadKind::Follower };

@@ -72,17 +72,20 @@ impl<'s> Course<'s> {
             );
             return Err(Unavailable { name: node.label(), message });
         }
+
         let sim =
             build::cluster(scenario, &kinds, seed, DynObserver::new(&mut dangers), build::Purpose::Run)?;
         let driver = Driver::new(Cow::Borrowed(scenario), seed, limits, kinds, sim);
         let mut executor = Executor::new(driver);
         executor.begun = Some(Vec::new());
         let played = executor.start(&scenario.steps);
+
         let mut begun = executor.begun.take().unwrap_or_default();
         let end = executor.driver.now();
         if played.is_ok() || begun.is_empty() {
             begun.push(Begun { after: end, is_outermost: true, step: None });
         }
+
         executor.driver.sim.observer_mut().judge.conclude(end);
         let violation = match played {
             Err(Halt::Failed(violation)) => Some(violation),
@@ -90,6 +93,7 @@ impl<'s> Course<'s> {
         };
         let invalid_snapshot = executor.driver.sim.observer().judge.invalid_snapshot();
         drop(executor);
+
         let mut course = Self { scenario, seed, begun, ended: end.at, dangers, violation };
         // Any other violation stops the run, so this one came first.
         if let Some(violation) = invalid_snapshot {
@@ -106,7 +110,8 @@ impl<'s> Course<'s> {
             sightings.retain(|(stamp, _)| stamp.at < violation.at);
             !sightings.is_empty()
         });
-        (self.ended, self.violation) = (violation.at, Some(violation));
+        self.ended = violation.at;
+        self.violation = Some(violation);
     }
 
     /// Returns when the steps ended.
@@ -115,7 +120,8 @@ impl<'s> Course<'s> {
         self.ended
     }
 
-    /// Returns the moment before `steps[index]`, if the run gets there. The number of steps stands for their end.
+    /// Returns the moment before `steps[index]`, if the run gets there. The number of steps stands for their
+    /// end.
     #[must_use]
     pub fn before_step(&self, index: usize) -> Option<Start> {
         let (step_index, _) =
@@ -143,8 +149,8 @@ impl<'s> Course<'s> {
         })
     }
 
-    /// Returns at most `count` dangerous moments in the order of the run, or the last moment if there is none. The kinds of
-    /// danger take turns, and the seed of the run picks among the moments of a kind.
+    /// Returns at most `count` dangerous moments in the order of the run, or the last moment if there is
+    /// none. The kinds of danger take turns, and the seed of the run picks among the moments of a kind.
     #[must_use]
     pub fn dangerous(&self, count: usize) -> Vec<Start> {
         let mut stream = RandomStream::new(self.seed, "dangers", 0);
@@ -204,6 +210,7 @@ impl<'s> Course<'s> {
         let Begun { after, step, .. } = &self.begun[step_index];
         let past = (at > after.at).then(|| at.since(after.at))?;
         let sleep = Step::Sleep(Sleep::For(past));
+
         match step.as_ref()? {
             Step::Sleep(_) | Step::Until(_) | Step::Always(_) | Step::AwaitClients(_) => Some(vec![sleep]),
             Step::Provoke(provoke) => {
@@ -227,13 +234,14 @@ impl<'s> Course<'s> {
         }
     }
 
-    /// Returns a scenario that repeats the run until a moment. Loops and branches in progress are written out.
+    /// Returns a scenario that repeats the run until a moment. Open loops and branches are written out.
     pub(super) fn until(&self, start: &Start) -> Scenario {
         let whole = self.scenario;
         let begun = &self.begun[..=start.step_index];
         let done = begun.iter().filter(|begun| begun.is_outermost).count() - 1;
         let outermost =
             begun.iter().rposition(|begun| begun.is_outermost).expect("the first step is outermost");
+
         let mut scenario = Scenario {
             schema: None,
             shows: String::new(),
@@ -244,11 +252,13 @@ impl<'s> Course<'s> {
             events_max: whole.events_max.filter(|max| *max > Limits::default().events_max),
             ..whole.clone()
         };
+
         scenario.steps.truncate(done);
         scenario
             .steps
             .extend(begun[outermost..start.step_index].iter().filter_map(|begun| begun.step.clone()));
         scenario.steps.extend(self.cut(start.step_index, start.at).unwrap_or_default());
+
         if !keeps_names(&scenario, whole) {
             // Clients and keys are numbered as they appear in the steps, also in steps that never run.
             let that = Predicate::All(vec![Predicate::single_leader(), Predicate::single_leader().negated()]);
@@ -266,7 +276,8 @@ impl Start {
     }
 }
 
-/// Whether the clients and keys that a part of a scenario names exist in it, with the numbers that they have in the whole.
+/// Whether the clients and keys that a part of a scenario names exist in it, with the numbers that they have
+/// in the whole.
 fn keeps_names(part: &Scenario, whole: &Scenario) -> bool {
     let keys = build::keys::numbers(whole);
     let callers = whole.callers();

@@ -61,6 +61,7 @@ impl Observer<MessageFacts, Note> for Dangers {
             Record::Booted { process, life: 2.. } => (Danger::Restart, *process),
             _ => return,
         };
+
         let sightings = self.0.entry(danger).or_default();
         if sightings.len() < SIGHTINGS_MAX {
             sightings.push((stamp, node));

@@ -1,6 +1,7 @@
 //! The events that a search chooses from, and the scenario steps that cause them.
 //!
-//! A loss is no event: a message that a branch never delivers is lost. Likewise a node that gets no event is down or paused.
+//! A loss is no event: a message that a branch never delivers is lost. Likewise a node that gets no event is
+//! down or paused.
 
 use super::state::State;
 use super::{Bounds, Variation};
@@ -17,7 +18,7 @@ use sim_core::{EventKind, MessageId, ProcessId, Span};
 
 /// Something that can happen next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Event {
+pub(super) enum NextEvent {
     /// A message arrives, or a copy of it. `contents` is its hash.
     Message { id: MessageId, contents: u128, is_copy: bool },
     /// Something happens to one node.
@@ -46,25 +47,25 @@ pub(super) enum Action {
 
 impl State<'_> {
     /// Returns every event that the bounds allow in this state, in a fixed order.
-    pub(super) fn events(&self, bounds: &Bounds) -> Vec<Event> {
+    pub(super) fn events(&self, bounds: &Bounds) -> Vec<NextEvent> {
         let sim = &self.sim;
         let may = |variation| self.interventions < bounds.interventions && bounds.varies(variation);
         let mut events = Vec::new();
         for &(id, contents) in self.parts.messages.iter().filter(|(id, _)| sim.is_up(id.to)) {
-            events.push(Event::Message { id, contents, is_copy: false });
-            events.extend(may(Variation::Duplicates).then_some(Event::Message {
-                id,
-                contents,
-                is_copy: true,
-            }));
+            events.push(NextEvent::Message { id, contents, is_copy: false });
+            if may(Variation::Duplicates) {
+                events.push(NextEvent::Message { id, contents, is_copy: true });
+            }
         }
+
         let mut nodes = 0;
         for node in all_nodes(sim) {
             nodes += 1;
             let Some(process) = running(sim, node) else {
-                events.push(Event::Node(node, Action::Start));
+                events.push(NextEvent::Node(node, Action::Start));
                 continue;
             };
+
             let leads = state_of(sim, node).leads();
             let writes = sim.syncs_stalled(node) > 0;
             let may_fire = |timer| may(Variation::Timeouts) && sim.timer_deadline(node, timer).is_some();
@@ -80,16 +81,17 @@ impl State<'_> {
                 (Action::Read, may(Variation::Reads) && leads),
             ];
             events.extend(
-                actions.into_iter().filter(|(_, can)| *can).map(|(action, _)| Event::Node(node, action)),
+                actions.into_iter().filter(|(_, can)| *can).map(|(action, _)| NextEvent::Node(node, action)),
             );
         }
-        events.extend(sim.next_unheld(nodes).map(|due| Event::Delay(due.since(sim.now()))));
-        events.extend(may(Variation::Waits).then_some(Event::Wait));
+
+        events.extend(sim.next_unheld(nodes).map(|due| NextEvent::Delay(due.since(sim.now()))));
+        events.extend(may(Variation::Waits).then_some(NextEvent::Wait));
         events
     }
 }
 
-impl Event {
+impl NextEvent {
     /// Whether the event counts against [`Bounds::interventions`].
     pub(super) const fn is_intervention(self) -> bool {
         match self {
@@ -146,6 +148,7 @@ fn wait(executor: &Executor<'_>) -> Span {
 impl Action {
     fn steps(self, node: ProcessId, executor: &Executor<'_>) -> Vec<Step> {
         let nodes = Target::Node(node.0);
+
         vec![match self {
             Self::Write => Step::CompleteWrite(Nodes { nodes }),
             Self::Apply => Step::CompleteApply(Nodes { nodes }),

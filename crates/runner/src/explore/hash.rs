@@ -24,7 +24,9 @@ impl Hasher for WideHasher {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
         let (words, rest) = bytes.as_chunks::<8>();
-        words.iter().for_each(|word| self.0.word(u64::from_le_bytes(*word)));
+        for word in words {
+            self.0.word(u64::from_le_bytes(*word));
+        }
         // The leading 1 marks the length of the rest.
         self.0.word(rest.iter().fold(1, |word, byte| word << 8 | u64::from(*byte)));
     }

@@ -1,8 +1,10 @@
-//! Tries every order of the next events, from states that a run has reached. `docs/explore.md` describes the result.
+//! Tries every order of the next events, from states that a run has reached. `docs/explore.md` describes the
+//! result.
 //!
-//! A [`Course`] lists the moments of a run. At each chosen one, steps hold all links, disks and Raft timers, so that nothing
-//! happens by itself. Every further event is a scenario step too, and the executor executes it. The path to a violation is
-//! therefore a scenario. Nothing here starts a thread: the caller of `search` may [`Spread`] the work.
+//! A [`Course`] lists the moments of a run. At each chosen one, steps hold all links, disks and Raft timers,
+//! so that nothing happens by itself. Every further event is a scenario step too, and the executor executes
+//! it. The path to a violation is therefore a scenario. Nothing here starts a thread: the caller of `search`
+//! may [`Spread`] the work.
 
 mod course;
 mod danger;
@@ -68,7 +70,8 @@ impl Variation {
         }
     }
 
-    /// Returns the defaults. With `check_quorum` they include waits: followers ignore candidates until time has passed.
+    /// Returns the defaults. With `check_quorum` they include waits: followers ignore candidates until time
+    /// has passed.
     #[must_use]
     pub fn defaults(scenario: &Scenario) -> Vec<Self> {
         let needs_time = (0..scenario.nodes).any(|node| scenario.options_of(node).check_quorum);

@@ -1,7 +1,7 @@
 //! A start state in which nothing happens by itself, and the scenario that leads through it to a violation.
 
 use super::Bounds;
-use super::state::{Parts, State};
+use super::state::{PartHashes, State};
 use crate::adapter::AnyProcess;
 use crate::damage::Damages;
 use crate::fault_model::NEEDS_LEASES;
@@ -37,8 +37,8 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Whether the scenario has the violation too. It does not if a node is not deterministic, or if a check that the search
-    /// leaves out ends the run earlier.
+    /// Whether the scenario has the violation too. It does not if a node is not deterministic, or if a check
+    /// that the search leaves out ends the run earlier.
     #[must_use]
     pub fn is_reproduced(&self) -> bool {
         let Violation { property, record, .. } = self.violation;
@@ -74,10 +74,12 @@ impl Origin {
         let driver =
             Driver::new(Cow::Borrowed(&scenario), scenario.seed.0, Limits::of(&scenario), kinds, sim);
         let mut executor = Executor::new(driver);
+
         let mut steps = Vec::new();
         let played = executor.start(&scenario.steps);
         let played = played.and_then(|()| executor.hold_everything(&mut steps));
         let violation = executor.verdict(played, true).err();
+
         let Observers { judge, requests, stats, .. } = executor.driver.sim.observer();
         let sim = executor.driver.sim.unwatched();
         let observers = (judge.clone(), requests.clone(), stats.clone());
@@ -98,7 +100,7 @@ impl Origin {
     /// Returns the start state.
     pub(super) fn state(&self) -> State<'_> {
         let sim = self.cluster();
-        State { parts: Parts::of(&sim), sim, damages: self.damages.clone(), interventions: 0 }
+        State { parts: PartHashes::of(&sim), sim, damages: self.damages.clone(), interventions: 0 }
     }
 
     /// Returns an executor for the events of any state that comes from this one.
@@ -117,7 +119,8 @@ impl Origin {
         executor
     }
 
-    /// Writes the path to a violation as a scenario, and runs that. A path has the index of each event among those of its state.
+    /// Writes the path to a violation as a scenario, and runs that. A path has the index of each event among
+    /// those of its state.
     pub(super) fn finding(
         &self,
         start: usize,
@@ -138,6 +141,7 @@ impl Origin {
                 }
             }
         }
+
         let outcome = Run::unchecked(&scenario).run()?;
         let mut finding = Finding { start, events, violation, scenario, outcome };
         if !finding.is_reproduced() {
@@ -156,7 +160,9 @@ fn drop_expectations(steps: &mut [Step]) {
             Step::Call(call) if !call.wait => call.expect = None,
             Step::Repeat(repeat) => drop_expectations(&mut repeat.steps),
             Step::Choose(branches) => {
-                branches.iter_mut().for_each(|branch| drop_expectations(&mut branch.steps))
+                for branch in branches {
+                    drop_expectations(&mut branch.steps);
+                }
             }
             Step::If(condition) => {
                 drop_expectations(&mut condition.then);
@@ -168,9 +174,11 @@ fn drop_expectations(steps: &mut [Step]) {
 }
 
 impl Executor<'_> {
-    /// Opens and holds all links, holds disks and Raft timers, and resumes paused nodes. Appends the steps to `steps`.
+    /// Opens and holds all links, holds disks and Raft timers, and resumes paused nodes. Appends the steps to
+    /// `steps`.
     fn hold_everything(&mut self, steps: &mut Vec<Step>) -> Result<(), Halt> {
         self.end_checks_of_timing();
+
         let sim = &self.driver.sim;
         let all = || Nodes { nodes: Target::All };
         let mut wanted = vec![
@@ -178,6 +186,7 @@ impl Executor<'_> {
             Step::HoldTimers(all()),
             Step::HoldWrites(all()),
         ];
+
         let is_cut = |from| {
             sim.messages_left(from).is_some() || ProcessId::all(sim.count()).any(|to| !sim.is_open(from, to))
         };
@@ -189,6 +198,7 @@ impl Executor<'_> {
         if self.driver.memory.clients.all().any(|client| sim.messages_left(client).is_some()) {
             wanted.push(Step::StopDropping(Nodes { nodes: Target::Clients }));
         }
+
         let at_once = Latency::Constant(Span::ZERO);
         if all_nodes(sim).any(|node| sim.disk_quality(node).notice != at_once) {
             wanted.push(Step::SlowDisk(SlowDisk {
@@ -201,12 +211,16 @@ impl Executor<'_> {
         if all_nodes(sim).any(|node| sim.is_paused(node)) {
             wanted.push(Step::Resume(all()));
         }
-        wanted.into_iter().try_for_each(|step| self.add_step(step, steps))?;
+
+        for step in wanted {
+            self.add_step(step, steps)?;
+        }
         self.run_due_events(steps)
     }
 
-    /// Ends the checks that a correct node can fail if its timers fire early or late. This adds no record: the
-    /// scenario of a finding keeps these checks, and its records must have the same numbers as those of the search.
+    /// Ends the checks that a correct node can fail if its timers fire early or late. This adds no record:
+    /// the scenario of a finding keeps these checks, and its records must have the same numbers as those of
+    /// the search.
     fn end_checks_of_timing(&mut self) {
         self.driver.open_calls = OpenCalls::default();
         // The built-in node measures its leases with its clock.

@@ -1,12 +1,14 @@
 //! The breadth-first search over the states that follow some start states.
 //!
-//! A state is first reached by a shortest path, so skipping it later loses nothing within the depth. Only its hash and its last
-//! event are kept; a worker rebuilds it from its start state. Results are merged in order, so threads cannot change them.
+//! A state is first reached by a shortest path, so skipping it later loses nothing within the depth. Only its
+//! hash and its last event are kept; a worker rebuilds it from its start state. Results are merged in order,
+//! so threads cannot change them.
 //!
-//! There are no sleep sets. Events at different nodes commute for the nodes but not for the oracles, which read the whole
-//! cluster: a commit is legal after another node's write and illegal before it. The hash shows which orders are equivalent.
+//! There are no sleep sets. Events at different nodes commute for the nodes but not for the oracles, which
+//! read the whole cluster: a commit is legal after another node's write and illegal before it. The hash shows
+//! which orders are equivalent.
 
-use super::event::Event;
+use super::event::NextEvent;
 use super::hash::hash;
 use super::origin::{Finding, Origin};
 use super::state::State;
@@ -18,8 +20,8 @@ use std::collections::BTreeMap;
 /// The most states that one piece of work expands. Neighbours share most of their paths.
 const BATCH_MAX: usize = 64;
 
-/// Calls the first function for each index below a count, on any threads. Passes the results to the second in order, until
-/// that returns false.
+/// Calls the first function for each index below a count, on any threads. Passes the results to the second in
+/// order, until that returns false.
 pub type Spread<'a> = &'a dyn Fn(usize, &(dyn Fn(usize) -> Batch + Sync), &mut dyn FnMut(Batch) -> bool);
 
 /// The [`Spread`] without threads.
@@ -105,11 +107,12 @@ pub(super) struct Tree<'a> {
     levels: Vec<Vec<Link>>,
 }
 
-/// Searches from some moments of a run. Calls `completed` with the depth and the number of states after each depth.
+/// Searches from some moments of a run. Calls `completed` with each finished depth and the number of states.
 ///
 /// # Errors
 ///
-/// If the scenario names a node or an injected bug that this build does not have, or if the node's program does not start.
+/// If the scenario names a node or an injected bug that this build does not have, or if the node's program
+/// does not start.
 pub fn search(
     course: &Course<'_>,
     starts: &[Start],
@@ -120,7 +123,9 @@ pub fn search(
     let origins =
         starts.iter().map(|start| Origin::at_end_of(course.until(start))).collect::<Result<Vec<_>, _>>()?;
     let exploration = Tree::new(&origins, bounds).grow(spread, completed)?;
-    origins.iter().try_for_each(|origin| origin.kinds.check_available())?;
+    for origin in origins {
+        origin.kinds.check_available()?;
+    }
     Ok(exploration)
 }
 
@@ -150,6 +155,7 @@ impl<'a> Tree<'a> {
             seen.insert(hash((choice, own)), 0);
             level.push(Link { parent: 0, choice, check: shortened(own) });
         }
+
         let mut depth = 0;
         let mut events = 0;
         let mut width = level.len();
@@ -157,6 +163,7 @@ impl<'a> Tree<'a> {
         let budget = self.bounds.states as usize;
         // Small batches for a small budget, so that little work is done beyond it.
         let size = (budget / 64).clamp(1, BATCH_MAX);
+
         while stop.is_none() && depth < self.bounds.depth && width > 0 {
             let mut level = Vec::new();
             let work = |index: usize| self.expand(index * size..width.min((index + 1) * size));
@@ -178,6 +185,7 @@ impl<'a> Tree<'a> {
                 }
                 stop.is_none()
             });
+
             width = level.len();
             self.levels.push(level);
             if stop.is_none() {
@@ -185,6 +193,7 @@ impl<'a> Tree<'a> {
                 completed(depth, seen.len() as u64);
             }
         }
+
         let ending = match stop {
             None if width == 0 => Ending::Exhausted,
             None => Ending::Depth,
@@ -192,12 +201,8 @@ impl<'a> Tree<'a> {
             Some(Stop::Diverged) => Ending::Diverged,
             Some(Stop::Violation(path, violation)) => {
                 let start = path[0] as usize;
-                Ending::Violation(Box::new(self.origins[start].finding(
-                    start,
-                    &path[1..],
-                    violation,
-                    self.bounds,
-                )?))
+                let finding = self.origins[start].finding(start, &path[1..], violation, self.bounds)?;
+                Ending::Violation(Box::new(finding))
             }
         };
         let depth = if ending == Ending::Exhausted { self.bounds.depth } else { depth };
@@ -208,7 +213,8 @@ impl<'a> Tree<'a> {
     fn path(&self, depth: usize, mut index: usize) -> Vec<u32> {
         let mut path = vec![0; depth + 1];
         for (choice, level) in path.iter_mut().zip(&self.levels).rev() {
-            (*choice, index) = (level[index].choice, level[index].parent as usize);
+            *choice = level[index].choice;
+            index = level[index].parent as usize;
         }
         path
     }
@@ -237,24 +243,28 @@ impl<'a> Tree<'a> {
         if shortened(own) != self.levels[depth][index].check {
             return Err(Stop::Diverged);
         }
+
         let parent = u32::try_from(index).expect("a level has fewer than 2^32 states");
         let mut tried = Vec::new();
         for (choice, event) in (0..).zip(state.events(self.bounds)) {
             let mut if_ignored = None;
-            if let Event::Message { contents, is_copy, .. } = event {
+            if let NextEvent::Message { contents, is_copy, .. } = event {
                 if tried.contains(&(contents, is_copy)) {
                     continue;
                 }
                 tried.push((contents, is_copy));
                 if_ignored = Some(own.wrapping_sub(contents));
             }
+
             batch.events += 1;
             let mut next = state.clone();
             let verdict = next.advance(event, self.bounds, executor, &mut Vec::new());
             verdict.map_err(|violation| Stop::Violation([&path[..], &[choice]].concat(), violation))?;
             add_waived(&mut batch.waived, &next.waivers()[state.waivers().len()..]);
+
             let new = next.hash();
-            // A message that changes nothing is as good as lost, and the state before it has every branch of the one after it.
+            // A message that changes nothing is as good as lost, and the state before it has every branch of
+            // the one after it.
             if Some(new) != if_ignored {
                 let link = Link { parent, choice, check: shortened(new) };
                 batch.successors.push((link, hash((path[0], new)), next.interventions));
@@ -286,6 +296,7 @@ impl<'a> Trail<'a> {
             self.states.push((path[0], origin.state()));
             self.executor = Some(origin.executor());
         }
+
         let executor = self.executor.as_mut()?;
         for choice in &path[self.states.len()..] {
             let mut state = self.states.last()?.1.clone();

@@ -1,10 +1,11 @@
 //! A state of a search, its hash, and the way from one state to the next.
 //!
-//! Two states with one hash must allow the same events with the same verdicts. So the hash covers the time, every process with
-//! its timers and disk, the held messages, everything that the oracles remember, and the damage that waives properties. What
-//! no event of a search changes, such as options and clock rates, is left out: hashes of different origins are never compared.
+//! Two states with one hash must allow the same events with the same verdicts. So the hash covers the time,
+//! every process with its timers and disk, the held messages, everything that the oracles remember, and the
+//! damage that waives properties. What no event of a search changes, such as options and clock rates, is left
+//! out: hashes of different origins are never compared.
 
-use super::event::Event;
+use super::event::NextEvent;
 use super::hash::{WideHasher, hash};
 use super::{Bounds, Variation};
 use crate::adapter::{AnyProcess, Message};
@@ -24,24 +25,26 @@ const WRITES_MAX: usize = 64;
 pub(super) struct State<'s> {
     pub(super) sim: Cluster<'s>,
     pub(super) damages: Damages,
-    pub(super) parts: Parts,
+    pub(super) parts: PartHashes,
     /// The number of interventions since the start state.
     pub(super) interventions: u8,
 }
 
 /// The hashes of the parts of a state. An event changes few of them.
 #[derive(Clone)]
-pub(super) struct Parts {
+pub(super) struct PartHashes {
     processes: Vec<u128>,
     /// The held messages. Those of one link are in the link's order.
     pub(super) messages: Vec<(MessageId, u128)>,
 }
 
-impl Parts {
+impl PartHashes {
     /// Hashes the parts of a start state.
     pub(super) fn of(sim: &Cluster<'_>) -> Self {
         let mut parts = Self { processes: vec![0; usize::from(sim.count())], messages: Vec::new() };
-        ProcessId::all(sim.count()).for_each(|process| parts.update(sim, process, 0));
+        for process in ProcessId::all(sim.count()) {
+            parts.update(sim, process, 0);
+        }
         parts
     }
 
@@ -52,7 +55,8 @@ impl Parts {
         sim.hash_surroundings(process, &mut hasher);
         match sim.process(process) {
             Some(AnyProcess::Node(node)) => node.hash(&mut hasher),
-            // A process is a function of its inputs and their times, so these can stand for a state that we cannot read.
+            // A process is a function of its inputs and their times, so these can stand for a state that we
+            // cannot read.
             Some(
                 AnyProcess::Guest(_) | AnyProcess::Program(_) | AnyProcess::Client(_) | AnyProcess::Refused,
             )
@@ -61,6 +65,7 @@ impl Parts {
             }
         }
         *own = hasher.value();
+
         for to in ProcessId::all(sim.count()) {
             let known = self.messages.iter().filter(|(id, _)| (id.from, id.to) == (process, to)).count();
             for (id, message) in sim.held_contents(process, to).skip(known) {
@@ -99,19 +104,20 @@ impl<'s> State<'s> {
         swap(&mut self.damages, &mut executor.driver.damages);
     }
 
-    /// Lets an event happen, and appends its steps to `steps`. After a violation the state is no longer usable.
+    /// Lets an event happen, and appends its steps to `steps`. After a violation the state is unusable.
     pub(super) fn advance(
         &mut self,
-        event: Event,
+        event: NextEvent,
         bounds: &Bounds,
         executor: &mut Executor<'s>,
         steps: &mut Vec<Step>,
     ) -> Result<(), Violation> {
         let (receiver, input) = match event {
-            Event::Message { id, contents, .. } => (Some(id.to), contents),
-            Event::Node(node, action) => (Some(node), hash(action)),
-            Event::Delay(_) | Event::Wait => (None, 0),
+            NextEvent::Message { id, contents, .. } => (Some(id.to), contents),
+            NextEvent::Node(node, action) => (Some(node), hash(action)),
+            NextEvent::Delay(_) | NextEvent::Wait => (None, 0),
         };
+
         let before = self.sim.now();
         self.exchange(executor);
         let played = executor.cause(event, receiver, bounds, steps);
@@ -122,8 +128,9 @@ impl<'s> State<'s> {
         let verdict = executor.verdict(played, reaches_client);
         self.exchange(executor);
         verdict?;
+
         self.interventions += u8::from(event.is_intervention());
-        if let Event::Message { id, is_copy: false, .. } = event {
+        if let NextEvent::Message { id, is_copy: false, .. } = event {
             self.parts.remove(id);
         }
         for process in ProcessId::all(self.sim.count()) {
@@ -141,16 +148,19 @@ impl Executor<'_> {
     /// Executes the steps of an event. `receiver` is `None` if the event concerns all processes.
     fn cause(
         &mut self,
-        event: Event,
+        event: NextEvent,
         receiver: Option<ProcessId>,
         bounds: &Bounds,
         steps: &mut Vec<Step>,
     ) -> Result<(), Halt> {
-        event.steps(self).into_iter().try_for_each(|step| self.add_step(step, steps))?;
+        for step in event.steps(self) {
+            self.add_step(step, steps)?;
+        }
         self.run_due_events(steps)?;
         if bounds.varies(Variation::Writes) {
             return Ok(());
         }
+
         for node in
             all_nodes(&self.driver.sim).filter(|node| receiver.is_none_or(|receiver| receiver == *node))
         {
@@ -171,7 +181,8 @@ impl Executor<'_> {
         played.and_then(|()| self.driver.check())
     }
 
-    /// Executes what is due now and not held. It would otherwise race with the next event, by a draw that no hash covers.
+    /// Executes what is due now and not held. It would otherwise race with the next event, by a draw that no
+    /// hash covers.
     pub(super) fn run_due_events(&mut self, steps: &mut Vec<Step>) -> Result<(), Halt> {
         if self
             .driver
@@ -184,7 +195,8 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Returns the first violation after some steps. Checks linearizability too if a client may have seen something new.
+    /// Returns the first violation after some steps. Checks linearizability too if a client may have seen
+    /// something new.
     pub(super) fn verdict(
         &mut self,
         played: Result<(), Halt>,

@@ -1,4 +1,5 @@
-//! Compares the search with an enumeration of every sequence of events, and start states with the runs that they come from.
+//! Compares the search with an enumeration of every sequence of events, and start states with the runs that
+//! they come from.
 
 use super::origin::Origin;
 use super::search::Tree;
@@ -115,12 +116,14 @@ fn the_search_reaches_what_every_sequence_of_events_reaches() {
         (slow, format!("{LED} {PROPOSE}"), bounds(5, 1, &[Writes, Crashes, Waits, Proposals])),
         (guest, format!("{LED} {PROPOSE}"), bounds(4, 1, &[Writes, Timeouts])),
     ];
+
     for (fields, steps, bounds) in cases {
         let origins = [Origin::at_end_of(scenario(fields, &steps)).unwrap()];
         let all = Enumeration::of(&origins[0], &bounds);
         let mut tree = Tree::new(&origins, &bounds);
         let found = tree.grow(&one_by_one, &mut |_, _| {}).unwrap();
         assert_eq!((found.depth, all.violations.first()), (bounds.depth, None), "{fields} {steps}");
+
         let reached: BTreeSet<String> =
             tree.paths().map(|path| picture(&follow(&origins[0], &path[1..], &bounds))).collect();
         assert!(reached == all.pictures.into_values().collect(), "{fields} {steps}");
@@ -159,11 +162,13 @@ fn every_branch_is_a_valid_scenario_with_the_same_digest() {
     );
     let origin = Origin::at_end_of(scenario(fields, &steps)).unwrap();
     let bounds = bounds(60, 6, &Variation::ALL);
+
     let sim = origin.state().sim;
     let is_free = |from| {
         sim.messages_left(from).is_none() && ProcessId::all(sim.count()).all(|to| sim.is_open(from, to))
     };
     assert!(ProcessId::all(sim.count()).all(is_free));
+
     for seed in 0..12 {
         let mut state = origin.state();
         let mut executor = origin.executor();
@@ -175,6 +180,7 @@ fn every_branch_is_a_valid_scenario_with_the_same_digest() {
                 state.advance(*stream.pick(&events), &bounds, &mut executor, &mut branch.steps).unwrap();
             }
         }
+
         let read = Scenario::parse("branch.json", &branch.to_text()).unwrap();
         state.sim.declare(Directive::End { failure: None }.into());
         assert_eq!(Run::new(&read).run().unwrap().digest, state.sim.digest(), "seed {seed}");
@@ -208,15 +214,17 @@ fn a_scenario_that_ends_at_a_moment_repeats_the_run_until_then() {
             { "steps": [{ "reboot": "random" }, { "until": { "that": "single_leader" } }] }
         ] } ] } }"#;
     let whole = scenario(r#""nodes": 3"#, steps);
+
     let events = |scenario: &Scenario, seed| {
         let mut records = Vec::new();
         let outcome = Run::new(scenario).seed(seed).observer(&mut records).run().unwrap();
         records.retain(|(_, record)| matches!(record, Record::Noted { .. } | Record::Sent { .. }));
         (outcome.at, records.into_iter().map(|(stamp, record)| (stamp.at, record)).collect::<Vec<_>>())
     };
+
     for seed in 0..4 {
-        let (course, (ended, all)) =
-            (Course::of(&whole, seed, Limits::default()).unwrap(), events(&whole, seed));
+        let course = Course::of(&whole, seed, Limits::default()).unwrap();
+        let (ended, all) = events(&whole, seed);
         let times = (0..=10)
             .map(|tenth| course.at_time(VirtualTime::from_nanos(ended.nanos() * tenth / 10)).unwrap());
         for start in times.chain(course.dangerous(8)) {

@@ -137,12 +137,18 @@ fn remove_initial_state(scenario: &mut Scenario) {
 /// A number of bytes means nothing for storage whose format is the simulator's.
 fn remove_capacities(Scenario { storage, .. }: &mut Scenario) {
     storage.capacity = None;
-    storage.nodes.retain(|_, disk| disk.capacity.take().is_none() || *disk != Default::default());
+    storage.nodes.retain(|_, disk| {
+        let was_set = disk.capacity.take().is_some();
+        !was_set || *disk != Default::default()
+    });
 }
 
 fn remove_apply_delay(scenario: &mut Scenario) {
     scenario.raft.apply_delay = None;
-    scenario.node_options.retain(|_, own| own.apply_delay.take().is_none() || *own != RaftChange::default());
+    scenario.node_options.retain(|_, own| {
+        let was_set = own.apply_delay.take().is_some();
+        !was_set || *own != RaftChange::default()
+    });
 }
 
 fn set_timing(scenario: &mut Scenario, node: &Declaration) {
@@ -150,7 +156,9 @@ fn set_timing(scenario: &mut Scenario, node: &Declaration) {
     scenario.raft.heartbeat = Span::from_nanos(heartbeat);
     scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
     scenario.node_options.retain(|_, own| {
-        let was_set = own.heartbeat.take().is_some() | own.election_timeout.take().is_some();
+        let was_set = own.heartbeat.is_some() || own.election_timeout.is_some();
+        own.heartbeat = None;
+        own.election_timeout = None;
         !was_set || *own != RaftChange::default()
     });
 }

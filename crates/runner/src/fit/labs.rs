@@ -38,7 +38,11 @@ fn relax_steps(steps: &mut Vec<Step>, node: &Declaration) {
 
 fn leave_out_sizes(predicate: &mut Predicate) {
     match predicate {
-        Predicate::All(parts) => parts.iter_mut().for_each(leave_out_sizes),
+        Predicate::All(parts) => {
+            for part in parts {
+                leave_out_sizes(part);
+            }
+        }
         Predicate::Index(index) if index.which != Which::Base => {}
         Predicate::Index(_) | Predicate::LogLength(_) | Predicate::DiskBytes(_) => {
             *predicate = Predicate::All(Vec::new())

@@ -17,10 +17,11 @@ use seaworthy_scenario::{End, Expect, Scenario, Step};
 use seaworthy_text::escaped;
 use steps::Lack;
 
-/// The number of seeds, besides its own, with which a scenario is tried to see whether it depends on an option.
+/// The number of seeds, besides its own, that are tried to see whether a scenario depends on an option.
 const TRIALS: u64 = 8;
 
-/// Makes a scenario run on another node, and removes what that node cannot do: options, steps, learners and kinds of read.
+/// Makes a scenario run on another node, and removes what that node cannot do: options, steps, learners and
+/// kinds of read.
 ///
 /// This suits drawn scenarios. It also removes their drills, unless the node declares [`Feature::Drills`].
 pub fn adapt(scenario: &mut Scenario, node: &Declaration) {
@@ -32,7 +33,7 @@ pub fn adapt(scenario: &mut Scenario, node: &Declaration) {
     }
 }
 
-/// Does the same as [`adapt`] for a scenario that a user wrote, and keeps its drills. Ask [`skip_reason`] first.
+/// Does the same as [`adapt`] for a user's scenario, and keeps its drills. Ask [`skip_reason`] first.
 ///
 /// A scenario that demonstrates an injected bug of the built-in node loses that bug, and must then pass.
 pub fn adapt_written(scenario: &mut Scenario, node: &Declaration) {
@@ -56,8 +57,8 @@ fn remove_lacking(scenario: &mut Scenario, node: &Declaration) {
 
 /// Returns why a scenario cannot hold for a node, or would show nothing about it.
 ///
-/// A scenario may set a limit or a timeout that the node does not follow, or leave out the empty entry that the node always
-/// appends. It is then skipped only if the built-in node fails it after the same change.
+/// A scenario may set a limit or a timeout that the node does not follow, or leave out the empty entry that
+/// the node always appends. It is then skipped only if the built-in node fails it after the same change.
 #[must_use]
 pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     let name = node.name();
@@ -67,6 +68,7 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     if let Some(why) = &scenario.builtin_only {
         return Some(format!("only for the built-in node: {}", escaped(why)));
     }
+
     let fixed = without_builtin_bug(scenario, node).filter(|fixed| holds(&on_builtin(fixed), fixed.seed.0));
     let mut scenario = fixed.unwrap_or_else(|| scenario.clone());
     labs::relax(&mut scenario, node);
@@ -74,10 +76,12 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     if let Some(reason) = lacks_bug(scenario, node) {
         return Some(reason);
     }
+
     let mut excluded = scenario.not_for.iter().filter_map(|name| name.parse::<Difference>().ok());
     if let Some(difference) = excluded.find(|difference| node.differs(*difference)) {
         return Some(format!("{name} {difference}"));
     }
+
     let excluded = scenario.not_for.iter().filter_map(|name| name.parse::<Convention>().ok());
     // What was drawn or shrunk for this node has run on its transport.
     let needs_disorder = !is_for(scenario, node) && steps::needs_disorder(scenario);
@@ -87,15 +91,18 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
     if let Some(convention) = excluded.find(|convention| node.follows(*convention) || blocks(*convention)) {
         return Some(format!("{name} has {convention}"));
     }
+
     if let Some(feature) =
         lacking(node).find(|feature| scenario.needs.iter().any(|name| name == feature.name()))
     {
         return Some(format!("{name} does not declare the feature `{}`", feature.name()));
     }
+
     let with = on_builtin(scenario);
     if let Some(lack) = steps::first_lacking(&scenario.steps, node).or_else(|| lacking_option(&with, node)) {
         return Some(in_words(lack, node));
     }
+
     // A scenario for this node was written with its differences in mind.
     let mut imitated =
         options::IMITATIONS.iter().filter(|(one, _)| node.differs(*one) && !is_for(scenario, node));
@@ -157,7 +164,8 @@ fn lacks_bug(scenario: &Scenario, node: &Declaration) -> Option<String> {
     Some(error.message)
 }
 
-/// Returns a scenario without its injected bug and the violation that it expects, if only the built-in node can have that bug.
+/// Returns a scenario without its injected bug and the violation that it expects, if only the built-in node
+/// can have that bug.
 fn without_builtin_bug(scenario: &Scenario, node: &Declaration) -> Option<Scenario> {
     let name = scenario.mutation.as_ref()?;
     let is_builtin_bug = !name.starts_with("tamper_")
@@ -174,7 +182,7 @@ fn without_builtin_bug(scenario: &Scenario, node: &Declaration) -> Option<Scenar
     })
 }
 
-/// Returns a scenario in which the built-in node stands in for another node, and so need not keep its own promises.
+/// Returns a scenario in which the built-in node stands in for another, and need not keep its own promises.
 fn on_builtin(scenario: &Scenario) -> Scenario {
     let mut trial = Scenario { implementation: None, ..scenario.clone() };
     steps::waive_builtin_only(&mut trial.steps);
@@ -189,8 +197,8 @@ fn holds(scenario: &Scenario, seed: u64) -> bool {
     Run::unchecked(scenario).seed(seed).run().is_ok_and(|run| run.verdict.as_expected())
 }
 
-/// Whether a change of its settings spoils a scenario on the built-in node. Any change does, except one that `is_tuning`: that is
-/// tried.
+/// Whether a change of its settings spoils a scenario on the built-in node. Any change does, except one that
+/// `is_tuning`: that is tried.
 fn is_spoiled(with: &Scenario, is_tuning: bool, change: impl FnOnce(&mut Scenario)) -> bool {
     let mut changed = with.clone();
     change(&mut changed);

@@ -13,11 +13,15 @@ type Imitate = fn(&mut Scenario);
 pub(super) const IMITATIONS: [(Difference, Imitate); 3] = [
     (Difference::AlwaysChecksQuorum, |scenario| {
         scenario.raft.check_quorum = true;
-        scenario.node_options.values_mut().for_each(|own| own.check_quorum = None);
+        for own in scenario.node_options.values_mut() {
+            own.check_quorum = None;
+        }
     }),
     (Difference::AlwaysPreVotes, |scenario| {
         scenario.raft.pre_vote = true;
-        scenario.node_options.values_mut().for_each(|own| own.pre_vote = None);
+        for own in scenario.node_options.values_mut() {
+            own.pre_vote = None;
+        }
     }),
     (Difference::Bootstraps, |scenario| {
         let members =
@@ -77,6 +81,7 @@ pub(super) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declarati
             });
         }};
     }
+
     match feature {
         Feature::OptionalNoop => reset!(noop_on_election),
         Feature::PreVote => reset!(pre_vote),

@@ -76,8 +76,8 @@ pub(super) fn first_lacking(steps: &[Step], node: &Declaration) -> Option<Lack> 
     steps.iter().find_map(|step| lacking(step, node).or_else(|| inside(step)))
 }
 
-/// Whether a scenario duplicates a certain message, or lets others overtake it. Shares of random faults do not count: most
-/// scenarios that set them are about something else.
+/// Whether a scenario duplicates a certain message, or lets others overtake it. Shares of random faults do
+/// not count: most scenarios that set them are about something else.
 pub(super) fn needs_disorder(scenario: &Scenario) -> bool {
     fn is_overtaken(pin: &Pin) -> bool {
         matches!(pin, Pin::Message(pin) if pin.nth.is_some() && matches!(pin.fate, Fate::Latency(_)))
@@ -96,8 +96,15 @@ pub(super) fn needs_disorder(scenario: &Scenario) -> bool {
 pub(super) fn for_each_block(step: &mut Step, mut visit: impl FnMut(&mut Vec<Step>)) {
     match step {
         Step::Repeat(repeat) => visit(&mut repeat.steps),
-        Step::Choose(branches) => branches.iter_mut().for_each(|branch| visit(&mut branch.steps)),
-        Step::If(condition) => [&mut condition.then, &mut condition.otherwise].into_iter().for_each(visit),
+        Step::Choose(branches) => {
+            for branch in branches {
+                visit(&mut branch.steps);
+            }
+        }
+        Step::If(condition) => {
+            visit(&mut condition.then);
+            visit(&mut condition.otherwise);
+        }
         _ => {}
     }
 }
@@ -118,11 +125,16 @@ pub(super) fn waive_builtin_only(steps: &mut [Step]) {
     fn waive(predicate: &mut Predicate) {
         match predicate {
             Predicate::BuiltinOnly(_) => *predicate = Predicate::All(Vec::new()),
-            Predicate::All(parts) | Predicate::Any(parts) => parts.iter_mut().for_each(waive),
+            Predicate::All(parts) | Predicate::Any(parts) => {
+                for part in parts {
+                    waive(part);
+                }
+            }
             Predicate::Not(inner) => waive(inner),
             _ => {}
         }
     }
+
     for step in steps {
         if let Step::Until(Until { that, .. })
         | Step::Assert(Assert { that, .. })
@@ -140,7 +152,9 @@ pub(super) fn retain(steps: &mut Vec<Step>, node: &Declaration) {
     let mut removed = None;
     steps.retain_mut(|step| {
         for_each_block(step, |steps| retain(steps, node));
-        lacking(step, node).inspect(|lack| removed = Some((*lack, step.verb()))).is_none()
+        let Some(lack) = lacking(step, node) else { return true };
+        removed = Some((lack, step.verb()));
+        false
     });
     // A loop or a condition without steps would be invalid.
     if let Some((lack, verb)) = removed.filter(|_| steps.is_empty()) {

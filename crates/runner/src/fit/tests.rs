@@ -63,9 +63,11 @@ fn what_a_program_keeps_to_itself_skips_a_written_scenario_and_leaves_a_drawn_on
             reason.starts_with("whole is a whole program, which ") && reason.contains(why),
             "{fields}: {reason}"
         );
+
         adapt(&mut file, &node);
         assert_eq!((file.check(), skip_reason(&file, &node)), (Ok(()), None), "{fields}");
     }
+
     let bytes = r#"{ "builtin_only": { "that": { "disk_bytes": { "of": 0, "at_most": 9000 } }, "why": "its format" } }"#;
     assert_eq!(skip_reason(&scenario(&format!(r#""steps": [{{ "assert": {bytes} }}]"#)), &node), None);
 }

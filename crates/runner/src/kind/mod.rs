@@ -1,8 +1,9 @@
 //! The one interface between the runner and every kind of node.
 //!
-//! Steps, disk faults, the liveness check and drills ask [`NodeKind`] what runs on a node and how it uses its disk, ask
-//! [`RunningNode`] what records do not show, and act through a [`Request`](crate::adapter::Request). They know neither our server
-//! nor our log format, which a whole program does not use.
+//! Steps, disk faults, the liveness check and drills ask [`NodeKind`] what runs on a node and how it uses its
+//! disk, ask [`RunningNode`] what records do not show, and act through a
+//! [`Request`](crate::adapter::Request). They know neither our server nor our log format, which a whole
+//! program does not use.
 
 use crate::adapter::{Durable, Entry, Heard, NodeConfig, ProcessConfig, Replicas};
 use crate::{Cluster, Unavailable};
@@ -29,7 +30,7 @@ pub(crate) trait NodeKind: Send + Sync {
         self.declaration().abilities()
     }
 
-    /// Returns what it does without a record of it, reported or inferred. The oracles that need those are left out.
+    /// Returns what it does without a record of it, reported or inferred. Oracles that need those are off.
     fn unreported(&self) -> &[EventKind];
 
     /// Returns what the simulator starts. `may_be_cloned` says whether the run may copy the running node.
@@ -44,17 +45,19 @@ pub(crate) trait NodeKind: Send + Sync {
     /// Returns all its files.
     fn files(&self) -> &[FileId];
 
-    /// Returns whether a correct node may take damage to these files for the effect of a crash, and lose durable data.
+    /// Returns whether a correct node may take damage to these files for the effect of a crash, and lose
+    /// durable data.
     fn may_overlook(&self, damaged: &[FileId]) -> bool;
 
     /// Returns the files that hold this state. `salt` is a random number for formats that need one.
     fn files_with(&self, state: &Durable, salt: u32) -> Vec<(FileId, Vec<u8>)>;
 
-    /// Returns what a node would start with from these files, or `None` if it would refuse to start. `initial` is its
-    /// configuration if they hold none, and `known` what the records say about it.
+    /// Returns what a node would start with from these files, or `None` if it would refuse to start.
+    /// `initial` is its configuration if they hold none, and `known` what the records say about it.
     fn recover(&self, files: Files<'_>, initial: Members, known: &NodeState) -> Option<Recovered>;
 
-    /// Returns the log and the snapshot in these files, if they can be read. The checks need them after a loss of data.
+    /// Returns the log and the snapshot in these files, if they can be read. The checks need them after a
+    /// loss of data.
     fn contents(&self, _: Files<'_>) -> Option<InitialDisk> {
         None
     }
@@ -64,8 +67,8 @@ pub(crate) trait NodeKind: Send + Sync {
         Err(no_previous(self.declaration()))
     }
 
-    /// Returns the state with which a node founds a new cluster alone: a snapshot of all that is in these files. `None` if they
-    /// cannot be read. `empty` is the state machine before the first entry.
+    /// Returns the state with which a node founds a new cluster alone: a snapshot of all that is in these
+    /// files. `None` if they cannot be read. `empty` is the state machine before the first entry.
     fn founding_state(
         &self,
         _: Files<'_>,
@@ -140,7 +143,8 @@ pub(crate) trait RunningNode {
         0
     }
 
-    /// Returns about how many bytes it keeps in memory besides its log, its snapshot and its state machine, if that is known.
+    /// Returns about how many bytes it keeps in memory besides its log, its snapshot and its state machine,
+    /// if that is known.
     fn footprint(&self) -> Option<u64> {
         None
     }

@@ -1,4 +1,5 @@
-//! Runs a kind of node that answers differently from our server, to see that the executor asks instead of assuming.
+//! Runs a kind of node that answers differently from our server, to see that the executor asks instead of
+//! assuming.
 
 use super::{Files, Kinds, NodeKind, Recovered};
 use crate::adapter::{Durable, InServer, LOG, NodeConfig, ProcessConfig};
@@ -15,7 +16,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The built-in node, which claims to have only a log, to notice no damage to it, never to start again, and not to report reads.
+/// The built-in node, which claims to have only a log, to notice no damage to it, never to start again, and
+/// not to report reads.
 struct OnlyLog;
 
 impl NodeKind for OnlyLog {

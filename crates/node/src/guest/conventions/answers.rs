@@ -56,14 +56,16 @@ impl Answers {
 
     /// Notes the event that the node handles next.
     pub(super) fn begin(&mut self, event: &Event<Envelope>) {
-        (self.of_node, self.has_inferred) = (Request::of(event), false);
+        self.of_node = Request::of(event);
+        self.has_inferred = false;
         if self.are_late {
             self.open.extend(self.of_node.clone());
             self.open.drain(..self.open.len().saturating_sub(OPEN_MAX));
         }
     }
 
-    /// Puts an action of the node into the outbox, with the acceptances that follow from it. A refusal gets its command.
+    /// Puts an action of the node into the outbox, with the acceptances that follow from it. A refusal gets
+    /// its command.
     pub(super) fn pass(
         &mut self,
         action: Action<Envelope>,
@@ -81,13 +83,15 @@ impl Answers {
             {
                 for (index, entry) in (first.0..).zip(entries.as_slice()) {
                     if let Some(position) = self.open.iter().position(|request| request.is_in(entry)) {
-                        self.has_inferred |= self.open.remove(position) == self.of_node;
+                        let answered = self.open.remove(position);
+                        self.has_inferred |= answered == self.of_node;
                         accepted.push(Action::Accept(LogIndex(index), entry.term));
                     }
                 }
             }
             _ => {}
         }
+
         outbox.push_back(match (action, &self.of_node) {
             (Action::Refuse(reason), Some(Request::Proposal(command))) => {
                 Action::RefuseProposal(command.clone(), reason)

@@ -1,6 +1,7 @@
 //! Numbers the messages on an ordered transport, and notices a gap in them.
 //!
-//! The network drops a message unless its number is above all that its link has delivered, and tells the sender of each loss.
+//! The network drops a message unless its number is above all that its link has delivered, and tells the
+//! sender of each loss.
 
 use crate::{Envelope, NodeId};
 
@@ -8,7 +9,7 @@ use crate::{Envelope, NodeId};
 #[derive(Clone, Debug)]
 pub(super) struct Connections(Vec<Connection>);
 
-/// The positions of the last messages. Each has the life of its sender in the upper half, and a count in the lower.
+/// The positions of the last messages: the sender's life in the upper half, and a count in the lower.
 #[derive(Clone, Copy, Debug)]
 struct Connection {
     sent: u64,

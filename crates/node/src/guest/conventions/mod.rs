@@ -1,10 +1,11 @@
 //! Adapts a node to the host, by the [`Convention`]s that it declares.
 //!
-//! From outside, an adapted node is an ordinary one: it waits for `Event::Durable`, sets timers, and counts nodes from 0. So
-//! injected bugs, the contract and the checks need to know no convention.
+//! From outside, an adapted node is an ordinary one: it waits for `Event::Durable`, sets timers, and counts
+//! nodes from 0. So injected bugs, the contract and the checks need to know no convention.
 //!
 //! ```text
-//! event → connections → inbox → ticks → numbering → node → numbering → ticks, answers → outbox → connections → action
+//! event → connections → inbox → ticks → numbering → node
+//! node → numbering → ticks, answers → outbox → connections → action
 //! ```
 //!
 //! This file owns the inbox and the outbox, which make storage block.
@@ -27,7 +28,7 @@ use ticks::Ticker;
 
 /// A running node with its conventions.
 #[derive(Clone, Debug)]
-pub(super) struct Adapted {
+pub(super) struct AdaptedNode {
     instance: Instance,
     /// Whether it has no conventions, and needs none of the rest.
     is_plain: bool,
@@ -49,11 +50,12 @@ pub(super) struct Adapted {
     installed: LogIndex,
 }
 
-impl Adapted {
+impl AdaptedNode {
     pub(super) fn start(settings: &GuestSettings, start: &Start, out: &mut Actions<Envelope>) -> Self {
         let GuestSettings { implementation, may_be_cloned, nodes, life, .. } = settings;
         let node = implementation.declaration();
         let numbering = Numbering::new(node, *nodes);
+
         let mut own = out.clone();
         let mut adapted = Self {
             instance: Instance::start(implementation, &numbering.start(start), *may_be_cloned, &mut own),
@@ -73,6 +75,7 @@ impl Adapted {
             reads_as_follower: node.has(Feature::FollowerReads),
             installed: LogIndex::ZERO,
         };
+
         if adapted.is_plain {
             core::mem::swap(out, &mut adapted.own);
         } else {
@@ -118,6 +121,7 @@ impl Adapted {
         if self.is_plain || self.is_blocked {
             return false;
         }
+
         let event = match &mut self.ticker {
             Some(ticker) => ticker.next(&mut self.inbox, out.now, self.leads),
             None => self.inbox.pop_front(),
@@ -134,12 +138,15 @@ impl Adapted {
                 let leading = ticks::sender_if_leading(&event);
                 self.own.now = out.now;
                 self.instance.handle(self.numbering.event(event), &mut self.own);
-                if leading.is_some_and(|from| self.leader() == Some(from)) {
-                    self.ticker.iter_mut().for_each(Ticker::restart);
+                if leading.is_some_and(|from| self.leader() == Some(from))
+                    && let Some(ticker) = &mut self.ticker
+                {
+                    ticker.restart();
                 }
                 self.collect();
             }
         }
+
         self.release(out);
         true
     }
@@ -168,7 +175,9 @@ impl Adapted {
             match &mut action {
                 Action::Persist(_) => self.is_blocked = self.blocks,
                 Action::Send(to, message) => {
-                    self.connections.iter_mut().for_each(|all| all.send(*to, message))
+                    if let Some(connections) = &mut self.connections {
+                        connections.send(*to, message);
+                    }
                 }
                 // A timer that fired meanwhile was replaced before the node could see it.
                 Action::SetTimer(timer, _) | Action::RearmTimer(timer) | Action::CancelTimer(timer) => {
@@ -176,6 +185,7 @@ impl Adapted {
                 }
                 _ => {}
             }
+
             out.list.push(self.answers.release(action));
             if self.is_blocked {
                 // No check reads an acceptance, and a scenario that holds the disk waits for it.

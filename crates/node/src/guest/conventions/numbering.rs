@@ -1,4 +1,5 @@
-//! Converts ids and indexes between the host and a node whose ids start at 1, or whose log begins with a founding entry.
+//! Converts ids and indexes between the host and a node whose ids start at 1, or whose log begins with a
+//! founding entry.
 //!
 //! The messages themselves keep the node's numbers: only nodes read them.
 
@@ -48,12 +49,15 @@ impl Numbering {
         if self.is_same() {
             return Cow::Borrowed(start);
         }
+
         let shift = self.to_node;
         let mut own = start.clone();
         let founders = shift.configuration(&Arc::new(own.configuration));
-        (own.id, own.configuration) = (shift.id(own.id), (*founders).clone());
+        own.id = shift.id(own.id);
+        own.configuration = (*founders).clone();
         own.entry_fields =
             own.entry_fields.into_iter().map(|(index, bytes)| (shift.index(index), bytes)).collect();
+
         let durable = &mut own.durable;
         durable.hard.vote = durable.hard.vote.map(|vote| shift.id(vote));
         durable.snapshot = durable.snapshot.as_ref().map(|snapshot| shift.snapshot(snapshot));
@@ -75,7 +79,11 @@ impl Numbering {
             | Event::SendSnapshot { to: node }
             | Event::Unreachable(node)
             | Event::Reconnected(node) => *node = shift.id(*node),
-            Event::HandOver { among } => among.iter_mut().for_each(|node| *node = shift.id(*node)),
+            Event::HandOver { among } => {
+                for node in among {
+                    *node = shift.id(*node);
+                }
+            }
             Event::Applied(index) | Event::SnapshotTaken { index, .. } => *index = shift.index(*index),
             Event::Change(request) => {
                 for Change::AddVoter(node) | Change::AddLearner(node) | Change::Remove(node) in
@@ -93,6 +101,7 @@ impl Numbering {
             | Event::ForgetLeader
             | Event::Tick => {}
         }
+
         event
     }
 
@@ -109,7 +118,10 @@ impl Numbering {
                 shift.facts(&mut message.facts);
             }
             Action::Persist(write) => shift.write(write),
-            Action::Apply(index, entry) => (*index, *entry) = (shift.index(*index), shift.entry(entry)),
+            Action::Apply(index, entry) => {
+                *index = shift.index(*index);
+                *entry = shift.entry(entry);
+            }
             Action::Install(snapshot) => *snapshot = shift.snapshot(snapshot),
             Action::Accept(index, _) | Action::ServeRead(_, index) | Action::SetEntryFields(index, _) => {
                 *index = shift.index(*index);
@@ -131,6 +143,7 @@ impl Numbering {
             | Action::RequestSnapshot
             | Action::RefuseRead(_) => {}
         }
+
         Some(action)
     }
 }
@@ -181,7 +194,8 @@ impl Shift {
         if let Some(Entry { term: Term(term @ 1..), .. }) = entries.as_slice().first().filter(|_| skipped > 0)
         {
             invalid(&format!(
-                "writes an entry of term {term} at index 1, but with `founding_entry` its own entries begin at index 2"
+                "writes an entry of term {term} at index 1, but with `founding_entry` its own entries begin \
+                 at index 2"
             ));
         }
         *first = self.index(first.advanced_by(skipped));
@@ -207,7 +221,8 @@ impl Shift {
             Report::Truncated { from } => self.entries(from, &mut Entries::default()),
             Report::Committed(index) => *index = self.index(*index),
             Report::Membership { index, membership } => {
-                (*index, *membership) = (self.index(*index), self.configuration(membership));
+                *index = self.index(*index);
+                *membership = self.configuration(membership);
             }
             // The host takes the last three from the writes.
             Report::Role { .. }
@@ -235,6 +250,9 @@ impl Shift {
             | MessageFacts::ReadIndexResponse { index: Some(index), .. } => [Some(index), None],
             _ => return,
         };
-        indexes.into_iter().flatten().for_each(|index| *index = self.index(LogIndex(*index)).0);
+
+        for index in indexes.into_iter().flatten() {
+            *index = self.index(LogIndex(*index)).0;
+        }
     }
 }

@@ -5,14 +5,14 @@ use Convention::{BlockingStorage, FoundingEntry, IdsFromOne, LateAnswers, Ordere
 use std::sync::{Arc, Mutex};
 
 type React = fn(&Event<MessageFacts>, &mut Vec<Action<MessageFacts>>, usize);
-type Seen = Arc<Mutex<(Option<Start>, Vec<Event<MessageFacts>>)>>;
+type EventLog = Arc<Mutex<(Option<Start>, Vec<Event<MessageFacts>>)>>;
 
-/// Records its start and its events, and reacts to each with a function that also gets the number of ticks so far.
-struct Probe(React, Seen, usize, Option<NodeId>);
+/// Records its start and events, and reacts with a function that also gets the number of ticks so far.
+struct Probe(React, EventLog, usize, Option<NodeId>);
 
 impl Node for Probe {
     type Message = MessageFacts;
-    type Settings = (React, Seen);
+    type Settings = (React, EventLog);
 
     fn start((react, seen): &Self::Settings, start: &Start, _: &mut impl Host<MessageFacts>) -> Self {
         seen.lock().unwrap().0 = Some(start.clone());
@@ -29,7 +29,9 @@ impl Node for Probe {
         }
         let mut actions = Vec::new();
         self.0(&event, &mut actions, self.2);
-        actions.into_iter().for_each(|action| action.perform(host));
+        for action in actions {
+            action.perform(host);
+        }
         self.1.lock().unwrap().1.push(event);
     }
 
@@ -45,7 +47,7 @@ impl Node for Probe {
 struct Rig {
     guest: Guest,
     host: Actions<Envelope>,
-    seen: Seen,
+    seen: EventLog,
 }
 
 fn voters(ids: &[u16]) -> Arc<Configuration> {
@@ -62,7 +64,7 @@ impl Rig {
     }
 
     fn from(conventions: &[Convention], react: React, start: &Start, life: u32) -> Self {
-        let seen = Seen::default();
+        let seen = EventLog::default();
         let mut host = Actions::default();
         let node = Declaration::new("probe", "1")
             .with_features([Feature::Reads, Feature::Snapshots, Feature::ConfigurationChanges])
@@ -147,9 +149,10 @@ fn a_blocking_write_holds_later_actions_and_all_events() {
     assert_eq!(rig.take_seen(), [Event::Campaign]);
 
     let released = rig.handle(Event::Durable(PersistId(2)));
-    assert!(
-        matches!(&released[..], [Action::Send(..), Action::RefuseProposal(x, Refusal::Busy)] if *x == "x".into())
-    );
+    assert!(matches!(
+        &released[..],
+        [Action::Send(..), Action::RefuseProposal(x, Refusal::Busy)] if *x == "x".into()
+    ));
     assert_eq!(
         rig.take_seen(),
         [Event::Propose("x".into()), Event::Message { from: NodeId(1), message: PING }]
@@ -423,6 +426,7 @@ fn the_fields_of_an_entry_last_as_long_as_the_entry() {
         }
         _ => out.push(write(3, &[command("d")])),
     };
+
     let mut rig = Rig::new(&[], react);
     let mut start = first_start();
     for (event, expected) in [(Event::Campaign, &[1_u64, 2, 3][..]), (Event::Timer(Timer::Batch), &[1, 2])] {
@@ -433,6 +437,7 @@ fn the_fields_of_an_entry_last_as_long_as_the_entry() {
                 _ => {}
             }
         }
+
         rig = Rig::from(&[], react, &start, 2);
         let fields =
             expected.iter().map(|index| (LogIndex(*index), Payload::new(&index.to_le_bytes()))).collect();

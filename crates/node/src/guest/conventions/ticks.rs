@@ -1,9 +1,10 @@
 //! Runs the election and heartbeat timers for a node that counts ticks.
 //!
-//! A steady stream of ticks would hide the timeouts from scenarios, the shrinker and the views, which hold, fire and show these
-//! two timers. So the host draws the election timeout, and restarts it as in the paper: at a new role, a granted vote and a
-//! message of the leader. A leader gets a tick for each heartbeat. Any other node gets the ticks that have passed before each
-//! event, but too few to time out. When its timer fires, it gets ticks until it acts.
+//! A steady stream of ticks would hide the timeouts from scenarios, the shrinker and the views, which hold,
+//! fire and show these two timers. So the host draws the election timeout, and restarts it as in the paper:
+//! at a new role, a granted vote and a message of the leader. A leader gets a tick for each heartbeat. Any
+//! other node gets the ticks that have passed before each event, but too few to time out. When its timer
+//! fires, it gets ticks until it acts.
 
 use crate::{
     Action, Envelope, Event, LocalTime, MessageFacts, NodeId, Report, Role, Start, Term, Ticks, TimeoutRange,
@@ -69,13 +70,14 @@ impl Ticker {
             }
             inbox.pop_front();
         }
+
         self.owed -= 1;
         self.restarts |= self.owed == 0;
         Some(Event::Tick)
     }
 
-    /// Returns the ticks since the timer was started, but fewer than an election timeout. Only if the timer is overdue, because
-    /// a scenario holds it, does a lease end before a request for a vote.
+    /// Returns the ticks since the timer was started, but fewer than an election timeout. Only if the timer
+    /// is overdue, because a scenario holds it, does a lease end before a request for a vote.
     fn passed(&self, now: LocalTime, next: &Event<Envelope>) -> u64 {
         let time = self.timer.map_or(0, |(_, since)| now.0.saturating_sub(since.0));
         let is_asked = matches!(next, Event::Message { message, .. } if asks_for_vote(&message.facts));
