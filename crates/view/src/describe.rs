@@ -4,7 +4,7 @@ use crate::commands::Command;
 use crate::notes::{NOTHING, persisted};
 use crate::past::Past;
 use crate::phrase::Phrase;
-use crate::program::is_stall;
+use crate::selection::is_stall;
 use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT, WAKE};
 use seaworthy_checker::record::wording::{Fields, Tense, death_phrase, named_kind, named_processes};
 use seaworthy_checker::record::{Hash64, MessageFacts, Note, Record};

@@ -3,9 +3,9 @@
 //! Hundreds of arrows are unreadable, so only the last ones before the violation are shown.
 
 use crate::describe::Words;
-use crate::events::{Event, last_of};
-use crate::program::is_stall;
 use crate::records::Records;
+use crate::selection::diagram::{Event, last_of};
+use crate::selection::is_stall;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
 use seaworthy_text::escaped;

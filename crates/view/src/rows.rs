@@ -4,14 +4,12 @@ use crate::cluster::{Cluster, Mark};
 use crate::cuts::Cut;
 use crate::describe::{Beats, Words};
 use crate::phrase::{Phrase, add};
-use crate::program::is_bookkeeping;
 use crate::records::Records;
-use crate::routine_messages::{self, Fate, Letter};
-use crate::selection::{is_cause, is_shown, is_upkeep};
+use crate::selection::routine_messages::{self, Fate, Letter};
+use crate::selection::table::{is_cause, is_implied, is_shown};
 use crate::table_writer::{Cell, Pen, Place, Row};
 use crate::{Detail, TableOptions};
-use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{Note, Record, Role};
+use seaworthy_checker::record::Record;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
@@ -213,38 +211,10 @@ impl RowWriter<'_> {
     /// Returns the phrases of an event that is worth showing.
     fn phrases(&self, begin: usize, end: usize) -> Vec<String> {
         let mut phrases = Vec::new();
-        let notes = || self.lines[begin..end].iter().filter_map(|(_, record)| note_of(record));
-        let campaigns = notes().any(|note| matches!(note, Note::Role { role: Role::Candidate, .. }));
-        let names = |of: u64| {
-            notes()
-                .any(|note| matches!(note, Note::Role { term, .. } | Note::Vote { term, .. } if *term == of))
-        };
         for index in begin..end {
             let (stamp, record) = &self.lines[index];
-            let implied = match note_of(record) {
-                Some(Note::Term { term }) => names(*term),
-                // Every candidate votes for itself.
-                Some(Note::Vote { .. }) => campaigns,
-                Some(Note::Recovered { term, last_index, .. }) => *term == 0 && *last_index == 0,
-                Some(Note::Members { index: entry, .. }) => *entry == 0,
-                Some(Note::Program(note)) => is_bookkeeping(note),
-                Some(note) => matches!(
-                    note,
-                    Note::Persist { .. }
-                        | Note::PersistSnapshot { .. }
-                        | Note::PersistCompacted { .. }
-                        | Note::Accepted { .. }
-                        | Note::Submitted { .. }
-                ),
-                // What a program does says more than its one timer.
-                None if matches!(record, Record::TimerFired { process, timer: WAKE } if !self.words.is_client(*process)) => {
-                    true
-                }
-                // The new role explains the timer.
-                None if matches!(record, Record::TimerFired { .. }) => campaigns,
-                None => is_upkeep(record),
-            };
-            if !implied || self.place(index).violation {
+            let is_of_node = record.process().is_some_and(|process| !self.words.is_client(process));
+            if !is_implied(record, &self.lines[begin..end], is_of_node) || self.place(index).violation {
                 add(&mut phrases, self.words.phrase(*stamp, record));
             }
         }
@@ -353,8 +323,4 @@ impl RowWriter<'_> {
             self.pen.band(band.place, &band.text);
         }
     }
-}
-
-fn note_of(record: &Record) -> Option<&Note> {
-    if let Record::Noted { note, .. } = record { Some(note) } else { None }
 }

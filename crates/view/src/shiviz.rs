@@ -3,8 +3,8 @@
 //! ShiViz (Beschastnikh et al., "Visualizing distributed system executions", TOSEM 2020) draws the happened-before relation,
 //! filters by cause and compares two runs.
 
-use crate::program::{is_bookkeeping, note_in};
 use crate::records::Records;
+use crate::selection::{Class, is_timer_of_node};
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
 use seaworthy_text::{inert, time};
@@ -39,10 +39,8 @@ impl Records<'_> {
             if window.is_some_and(|window| !window.contains(&stamp.number)) {
                 continue;
             }
-            let Some(process) = record.process().filter(|_| is_event(record)) else { continue };
-            // Most timers of a program have no effect.
-            if words.has_programs && !words.is_client(process) && matches!(record, Record::TimerFired { .. })
-            {
+            let Some(process) = record.process().filter(|_| Class::of(record).is_action()) else { continue };
+            if words.has_programs && is_timer_of_node(record, nodes) {
                 continue;
             }
             let clock = clocks.entry(process).or_default();
@@ -70,19 +68,6 @@ impl Records<'_> {
         }
         text
     }
-}
-
-/// Returns whether a record is an action of its process, and not the fate of its messages, timers or writes.
-fn is_event(record: &Record) -> bool {
-    !matches!(
-        record,
-        Record::Dropped { .. }
-            | Record::Duplicated { .. }
-            | Record::Held { .. }
-            | Record::Released { .. }
-            | Record::TimerSet { .. }
-            | Record::WriteIssued { .. }
-    ) && !note_in(record).is_some_and(|(_, note)| is_bookkeeping(note))
 }
 
 #[cfg(test)]

@@ -2,8 +2,8 @@
 
 use crate::cluster::{Cluster, Reach, Standing};
 use crate::describe::many;
-use crate::program::is_stall;
 use crate::records::Records;
+use crate::selection::is_stall;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{Note, Outcome, Record, Role};
 use seaworthy_text::time;

@@ -4,6 +4,7 @@ use super::sentences::{Cause, Sentence, Shape, add, describe};
 use crate::describe::Words;
 use crate::notes::configuration;
 use crate::phrase::Phrase;
+use crate::selection::implied_term;
 use seaworthy_checker::record::wording::{Fields, joined};
 use seaworthy_checker::record::{Effect, Members, Note, Record, Role};
 use sim_core::record::MarkKind;
@@ -173,7 +174,7 @@ fn remove_implied(words: &Words, process: ProcessId, note: &Note, phrases: &mut 
         let implied = words.note(process, &implied);
         phrases.retain(|phrase| *phrase != implied);
     };
-    if let Note::Role { term, .. } | Note::Vote { term, .. } = *note {
+    if let Some(term) = implied_term(note) {
         remove(Note::Term { term });
     }
     if let Note::Role { role: Role::Candidate, term } = *note {

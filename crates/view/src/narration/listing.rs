@@ -2,8 +2,9 @@
 
 use super::aligned;
 use super::loops::Loop;
-use super::sentences::{Sentence, Weight};
+use super::sentences::Sentence;
 use crate::describe::Words;
+use crate::selection::Weight;
 use core::cmp::Reverse;
 use core::ops::RangeInclusive;
 use seaworthy_text::{time, width};
@@ -109,7 +110,10 @@ impl Listing<'_> {
             let later = weights[round[0]..].iter_mut();
             later.for_each(|weight| *weight = weight.filter(|weight| *weight == Weight::Decisive));
             for (number, index) in round.iter().enumerate() {
-                raise(&mut weights[*index], if number < ROUND_MIN { Weight::Decisive } else { Weight::Some });
+                raise(
+                    &mut weights[*index],
+                    if number < ROUND_MIN { Weight::Decisive } else { Weight::Medium },
+                );
             }
         } else {
             weights.iter_mut().rev().take(LAST_EVENTS).for_each(|weight| raise(weight, Weight::Great));

@@ -4,10 +4,10 @@ use super::brief::Brief;
 use super::votes::Votes;
 use crate::describe::{Words, timer_name};
 use crate::phrase::{self, Phrase};
-use crate::program::{is_bookkeeping, note_in};
 use crate::records::Records;
+use crate::selection::{Class, Weight, is_routine, levels};
 use core::mem::{Discriminant, discriminant};
-use seaworthy_checker::record::timers::{HEARTBEAT, WAKE};
+use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::wording::{Tense, death_phrase};
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, Role};
 use seaworthy_text::inert;
@@ -82,42 +82,6 @@ pub(super) struct Sentence {
     pub(super) weight: Weight,
 }
 
-/// How much an event says about a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Weight {
-    /// It only passes messages on.
-    Slight,
-    /// It changes a log, a role or a call.
-    Some,
-    /// It is a step, a fault, a new leader or a loss of entries.
-    Great,
-    /// The violation is about it.
-    Decisive,
-}
-
-impl Weight {
-    fn of(record: &Record) -> Self {
-        match record {
-            Record::Captioned { kind: MarkKind::Check, .. } => Self::Some,
-            Record::Noted { note, .. } => match note {
-                Note::Role { role: Role::Leader, .. }
-                | Note::Truncate { .. }
-                | Note::Installed(_)
-                | Note::Recovered { .. }
-                | Note::Members { index: 0, .. } => Self::Great,
-                Note::Term { .. } | Note::Vote { .. } | Note::Apply { .. } => Self::Slight,
-                Note::Program(note) if !matches!(**note, ProgramNote::Stalled(_)) => Self::Slight,
-                _ => Self::Some,
-            },
-            Record::Sent { .. }
-            | Record::Delivered { .. }
-            | Record::TimerFired { .. }
-            | Record::WriteDurable { .. } => Self::Slight,
-            _ => Self::Great,
-        }
-    }
-}
-
 /// Describes all records up to this one briefly, without what programs print and do with files unless `has_output`.
 pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words, Vec<Sentence>) {
     let mut words = run.words(false, false);
@@ -125,12 +89,11 @@ pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words
     let mut votes = Votes::new(run);
     let mut brief = Brief::new(run.nodes);
     for (stamp, record) in run.lines.iter().filter(|(stamp, _)| stamp.number <= last) {
-        match note_in(record) {
-            Some((_, ProgramNote::Printed(_) | ProgramNote::File(_))) if !has_output => continue,
-            // The finding has the stack.
-            Some((_, ProgramNote::Stack(_))) => continue,
-            _ => words.learn(record),
+        if !Class::of(record).is_explained(has_output) {
+            continue;
         }
+
+        words.learn(record);
         brief.describe(&words, *stamp, record, votes.observe(*stamp, record), &mut sentences);
         if let Some(sentence) = sentences.last_mut().filter(|it: &&mut Sentence| it.at == stamp.at) {
             match record.kind() {
@@ -176,7 +139,7 @@ impl Sentence {
             is_routine: is_routine(record),
             names_actor: false,
             separator: ", ",
-            weight: Weight::of(record),
+            weight: weight_of(record),
         }
     }
 
@@ -210,6 +173,10 @@ pub(super) fn describe(
     reason: Option<String>,
     sentences: &mut Vec<Sentence>,
 ) {
+    if levels(record).narration.is_none() {
+        return;
+    }
+
     let name = |process: &ProcessId| words.name(*process);
     let all_begin = sentences.last().is_some_and(|last| last.head.is_empty());
     let mut begin = |head: String, actor: Option<ProcessId>, stands: bool| {
@@ -250,13 +217,10 @@ pub(super) fn describe(
         Record::WriteFailed { process, write, error } => {
             begin(format!("write {} of {} fails ({error})", write.0, name(process)), Some(*process), true);
         }
-        // A step describes its faults; deliveries and timers describe themselves.
-        Record::Captioned { kind, .. } if kind.is_bookkeeping() => {}
         Record::Marked { text } | Record::Captioned { text, .. } => {
             begin(inert(text, words.ascii), None, true)
         }
         Record::Noted { process, note: Note::Program(note) } => match **note {
-            ref note if is_bookkeeping(note) => {}
             ProgramNote::Stalled(_) => {
                 begin(words.sentence(stamp, record), None, true);
                 if all_begin && stamp.at == VirtualTime::ZERO {
@@ -279,8 +243,6 @@ pub(super) fn describe(
                 begin(String::new(), None, false);
             }
         }
-        // The next record says what such a write holds.
-        Record::Noted { note: Note::Persist { hard: None, log: None, .. }, .. } => {}
         Record::Noted { .. } => add(words, sentences, stamp, record, words.phrase(stamp, record)),
         Record::Sent { id, facts, .. } => {
             let phrase = Phrase::Toward {
@@ -321,7 +283,7 @@ pub(super) fn add(
     }
     let sentence = sentences.last_mut().expect("the event has a sentence");
     sentence.is_routine &= is_routine(record);
-    sentence.weight = sentence.weight.max(Weight::of(record));
+    sentence.weight = sentence.weight.max(weight_of(record));
     let shape = Shape::of(record);
     if !sentence.shapes.contains(&shape) {
         sentence.shapes.push(shape);
@@ -329,13 +291,6 @@ pub(super) fn add(
     phrase::add(&mut sentence.phrases, phrase);
 }
 
-fn is_routine(record: &Record) -> bool {
-    match record {
-        Record::TimerFired { timer, .. } => *timer == HEARTBEAT,
-        Record::Sent { facts, .. } | Record::Delivered { facts, .. } => matches!(
-            facts,
-            MessageFacts::AppendEntries { entries: 0, .. } | MessageFacts::AppendEntriesAccepted { .. }
-        ),
-        _ => false,
-    }
+fn weight_of(record: &Record) -> Weight {
+    levels(record).narration.expect("only selected records get words")
 }

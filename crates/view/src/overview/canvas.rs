@@ -1,11 +1,12 @@
 //! Draws the rows of an overview: time, lanes and sentence.
 
-use super::row::{Rank, Row};
+use super::row::Row;
 use crate::TableOptions;
 use crate::cluster::{Mark, Reach, Standing};
 use crate::describe::Words;
 use crate::layout::{WIDTH_MIN, wrap};
 use crate::records::Records;
+use crate::selection::Rank;
 use crate::table_writer::style_of;
 use anstyle::{AnsiColor, Color, Style};
 use seaworthy_checker::record::{Note, Record};

@@ -1,9 +1,10 @@
 //! Adds the last events before a violation to an overview, and marks the violation.
 
-use super::row::{Rank, Row, What};
+use super::row::{Row, What};
 use crate::describe::Words;
-use crate::events::{Event, last_of};
 use crate::phrase;
+use crate::selection::Rank;
+use crate::selection::diagram::{Event, last_of};
 use seaworthy_checker::record::{Note, Record};
 use sim_core::Stamp;
 

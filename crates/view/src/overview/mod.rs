@@ -11,8 +11,9 @@ mod row;
 use crate::TableOptions;
 use crate::describe::many;
 use crate::records::Records;
+use crate::selection::Rank;
 use canvas::Canvas;
-use row::{Rank, Row, merged};
+use row::{Row, merged};
 
 impl Records<'_> {
     /// Returns the overview of the run in at most `lines_max` lines: its elections, faults and commits, its steps if there is

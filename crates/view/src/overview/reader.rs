@@ -1,13 +1,14 @@
 //! Finds the elections, faults, commits and steps among the records.
 
 use super::last_events;
-use super::row::{CRASHES, RESTARTS, Rank, Row, What, few};
+use super::row::{CRASHES, RESTARTS, Row, What, few};
 use crate::cluster::{Cluster, Standing};
 use crate::describe::Words;
 use crate::marks::begins_check;
 use crate::notes::configuration;
 use crate::program::stalls;
 use crate::records::Records;
+use crate::selection::{Class, Rank, is_stall, levels};
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{Members, MessageFacts, Note, Record, Role};
 use seaworthy_text::inert;
@@ -36,7 +37,7 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
     };
     (0..lines.len()).for_each(|position| reader.take(position));
     let Reader { words, mut rows, .. } = reader;
-    add_stalls(&mut rows, lines, &words, violation.is_some());
+    stress_stalls(&mut rows, lines, &words, violation.is_some());
     let is_passed = |row: &Row| lines[row.position].1.mark_kind() == Some(MarkKind::LivenessPassed);
     let is_start = |row: &Row| begins_check(&lines[row.position].1);
     if let Some((start, passed)) = rows.iter().position(is_start).zip(rows.iter().position(is_passed))
@@ -61,20 +62,28 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
 /// The most stalls that are all major.
 const STALLS_MAX: usize = 6;
 
-/// Adds a row for each stall, and for the end of each major one. Of many, those are major that end at the violation.
-fn add_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, is_violated: bool) {
+/// Makes stalls major, and adds rows for their ends. Of many stalls, only those that end at the violation.
+fn stress_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, is_violated: bool) {
     let stalls = stalls::all(lines);
     let last = lines.last().filter(|_| is_violated);
+
     for stall in &stalls {
         let end = stall.end.filter(|_| stall.has_gone_on);
         let is_last = end.zip(last).is_some_and(|(end, (last, _))| end.at == last.at);
-        let rank = if is_last || stalls.len() <= STALLS_MAX { Rank::Major } else { Rank::Minor };
-        for stamp in [stall.begin].into_iter().chain(end.filter(|_| rank == Rank::Major)) {
-            let position = lines.partition_point(|(other, _)| other.number < stamp.number);
-            let what = What::Text(words.sentence(stamp, &lines[position].1));
-            rows.push(Row { position, at: stamp.at, what, rank, count: 1, is_violation: false });
+        if !is_last && stalls.len() > STALLS_MAX {
+            continue;
+        }
+
+        if let Some(row) = rows.iter_mut().find(|row| lines[row.position].0 == stall.begin) {
+            row.rank = Rank::Major;
+        }
+        if let Some(end) = end {
+            let position = lines.partition_point(|(other, _)| other.number < end.number);
+            let what = What::Text(words.sentence(end, &lines[position].1));
+            rows.push(Row { position, at: end.at, what, rank: Rank::Major, count: 1, is_violation: false });
         }
     }
+
     rows.sort_by_key(|row| row.position);
 }
 
@@ -113,20 +122,6 @@ const fn has_sentence(fault: &Fault) -> bool {
     )
 }
 
-/// Returns whether a fault only decides when messages arrive or writes complete.
-const fn is_scheduling(fault: &Fault) -> bool {
-    matches!(
-        fault,
-        Fault::Hold { .. }
-            | Fault::Release { .. }
-            | Fault::DeliverOne { .. }
-            | Fault::DeliverThis { .. }
-            | Fault::DeliverAll { .. }
-            | Fault::HoldPending { .. }
-            | Fault::CompleteSync { .. }
-    )
-}
-
 /// Returns the text of a mark's row: a label for its kind, and the caption without the words that would repeat it.
 fn row_text(kind: MarkKind, caption: &str) -> String {
     let without =
@@ -144,33 +139,66 @@ impl Reader<'_> {
     fn take(&mut self, position: usize) {
         let (stamp, record) = &self.lines[position];
         self.words.learn(record);
-        let found = match record {
-            Record::Marked { text } => self.step(position, MarkKind::Note, text),
-            Record::Captioned { kind, text } => self.step(position, *kind, text),
-            Record::Injected { fault } => self.fault(position, fault),
-            Record::Noted { process, note } => self.note(position, *process, note),
-            Record::Delivered { id, facts } => {
-                self.delivered = Some((id.from, id.to, facts.term()));
-                if *facts
-                    == (MessageFacts::RequestVoteResponse {
-                        term: self.cluster.mark(id.to).term,
-                        granted: true,
-                    })
-                {
-                    self.votes.entry(id.to).or_default().insert(id.from);
-                }
-                None
-            }
-            Record::TimerFired { .. } | Record::WriteDurable { .. } => {
-                self.delivered = None;
-                None
-            }
-            record => self.process(*stamp, record).map(|what| (Rank::Major, what)),
-        };
+        self.follow(position);
+
+        if let Some(rank) = levels(record).overview
+            && let Some(what) = self.describe(position)
+        {
+            // The row of a step stands for its faults.
+            let is_fault = Class::of(record) == Class::Step
+                && self
+                    .faults_of_step(position)
+                    .any(|fault| Class::of_fault(fault) != Class::SchedulingFault);
+            let rank = if is_fault { Rank::Major } else { rank };
+            self.rows.push(Row { position, at: stamp.at, what, rank, count: 1, is_violation: false });
+        }
+
         self.cluster.apply(record);
         self.state.apply(*stamp, record);
-        if let Some((rank, what)) = found {
-            self.rows.push(Row { position, at: stamp.at, what, rank, count: 1, is_violation: false });
+    }
+
+    /// Remembers what rows need from a record, whether or not it gets one itself.
+    fn follow(&mut self, position: usize) {
+        match &self.lines[position].1 {
+            Record::Marked { .. } | Record::Captioned { .. } => {
+                self.delivered = None;
+                self.described = position + 1 + self.records_of_step(position).count();
+            }
+            Record::Delivered { id, facts } => {
+                self.delivered = Some((id.from, id.to, facts.term()));
+
+                let term = self.cluster.mark(id.to).term;
+                if *facts == (MessageFacts::RequestVoteResponse { term, granted: true }) {
+                    self.votes.entry(id.to).or_default().insert(id.from);
+                }
+            }
+            Record::TimerFired { .. } | Record::WriteDurable { .. } => self.delivered = None,
+            Record::Noted { process, note: Note::Call(call) } if call.key_name.is_some() => {
+                self.calls.insert(*process, call.describe(self.words.ascii));
+            }
+            Record::Noted { process, note: Note::Recovered { .. } } => {
+                // The lane of a node that starts shows the term from its disk.
+                if let Some(row) = self.rows.iter_mut().rfind(|row| !is_stall(&self.lines[row.position].1))
+                    && matches!(&row.what, What::Nodes(nodes, _) if *nodes == [*process])
+                {
+                    row.position = position;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Describes a selected record, unless it is no news after the other rows.
+    fn describe(&mut self, position: usize) -> Option<What> {
+        let (stamp, record) = &self.lines[position];
+        if let Some((kind, text)) = record.mark() {
+            return self.step(position, kind, text);
+        }
+
+        match record {
+            Record::Injected { fault } => self.fault(position, fault),
+            Record::Noted { process, note } => self.note(position, *process, note),
+            record => self.process(*stamp, record),
         }
     }
 
@@ -183,65 +211,56 @@ impl Reader<'_> {
             Record::Crashed { synced_lost: 0, .. } => CRASHES,
             Record::Paused { .. } => ["is paused", "are paused"],
             Record::Resumed { .. } => ["resumes", "resume"],
-            Record::Crashed { .. } | Record::Panicked { .. } => {
-                return Some(What::Text(self.words.sentence(stamp, record)));
-            }
-            _ => return None,
+            _ => return Some(What::Text(self.words.sentence(stamp, record))),
         };
         Some(What::Nodes(vec![node], verb))
     }
 
-    fn step(&mut self, position: usize, kind: MarkKind, text: &str) -> Option<(Rank, What)> {
-        self.delivered = None;
+    /// Returns the records that follow the mark of a step at the same instant, up to the next step.
+    fn records_of_step(&self, position: usize) -> impl Iterator<Item = &Record> {
         let at = self.lines[position].0.at;
         let is_next_step = |record: &Record| record.mark_kind().is_some_and(|kind| kind != MarkKind::Waiver);
-        let is_of_step = |(stamp, record): &&(Stamp, Record)| stamp.at == at && !is_next_step(record);
-        let records = self.lines[position + 1..].iter().take_while(is_of_step);
-        self.described = position + 1 + records.clone().count();
-        let starts_election = records.clone().any(|(_, record)| {
-            matches!(
-                record,
-                Record::Noted { note: Note::Role { role: Role::Candidate | Role::PreCandidate, .. }, .. }
-            )
-        });
-        let mut faults = records.filter_map(|(_, record)| match record {
+
+        self.lines[position + 1..]
+            .iter()
+            .take_while(move |(stamp, record)| stamp.at == at && !is_next_step(record))
+            .map(|(_, record)| record)
+    }
+
+    fn faults_of_step(&self, position: usize) -> impl Iterator<Item = &Fault> {
+        self.records_of_step(position).filter_map(|record| match record {
             Record::Injected { fault } => Some(fault),
             _ => None,
-        });
+        })
+    }
 
+    fn step(&self, position: usize, kind: MarkKind, text: &str) -> Option<What> {
         let is_caption_of = |fault: &Fault| match kind {
             MarkKind::Reboot => true,
             MarkKind::RestartWithChanges => false,
             kind => kind.describes(fault),
         };
-        let is_redundant = kind.is_bookkeeping()
-            || faults.clone().any(|fault| has_sentence(fault) && is_caption_of(fault))
-            || (kind == MarkKind::Trigger && starts_election);
+        let has_row_for_fault =
+            self.faults_of_step(position).any(|fault| has_sentence(fault) && is_caption_of(fault));
+        let has_row_for_election = kind == MarkKind::Trigger
+            && self.records_of_step(position).any(|record| Class::of(record) == Class::Campaigns);
+        if has_row_for_fault || has_row_for_election {
+            return None;
+        }
 
-        let rank = match kind {
-            _ if is_redundant => return None,
-            MarkKind::Liveness
-            | MarkKind::LivenessPassed
-            | MarkKind::FailedExpectation
-            | MarkKind::Waiver => Rank::Major,
-            MarkKind::Check => Rank::Check,
-            _ if faults.any(|fault| !is_scheduling(fault)) => Rank::Major,
-            _ => Rank::Step,
-        };
-        let text = row_text(kind, text);
-        Some((rank, What::Text(inert(&text, self.words.ascii))))
+        Some(What::Text(inert(&row_text(kind, text), self.words.ascii)))
     }
 
-    fn fault(&self, position: usize, fault: &Fault) -> Option<(Rank, What)> {
-        let is_healing = self.rows.last().is_some_and(|row| begins_check(&self.lines[row.position].1));
+    fn fault(&self, position: usize, fault: &Fault) -> Option<What> {
+        let mut shown = self.rows.iter().map(|row| &self.lines[row.position].1);
+        let is_healing = shown.rfind(|record| !is_stall(record)).is_some_and(begins_check);
+
         let what = match fault {
             Fault::Isolate { process, .. } => What::Nodes(vec![*process], ["is cut off", "are cut off"]),
             Fault::Reconnect { process } => {
                 What::Nodes(vec![*process], ["is reconnected", "are reconnected"])
             }
             Fault::Heal if is_healing => return None,
-            // No step asks for this: it prepares the liveness check.
-            Fault::DropPending { from: None, to: None, kind: None } => return None,
             Fault::Heal => What::Text("the network heals".to_string()),
             Fault::Partition { groups, .. } => {
                 let nodes = ProcessId::all(u16::try_from(self.state.nodes.len()).unwrap_or(u16::MAX));
@@ -251,67 +270,55 @@ impl Reader<'_> {
                 let sides: Vec<String> = sides.map(|side| self.words.names(side)).collect();
                 What::Text(format!("partition: {}", sides.join(" | ")))
             }
-            fault if has_sentence(fault) || is_scheduling(fault) || position < self.described => return None,
+            fault if has_sentence(fault) || position < self.described => return None,
             fault => What::Text(self.words.fault(fault)),
         };
-        Some((Rank::Major, what))
+        Some(what)
     }
 
-    fn note(&mut self, position: usize, node: ProcessId, note: &Note) -> Option<(Rank, What)> {
-        let plain = |rank, words: &Words| {
-            let (stamp, record) = &self.lines[position];
-            Some((rank, What::Text(words.sentence(*stamp, record))))
-        };
+    fn note(&mut self, position: usize, node: ProcessId, note: &Note) -> Option<What> {
+        let (stamp, record) = &self.lines[position];
+        let plain = |words: &Words| Some(What::Text(words.sentence(*stamp, record)));
+
         match note {
-            Note::Call(call) if call.key_name.is_some() => {
-                self.calls.insert(node, call.describe(self.words.ascii));
-                None
-            }
             Note::Return(back) => {
                 let call = self.calls.remove(&node)?;
                 let result = back.outcome.describe(self.words.ascii);
-                Some((Rank::Step, What::Text(format!("{}: {call} {result}", self.words.name(node)))))
+                Some(What::Text(format!("{}: {call} {result}", self.words.name(node))))
             }
             _ if self.words.is_client(node) => None,
-            Note::Recovered { .. } => {
-                // The lane of a node that starts shows the term from its disk.
-                let row = self.rows.last_mut()?;
-                if matches!(&row.what, What::Nodes(nodes, _) if *nodes == [node]) {
-                    row.position = position;
-                }
-                None
-            }
-            Note::Role { .. } if self.words.past_leaders.contains(&self.lines[position].0.number) => {
-                plain(Rank::Major, &self.words)
-            }
-            Note::Role { .. } if self.words.restores_role(self.lines[position].0) => None,
+            Note::Role { .. } if self.words.past_leaders.contains(&stamp.number) => plain(&self.words),
+            Note::Role { .. } if self.words.restores_role(*stamp) => None,
             Note::Role { role, term } => self.role(node, *role, *term),
             Note::Commit { index } if *index > self.committed => {
                 let first = core::mem::replace(&mut self.committed, *index) + 1;
                 let log = &self.state.node(node)?.log;
                 let commands = few((first..=*index).map(|index| Some(log.get(index)?.command)));
-                Some((Rank::Major, What::Commits { node, first, last: *index, commands }))
+                Some(What::Commits { node, first, last: *index, commands })
             }
-            Note::Members { index: index @ 1.., members } if self.state.node(node)?.leads() => {
+            Note::Members { index, members } if self.state.node(node)?.leads() => {
                 let new = Some((*index, (**members).clone()));
-                let text = format!("node {node} changes the configuration to {}", configuration(members));
-                (core::mem::replace(&mut self.members, new.clone()) != new)
-                    .then_some((Rank::Major, What::Text(text)))
+                if self.members == new {
+                    return None;
+                }
+
+                self.members = new;
+                Some(What::Text(format!(
+                    "node {node} changes the configuration to {}",
+                    configuration(members)
+                )))
             }
-            Note::Truncate { .. } | Note::Installed(_) => plain(Rank::Minor, &self.words),
-            Note::StorageFailed { .. } | Note::StorageCorrupt { .. } | Note::InvalidSnapshot { .. } => {
-                plain(Rank::Major, &self.words)
-            }
-            _ => None,
+            Note::Commit { .. } | Note::Members { .. } => None,
+            _ => plain(&self.words),
         }
     }
 
-    fn role(&mut self, node: ProcessId, role: Role, term: u64) -> Option<(Rank, What)> {
+    fn role(&mut self, node: ProcessId, role: Role, term: u64) -> Option<What> {
         let votes = self.votes.remove(&node).unwrap_or_default();
         let text = match role {
             Role::Candidate | Role::PreCandidate => {
                 let count = u64::from(role == Role::Candidate);
-                return Some((Rank::Minor, What::Elections { nodes: vec![node], count, term }));
+                return Some(What::Elections { nodes: vec![node], count, term });
             }
             Role::Leader => {
                 let members = &self.state.node(node)?.members;
@@ -336,7 +343,7 @@ impl Reader<'_> {
                 _ => format!("node {node} steps down"),
             },
         };
-        Some((Rank::Major, What::Text(text)))
+        Some(What::Text(text))
     }
 
     /// Returns whether a leader leads an earlier term than this one.

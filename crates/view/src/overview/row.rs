@@ -2,29 +2,13 @@
 
 use crate::describe::Words;
 use crate::phrase::spell_commands;
+use crate::selection::Rank;
 use seaworthy_checker::record::Hash64;
 use seaworthy_checker::record::wording::named_indexes;
 use sim_core::{ProcessId, VirtualTime};
 
 /// The most commands that a row of commits names.
 const COMMANDS_MAX: usize = 2;
-
-/// How much a row matters. Lower ranks are left out first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Rank {
-    /// A step that only waits or checks.
-    Check,
-    /// Any other step that is no fault.
-    Step,
-    /// The start of an election, a truncation, a snapshot, most stalls.
-    Minor,
-    /// A new leader, a fault, a commit, or one of the last events before the violation.
-    Major,
-}
-
-impl Rank {
-    pub(super) const ALL: [Self; 4] = [Self::Check, Self::Step, Self::Minor, Self::Major];
-}
 
 /// A verb in the singular and in the plural.
 pub(super) type Verb = [&'static str; 2];

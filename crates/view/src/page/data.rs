@@ -13,6 +13,7 @@ use super::programs::Program;
 use super::states::States;
 use crate::marks::begins_check;
 use crate::records::Records;
+use crate::selection::is_timer_of_node;
 use indexmap::IndexSet;
 use seaworthy_checker::record::timers::ELECTION;
 use seaworthy_checker::record::{MESSAGE_KINDS, Note, Record};
@@ -162,7 +163,7 @@ impl<'a> Data<'a> {
             texts.shorten(text, short);
             records.extend([
                 number(stamp.at.nanos().saturating_sub(before)),
-                kind(record, words.has_programs && acts.is_some_and(|process| !words.is_client(process))),
+                kind(record, words.has_programs && is_timer_of_node(record, nodes)),
                 acts.map_or(-1, process),
                 text,
             ]);

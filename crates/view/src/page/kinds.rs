@@ -1,8 +1,8 @@
 //! The kinds of record that the script tells apart: those of the simulator, and a few more.
 
-use crate::program::is_bookkeeping;
-use seaworthy_checker::record::{Note, ProgramNote, Record};
-use sim_core::{Fault, RecordKind};
+use crate::selection::Class;
+use seaworthy_checker::record::Record;
+use sim_core::RecordKind;
 
 /// The further kinds, in the order of `KINDS` in `run.js`.
 #[derive(Clone, Copy)]
@@ -19,51 +19,19 @@ enum Kind {
     Stopped,
 }
 
-/// Returns the kind of a record, as `run.js` names it.
-pub(super) fn kind(record: &Record, is_of_program: bool) -> i64 {
-    let further = match record {
-        Record::TimerSet { .. } | Record::TimerFired { .. } if is_of_program => Some(Kind::Bookkeeping),
-        Record::Held { .. } | Record::Released { .. } | Record::WriteIssued { .. } => Some(Kind::Bookkeeping),
-        Record::Captioned { kind, .. } if kind.is_bookkeeping() => Some(Kind::Bookkeeping),
-        Record::Injected { fault } if is_scheduling(fault) => Some(Kind::Bookkeeping),
-        Record::Noted { note, .. } => of_note(note),
-        _ => None,
+/// Returns the kind of a record, as `run.js` names it. `is_own_timer`: it is a timer that a node runs itself.
+pub(super) fn kind(record: &Record, is_own_timer: bool) -> i64 {
+    let further = match Class::of(record) {
+        class if class.is_bookkeeping() || is_own_timer => Kind::Bookkeeping,
+        Class::Stall => Kind::Stalled,
+        Class::Printed => Kind::Printed,
+        Class::Commit => Kind::Committed,
+        Class::Truncation => Kind::Truncated,
+        Class::ReadAsked => Kind::ReadAsked,
+        Class::ReadServed => Kind::ReadServed,
+        Class::ReadRefused => Kind::ReadRefused,
+        Class::Stop => Kind::Stopped,
+        _ => return record.kind() as i64,
     };
-    further.map_or_else(|| record.kind() as i64, |kind| kind as i64)
-}
-
-fn of_note(note: &Note) -> Option<Kind> {
-    Some(match note {
-        Note::Commit { .. } => Kind::Committed,
-        Note::Truncate { .. } => Kind::Truncated,
-        Note::ReadAsked { .. } => Kind::ReadAsked,
-        Note::ReadReady { .. } => Kind::ReadServed,
-        Note::ReadRefused { .. } => Kind::ReadRefused,
-        Note::StorageFailed { .. } | Note::StorageCorrupt { .. } | Note::InvalidSnapshot { .. } => {
-            Kind::Stopped
-        }
-        Note::Program(note) => match &**note {
-            note if is_bookkeeping(note) => Kind::Bookkeeping,
-            ProgramNote::Stalled(_) => Kind::Stalled,
-            ProgramNote::Printed(_) => Kind::Printed,
-            _ => return None,
-        },
-        _ => return None,
-    })
-}
-
-/// Returns whether a fault only decides when something happens, or is a repair by the liveness check.
-const fn is_scheduling(fault: &Fault) -> bool {
-    matches!(
-        fault,
-        Fault::Hold { .. }
-            | Fault::HoldPending { .. }
-            | Fault::Release { .. }
-            | Fault::DeliverOne { .. }
-            | Fault::DeliverThis { .. }
-            | Fault::DeliverAll { .. }
-            | Fault::CompleteSync { .. }
-            | Fault::HealDisk { .. }
-            | Fault::SetClock { clock: sim_core::ClockChange::Drift { ppm: 0 }, .. }
-    )
+    further as i64
 }

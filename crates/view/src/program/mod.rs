@@ -30,16 +30,6 @@ pub(crate) fn note_in(record: &Record) -> Option<(ProcessId, &ProgramNote)> {
     }
 }
 
-/// Returns whether a record is the beginning of a stall.
-pub(crate) fn is_stall(record: &Record) -> bool {
-    matches!(note_in(record), Some((_, ProgramNote::Stalled(_))))
-}
-
-/// Returns whether a note says nothing about what a node does, so that only full views show it.
-pub(crate) const fn is_bookkeeping(note: &ProgramNote) -> bool {
-    matches!(note, ProgramNote::Kept | ProgramNote::Threads(_))
-}
-
 /// Returns the records in which a program leads a term only in hindsight: a late message shows it, and the next record restores
 /// the role that the node has now.
 pub(crate) fn past_leaders(lines: &[(Stamp, Record)]) -> BTreeSet<u64> {

@@ -7,11 +7,11 @@ mod rows;
 use crate::About;
 use crate::cluster::{Cluster, Mark, Reach, Standing};
 use crate::describe::Words;
-use crate::events::last_of;
 use crate::phrase;
-use crate::program::is_stall;
 use crate::program::stalls;
 use crate::records::{Records, record_to_mark};
+use crate::selection::diagram::last_of;
+use crate::selection::{implied_term, is_stall};
 use rows::{Row, rows};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
 use seaworthy_text::{inert, time, wrap};
@@ -327,12 +327,7 @@ impl<'a> Picture<'a> {
             });
         }
         let notes: Vec<&Note> = row.notes.iter().filter_map(|index| self.note(*index)).collect();
-        // A new role or a vote names the term too.
-        let is_named = |of: u64| {
-            notes
-                .iter()
-                .any(|note| matches!(note, Note::Role { term, .. } | Note::Vote { term, .. } if *term == of))
-        };
+        let is_named = |term: u64| notes.iter().any(|note| implied_term(note) == Some(term));
         if let Some(actor) = row.actor {
             let is_shown =
                 |index: &&usize| !matches!(self.note(**index), Some(Note::Term { term }) if is_named(*term));

@@ -1,6 +1,6 @@
 //! Groups events into the rows of a picture.
 
-use crate::events::Event;
+use crate::selection::diagram::Event;
 use seaworthy_checker::record::Record;
 use sim_core::{ProcessId, Stamp};
 use std::collections::VecDeque;
@@ -22,9 +22,7 @@ pub(super) fn rows(events: &VecDeque<Event>, lines: &[(Stamp, Record)]) -> Vec<R
     for Event { head, actor, notes, .. } in events {
         if let Some(last) = rows.last_mut() {
             let is_step = last.notes.is_empty()
-                && last.heads.last().is_some_and(|index| {
-                    matches!(lines[*index].1, Record::Marked { .. } | Record::Captioned { .. })
-                });
+                && last.heads.last().is_some_and(|index| lines[*index].1.mark().is_some());
             let is_now =
                 |index: &usize| last.heads.last().is_some_and(|step| lines[*step].0.at == lines[*index].0.at);
             if is_step && head.is_none() && notes.first().is_some_and(is_now) {

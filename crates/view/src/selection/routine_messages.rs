@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// The fate of a routine message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(crate) enum Fate {
     /// It was lost.
     Lost,
     /// It arrived, but no response came back.
@@ -20,7 +20,7 @@ pub(super) enum Fate {
 
 /// The part of a record in the folded table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Letter {
+pub(crate) enum Letter {
     /// Not routine, or no message.
     Shown,
     /// A heartbeat is sent.
@@ -56,7 +56,7 @@ struct Reader {
 }
 
 /// Returns the part of every record, in order.
-pub(super) fn read(lines: &[(Stamp, Record)]) -> Vec<Letter> {
+pub(crate) fn read(lines: &[(Stamp, Record)]) -> Vec<Letter> {
     let mut reader = Reader { letters: vec![Letter::Shown; lines.len()], ..Reader::default() };
     for (index, (_, record)) in lines.iter().enumerate() {
         reader.record(index, record);
