@@ -61,7 +61,11 @@ impl Inspector<'_> {
             ("term", format!("{}{}", node_state.term, on_disk(node_state.durable.term.to_string()))),
             ("vote", vote(node_state.vote) + &on_disk(vote(node_state.durable.vote))),
             ("log", last(&node_state.log)),
-            ("on disk", last(&node_state.durable.log)),
+        ];
+        if picture.shows_disks {
+            facts.push(("on disk", last(&node_state.durable.log)));
+        }
+        facts.extend([
             ("commit", format!("index {}, applied up to index {}", node_state.commit, node_state.applied)),
             ("snapshot", snapshot),
             (
@@ -70,8 +74,8 @@ impl Inspector<'_> {
             ),
             ("clock", time(world.clock(node).0)),
             ("cut off from", node_list(&cuts)),
-        ];
-        facts.retain(|(name, _)| picture.shows_disks || *name != "on disk");
+        ]);
+
         self.facts(&facts)
     }
 

@@ -220,9 +220,10 @@ impl Renderer {
         let mut out = format!("{}{:gap$}{}\n", self.ink(BOLD, &place), "", self.ink(DIM, &which));
         let mut sentences = recording.describe(event);
         // The mark of a failed step says the same as its violation.
-        if recording.violations(event).next().is_some() {
-            let failure = recording.describe_failure(event);
-            sentences.retain(|text| !failure.contains(text));
+        if recording.violations(event).next().is_some()
+            && let Some(index) = recording.failure_sentence(event)
+        {
+            sentences.remove(index);
         }
         out.push_str(&self.lines(0, PLAIN, &sentences));
         for violation in recording.violations(event) {
@@ -246,12 +247,7 @@ impl Recording {
     /// Describes an event in sentences.
     #[must_use]
     pub fn describe(&self, event: usize) -> Vec<String> {
-        let mut sentences = self.narrator.describe(self.records(event));
-        if event == 0 && *self.range().start() == 1 {
-            sentences.insert(0, "the nodes start".to_string());
-        } else if sentences.is_empty() {
-            sentences.push("no visible change".to_string());
-        }
+        let mut sentences = self.sentences(event);
         let more = sentences.len().saturating_sub(SENTENCES_MAX);
         if more > 0 {
             sentences.truncate(SENTENCES_MAX);
@@ -260,10 +256,23 @@ impl Recording {
         sentences
     }
 
-    /// Returns the sentences for the mark of a failure, if the event has one.
-    fn describe_failure(&self, event: usize) -> Vec<String> {
+    fn sentences(&self, event: usize) -> Vec<String> {
+        let mut sentences = self.narrator.describe(self.records(event));
+        if event == 0 && *self.range().start() == 1 {
+            sentences.insert(0, "the nodes start".to_string());
+        } else if sentences.is_empty() {
+            sentences.push("no visible change".to_string());
+        }
+        sentences
+    }
+
+    /// Returns the index in [`Self::describe`] of the sentence for the mark of a failure, if there is one.
+    fn failure_sentence(&self, event: usize) -> Option<usize> {
         let is_failure = |kind| matches!(kind, MarkKind::Failure | MarkKind::FailedExpectation);
-        let mark = self.records(event).iter().find(|(_, record)| record.mark_kind().is_some_and(is_failure));
-        self.narrator.describe(mark.cloned().as_slice())
+        let records = self.records(event);
+        let mark = records.iter().position(|(_, record)| record.mark_kind().is_some_and(is_failure))?;
+
+        let index = self.sentences(event).len() - self.narrator.describe(&records[mark..]).len();
+        (index < SENTENCES_MAX).then_some(index)
     }
 }

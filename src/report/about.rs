@@ -1,7 +1,7 @@
 //! The heading of an HTML report.
 
 use crate::execute::build::disks::beginnings;
-use crate::execute::{Limits, Outcome, Run, Unavailable};
+use crate::execute::{Limits, Outcome, Run, Unavailable, Verdict};
 use crate::fuzz::Warnings;
 use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
 use crate::record::Record;
@@ -45,7 +45,7 @@ pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Opti
 #[must_use]
 pub fn verdict(word: &str, property: Option<Property>) -> String {
     match property {
-        Some(property) if word == "PASS" => {
+        Some(property) if word == Verdict::Passed.word() => {
             format!("BUG FOUND: violates {property}, as the scenario demands")
         }
         Some(property) => format!("{word} {property}"),

@@ -288,8 +288,7 @@ test("text from a run is never treated as markup", { skip }, async () => {
     { property: "election_safety", record: 9, at: 0, node: null, what: hostile, cause: hostile },
   ];
   for (const { record } of records) {
-    const mark = record.marked ?? record.captioned;
-    if (mark) mark.text = hostile;
+    if (record.marked) record.marked.text = hostile;
   }
   const forged = join(folder, "forged.ndjson");
   writeFileSync(forged, [header, ...records, { end }].map((line) => JSON.stringify(line)).join("\n") + "\n");

@@ -41,7 +41,7 @@ pub(super) struct Words {
     /// The heartbeats that were not delivered. The record of a loss has only the id of its message.
     heartbeats: BTreeSet<MessageId>,
     /// The content of writes, for the record that reports them as durable.
-    writes: BTreeMap<(ProcessId, WriteId), String>,
+    writes: BTreeMap<(ProcessId, WriteId), Vec<String>>,
 }
 
 impl Words {
@@ -99,8 +99,8 @@ impl Words {
             Record::Sent { id, .. } | Record::Delivered { id, .. } => _ = self.heartbeats.remove(id),
             Record::Noted { process, note } => match note {
                 Note::Persist { write, hard, log } if self.full => {
-                    let text = persisted(hard.as_ref(), log.as_ref());
-                    self.writes.insert((*process, *write), text);
+                    let contents = persisted(hard.as_ref(), log.as_ref());
+                    self.writes.insert((*process, *write), Vec::from_iter(contents));
                 }
                 Note::PersistSnapshot { write, index } if self.full => {
                     self.holds_too(*process, *write, &format!("snapshot up to index {index}"));
@@ -123,13 +123,7 @@ impl Words {
 
     /// Adds to the content of a write.
     fn holds_too(&mut self, process: ProcessId, write: WriteId, what: &str) {
-        let text = self.writes.entry((process, write)).or_default();
-        if text.is_empty() || text == NOTHING {
-            text.clear();
-        } else {
-            text.push_str(", ");
-        }
-        text.push_str(what);
+        self.writes.entry((process, write)).or_default().push(what.to_string());
     }
 
     fn cut_short(&self, text: String) -> String {
@@ -232,8 +226,13 @@ impl Words {
         if has_term { format!("{kind} (term {})", id.epoch) } else { kind }
     }
 
-    fn mishap(&self, before: &str, id: &MessageId, after: &str) -> Phrase {
-        let before = format!("{before} ");
+    /// Describes the loss of a message, without its sender and receiver.
+    pub(super) fn loss(&self, id: &MessageId, reason: DropReason) -> String {
+        format!("{} is lost ({})", self.named(id), why(reason))
+    }
+
+    fn mishap(&self, id: &MessageId, after: &str) -> Phrase {
+        let before = format!("{} ", self.glyphs.to);
         Phrase::Toward { before, others: vec![id.to], after: format!(": {} {after}", self.named(id)) }
     }
 
@@ -265,11 +264,12 @@ impl Words {
                 format!("{from} {}: {}", self.name(id.from), facts.describe(fields))
             }
             Record::Dropped { id, reason } => {
-                return self.mishap(lost, id, &format!("is lost ({})", why(*reason)));
+                let after = format!(": {}", self.loss(id, *reason));
+                return Phrase::Toward { before: format!("{lost} "), others: vec![id.to], after };
             }
-            Record::Duplicated { id } => return self.mishap(to, id, "is duplicated"),
-            Record::Held { id } => return self.mishap(to, id, "is held"),
-            Record::Released { id } => return self.mishap(to, id, "is released"),
+            Record::Duplicated { id } => return self.mishap(id, "is duplicated"),
+            Record::Held { id } => return self.mishap(id, "is held"),
+            Record::Released { id } => return self.mishap(id, "is released"),
             Record::TimerSet { process, timer, due } if self.full => {
                 format!("sets its {} for {}", self.timer(*process, *timer), time(due.nanos()))
             }
@@ -277,7 +277,8 @@ impl Words {
             Record::TimerFired { process, timer } => format!("reaches its {}", self.timer(*process, *timer)),
             Record::WriteIssued { write, .. } => format!("issues write {}", write.0),
             Record::WriteDurable { process, write } => match self.writes.get(&(*process, *write)) {
-                Some(what) => format!("completes write {}: {what}", write.0),
+                Some(parts) if parts.is_empty() => format!("completes write {}: {NOTHING}", write.0),
+                Some(parts) => format!("completes write {}: {}", write.0, parts.join(", ")),
                 None => format!("completes write {}", write.0),
             },
             Record::Noted { note: Note::Role { term, .. }, .. }

@@ -106,10 +106,7 @@ fn spell(words: &Words, nodes: u16, (stamp, record): &(Stamp, Record)) -> String
     };
     match record {
         Record::Delivered { id, facts } => arrow(id.from, "->>", id.to, &words.facts(facts)),
-        Record::Dropped { id, .. } => {
-            let what = words.phrase(*stamp, record).spell(words);
-            arrow(id.from, "-x", id.to, what.split_once(": ").map_or(&what, |(_, what)| what))
-        }
+        Record::Dropped { id, reason } => arrow(id.from, "-x", id.to, &words.loss(id, *reason)),
         Record::Marked { text } | Record::Captioned { text, .. } => {
             format!("Note over {}: {}", band(nodes), inert(text))
         }

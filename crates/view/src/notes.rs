@@ -48,7 +48,8 @@ impl Words {
             }
             Note::Truncate { from } => format!("truncates its log from index {from}"),
             Note::Persist { write, hard, log } => {
-                format!("stores in write {}: {}", write.0, persisted(hard.as_ref(), log.as_ref()))
+                let contents = persisted(hard.as_ref(), log.as_ref());
+                format!("stores in write {}: {}", write.0, contents.as_deref().unwrap_or(NOTHING))
             }
             Note::Commit { index } => format!("commits index {index}"),
             Note::Apply { index, term, command, effect, .. } => {
@@ -159,12 +160,11 @@ fn state(term: u64, vote: Option<ProcessId>, last: Option<u64>) -> String {
 }
 
 /// What a write contains: term and vote, and the last index that is durable with it.
-pub(super) fn persisted(hard: Option<&(u64, Option<ProcessId>)>, log: Option<&(u64, u64)>) -> String {
+pub(super) fn persisted(hard: Option<&(u64, Option<ProcessId>)>, log: Option<&(u64, u64)>) -> Option<String> {
     let last = log.map(|(first, count)| first.saturating_add(*count).saturating_sub(1));
-    match (hard, last) {
-        (Some((term, vote)), last) => state(*term, *vote, last),
-        (None, Some(last)) => log_up_to(last),
-        (None, None) => NOTHING.to_string(),
+    match hard {
+        Some((term, vote)) => Some(state(*term, *vote, last)),
+        None => last.map(log_up_to),
     }
 }
 

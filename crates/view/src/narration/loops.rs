@@ -66,11 +66,12 @@ fn last_step(sentences: &[Sentence], end: VirtualTime) -> Option<usize> {
     let mut steps = (0..sentences.len())
         .rev()
         .filter(|at| sentences[*at].cause == Cause::Step && sentences[*at].at < end);
-    let letters = |at: usize| step_without_numbers(&sentences[at]);
+    let kind = |at: usize| (sentences[at].mark, sentences[at].request);
+
     // A drill alternates between a read and a write.
     let last: Vec<usize> = steps.clone().take(2).collect();
-    let alike = steps.clone().take_while(|at| last.iter().any(|last| letters(*at).eq(letters(*last))));
-    let repeats = alike.clone().filter(|at| letters(*at).eq(letters(last[0]))).count();
+    let alike = steps.clone().take_while(|at| last.iter().any(|last| kind(*at) == kind(*last)));
+    let repeats = alike.clone().filter(|at| kind(*at) == kind(last[0])).count();
     let skipped = if repeats >= ROUND_MAX { alike.count() } else { 0 };
     steps.nth(skipped)
 }
@@ -80,20 +81,13 @@ fn kinds(sentences: &[Sentence]) -> Vec<usize> {
     let mut known = Vec::new();
     let mut kinds = Vec::new();
     for sentence in sentences {
-        let step: Vec<char> = step_without_numbers(sentence).collect();
-        let key = (sentence.actor, sentence.cause, &sentence.shapes, step);
+        let key = (sentence.actor, sentence.cause, &sentence.shapes, sentence.mark, sentence.request);
         kinds.push(known.iter().position(|other| *other == key).unwrap_or_else(|| {
             known.push(key);
             known.len() - 1
         }));
     }
     kinds
-}
-
-/// Returns the step of the scenario that a sentence quotes, without digits; nothing for other events.
-fn step_without_numbers(sentence: &Sentence) -> impl Iterator<Item = char> {
-    let step = if sentence.cause == Cause::Step { sentence.head.as_str() } else { "" };
-    step.chars().filter(|c| !c.is_ascii_digit())
 }
 
 fn frequent(kinds: impl Iterator<Item = usize>) -> BTreeSet<usize> {

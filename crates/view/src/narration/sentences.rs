@@ -71,6 +71,8 @@ pub(super) struct Sentence {
     pub(super) cause: Cause,
     /// The kind of the mark that the head quotes, if any.
     pub(super) mark: Option<MarkKind>,
+    /// The first report after that mark at the same instant, which tells a proposal from a read.
+    pub(super) request: Option<Discriminant<Note>>,
     /// The different shapes of its records, in order.
     pub(super) shapes: Vec<Shape>,
     /// Whether it is a heartbeat or an acknowledgement that changes nothing.
@@ -85,7 +87,7 @@ pub(super) struct Sentence {
 /// Describes all records up to this one briefly, without what programs print and do with files unless `has_output`.
 pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words, Vec<Sentence>) {
     let mut words = run.words(false, false);
-    let mut sentences = Vec::new();
+    let mut sentences: Vec<Sentence> = Vec::new();
     let mut votes = Votes::new(run);
     let mut brief = Brief::new(run.nodes);
     for (stamp, record) in run.lines.iter().filter(|(stamp, _)| stamp.number <= last) {
@@ -93,9 +95,15 @@ pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words
             continue;
         }
 
+        if let Record::Noted { note, .. } = record
+            && let Some(step) = sentences.last_mut().filter(|it| it.mark.is_some() && it.at == stamp.at)
+        {
+            step.request.get_or_insert_with(|| discriminant(note));
+        }
+
         words.learn(record);
         brief.describe(&words, *stamp, record, votes.observe(*stamp, record), &mut sentences);
-        if let Some(sentence) = sentences.last_mut().filter(|it: &&mut Sentence| it.at == stamp.at) {
+        if let Some(sentence) = sentences.last_mut().filter(|it| it.at == stamp.at) {
             match record.kind() {
                 RecordKind::Noted | RecordKind::Sent => sentence.last = stamp.number,
                 RecordKind::Injected
@@ -135,6 +143,7 @@ impl Sentence {
             stands,
             cause,
             mark: record.mark_kind(),
+            request: None,
             shapes: vec![Shape::of(record)],
             is_routine: is_routine(record),
             names_actor: false,
