@@ -26,7 +26,7 @@ fn program_note(record: &Record, node: ProcessId) -> Option<&ProgramNote> {
 impl Recording {
     /// Returns what to say of an event without a [cause](Self::cause).
     pub(super) const fn without_cause(&self) -> &'static str {
-        if self.has_programs() {
+        if self.abilities.has_inferred_records {
             "the records show no earlier cause"
         } else {
             "no earlier event caused this one"
@@ -50,7 +50,9 @@ impl Recording {
                 last(&|record| matches!(record, Record::Sent { id, .. } if *id == sent))
             }
             // The records of a program do not show which goroutine has set its timer, except for a stall.
-            Record::TimerFired { process, .. } if self.has_programs() && process.0 < self.scenario.nodes => {
+            Record::TimerFired { process, .. }
+                if self.abilities.owns_timers && process.0 < self.scenario.nodes =>
+            {
                 let site = records.iter().find_map(|(_, record)| match program_note(record, *process)? {
                     ProgramNote::Continued(site) => Some(site),
                     _ => None,

@@ -86,7 +86,7 @@ impl Inspector<'_> {
                 let lines = self.recording.kept().goroutines(world.records(), node, &program.threads());
                 Ok(lines.iter().map(|line| format!("{line}\n")).collect())
             }
-            None if self.recording.has_programs() => Ok(format!("  node {node} is down\n")),
+            None if self.recording.abilities.can_stall => Ok(format!("  node {node} is down\n")),
             _ => Err(format!("node {node} has no goroutines: expected a Go program that runs as a whole")),
         }
     }
@@ -149,7 +149,7 @@ impl Inspector<'_> {
             ("operations", world.storage_operations(node).to_string()),
             ("syncs", format!("{} in progress", world.syncs_under_way(node))),
         ];
-        if self.recording.has_programs() {
+        if self.recording.abilities.owns_storage() {
             // All that a program stores is in one file, and only some programs say what it means.
             facts.splice(2..5, [("storage", file(LOG))]);
             facts.drain(..if picture.shows_disks { 0 } else { 2 });

@@ -1,8 +1,10 @@
 //! A recorded run, divided into events, with the state of all nodes after each event.
 
 use crate::cluster_state::ClusterState;
+use crate::execute::build::abilities;
 use crate::execute::build::disks::beginnings;
 use crate::execute::{Inspection, Inspector, Limits, Outcome, Run, Unavailable};
+use crate::node::Abilities;
 use crate::record::Record;
 use crate::record::timers::WAKE;
 use crate::record::wording::named_processes;
@@ -108,6 +110,7 @@ impl NodeStates {
 
 /// A recorded run.
 pub struct Recording {
+    pub(super) abilities: Abilities,
     pub(super) scenario: Scenario,
     pub(super) seed: u64,
     pub(super) limits: Limits,
@@ -208,6 +211,7 @@ impl Recording {
             frames.push(picture.clone());
         }
         Ok(Self {
+            abilities: abilities(&scenario),
             scenario,
             seed,
             limits,
@@ -264,11 +268,6 @@ impl Recording {
         let mut page = Vec::new();
         self.kept().page(&about, &mut page).expect("memory can be written");
         String::from_utf8(page).expect("a report is UTF-8")
-    }
-
-    /// Returns whether the nodes are whole programs.
-    pub(super) const fn has_programs(&self) -> bool {
-        self.outcome.recognition.is_some()
     }
 
     /// Returns the kept records for views.

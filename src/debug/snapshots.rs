@@ -39,8 +39,8 @@ impl Snapshots {
 }
 
 fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
-    // A copy of a program costs far more than one of its events.
-    let reach = if recording.has_programs() { 0 } else { AROUND };
+    // A copy of such a node costs far more than one of its events.
+    let reach = if recording.abilities.is_costly { 0 } else { AROUND };
     let first = event.saturating_sub(reach);
     let last = recording.last().min(event + reach);
     let mut next = first;

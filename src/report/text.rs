@@ -1,6 +1,7 @@
 //! The verdict of a run as text.
 
 use super::{on_node, title};
+use crate::execute::build::abilities;
 use crate::execute::{Outcome, Verdict};
 use crate::fuzz::{Strategy, Warnings};
 use crate::record::DeathKind;
@@ -103,7 +104,7 @@ fn failure(
     lines.extend(gist(scenario, outcome, violation));
     lines.extend(location.map(|location| format!("  the step is at {location}")));
     lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
-    if outcome.recognition.is_none() && violation.death_kind() == Some(DeathKind::InvalidAction) {
+    if violation.death_kind() == Some(DeathKind::InvalidAction) && !abilities(scenario).has_inferred_records {
         lines.push("  this is a mistake in the adapter: `seaworthy check-node` says what to change".into());
     }
     let others: Vec<&str> =

@@ -30,8 +30,10 @@ pub(super) struct Words {
     count: u16,
     pub(super) full: bool,
     pub(super) ascii: bool,
-    /// Whether the nodes are whole programs.
-    pub(super) has_programs: bool,
+    /// Whether the nodes run their own timers.
+    pub(super) owns_timers: bool,
+    /// See [`Records::has_inferred_records`](crate::Records::has_inferred_records).
+    pub(super) has_inferred_records: bool,
     /// See [`Records::shows_disks`](crate::Records::shows_disks).
     pub(super) shows_disks: bool,
     /// See [`past_leaders`](crate::program::past_leaders).
@@ -57,7 +59,8 @@ impl Words {
             count,
             full,
             ascii,
-            has_programs: false,
+            owns_timers: false,
+            has_inferred_records: false,
             shows_disks: true,
             past_leaders,
             commands,

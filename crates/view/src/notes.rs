@@ -24,7 +24,7 @@ impl Words {
             }
             // The term of a program can go back.
             Note::Term { term } if !self.shows_disks => format!("is in term {term}"),
-            Note::Term { term } if self.has_programs => format!("stores term {term}"),
+            Note::Term { term } if self.has_inferred_records => format!("stores term {term}"),
             Note::Recovered { term, vote, last_index, snapshot, .. } => {
                 let mut text = format!("recovers {}", state(*term, *vote, Some(*last_index)));
                 if let Some(snapshot) = snapshot {

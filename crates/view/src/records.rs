@@ -107,8 +107,12 @@ impl<'a> Records<'a> {
     /// Returns what describes the records.
     pub(crate) fn words(&self, full: bool, ascii: bool) -> Words {
         let mut words = Words::new(self.nodes, full, ascii);
-        (words.has_programs, words.shows_disks) = (self.recognition().is_some(), self.shows_disks());
-        if words.has_programs {
+        words.shows_disks = self.shows_disks();
+        words.has_inferred_records = self.has_inferred_records();
+        // Records do not declare this ability. All nodes with inferred records have it.
+        words.owns_timers = words.has_inferred_records;
+
+        if words.has_inferred_records {
             words.past_leaders = past_leaders(self.lines);
         }
         words.learn_commands(self.past, self.lines);

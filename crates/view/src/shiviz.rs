@@ -40,7 +40,7 @@ impl Records<'_> {
                 continue;
             }
             let Some(process) = record.process().filter(|_| Class::of(record).is_action()) else { continue };
-            if words.has_programs && is_timer_of_node(record, nodes) {
+            if words.owns_timers && is_timer_of_node(record, nodes) {
                 continue;
             }
             let clock = clocks.entry(process).or_default();

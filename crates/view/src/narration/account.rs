@@ -117,7 +117,7 @@ fn last_record(run: Records<'_>, violation: &Violation) -> u64 {
         |record: &Record| matches!(record, Record::Noted { process, .. } if Some(*process) == violation.node);
     match later.iter().find(|(_, record)| !is_note(record)) {
         Some((stamp, Record::Sent { id, .. }))
-            if run.recognition().is_some() && Some(id.from) == violation.node =>
+            if run.has_inferred_records() && Some(id.from) == violation.node =>
         {
             stamp.number
         }

@@ -124,7 +124,7 @@ impl Brief {
                 let held = self.writes.remove(&(*process, *write));
                 let what = match held {
                     Some(held) => format!("syncs {}", joined(&held)),
-                    None if words.has_programs => "completes a write".to_string(),
+                    None if words.has_inferred_records => "completes a write".to_string(),
                     None => "syncs its disk".to_string(),
                 };
                 new.head = format!("{} {what}", words.name(*process));
@@ -180,7 +180,7 @@ fn remove_implied(words: &Words, process: ProcessId, note: &Note, phrases: &mut 
     if let Note::Role { role: Role::Candidate, term } = *note {
         remove(Note::Vote { term, candidate: process });
         // A program shows its new term first.
-        if words.has_programs {
+        if words.has_inferred_records {
             remove(Note::Role { role: Role::Follower, term });
         }
     }

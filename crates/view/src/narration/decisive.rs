@@ -195,7 +195,7 @@ impl Counted {
         run.up_to(violation.record).iter().find(|(_, record)| matches!(record, Record::Delivered { .. }))?;
         // The role of a program can show after the first votes have arrived.
         let campaign =
-            if run.recognition().is_some() { Some(first_request(run, violation, node)?) } else { None };
+            if run.has_inferred_records() { Some(first_request(run, violation, node)?) } else { None };
         let mut last = BTreeMap::new();
         for (stamp, record) in run.up_to(violation.record).iter().rev() {
             if let Record::Delivered { id, facts } = record

@@ -75,10 +75,9 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns the evidence of a program for a view that lists no events.
-    pub(crate) fn of(run: Records<'a>, violation: &'a Violation) -> Option<Self> {
-        run.recognition()?;
+    pub(crate) fn of(run: Records<'a>, violation: &'a Violation) -> Self {
         let decisive = decisive::records(run, violation, Counted::of(run, violation).as_ref());
-        Some(Self::new(run, violation, &decisive, ExplainOptions::default()))
+        Self::new(run, violation, &decisive, ExplainOptions::default())
     }
 
     /// Returns all but the stack. `number` says which event shows a record.

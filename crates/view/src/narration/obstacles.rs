@@ -148,7 +148,7 @@ fn nodes(run: Records<'_>, state: &ClusterState, cluster: &Cluster) -> Vec<Strin
         groups.entry(node_line(id, node, cluster, run.nodes, run.shows_disks())).or_default().push(id);
     }
     let nodes = groups.iter().map(|(line, nodes)| format!("{}: {line}", node_list(nodes)));
-    let source = if run.recognition().is_some() { ", as they have last shown themselves" } else { "" };
+    let source = if run.has_inferred_records() { ", as they have last shown themselves" } else { "" };
     listed(&format!("The nodes at the end{source}:"), nodes.collect())
 }
 

@@ -32,15 +32,15 @@ pub(super) struct Votes {
     heard: BTreeMap<ProcessId, (VirtualTime, u64)>,
     /// The nodes that started with a log that the records do not show.
     pub(super) unknown_logs: BTreeSet<ProcessId>,
-    /// Whether the nodes are programs. They can handle a request long after it has arrived.
-    has_programs: bool,
+    /// Whether records are inferred. A node may then handle a request long after it has arrived.
+    has_inferred_records: bool,
     shows_disks: bool,
 }
 
 impl Votes {
     pub(super) fn new(run: Records<'_>) -> Self {
         let (waiting, heard, unknown_logs) = Default::default();
-        let has_programs = run.recognition().is_some();
+        let has_inferred_records = run.has_inferred_records();
         let shows_disks = run.shows_disks();
         Self {
             state: run.state_before(&[]),
@@ -48,7 +48,7 @@ impl Votes {
             current: None,
             heard,
             unknown_logs,
-            has_programs,
+            has_inferred_records,
             shows_disks,
         }
     }
@@ -108,7 +108,7 @@ impl Votes {
         let voter = self.state.node(id.to)?;
         let own = (voter.log.last_term(), voter.log.last_index());
         // A program may have had another reason, and may print it.
-        let because = if self.has_programs { "while" } else { "because" };
+        let because = if self.has_inferred_records { "while" } else { "because" };
         Some(match voter.vote.filter(|vote| voter.term == term && *vote != id.from) {
             _ if voter.term > term => format!("{because} it is already in term {}", voter.term),
             Some(vote) if vote == id.to => format!("{because} it has voted for itself in this term"),
@@ -120,7 +120,7 @@ impl Votes {
             None if own > last => {
                 format!("{because} its log ends at index {}, and the candidate's at index {}", own.1, last.1)
             }
-            None if self.has_programs => return None,
+            None if self.has_inferred_records => return None,
             None => {
                 // Leases, priorities and bugs all look like this, so only state what may matter.
                 let circumstance = match self.heard.get(&id.to).filter(|(_, term)| *term == voter.term) {

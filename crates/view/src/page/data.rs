@@ -163,7 +163,7 @@ impl<'a> Data<'a> {
             texts.shorten(text, short);
             records.extend([
                 number(stamp.at.nanos().saturating_sub(before)),
-                kind(record, words.has_programs && is_timer_of_node(record, nodes)),
+                kind(record, words.owns_timers && is_timer_of_node(record, nodes)),
                 acts.map_or(-1, process),
                 text,
             ]);

@@ -21,7 +21,7 @@ impl Program {
     /// Returns `None` unless the nodes are programs.
     pub(super) fn of(run: Records<'_>, violation: Option<&Violation>, texts: &mut Texts) -> Option<Self> {
         let recognition = program::recognition(run.recognition()?);
-        let evidence = violation.and_then(|violation| Evidence::of(run, violation));
+        let evidence = violation.map(|violation| Evidence::of(run, violation));
         let index = |record: u64| number(record - run.lines[0].0.number);
         let row = |it: stalls::Stalled| {
             let mut chosen = evidence.iter().flat_map(|evidence| &evidence.stalls);

@@ -139,6 +139,11 @@ impl<'a> Records<'a> {
         of_past.or_else(|| recognition_in(&self.lines.first()?.1))
     }
 
+    /// Returns whether the nodes report nothing, so that their records are inferred and may be late.
+    pub(crate) fn has_inferred_records(self) -> bool {
+        self.recognition().is_some()
+    }
+
     /// Returns whether the records show what the nodes store. Those of a program do only if it says what its writes mean.
     #[must_use]
     pub fn shows_disks(self) -> bool {
