@@ -6,7 +6,7 @@
 
 use super::plan;
 use super::reducer::Reducer;
-use crate::scenario::{Family, Scenario, Sleep, Step, document};
+use crate::scenario::{Family, Scenario, Sleep, Step, document, index_of_step};
 use crate::violation::{Facts, Property, Violation};
 
 /// Ends the faults that last.
@@ -59,7 +59,7 @@ impl Cause {
 /// Returns the index of the step that has failed, or that contains it.
 fn failed_step(violation: &Violation) -> Option<usize> {
     let path = violation.step.as_deref().filter(|_| violation.property == Property::Expectation)?;
-    path.strip_prefix("steps[")?.split_once(']')?.0.parse().ok()
+    index_of_step(path)
 }
 
 fn is_fault(step: &Step) -> bool {
