@@ -7,9 +7,8 @@
 
 mod client;
 mod facts;
-#[cfg(feature = "mutations")]
-mod founding;
 mod heard;
+mod hooks;
 mod kind;
 mod model;
 #[cfg(feature = "mutations")]
@@ -27,11 +26,11 @@ mod store;
 
 pub(crate) use client::scripted_call;
 pub use client::{ClientConfig, ClientProcess};
-#[cfg(feature = "mutations")]
-pub(crate) use founding::with_founding_bug;
 pub(crate) use heard::Heard;
 pub(crate) use kind::InServer;
 pub(crate) use model::SharedModel;
+#[cfg(feature = "mutations")]
+pub(crate) use mutations::with_founding_bug;
 pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
 pub(crate) use recovered::contents;

@@ -1,5 +1,6 @@
 //! A server with its Raft node, as a process of the simulator: turns what happens to the process into events of the node.
 
+use super::hooks::bug_hook;
 use super::notes::{self, node_id};
 use super::replicas;
 use super::server::{Server, ServerHost, refused};
@@ -115,8 +116,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         let (mut server, durable) = Server::boot(life, *service, raft.options.mutation, disk, fx)?;
         server.is_guest = is_guest;
         let repairs = server.store.is_repairing();
-        #[cfg(feature = "mutations")]
-        let repairs = repairs && service.mutation != Some(super::HostMutation::AcksBeforeRepair);
+        bug_hook!(service.mutation => let repairs = waits_for_repair(repairs));
         let mut start = Start::new(raft.id, raft.membership.clone(), raft.options.clone());
         start.durable = durable;
         start.metadata = server.store.metadata().to_vec();

@@ -1,7 +1,6 @@
 //! What a server has besides its Raft node: files, a state machine and pending reads. It carries out what the node asks for.
 
-#[cfg(feature = "mutations")]
-use super::HostMutation;
+use super::hooks::bug_hook;
 use super::notes::{self, command_hash, process};
 use super::service::{self, Reader, Service, ServiceOptions, answer_to};
 use super::store::{LOG, SNAPSHOT, Store, TAIL};
@@ -58,11 +57,7 @@ impl Server {
         let files = (0..3)
             .try_for_each(|_| fx.begin_read())
             .map(|()| [LOG, TAIL, SNAPSHOT].map(|file| disk.read(file)));
-        #[cfg(feature = "mutations")]
-        let files = match files {
-            Err(_) if options.mutation == Some(HostMutation::FailedReadStartsEmpty) => Ok([&[][..]; 3]),
-            files => files,
-        };
+        bug_hook!(options.mutation => let files = read_files(files));
         let files = match files {
             Ok(files) => files,
             Err(error) => {
@@ -75,16 +70,9 @@ impl Server {
             Ok(recovered) => recovered,
             Err(what) => return refuse(what, fx),
         };
-        #[cfg(feature = "mutations")]
-        let durable = match options.mutation {
-            Some(HostMutation::RecoveryDropsLastEntry) => without_last_entry(durable),
-            Some(HostMutation::TornEndRefused) if store.is_repairing() => {
-                return refuse("the end of the log is corrupt".into(), fx);
-            }
-            _ => durable,
-        };
-        #[cfg(feature = "mutations")]
-        let store = store.ignoring_errors(options.mutation == Some(HostMutation::FailedAppendIgnored));
+        bug_hook!(options.mutation => return refuse_files(&store, fx));
+        bug_hook!(options.mutation => let durable = recovered_state(durable));
+        bug_hook!(options.mutation => let store = recovered_store(store));
         let (snapshot, contents) = match durable.snapshot.as_deref().map(service::read).transpose() {
             Ok(snapshot) => snapshot.unzip(),
             Err(what) => return refuse(what, fx),
@@ -113,10 +101,8 @@ impl Server {
         if let Some(contents) = contents {
             service.install(contents, fx);
         }
-        #[cfg(feature = "mutations")]
-        service.note_recovered(durable.last_index());
-        #[cfg(feature = "mutations")]
-        let life = if options.mutation == Some(HostMutation::ReadIdsReusedAfterRestart) { 1 } else { life };
+        bug_hook!(options.mutation => on_recovered(&mut service, durable.last_index()));
+        bug_hook!(options.mutation => let life = life_for_reads(life));
         let server = Self {
             store,
             service,
@@ -159,15 +145,8 @@ impl Server {
     }
 }
 
-/// Only for an injected bug.
-#[cfg(feature = "mutations")]
-fn without_last_entry(mut durable: Durable) -> Durable {
-    durable.log.pop();
-    durable
-}
-
 /// Stops the node because its disk is corrupt.
-fn refuse(what: String, fx: &mut Effects<'_, AnyProcess>) -> Option<(Server, Durable)> {
+pub(super) fn refuse(what: String, fx: &mut Effects<'_, AnyProcess>) -> Option<(Server, Durable)> {
     notes::rare(fx, Note::StorageCorrupt { what: what.into() });
     fx.stop();
     None
@@ -275,8 +254,7 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
 
     #[inline]
     fn accept(&mut self, index: LogIndex, term: Term) {
-        #[cfg(feature = "mutations")]
-        self.server.service.note_accepted(index);
+        bug_hook!(self.server.service.options.mutation => on_accepted(&mut self.server.service, index));
         self.fx.note(Note::Accepted { index: index.0, term: term.0 });
     }
 

@@ -3,14 +3,11 @@
 //! Owns what is applied, what is committed but not applied, and which clients wait for it. Must not know elections, logs or
 //! disks.
 
-#[cfg(feature = "mutations")]
-use super::HostMutation;
+use super::hooks::{BugState, bug_hook};
 use super::notes::{command_hash, effect, members};
 use super::{APPLY, Answered, AnyProcess, AppliedAt, Handle, Message, Replicas, model, replicas};
 use raft_node::{Durable, Entry, LogIndex, Snapshot};
 use seaworthy_checker::record::{Hash64, Note, SnapshotFacts};
-#[cfg(feature = "mutations")]
-use seaworthy_kv::MachineBug;
 use seaworthy_kv::{Answer, Applied, Command, Key, Machine, Mismatch, Operation, RequestId, Value};
 use sim_core::{Effects, Latency, ProcessId};
 use std::collections::VecDeque;
@@ -28,29 +25,7 @@ pub struct ServiceOptions {
     pub apply_delay: Option<Latency>,
     /// The injected bug.
     #[cfg(feature = "mutations")]
-    pub mutation: Option<HostMutation>,
-}
-
-#[cfg(feature = "mutations")]
-impl ServiceOptions {
-    /// Returns the state machine, with the injected bug if it belongs there.
-    fn with_bug(self, machine: Machine) -> Machine {
-        match self.mutation {
-            Some(HostMutation::RetryApplied) => machine.repeating(),
-            Some(HostMutation::OlderCommandExecuted) => machine.executing_stale(),
-            Some(HostMutation::ExpiredSessionReopened) => machine.reopening(),
-            Some(HostMutation::FailedCasNotRemembered) => {
-                machine.with_bug(MachineBug::FailedCasNotRemembered)
-            }
-            Some(HostMutation::SessionOrderLostBySnapshot) => machine.without_session_order(),
-            Some(HostMutation::SessionId31Bits) => machine.with_bug(MachineBug::SessionId31Bits),
-            Some(HostMutation::CasConfusesEmptyAndAbsent) => {
-                machine.with_bug(MachineBug::CasConfusesEmptyAndAbsent)
-            }
-            Some(HostMutation::SessionsExpireByAge) => machine.with_bug(MachineBug::SessionsExpireByAge),
-            _ => machine,
-        }
-    }
+    pub mutation: Option<super::HostMutation>,
 }
 
 /// A client that waits for its command to be applied.
@@ -60,8 +35,7 @@ struct Waiting {
     id: RequestId,
     command: Hash64,
     /// The index whose entry answers the client, whatever its command. Only for an injected bug.
-    #[cfg(feature = "mutations")]
-    index: Option<LogIndex>,
+    index: BugState<LogIndex>,
 }
 
 /// A pending read.
@@ -75,7 +49,7 @@ pub(super) struct Reader {
 
 #[derive(Clone, Debug, Hash)]
 pub(super) struct Service {
-    options: ServiceOptions,
+    pub(super) options: ServiceOptions,
     machine: Machine,
     /// The hash of the log up to the last entry applied.
     log: Hash64,
@@ -84,22 +58,20 @@ pub(super) struct Service {
     /// Whether the state machine is held.
     held: bool,
     /// The index of the latest snapshot.
-    snapshot: u64,
+    pub(super) snapshot: u64,
     waiting: Vec<Waiting>,
     /// Pending reads whose index is not applied yet.
     ready: Vec<(u64, Reader)>,
     /// The last query of each client for the state machine of a test. Its [`Reader`] has no key.
     queries: Vec<(ProcessId, Operation)>,
     /// The index of the command that the node accepted last. Only for an injected bug.
-    #[cfg(feature = "mutations")]
-    accepted: Option<LogIndex>,
+    pub(super) accepted: BugState<LogIndex>,
 }
 
 impl Service {
     pub(super) fn new(options: ServiceOptions) -> Self {
         let machine = Machine::new(options.machine);
-        #[cfg(feature = "mutations")]
-        let machine = options.with_bug(machine);
+        bug_hook!(options.mutation => let machine = new_machine(machine));
         Self {
             options,
             machine,
@@ -110,8 +82,7 @@ impl Service {
             waiting: Vec::new(),
             ready: Vec::new(),
             queries: Vec::new(),
-            #[cfg(feature = "mutations")]
-            accepted: None,
+            accepted: BugState::default(),
         }
     }
 
@@ -207,18 +178,14 @@ impl Service {
         }
         if !self.waiting.is_empty() {
             self.waiting.retain(|waiting| {
-                let is_this = waiting.command == command;
-                #[cfg(feature = "mutations")]
-                let is_this = is_this || waiting.index == Some(index);
-                if is_this {
+                let is_due = waiting.command == command;
+                bug_hook!(self.options.mutation => let is_due = is_due(is_due, waiting.index, index));
+                if is_due {
                     let answer = Answer::Done(applied.response.clone());
                     answer_to(waiting.client, Answered { id: waiting.id, answer, index: index.0 }, fx);
-                    #[cfg(feature = "mutations")]
-                    if self.options.mutation == Some(HostMutation::AnsweredRequestsKept) {
-                        return true;
-                    }
+                    bug_hook!(self.options.mutation => return keeps_answered());
                 }
-                !is_this
+                !is_due
             });
         }
         self.serve_ready(fx);
@@ -245,46 +212,20 @@ impl Service {
     /// Remembers to answer a client once `command` is applied. A client waits for one thing at a time: earlier ones were
     /// [forgotten](Self::forget) when the request arrived.
     pub(super) fn wait(&mut self, client: ProcessId, id: RequestId, command: Hash64) {
-        self.waiting.push(Waiting {
-            client,
-            id,
-            command,
-            #[cfg(feature = "mutations")]
-            index: self.accepted.take(),
-        });
-    }
-
-    /// Remembers the index of a command, if the injected bug needs it.
-    #[cfg(feature = "mutations")]
-    #[inline]
-    pub(super) fn note_accepted(&mut self, index: LogIndex) {
-        if self.options.mutation == Some(HostMutation::ClientAnsweredByIndex) {
-            self.accepted = Some(index);
-        }
-    }
-
-    /// Counts the entries for the next snapshot from the end of the recovered log, if the injected bug does that.
-    #[cfg(feature = "mutations")]
-    pub(super) fn note_recovered(&mut self, last_index: LogIndex) {
-        if self.options.mutation == Some(HostMutation::SnapshotCountResetAtRestart) {
-            self.snapshot = self.snapshot.max(last_index.0);
-        }
+        let index = core::mem::take(&mut self.accepted);
+        self.waiting.push(Waiting { client, id, command, index });
     }
 
     /// Forgets the earlier requests of a client.
     pub(super) fn forget(&mut self, client: ProcessId) {
         self.ready.retain(|(_, reader)| reader.client.is_none_or(|(other, _)| other != client));
-        #[cfg(feature = "mutations")]
-        if self.options.mutation == Some(HostMutation::AnsweredRequestsKept) {
-            return;
-        }
+        bug_hook!(self.options.mutation => return forget_writes());
         self.waiting.retain(|waiting| waiting.client != client);
     }
 
     /// Answers a read as soon as everything up to `due` is applied.
     pub(super) fn serve(&mut self, due: u64, reader: Reader, fx: &mut Effects<'_, AnyProcess>) {
-        #[cfg(feature = "mutations")]
-        let due = if self.options.mutation == Some(HostMutation::ReadBeforeApplied) { 0 } else { due };
+        bug_hook!(self.options.mutation => let due = read_index(due));
         let index = self.machine.applied();
         if index < due {
             self.ready.push((due, reader));
@@ -317,31 +258,30 @@ impl Service {
             return None;
         }
         self.snapshot = applied;
-        #[cfg(feature = "mutations")]
-        if self.options.mutation == Some(HostMutation::SessionsNotInSnapshot) {
-            return Some((LogIndex(applied), bytes(self.log, &self.machine.without_sessions())));
-        }
-        Some((LogIndex(applied), bytes(self.log, &self.machine)))
+        Some((LogIndex(applied), self.snapshot_bytes()))
+    }
+
+    fn snapshot_bytes(&self) -> Arc<[u8]> {
+        bug_hook!(self.options.mutation => return snapshot_bytes(self.log, &self.machine));
+        bytes(self.log, &self.machine)
     }
 
     /// Replaces the state machine by the one in a snapshot.
     pub(super) fn install(&mut self, contents: Contents, fx: &mut Effects<'_, AnyProcess>) {
         let Contents { index, log, machine, replica } = contents;
         replicas::with(index.0, fx, |replicas, at| replicas.install(at, replica));
-        #[cfg(feature = "mutations")]
-        let machine = match self.options.mutation {
-            Some(HostMutation::InstallMergesKeys) => machine.with_keys_of(&self.machine),
-            _ => self.options.with_bug(machine),
-        };
+        bug_hook!(self.options.mutation => let machine = installed_machine(machine, &self.machine));
         (self.log, self.machine) = (log, machine);
         self.snapshot = index.0;
         model::compare(&self.machine, fx);
-        #[cfg(feature = "mutations")]
-        if self.options.mutation == Some(HostMutation::ApplyQueueSurvivesInstall) {
-            return self.serve_ready(fx);
-        }
-        self.queue.retain(|(waiting, _)| *waiting > index);
+        self.drop_queued(index);
         self.serve_ready(fx);
+    }
+
+    /// Drops the queued entries up to `index`.
+    fn drop_queued(&mut self, index: LogIndex) {
+        bug_hook!(self.options.mutation => return drop_queued());
+        self.queue.retain(|(queued, _)| *queued > index);
     }
 }
 

@@ -4,6 +4,7 @@
 //! written.
 
 use super::AnyProcess;
+use super::hooks::{ChosenBug, bug_hook, recover_wal};
 use super::notes::{self, process};
 use raft_node::wal::{File, Persisted, Recovered, Sink, Wal};
 use raft_node::{Durable, Entry, LogIndex, PersistId, Term, Write};
@@ -35,9 +36,7 @@ pub(super) struct Store {
     /// Whether an operation failed. Nothing is written after that until the node restarts: it would end up in the wrong place,
     /// and the file could not be trusted.
     failed: bool,
-    /// Whether a failed append counts as done. Only for an injected bug.
-    #[cfg(feature = "mutations")]
-    ignores_errors: bool,
+    pub(super) bug: ChosenBug,
 }
 
 /// Gives the write-ahead log access to the disk of the simulator.
@@ -47,17 +46,15 @@ struct Disk<'a, 'w> {
     issued: &'a mut WriteId,
     next: &'a mut Option<WriteId>,
     failed: &'a mut bool,
-    #[cfg(feature = "mutations")]
-    ignores_errors: &'a bool,
+    bug: ChosenBug,
 }
 
 impl Disk<'_, '_> {
-    fn note(&mut self, done: Result<(), DiskError>) {
-        if let Err(error) = done {
-            *self.failed = true;
-            notes::rare(self.fx, Note::StorageFailed { what: format!("a write failed: {error}").into() });
-            self.fx.stop();
-        }
+    #[cold]
+    fn fail(&mut self, error: DiskError) {
+        *self.failed = true;
+        notes::rare(self.fx, Note::StorageFailed { what: format!("a write failed: {error}").into() });
+        self.fx.stop();
     }
 }
 
@@ -72,20 +69,19 @@ const fn file(file: File) -> FileId {
 impl Sink for Disk<'_, '_> {
     #[inline]
     fn append(&mut self, to: File, bytes: &[u8]) {
-        if !*self.failed {
-            let done = self.fx.append(file(to), bytes);
-            #[cfg(feature = "mutations")]
-            if done.is_err() && *self.ignores_errors {
-                return;
-            }
-            self.note(done);
+        if !*self.failed
+            && let Err(error) = self.fx.append(file(to), bytes)
+        {
+            bug_hook!(self.bug => return on_failed_append());
+            self.fail(error);
         }
     }
 
     fn replace(&mut self, to: File, bytes: &[u8]) {
-        if !*self.failed {
-            let done = self.fx.replace(file(to), bytes);
-            self.note(done);
+        if !*self.failed
+            && let Err(error) = self.fx.replace(file(to), bytes)
+        {
+            self.fail(error);
         }
     }
 
@@ -106,18 +102,14 @@ impl Store {
     ///
     /// If durable data is missing or corrupt, with what and where.
     pub(super) fn recover(
-        [log, tail, snapshot]: [&[u8]; 3],
+        files: [&[u8]; 3],
         bug: Option<raft_node::Mutation>,
         fx: &mut Effects<'_, AnyProcess>,
     ) -> Result<(Self, Durable), String> {
         let salt = fx.draw(SALT, 0, 1 << 32);
         let salt = u32::try_from(salt).expect("the draw is below 2^32");
-        let recover = || Wal::recover(log, tail, snapshot, salt);
-        #[cfg(feature = "mutations")]
-        let recover = || bug.map_or_else(recover, |bug| bug.recover(log, tail, snapshot, salt));
-        #[cfg(not(feature = "mutations"))]
-        let _ = bug;
-        let Recovered { wal, durable, repair } = recover().map_err(|corrupt| corrupt.to_string())?;
+        let Recovered { wal, durable, repair } =
+            recover_wal(bug, files, salt).map_err(|corrupt| corrupt.to_string())?;
         // At the first start there is nothing that could be lost again.
         let repairs = repair.rewrites && durable != Durable::default();
         let repairing = repairs.then(|| fx.next_sync_id());
@@ -133,17 +125,10 @@ impl Store {
             early: BTreeSet::new(),
             repairing,
             failed: false,
-            #[cfg(feature = "mutations")]
-            ignores_errors: false,
+            bug: ChosenBug::default(),
         };
         store.with_disk(durable.hard.term.0, fx, |wal, disk| wal.start(disk));
         Ok((store, durable))
-    }
-
-    /// Only for an injected bug.
-    #[cfg(feature = "mutations")]
-    pub(super) fn ignoring_errors(self, ignores_errors: bool) -> Self {
-        Self { ignores_errors, ..self }
     }
 
     pub(super) fn metadata(&self) -> &[u8] {
@@ -172,19 +157,8 @@ impl Store {
         fx: &mut Effects<'_, AnyProcess>,
         act: impl FnOnce(&mut Wal, &mut Disk<'_, '_>) -> R,
     ) -> R {
-        let Self { wal, issued, next, failed, .. } = self;
-        act(
-            wal,
-            &mut Disk {
-                fx,
-                epoch,
-                issued,
-                next,
-                failed,
-                #[cfg(feature = "mutations")]
-                ignores_errors: &self.ignores_errors,
-            },
-        )
+        let Self { wal, issued, next, failed, bug, .. } = self;
+        act(wal, &mut Disk { fx, epoch, issued, next, failed, bug: *bug })
     }
 
     /// Issues a write of the node, or queues it until it may be issued. `remaining` is the log after a compaction.

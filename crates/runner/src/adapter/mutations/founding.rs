@@ -1,6 +1,7 @@
-//! The injected bug of the tool that forces a new cluster. Only with the feature `mutations`.
+//! The injected bug of the tool that forces a new cluster.
 
-use super::{Configuration, Durable, HostMutation, Mutation, node_id};
+use super::{HostMutation, Mutation};
+use crate::adapter::{Configuration, Durable, node_id};
 use seaworthy_checker::record::InitialDisk;
 use std::sync::Arc;
 

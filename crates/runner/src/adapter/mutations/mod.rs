@@ -1,8 +1,14 @@
 //! The catalogue of injected bugs: those of the Raft node, and those of the server around it. Only with the feature
 //! `mutations`.
 //!
-//! Owns what each bug of the server is, which property it breaks and where it was reported. The bugs themselves are in the
-//! code that they break.
+//! Owns what each bug of the server is, which property it breaks and where it was reported. The other modules
+//! hold the wrong versions, which the server calls with `bug_hook!`.
+
+mod founding;
+mod server;
+mod service;
+
+pub(crate) use founding::with_founding_bug;
 
 use core::fmt;
 use core::str::FromStr;
