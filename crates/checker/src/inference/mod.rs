@@ -1,11 +1,13 @@
 //! Infers the reports that a node leaves out.
 //!
 //! Oracles read reports: a node advanced its term, voted, appended, committed. Few sources give all of them. This module owns
-//! the rules that derive the missing ones from what a source does show, for simulated nodes and event files alike:
+//! the rules that derive the missing ones from what a source does show, for simulated nodes, whole programs and event files alike:
 //!
 //! | [`Evidence`] | [`Inferred`] reports | if [`Rules`] have |
 //! |---|---|---|
 //! | the node uses a higher term | it advanced to that term | `terms` |
+//! | it is in another term, even a lower one | it changed to that term | |
+//! | it has voted, in any term | it voted | |
 //! | it holds a new term or vote | it advanced to that term; it voted | |
 //! | it is a candidate | it voted for itself | `own_votes` |
 //! | it stores entries | it truncated its log where they differ; it appended the rest | `log` from the store |
@@ -16,6 +18,10 @@
 //! A source calls [`Rules::infer`] with each piece of evidence and with what is [`Known`] about the node. It passes the results
 //! on in order, before the event that was the evidence. The rules use only terms and indexes, so entries, snapshots and
 //! configurations stay with the source, in its own types. A new kind of evidence is a variant here, which every source can use.
+//!
+//! A source that sees nodes only from outside gets its evidence late and out of order. It passes its
+//! observations to `cluster::ClusterInference`, which compares those of all nodes, decides what they are
+//! evidence of, and applies the same rules.
 //!
 //! Must not check anything: evidence that no correct Raft would give is taken as it is, and the oracles report it.
 //!
@@ -28,185 +34,11 @@
 //! assert_eq!(inferred, [Inferred::Append { from: 1 }, Inferred::Commit { index: 1 }]);
 //! ```
 
+#[doc(hidden)]
+pub mod cluster;
+mod rules;
 #[cfg(test)]
 mod tests;
 
+pub use rules::{Evidence, Inferred, Known, LogSource, Rules};
 pub use sim_core::ProcessId;
-
-use crate::cluster_state::NodeState;
-
-/// The reports to infer for a node. By default, none that a source could give itself.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Rules {
-    /// Whether to infer a new term from its first use.
-    pub terms: bool,
-    /// Whether to infer the vote of a candidate for itself. Set it only if all other votes are known: they are counted.
-    pub own_votes: bool,
-    /// Where changes of the log come from.
-    pub log: LogSource,
-    /// Whether to infer the commit index from applied entries.
-    pub commits: bool,
-    /// Whether snapshots go unreported, so that one may cover everything that is committed.
-    pub snapshots: bool,
-}
-
-/// Where the changes of a node's log come from.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum LogSource {
-    /// The node reports them.
-    #[default]
-    Reports,
-    /// They are inferred from [`Evidence::Stored`].
-    Store,
-    /// They are inferred from [`Evidence::Applied`]. Such a log lacks the entries that are not applied yet.
-    Applied,
-}
-
-/// The state of a node after all reports so far, inferred ones included.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Known {
-    /// The term.
-    pub term: u64,
-    /// The vote in that term.
-    pub vote: Option<ProcessId>,
-    /// The last index that was compacted away.
-    pub base: u64,
-    /// The last index of the log.
-    pub last_index: u64,
-    /// The commit index.
-    pub commit: u64,
-    /// The last index that the latest snapshot covers.
-    pub snapshot: Option<u64>,
-}
-
-impl From<&NodeState> for Known {
-    fn from(node: &NodeState) -> Self {
-        Self {
-            term: node.term,
-            vote: node.vote,
-            base: node.log.base(),
-            last_index: node.log.last_index(),
-            commit: node.commit,
-            snapshot: node.snapshot.as_ref().map(|snapshot| snapshot.index),
-        }
-    }
-}
-
-/// Something that a source saw a node do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Evidence {
-    /// The node uses this term, for example in a role or a new entry.
-    Term(u64),
-    /// The node stores or reports a term and its vote in it.
-    HardState {
-        /// The term.
-        term: u64,
-        /// The vote.
-        vote: Option<ProcessId>,
-    },
-    /// The node is a candidate.
-    Candidate {
-        /// The node itself.
-        node: ProcessId,
-        /// The term of the election.
-        term: u64,
-    },
-    /// The node replaces the end of its stored log.
-    Stored {
-        /// The first index that changes. Entries that are only written again do not count.
-        from: u64,
-        /// The number of entries from there on.
-        count: u64,
-    },
-    /// The node applies an entry.
-    Applied {
-        /// The index of the entry.
-        index: u64,
-        /// The last index that the node applies before its log changes again; `index` if that is unknown.
-        batch_end: u64,
-    },
-    /// The node deletes a range at either end of its log. Some Rafts compact and truncate through the same call.
-    Deleted {
-        /// The first index deleted.
-        from: u64,
-        /// The last index deleted.
-        to: u64,
-    },
-}
-
-/// A report that follows from evidence.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Inferred {
-    /// The node advanced to this term, which clears its vote.
-    Term(u64),
-    /// The node voted.
-    Vote {
-        /// The term.
-        term: u64,
-        /// The candidate.
-        candidate: ProcessId,
-    },
-    /// The node removed the end of its log.
-    Truncate {
-        /// The first index removed.
-        from: u64,
-    },
-    /// The node appended the entries of the evidence.
-    Append {
-        /// The index of the first new entry.
-        from: u64,
-    },
-    /// The node advanced its commit index.
-    Commit {
-        /// The new commit index.
-        index: u64,
-    },
-    /// The node dropped the beginning of its log.
-    Compact {
-        /// The last index dropped.
-        base: u64,
-    },
-}
-
-impl Rules {
-    /// Returns the reports that follow from `evidence` and are not `known` yet, in the order in which they happened.
-    #[inline]
-    pub fn infer(self, known: Known, evidence: Evidence) -> impl Iterator<Item = Inferred> {
-        let (first, second) = match evidence {
-            Evidence::Term(term) => ((self.terms && term > known.term).then_some(Inferred::Term(term)), None),
-            Evidence::HardState { term, vote } => {
-                let is_new = term > known.term || (term == known.term && vote != known.vote);
-                let vote = vote.filter(|_| is_new).map(|candidate| Inferred::Vote { term, candidate });
-                ((term > known.term).then_some(Inferred::Term(term)), vote)
-            }
-            Evidence::Candidate { node, term } => {
-                let has_no_vote = term > known.term || (term == known.term && known.vote.is_none());
-                ((self.own_votes && has_no_vote).then_some(Inferred::Vote { term, candidate: node }), None)
-            }
-            Evidence::Stored { from, count } if self.log == LogSource::Store => (
-                (from <= known.last_index).then_some(Inferred::Truncate { from }),
-                (count > 0).then_some(Inferred::Append { from }),
-            ),
-            Evidence::Stored { .. } => (None, None),
-            Evidence::Applied { index, batch_end } => {
-                let appends = self.log == LogSource::Applied && index > known.last_index;
-                // A leader commits entries of earlier terms together with one of its own, not one by one.
-                let commit = Inferred::Commit { index: batch_end.max(index) };
-                (
-                    appends.then_some(Inferred::Append { from: index }),
-                    (self.commits && index > known.commit).then_some(commit),
-                )
-            }
-            Evidence::Deleted { from, to } => {
-                let covered = known.snapshot.unwrap_or(if self.snapshots { known.commit } else { 0 });
-                // Deleting the whole log is a compaction only if a snapshot covers it.
-                let compacts = to < known.last_index || (from <= known.base + 1 && to <= covered);
-                (
-                    Some(if compacts { Inferred::Compact { base: to } } else { Inferred::Truncate { from } }),
-                    None,
-                )
-            }
-        };
-        first.into_iter().chain(second)
-    }
-}

@@ -38,6 +38,17 @@ fn only_a_higher_term_or_another_vote_is_new() {
 }
 
 #[test]
+fn a_lost_term_and_a_late_vote_are_reported() {
+    assert_eq!(infer(ALL, KNOWN, Evidence::CurrentTerm(1)), [Term(1)]);
+    assert_eq!(infer(ALL, KNOWN, Evidence::CurrentTerm(2)), []);
+
+    let voted = |term, candidate| infer(ALL, KNOWN, Evidence::Voted { term, candidate });
+    assert_eq!(voted(1, B), [Vote { term: 1, candidate: B }]);
+    assert_eq!(voted(2, A), [Vote { term: 2, candidate: A }]);
+    assert_eq!(voted(2, B), []);
+}
+
+#[test]
 fn a_candidate_votes_for_itself_unless_it_has_voted() {
     let campaigns = |known, term| infer(ALL, known, Evidence::Candidate { node: A, term });
     assert_eq!(campaigns(KNOWN, 3), [Vote { term: 3, candidate: A }]);

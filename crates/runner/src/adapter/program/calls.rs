@@ -2,7 +2,7 @@
 //!
 //! As over a connection, a request is handled at most once, and a call ends once: with its reply, or when its time is up.
 
-use super::methods::Said;
+use seaworthy_checker::inference::cluster::ObservedCall;
 use seaworthy_checker::record::MessageFacts;
 use sim_core::ProcessId;
 use std::collections::{BTreeMap, VecDeque};
@@ -26,7 +26,7 @@ pub(super) enum PacketKind {
     Request {
         method: usize,
         after: u64,
-        said: Said,
+        observed: ObservedCall,
         /// What the records show of it.
         shown: MessageFacts,
     },
@@ -158,13 +158,13 @@ mod tests {
     const CALLER: ProcessId = ProcessId(1);
 
     fn arrive(calls: &mut Calls, call: (u32, u64), after: u64) -> Option<u64> {
-        let said = Said {
+        let observed = ObservedCall {
             facts: MessageFacts::other("Ping", 0),
             has_position: false,
             entries: Vec::new(),
             has_text: false,
         };
-        let kind = PacketKind::Request { method: 0, after, shown: said.facts, said };
+        let kind = PacketKind::Request { method: 0, after, shown: observed.facts, observed };
         let request = Packet { call, kind, bytes: Vec::new() };
         calls.arrive(CALLER, &Arc::new(request), after)
     }

@@ -3,6 +3,7 @@
 use super::frames::{FromProgram, ToProgram};
 use super::methods::{Kind, Method};
 use super::value::Value;
+use seaworthy_checker::inference::cluster::Visibility;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::{
     BUILTIN, Convention, Declaration, Difference, Implementation, Program, Recognition, Setting, TimeoutRange,
@@ -17,22 +18,9 @@ pub(super) struct Connected {
     pub(super) methods: Vec<Method>,
     /// 1 if the program counts entries from 0, else 0.
     pub(super) shift: i64,
-    pub(super) shows: Shows,
+    pub(super) shows: Visibility,
     /// Whether a new file needs a sync of its directory.
     pub(super) has_strict_files: bool,
-}
-
-/// What a program shows of itself, besides the entries that it applies.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Shows {
-    /// It says what its writes mean.
-    pub(super) stores: bool,
-    /// It reports its role.
-    pub(super) status: bool,
-    /// Its requests for votes, and their replies, are recognised.
-    pub(super) votes: bool,
-    /// The entries in its calls are recognised.
-    pub(super) entries: bool,
 }
 
 /// Returns the implementation whose nodes are instances of a program.
@@ -56,7 +44,7 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String>
     };
     let field = |position: usize| it.at(&[position]);
     let methods = Method::all(field(2).items());
-    let shows = Shows {
+    let shows = Visibility {
         stores: field(4).is_true(),
         status: field(5).is_true(),
         votes: methods.iter().any(|method| method.kind == Kind::Vote),
@@ -138,7 +126,7 @@ fn texts(list: &Value<'_>) -> Vec<String> {
 }
 
 /// Lists what is recognised, and leaves out every check that would rest on a guess.
-fn recognition(methods: &[Method], shows: Shows, lacks_commands: bool) -> Recognition {
+fn recognition(methods: &[Method], shows: Visibility, lacks_commands: bool) -> Recognition {
     use Property::*;
     let mut recognised: Vec<String> = methods
         .iter()
@@ -182,7 +170,10 @@ fn recognition(methods: &[Method], shows: Shows, lacks_commands: bool) -> Recogn
 }
 
 /// Returns the properties that the calls of a program say too little about, with the reasons.
-fn unchecked_in_calls(methods: &[Method], shows: Shows) -> impl Iterator<Item = (Vec<Property>, String)> {
+fn unchecked_in_calls(
+    methods: &[Method],
+    shows: Visibility,
+) -> impl Iterator<Item = (Vec<Property>, String)> {
     use Property::*;
     let name =
         |is_it: fn(&Method) -> bool| methods.iter().find(|method| is_it(method)).map(|method| &method.name);

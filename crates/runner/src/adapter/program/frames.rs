@@ -4,6 +4,7 @@
 
 use super::files::Call;
 use super::value::Value;
+use seaworthy_checker::inference::cluster::{ObservedWrite, Status};
 use seaworthy_checker::record::{Hash64, Members};
 use sim_core::ProcessId;
 
@@ -62,7 +63,7 @@ pub(super) enum FromProgram<'a> {
     Write {
         number: u64,
         pairs: &'a [Value<'a>],
-        meanings: Vec<Stored>,
+        meanings: Vec<ObservedWrite>,
     },
     /// `state` is the hash of the program's own state machine.
     Applied {
@@ -94,25 +95,6 @@ pub(super) enum FromProgram<'a> {
     },
 }
 
-/// What a program says about itself, if it can.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Status {
-    pub(super) term: u64,
-    pub(super) leads: bool,
-    pub(super) campaigns: bool,
-    pub(super) commit: u64,
-}
-
-/// What a write means.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Stored {
-    Term(u64),
-    Vote { term: u64, candidate: ProcessId },
-    Entry { index: u64, term: u64, command: Hash64, members: Option<Members> },
-    Removed { first: u64, last: u64 },
-    Snapshot { index: u64 },
-}
-
 fn node(value: &Value<'_>) -> Option<ProcessId> {
     let Value::Number(number) = value else { return None };
     u16::try_from(*number).ok().map(ProcessId)
@@ -135,7 +117,7 @@ impl<'a> FromProgram<'a> {
             },
             2 => Self::Reply { number, is_ok: field(2).is_true(), reply: field(3).bytes() },
             3 => {
-                let meanings = field(3).items().iter().map(|meaning| Stored::read(meaning, shift));
+                let meanings = field(3).items().iter().map(|meaning| read_meaning(meaning, shift));
                 Self::Write { number, pairs: field(2).items(), meanings: meanings.collect::<Option<_>>()? }
             }
             4 => Self::Applied { index, command: command_in(field(2).bytes()), state: field(3).number() },
@@ -158,31 +140,31 @@ impl<'a> FromProgram<'a> {
     }
 }
 
-impl Stored {
-    fn read(meaning: &Value<'_>, shift: i64) -> Option<Self> {
-        let field = |position: usize| meaning.at(&[position]);
-        let term = field(1).number();
-        let index = field(1).shifted(shift);
-        let nodes = |position: usize| {
-            let mut nodes = field(position).items().iter().map(node).collect::<Option<Vec<_>>>()?;
-            nodes.sort_unstable();
-            Some(nodes)
-        };
-        Some(match field(0).number() {
-            0 => Self::Term(term),
-            1 => Self::Vote { term, candidate: node(field(2))? },
-            2 => Self::Entry { index, term: field(2).number(), command: hash_in(field(3)), members: None },
-            3 => {
-                let members = Members { voters: nodes(3)?, learners: nodes(4)?, ..Members::default() };
-                let command =
-                    Hash64::of_command(format!("{:?} {:?}", members.voters, members.learners).as_bytes());
-                Self::Entry { index, term: field(2).number(), command, members: Some(members) }
-            }
-            4 => Self::Removed { first: index, last: field(2).shifted(shift) },
-            5 => Self::Snapshot { index },
-            _ => return None,
-        })
-    }
+fn read_meaning(meaning: &Value<'_>, shift: i64) -> Option<ObservedWrite> {
+    let field = |position: usize| meaning.at(&[position]);
+    let term = field(1).number();
+    let index = field(1).shifted(shift);
+    let nodes = |position: usize| {
+        let mut nodes = field(position).items().iter().map(node).collect::<Option<Vec<_>>>()?;
+        nodes.sort_unstable();
+        Some(nodes)
+    };
+    Some(match field(0).number() {
+        0 => ObservedWrite::Term(term),
+        1 => ObservedWrite::Vote { term, candidate: node(field(2))? },
+        2 => {
+            ObservedWrite::Entry { index, term: field(2).number(), command: hash_in(field(3)), members: None }
+        }
+        3 => {
+            let members = Members { voters: nodes(3)?, learners: nodes(4)?, ..Members::default() };
+            let command =
+                Hash64::of_command(format!("{:?} {:?}", members.voters, members.learners).as_bytes());
+            ObservedWrite::Entry { index, term: field(2).number(), command, members: Some(members) }
+        }
+        4 => ObservedWrite::Removed { first: index, last: field(2).shifted(shift) },
+        5 => ObservedWrite::Snapshot { index },
+        _ => return None,
+    })
 }
 
 /// Returns a command as a program gets it: plain text, which survives any encoding, with a prefix by which we find it again.

@@ -3,9 +3,10 @@
 //! Each write is atomic. A record is its length, its checksum, its number, and the frame that asked for it. A crash can leave an
 //! incomplete end, which no write has been told to be durable.
 
-use super::frames::{FromProgram, Stored};
+use super::frames::FromProgram;
 use super::value::Value;
 use crate::adapter::{AnyProcess, LOG};
+use seaworthy_checker::inference::cluster::ObservedWrite;
 use seaworthy_checker::record::Note;
 use sim_core::{Digest, DiskError, Effects, WriteId};
 use std::collections::{BTreeMap, VecDeque};
@@ -23,7 +24,7 @@ pub(super) struct Pending {
     pub(super) waiter: u64,
     /// Its number in the journal.
     pub(super) number: u64,
-    pub(super) meanings: Vec<Stored>,
+    pub(super) meanings: Vec<ObservedWrite>,
 }
 
 #[derive(Clone, Debug)]
@@ -40,7 +41,7 @@ pub(super) struct Journal {
 pub(super) struct Contents {
     pub(super) pairs: Pairs,
     /// The number and the meaning of each write.
-    pub(super) writes: Vec<(u64, Vec<Stored>)>,
+    pub(super) writes: Vec<(u64, Vec<ObservedWrite>)>,
     /// The length of the complete records.
     length: usize,
 }
@@ -124,7 +125,7 @@ impl Journal {
     pub(super) fn write(
         &mut self,
         (waiter, frame): (u64, &[u8]),
-        meanings: Vec<Stored>,
+        meanings: Vec<ObservedWrite>,
         epoch: u64,
         fx: &mut Effects<'_, AnyProcess>,
     ) {

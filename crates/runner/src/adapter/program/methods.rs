@@ -4,7 +4,8 @@
 
 use super::frames::hash_in;
 use super::value::Value;
-use seaworthy_checker::record::{Hash64, MessageFacts};
+use seaworthy_checker::inference::cluster::ObservedCall;
+use seaworthy_checker::record::MessageFacts;
 
 /// The positions that lead to a field, through nested structs.
 type Path = Vec<usize>;
@@ -166,18 +167,6 @@ pub(super) struct Method {
     conflict: Option<Path>,
 }
 
-/// What a call says.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Said {
-    pub(super) facts: MessageFacts,
-    /// Whether the facts have the true position in the log, instead of 0.
-    pub(super) has_position: bool,
-    /// The term and the command of each entry, if they were recognised.
-    pub(super) entries: Vec<(u64, Hash64)>,
-    /// Whether one of them has any text, which may be a command in the program's own encoding.
-    pub(super) has_text: bool,
-}
-
 impl Method {
     /// Recognises the methods of a program from their descriptions.
     pub(super) fn all(descriptions: &[Value<'_>]) -> Vec<Self> {
@@ -277,7 +266,7 @@ impl Method {
     }
 
     /// Returns what a call says. `shift` is 1 if the program counts entries from 0, else 0.
-    pub(super) fn call(&self, arguments: &Value<'_>, shift: i64) -> Said {
+    pub(super) fn call(&self, arguments: &Value<'_>, shift: i64) -> ObservedCall {
         let get = |path: &Option<Path>| field(arguments, path);
         let term = get(&self.term).number();
         let entries = get(&self.entries).items();
@@ -309,7 +298,7 @@ impl Method {
         let has_text = entries.clone().any(|entry| entry.find(&|bytes| bytes.first().copied()).is_some());
         let entries =
             entries.map(|entry| (field(entry, &self.entry_term).number(), hash_in(entry))).collect();
-        Said { facts, has_position: self.has_position(), entries, has_text }
+        ObservedCall { facts, has_position: self.has_position(), entries, has_text }
     }
 
     /// Returns what the reply to a call says. A reply that agrees is in the term of the call, whatever its own field says.

@@ -1,6 +1,7 @@
 //! Runs a Raft that is a whole program, with its own threads, timers and storage.
 //!
-//! An engine runs the program ([`Module`]); this module gives it a network, a disk and a state machine, and infers its records.
+//! An engine runs the program ([`Module`]); this module gives it a network, a disk and a state machine, and passes what it does to
+//! [`seaworthy_checker::inference`], which infers its records.
 //!
 //! | file | job |
 //! |---|---|
@@ -9,7 +10,6 @@
 //! | `process.rs`, `requests.rs` | turn events into frames, and frames into effects |
 //! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
 //! | `files/` | the system calls for its files |
-//! | `witness/` | infers terms, votes, leaders and entries from what the program does |
 
 mod calls;
 mod connect;
@@ -22,11 +22,8 @@ mod methods;
 mod process;
 mod requests;
 #[cfg(test)]
-mod script;
-#[cfg(test)]
 mod tests;
 mod value;
-mod witness;
 
 pub use calls::Packet;
 pub use connect::implementation;
@@ -36,11 +33,11 @@ pub use process::ProgramProcess;
 #[cfg(doc)]
 use seaworthy_program::Module;
 
+use seaworthy_checker::inference::cluster::ClusterInference;
 use seaworthy_checker::violation::Violation;
 use seaworthy_program::{DeathKind, PlannedStall, Stalls};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
-use witness::Witness;
 
 /// Returns whether a program has run until it reached its limit of time or memory, which takes long.
 #[must_use]
@@ -51,7 +48,7 @@ pub fn has_run_away(violation: &Violation) -> bool {
 /// What outlasts the crashes of the programs in a run, besides their disks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Notebook {
-    witness: Witness,
+    inference: ClusterInference,
     stalls: Vec<Stalls>,
     installs: BTreeMap<ProcessId, Installs>,
     file_operations: BTreeMap<ProcessId, files::Operations>,
@@ -94,7 +91,7 @@ impl Notebook {
 
     /// Returns whether the program may encode its commands, so that its calls say nothing about its logs.
     pub(crate) const fn has_opaque_entries(&self) -> bool {
-        self.witness.has_opaque_entries()
+        self.inference.has_opaque_entries()
     }
 
     /// Returns the planned stalls that no thread has reached, each with the number of its node.

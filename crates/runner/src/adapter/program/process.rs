@@ -7,12 +7,12 @@ use super::journal::Journal;
 use super::machine::StateMachine;
 use super::requests::Asked;
 use super::value::Value;
-use super::witness::Hearing;
 use super::{Notebook, ProgramConfig};
 use crate::adapter::Heard;
 use crate::adapter::{AnyProcess, LOG, Message};
 use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_checker::inference::cluster::NodeInference;
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Effect, Hash64, MessageFacts, Note, ProgramNote, Site};
 use seaworthy_kv::Answer;
@@ -113,7 +113,7 @@ fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
 /// Returns what the records say about the node.
 pub(super) fn known<'a>(fx: Fx<'a, '_>) -> &'a NodeState {
     let id = fx.id();
-    fx.notebook::<Notebook>().witness.node(id)
+    fx.notebook::<Notebook>().inference.node(id)
 }
 
 impl ProgramProcess {
@@ -149,8 +149,8 @@ impl ProgramProcess {
             machine: StateMachine::new(config.node.service.machine),
             asked: Asked::default(),
         };
-        fx.notebook::<Notebook>().witness.begin(config.kind.nodes, || config.founders());
-        node.hear(fx, |node| {
+        fx.notebook::<Notebook>().inference.begin(config.kind.nodes, || config.founders());
+        node.observe(fx, |node| {
             node.boot(life, is_wiped, contents.last());
             contents.writes.iter().for_each(|(number, meanings)| node.has_written(*number, meanings));
             node.lead_if_alone();
@@ -161,12 +161,12 @@ impl ProgramProcess {
         node
     }
 
-    /// Gives the witness evidence, and records what follows from it.
-    fn hear(&mut self, fx: Fx<'_, '_>, evidence: impl FnOnce(&mut Hearing<'_>)) {
+    /// Passes observations to the inference, and records what follows from them.
+    fn observe(&mut self, fx: Fx<'_, '_>, evidence: impl FnOnce(&mut NodeInference<'_>)) {
         let id = fx.id();
-        let mut hearing = fx.notebook::<Notebook>().witness.hear(id, self.config.kind.program.shows);
-        evidence(&mut hearing);
-        for note in hearing.finish() {
+        let mut inference = fx.notebook::<Notebook>().inference.observe(id, self.config.kind.program.shows);
+        evidence(&mut inference);
+        for note in inference.finish() {
             if let Note::Append { .. } = note {
                 fx.notebook::<Notebook>().installs.remove(&id);
             }
@@ -289,7 +289,7 @@ impl ProgramProcess {
                 self.journal.write((number, bytes), meanings, known(fx).term, fx)
             }
             FromProgram::Applied { index, command: None, .. } => {
-                self.hear(fx, |node| {
+                self.observe(fx, |node| {
                     node.applies((index, Hash64::NOOP), (before, before), Effect::Carried, leader_term)
                 });
             }
@@ -300,14 +300,14 @@ impl ProgramProcess {
                 let (effect, response) = self.machine.apply(index, &command, state);
                 let hash = Hash64::of_command(&command);
                 let after = self.machine.state();
-                self.hear(fx, |node| node.applies((index, hash), (before, after), effect, leader_term));
+                self.observe(fx, |node| node.applies((index, hash), (before, after), effect, leader_term));
                 self.machine.answer(hash, &Answer::Done(response), index, fx);
             }
             FromProgram::WantsSnapshot { number } => {
                 self.done(number, &self.machine.store().snapshot());
                 if !self.config.kind.program.shows.stores {
                     let applied = known(fx).applied;
-                    self.hear(fx, |node| node.took_snapshot(applied));
+                    self.observe(fx, |node| node.took_snapshot(applied));
                 }
             }
             FromProgram::Restored { index, snapshot, state } => {
@@ -317,13 +317,13 @@ impl ProgramProcess {
                 let state = self.machine.state();
                 let id = fx.id();
                 let own = known(fx).log.term_at(index);
-                self.hear(fx, |node| node.restores(index, state, leader_term));
+                self.observe(fx, |node| node.restores(index, state, leader_term));
                 let has_conflict = own.is_some() && own != known(fx).log.term_at(index);
                 fx.notebook::<Notebook>().count_install(id, index, has_conflict);
             }
             FromProgram::Refused { number, is_not_leader } => self.on_refusal(number, is_not_leader, fx),
             FromProgram::ReadReady { number, index } => self.on_read_ready(number, index, fx),
-            FromProgram::Status(status) => self.hear(fx, |node| node.has_status(status, before)),
+            FromProgram::Status(status) => self.observe(fx, |node| node.has_status(status, before)),
             FromProgram::File { number, descriptor, call } => {
                 let answer = self.files.call(number, descriptor, call, fx);
                 answer.iter().for_each(|answer| self.done(number, answer));
@@ -351,33 +351,38 @@ impl ProgramProcess {
         if to.0 >= self.config.kind.nodes || to == fx.id() {
             invalid(&format!("a call to node {to}, which is not another node"), fx);
         }
-        let said = program.methods[method].call(&value, program.shift);
-        self.campaigns +=
-            u64::from(matches!(said.facts, MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. }));
+        let observed = program.methods[method].call(&value, program.shift);
+        self.campaigns += u64::from(matches!(
+            observed.facts,
+            MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. }
+        ));
         let id = fx.id();
-        let is_stray = fx.notebook::<Notebook>().witness.is_stray(id, said.facts);
-        let shown =
-            if is_stray { MessageFacts::other("StrayRequestVote", said.facts.term()) } else { said.facts };
+        let is_stray = fx.notebook::<Notebook>().inference.is_stray(id, observed.facts);
+        let shown = if is_stray {
+            MessageFacts::other("StrayRequestVote", observed.facts.term())
+        } else {
+            observed.facts
+        };
         if !is_stray {
-            self.hear(fx, |node| node.calls(&said));
+            self.observe(fx, |node| node.calls(&observed));
         }
         self.calls.begin(number, self.now.saturating_add(self.config.call_timeout()));
-        let kind = PacketKind::Request { method, after, said, shown };
+        let kind = PacketKind::Request { method, after, observed, shown };
         send(to, Packet { call: (self.life, number), kind, bytes: arguments.to_vec() }, fx);
     }
 
     fn reply(&mut self, number: u64, is_ok: bool, reply: &[u8], fx: Fx<'_, '_>) {
         let Some((caller, request)) = self.calls.answer(number) else { invalid("a reply to no call", fx) };
-        let PacketKind::Request { method, said, .. } = &request.kind else {
+        let PacketKind::Request { method, observed, .. } = &request.kind else {
             unreachable!("only requests are served")
         };
         let program = self.config.kind.program.clone();
         let facts = match Value::parse(reply).filter(|_| is_ok) {
-            Some(value) => program.methods[*method].reply(said.facts, &value, program.shift),
+            Some(value) => program.methods[*method].reply(observed.facts, &value, program.shift),
             None => MessageFacts::other("Error", 0),
         };
         if is_ok {
-            self.hear(fx, |node| node.replies(caller, said, facts));
+            self.observe(fx, |node| node.replies(caller, observed, facts));
         }
         let kind = PacketKind::Reply { is_ok, facts };
         send(caller, Packet { call: request.call, kind, bytes: reply.to_vec() }, fx);
@@ -430,7 +435,7 @@ impl ProgramProcess {
             return false;
         } else {
             while let Some(write) = self.journal.take_durable(sync) {
-                self.hear(fx, |node| node.has_written(write.number, &write.meanings));
+                self.observe(fx, |node| node.has_written(write.number, &write.meanings));
                 self.done(write.waiter, &[]);
             }
         }

@@ -65,7 +65,7 @@ impl Asked {
 
 fn leader(fx: Fx<'_, '_>) -> Option<ProcessId> {
     let id = fx.id();
-    fx.notebook::<Notebook>().witness.leader_of(id)
+    fx.notebook::<Notebook>().inference.leader_of(id)
 }
 
 impl ProgramProcess {

@@ -2,9 +2,8 @@
 //!
 //! An index and a term name one entry, and with it the whole log before it. So entries can be learned in any order.
 
-use super::{Hearing, TERMS_MAX};
-use crate::adapter::program::methods::Said;
-use seaworthy_checker::record::{Hash64, Note};
+use super::{NodeInference, ObservedCall, TERMS_MAX};
+use crate::record::Hash64;
 use std::collections::BTreeMap;
 
 /// The index and the term of an entry.
@@ -28,12 +27,12 @@ pub(super) struct SentEntries {
 }
 
 impl SentEntries {
-    /// Returns whether the program may encode its commands, so that all entries seem empty.
+    /// Returns whether the node may encode its commands, so that all entries seem empty.
     pub(super) const fn are_opaque(&self) -> bool {
         self.has_text && !self.has_commands
     }
 
-    pub(super) fn add(&mut self, (index, mut previous_term): Position, call: &Said) {
+    pub(super) fn add(&mut self, (index, mut previous_term): Position, call: &ObservedCall) {
         self.has_text |= call.has_text;
         for (index, &(term, command)) in (index + 1..).zip(&call.entries) {
             self.all.entry((index, term)).or_insert(Entry { command, previous_term });
@@ -77,7 +76,7 @@ impl SentEntries {
     }
 }
 
-impl Hearing<'_> {
+impl NodeInference<'_> {
     pub(super) const fn reads_entries(&self) -> bool {
         self.shows.entries && !self.shows.stores
     }
@@ -88,7 +87,9 @@ impl Hearing<'_> {
     }
 
     /// The log has the entry at `position`. Returns false, and changes nothing, if the entries up to it are not all known.
-    pub(super) fn has_entry(&mut self, (mut index, mut term): Position) -> bool {
+    pub(super) fn has_entry(&mut self, position: Position) -> bool {
+        assert!(!self.shows.stores, "a log that writes show is never guessed");
+        let (mut index, mut term) = position;
         let mut missing = Vec::new();
         while index > 0 && self.node().log.term_at(index) != Some(term) {
             if index <= self.node().log.base() {
@@ -101,7 +102,10 @@ impl Hearing<'_> {
             missing.push((index, term, entry.command));
             (index, term) = (index - 1, entry.previous_term);
         }
-        missing.into_iter().rev().for_each(|(index, term, command)| self.put(index, term, command));
+        for (index, term, command) in missing.into_iter().rev() {
+            self.put(index, term, command);
+        }
+        assert!(position.0 <= self.node().log.last_index(), "the missing entries leave no gap");
         true
     }
 
@@ -117,17 +121,19 @@ impl Hearing<'_> {
 
     /// The log has the sent entry at `position`, whose command is the one that the node applies.
     pub(super) fn has_applied_entry(&mut self, (index, term): Position, command: Hash64) {
-        if self.has_entry((index - 1, self.all.sent.all[&(index, term)].previous_term)) {
+        let sent = self.all.sent.all.get(&(index, term)).expect("the position is that of a sent entry");
+        if self.has_entry((index - 1, sent.previous_term)) {
             self.put(index, term, command);
         }
     }
 
     /// The log has none of its known entries after `index`. Returns false if that cannot be, because they are committed.
     pub(super) fn ends_at(&mut self, index: u64) -> bool {
+        assert!(self.reads_entries(), "only calls with entries show where a log ends");
         let node = self.node();
         let is_possible = index >= node.commit.max(node.log.base());
-        if is_possible && index < node.log.last_index() {
-            self.note(Note::Truncate { from: index + 1 });
+        if is_possible {
+            self.truncate(index + 1);
         }
         is_possible
     }

@@ -1,34 +1,46 @@
-//! Infers the records of programs from what they do: their calls, replies, writes and applied entries.
+//! Infers all records of nodes that are only seen from outside: by their calls, replies, writes and applies.
 //!
-//! The witness keeps the same [`ClusterState`] as the checks, and adds the notes that bring it in line with the evidence.
-//! That evidence comes late and out of order, because threads stall. So a note must be true of some moment, or give the node the
-//! benefit of the doubt; `connect.rs` switches off the checks for which that is not enough.
+//! Keeps the same [`ClusterState`] as the checks, and adds the notes that bring it in line with what is
+//! observed. Observations come late and out of order, because threads stall. So a note must be true of some
+//! moment, or give the node the benefit of the doubt. The source must switch off the checks for which that is
+//! not enough.
 //!
-//! A node has one log here, which outlasts its crashes: the stored one if the program says what its writes mean (`writes.rs`), or
+//! This module decides what an observation is [`Evidence`] of; the [`Rules`] turn that into terms, votes,
+//! entries and commits. It must not know how a node runs or how it encodes anything. Its assertions hold for
+//! any observations, also those of a wrong Raft.
+//!
+//! A node has one log here, which outlasts its crashes: the stored one if the node says what its writes mean (`writes.rs`), or
 //! else the one that its calls have shown (`messages.rs`, `entries.rs`).
 
 mod applying;
 mod entries;
 mod messages;
+mod observations;
 #[cfg(test)]
 mod tests;
 mod writes;
 
-use super::connect::Shows;
+pub use observations::{ObservedCall, ObservedWrite, Status, Visibility};
+
+use super::{Evidence, Inferred, Known, LogSource, Rules};
+use crate::cluster_state::{ClusterState, LogState, NodeState};
+use crate::record::{Hash64, Members, MessageFacts, Note, ProgramNote, Record, Role};
 use entries::SentEntries;
-use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
-use seaworthy_checker::record::{Hash64, Members, MessageFacts, Note, ProgramNote, Record, Role};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
 /// The number of terms whose leaders are remembered.
 const TERMS_MAX: usize = 256;
 
+/// The rules for a node that reports nothing. Its own votes and its snapshots are observed.
+const RULES: Rules =
+    Rules { terms: true, own_votes: false, log: LogSource::Store, commits: true, snapshots: false };
+
 /// What is known about all nodes.
 #[derive(Clone, Debug)]
-pub(super) struct Witness {
+pub struct ClusterInference {
     cluster: ClusterState,
-    others: Vec<Other>,
+    histories: Vec<NodeHistory>,
     sent: SentEntries,
     /// The entries that were committed first.
     committed: LogState,
@@ -41,7 +53,7 @@ pub(super) struct Witness {
 
 /// What is known about a node besides its [`NodeState`].
 #[derive(Clone, Debug, Default)]
-struct Other {
+struct NodeHistory {
     /// The number of its last write that was reported. It outlasts crashes.
     written: u64,
     /// Whether it has shown a term since it started.
@@ -69,52 +81,67 @@ fn remember(terms: &mut Vec<u64>, term: u64) {
     terms.push(term);
 }
 
-impl Default for Witness {
+impl Default for ClusterInference {
     fn default() -> Self {
-        let (others, sent, committed, states, configurations, founders) = Default::default();
-        Self { cluster: ClusterState::new(0), others, sent, committed, states, configurations, founders }
+        Self {
+            cluster: ClusterState::new(0),
+            histories: Vec::new(),
+            sent: SentEntries::default(),
+            committed: LogState::default(),
+            states: BTreeMap::new(),
+            configurations: BTreeMap::new(),
+            founders: Members::default(),
+        }
     }
 }
 
-/// Takes the evidence of one node, and collects the notes that follow from it.
-pub(super) struct Hearing<'a> {
-    all: &'a mut Witness,
+/// Takes the observations of one node, and collects the notes that follow from them.
+pub struct NodeInference<'a> {
+    all: &'a mut ClusterInference,
     id: ProcessId,
-    shows: Shows,
+    shows: Visibility,
     notes: Vec<Note>,
 }
 
-impl Witness {
+impl ClusterInference {
     /// Begins a run, unless another node has done so.
-    pub(super) fn begin(&mut self, nodes: u16, founders: impl FnOnce() -> Members) {
-        if self.others.is_empty() {
-            let others = vec![Other::default(); nodes.into()];
-            *self =
-                Self { cluster: ClusterState::new(nodes), others, founders: founders(), ..Self::default() };
+    pub fn begin(&mut self, nodes: u16, founders: impl FnOnce() -> Members) {
+        if self.histories.is_empty() {
+            let histories = vec![NodeHistory::default(); nodes.into()];
+            *self = Self {
+                cluster: ClusterState::new(nodes),
+                histories,
+                founders: founders(),
+                ..Self::default()
+            };
         }
     }
 
-    pub(super) const fn hear(&mut self, id: ProcessId, shows: Shows) -> Hearing<'_> {
-        Hearing { all: self, id, shows, notes: Vec::new() }
+    /// Returns what takes the next observations of a node.
+    pub fn observe(&mut self, id: ProcessId, shows: Visibility) -> NodeInference<'_> {
+        assert!(id.index() < self.histories.len(), "a run begins before its nodes are observed");
+        NodeInference { all: self, id, shows, notes: Vec::new() }
     }
 
-    pub(super) fn node(&self, id: ProcessId) -> &NodeState {
+    /// Returns the state of a node after all notes so far.
+    pub fn node(&self, id: ProcessId) -> &NodeState {
         &self.cluster.nodes[id.index()]
     }
 
-    pub(super) const fn has_opaque_entries(&self) -> bool {
+    /// Returns whether the nodes may encode their commands, so that calls say nothing about their logs.
+    pub const fn has_opaque_entries(&self) -> bool {
         self.sent.are_opaque()
     }
 
     /// Returns whether a call asks for votes in a term in which the node has just voted for another. Such a request, which a
     /// thread makes with a term that it has read too late, shows no vote of the node for itself.
-    pub(super) fn is_stray(&self, id: ProcessId, call: MessageFacts) -> bool {
-        matches!(call, MessageFacts::RequestVote { term, .. } if self.others[id.index()].granted.contains(&term))
+    pub fn is_stray(&self, id: ProcessId, call: MessageFacts) -> bool {
+        matches!(call, MessageFacts::RequestVote { term, .. } if self.histories[id.index()].granted.contains(&term))
     }
 
     /// Returns the leader of the node's term, if the node has heard from it.
-    pub(super) fn leader_of(&self, id: ProcessId) -> Option<ProcessId> {
-        self.others[id.index()]
+    pub fn leader_of(&self, id: ProcessId) -> Option<ProcessId> {
+        self.histories[id.index()]
             .leader
             .filter(|(term, _)| *term == self.node(id).term)
             .map(|(_, leader)| leader)
@@ -133,9 +160,10 @@ impl Witness {
     }
 }
 
-impl Hearing<'_> {
+impl NodeInference<'_> {
     /// Returns the notes, in order.
-    pub(super) fn finish(mut self) -> Vec<Note> {
+    pub fn finish(mut self) -> Vec<Note> {
+        assert!(self.node().up, "the first observation of a node is its start");
         self.keep();
         self.notes
     }
@@ -144,14 +172,42 @@ impl Hearing<'_> {
         self.all.node(self.id)
     }
 
-    fn other(&mut self) -> &mut Other {
-        &mut self.all.others[self.id.index()]
+    fn history(&mut self) -> &mut NodeHistory {
+        &mut self.all.histories[self.id.index()]
     }
 
     fn note(&mut self, note: impl Into<Note>) {
         let note = note.into();
         self.all.cluster.noted(self.id, &note);
         self.notes.push(note);
+    }
+
+    /// Notes what follows from evidence without an entry. Returns whether anything does.
+    fn infer(&mut self, evidence: Evidence) -> bool {
+        let before = self.notes.len();
+        self.infer_with(evidence, None);
+        self.notes.len() > before
+    }
+
+    /// Notes what follows from evidence. `entry` is the term and the command of the entry that it stores.
+    fn infer_with(&mut self, evidence: Evidence, entry: Option<(u64, Hash64)>) {
+        for inferred in RULES.infer(Known::from(self.node()), evidence) {
+            let note = match inferred {
+                Inferred::Term(term) => Note::Term { term },
+                Inferred::Vote { term, candidate } => Note::Vote { term, candidate },
+                Inferred::Truncate { from } => Note::Truncate { from },
+                Inferred::Append { from } => {
+                    let (term, command) = entry.expect("evidence of a stored entry comes with that entry");
+                    Note::Append { index: from, term, command }
+                }
+                Inferred::Commit { index } => Note::Commit { index },
+                Inferred::Compact { base } => {
+                    assert!(base <= self.covered(), "only what a snapshot covers counts as compacted");
+                    Note::Compacted { base }
+                }
+            };
+            self.note(note);
+        }
     }
 
     /// Notes that the node's state outlasts a crash, if it has changed.
@@ -166,13 +222,14 @@ impl Hearing<'_> {
     }
 
     /// The node starts. `written` is the number of the last write on its disk.
-    pub(super) fn boot(&mut self, life: u32, is_wiped: bool, written: u64) {
+    pub fn boot(&mut self, life: u32, is_wiped: bool, written: u64) {
         if is_wiped {
             self.all.cluster.nodes[self.id.index()] = ClusterState::new(1).nodes.remove(0);
         }
         let stamp = Stamp { number: 0, at: VirtualTime::ZERO };
         self.all.cluster.apply(stamp, &Record::Booted { process: self.id, life });
-        *self.other() = Other { written: self.other().written.min(written), ..Other::default() };
+        *self.history() =
+            NodeHistory { written: self.history().written.min(written), ..NodeHistory::default() };
         let disk = self.node().durable.clone();
         if disk.log.base() > 0 {
             self.note(Note::RecoveredBase { base: disk.log.base() });
@@ -213,17 +270,15 @@ impl Hearing<'_> {
         if self.shows.stores || term == 0 {
             return;
         }
-        let is_first = !core::mem::replace(&mut self.other().has_term, true);
-        if term > self.node().term || (is_first && term < self.node().term) {
-            self.note(Note::Term { term });
+        let is_first = !core::mem::replace(&mut self.history().has_term, true);
+        let evidence = if is_first { Evidence::CurrentTerm(term) } else { Evidence::Term(term) };
+        if self.infer(evidence) {
             self.set_role(Role::Follower);
         }
     }
 
     fn votes(&mut self, term: u64, candidate: ProcessId) {
-        if (self.node().term, self.node().vote) != (term, Some(candidate)) {
-            self.note(Note::Vote { term, candidate });
-        }
+        self.infer(Evidence::Voted { term, candidate });
     }
 
     /// The node leads `term`, or did. With `is_now`, it still does, unless it is known to be in a later term.
@@ -231,15 +286,15 @@ impl Hearing<'_> {
         self.uses_term(term);
         let before = self.node().role;
         let is_now = is_now && term >= self.node().term;
-        let is_new = !self.other().led.contains(&term);
+        let is_new = !self.history().led.contains(&term);
         if self.node().leader_of == Some(term) || !(is_new || is_now) {
             return;
         }
         if is_new {
-            remember(&mut self.other().led, term);
+            remember(&mut self.history().led, term);
         }
         // Unless it has shown where its log ends, it may have stored entries that no reply has shown.
-        if !self.shows.stores && self.other().exact_in != term {
+        if !self.shows.stores && self.history().exact_in != term {
             let committed = &self.all.committed;
             let earlier = (committed.base()..=committed.last_index())
                 .rfind(|index| committed.term_at(*index) < Some(term));
@@ -260,14 +315,17 @@ impl Hearing<'_> {
         {
             return;
         }
-        if index <= log.last_index() {
-            self.note(Note::Truncate { from: index });
-        }
-        self.note(Note::Append { index, term, command });
+        self.infer_with(Evidence::Stored { from: index, count: 1 }, Some((term, command)));
+    }
+
+    /// Removes the entries from `from` on. Returns whether the log had any.
+    fn truncate(&mut self, from: u64) -> bool {
+        self.infer(Evidence::Stored { from, count: 0 })
     }
 
     /// Makes the log equal to the committed one up to `index`. Returns false if that lacks entries for it.
     fn adopt_committed(&mut self, index: u64) -> bool {
+        assert!(!self.shows.stores, "a log that writes show is never guessed");
         let own = &self.node().log;
         let committed = &self.all.committed;
         if index <= own.base() {
@@ -277,7 +335,14 @@ impl Hearing<'_> {
             .rfind(|index| own.prefix_at(*index) == committed.prefix_at(*index));
         let Some(shared) = shared.filter(|_| index <= committed.last_index()) else { return false };
         let cells: Vec<_> = committed.run(shared + 1, index - shared).copied().collect();
-        (shared + 1..).zip(cells).for_each(|(index, cell)| self.put(index, cell.term, cell.command));
+        for (index, cell) in (shared + 1..).zip(cells) {
+            self.put(index, cell.term, cell.command);
+        }
+        assert_eq!(
+            self.node().log.prefix_at(index),
+            self.all.committed.prefix_at(index),
+            "the log has adopted the committed entries"
+        );
         true
     }
 }

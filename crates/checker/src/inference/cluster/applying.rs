@@ -1,28 +1,35 @@
 //! What the state machine of a node shows: applied entries and snapshots.
 
-use super::Hearing;
-use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, SnapshotFacts};
+use super::NodeInference;
+use crate::inference::Evidence;
+use crate::record::{Effect, Hash64, Note, ProgramNote, SnapshotFacts};
 
 /// The number of committed entries that are remembered below every log, for a node that goes back to an old snapshot.
 const OLD_ENTRIES: u64 = 4_096;
 
-impl Hearing<'_> {
+impl NodeInference<'_> {
     /// Returns the last index of the node's snapshot.
     pub(super) fn covered(&self) -> u64 {
         self.node().snapshot.as_ref().map_or(0, |snapshot| snapshot.index)
     }
 
+    /// The node has applied the entries up to `index`, or says that it may.
     pub(super) fn commit(&mut self, index: u64) {
-        if index <= self.node().commit {
+        if !self.infer(Evidence::Applied { index, batch_end: index }) {
             return;
         }
-        self.note(Note::Commit { index });
         let log = &self.all.cluster.nodes[self.id.index()].log;
         let committed = &mut self.all.committed;
         let last = committed.last_index();
         if log.prefix_at(last) == Some(committed.last_prefix()) {
-            log.run(last + 1, index.saturating_sub(last))
-                .for_each(|cell| committed.push(cell.term, cell.command));
+            for cell in log.run(last + 1, index.saturating_sub(last)) {
+                committed.push(cell.term, cell.command);
+            }
+            assert_eq!(
+                log.prefix_at(committed.last_index()),
+                Some(committed.last_prefix()),
+                "the committed entries are a prefix of the log that extends them"
+            );
         }
     }
 
@@ -39,22 +46,23 @@ impl Hearing<'_> {
         Some((cell.term, cell.command))
     }
 
-    /// Applies the entries up to `last` that have no command, which a program need not report.
+    /// Applies the entries up to `last` that have no command, which a node need not report.
     pub(super) fn apply_empty_entries(&mut self, last: u64, state: Hash64) {
-        while (self.other().has_state || self.node().applied == 0) && self.node().applied < last {
+        while (self.history().has_state || self.node().applied == 0) && self.node().applied < last {
             let index = self.node().applied + 1;
             let Some((term, command)) = self.entry(index) else { return };
             if command != Hash64::NOOP && !self.all.configurations.contains_key(&(index, term)) {
                 return;
             }
-            self.other().has_state = true;
+            self.history().has_state = true;
             self.note_apply(index, (term, command), state, Effect::Carried);
+            assert_eq!(self.node().applied, index, "each round applies an entry, so the loop ends");
         }
     }
 
     /// The node applies a command, or with [`Hash64::NOOP`] an entry without one. `states` are the hashes of its state machine
     /// before and after. `leader_term` is the highest term of a leader whose call it handles.
-    pub(in crate::adapter::program) fn applies(
+    pub fn applies(
         &mut self,
         (index, command): (u64, Hash64),
         states: (Hash64, Hash64),
@@ -62,7 +70,7 @@ impl Hearing<'_> {
         leader_term: u64,
     ) {
         self.follows(leader_term);
-        if !core::mem::replace(&mut self.other().has_state, true) && self.node().applied > 0 {
+        if !core::mem::replace(&mut self.history().has_state, true) && self.node().applied > 0 {
             self.note(ProgramNote::Rewound { index: 0, state: Hash64::default() });
         }
         if !self.shows.stores {
@@ -104,7 +112,7 @@ impl Hearing<'_> {
         }
     }
 
-    /// A snapshot ends at `index`, after all that was applied. That is right if the program has not reported empty entries.
+    /// A snapshot ends at `index`, after all that was applied. That is right if the node has not reported empty entries.
     fn commit_empty_entries(&mut self, index: u64) {
         if self.all.sent.has_any_at(index) && self.all.sent.term_of(index, Hash64::NOOP).is_none() {
             return;
@@ -130,7 +138,7 @@ impl Hearing<'_> {
     }
 
     /// The node has a snapshot of what it had applied at `index`. Its contents are checked when a node restores it.
-    pub(in crate::adapter::program) fn took_snapshot(&mut self, index: u64) {
+    pub fn took_snapshot(&mut self, index: u64) {
         let Some(state) = self.all.states.get(&index).copied().filter(|_| index > self.covered()) else {
             return;
         };
@@ -149,9 +157,9 @@ impl Hearing<'_> {
     }
 
     /// The node has replaced its state machine by a snapshot.
-    pub(in crate::adapter::program) fn restores(&mut self, index: u64, state: Hash64, leader_term: u64) {
+    pub fn restores(&mut self, index: u64, state: Hash64, leader_term: u64) {
         self.follows(leader_term);
-        let had_state = core::mem::replace(&mut self.other().has_state, true);
+        let had_state = core::mem::replace(&mut self.history().has_state, true);
         if !self.shows.stores && index > self.all.committed.last_index() {
             self.commit_empty_entries(index);
         }

@@ -1,17 +1,16 @@
 //! What the calls and replies of a node show.
 
 use super::entries::Position;
-use super::{Hearing, remember};
-use crate::adapter::program::methods::Said;
-use seaworthy_checker::record::{MessageFacts, Role};
+use super::{NodeInference, ObservedCall, remember};
+use crate::record::{MessageFacts, Role};
 use sim_core::ProcessId;
 
-impl Hearing<'_> {
+impl NodeInference<'_> {
     /// The node is about to make a call.
-    pub(in crate::adapter::program) fn calls(&mut self, said: &Said) {
-        match said.facts {
+    pub fn calls(&mut self, observed: &ObservedCall) {
+        match observed.facts {
             MessageFacts::RequestVote { term, last_index, last_term, .. } => {
-                self.asks_for_votes(term, said.has_position.then_some((last_index, last_term)));
+                self.asks_for_votes(term, observed.has_position.then_some((last_index, last_term)));
             }
             MessageFacts::PreVote { term, .. } => {
                 let is_late = term < self.node().term + u64::from(self.node().leads());
@@ -21,8 +20,8 @@ impl Hearing<'_> {
             }
             MessageFacts::AppendEntries { term, prev_index, prev_term, .. } => {
                 self.leads(term, !self.shows.status);
-                if self.reads_entries() && said.has_position {
-                    self.sends_entries(term, (prev_index, prev_term), said);
+                if self.reads_entries() && observed.has_position {
+                    self.sends_entries(term, (prev_index, prev_term), observed);
                 }
             }
             MessageFacts::InstallSnapshot { term, .. } => self.leads(term, !self.shows.status),
@@ -35,18 +34,13 @@ impl Hearing<'_> {
     }
 
     /// The node is about to reply to a call, without an error.
-    pub(in crate::adapter::program) fn replies(
-        &mut self,
-        caller: ProcessId,
-        call: &Said,
-        reply: MessageFacts,
-    ) {
+    pub fn replies(&mut self, caller: ProcessId, call: &ObservedCall, reply: MessageFacts) {
         match (call.facts, reply) {
             (_, MessageFacts::RequestVoteResponse { term, granted }) => {
                 self.uses_term(term);
                 if granted {
                     self.votes(term, caller);
-                    remember(&mut self.other().granted, term);
+                    remember(&mut self.history().granted, term);
                     if term == self.node().term && !self.shows.status && !self.node().leads() {
                         self.set_role(Role::Follower);
                     }
@@ -77,7 +71,7 @@ impl Hearing<'_> {
     fn answers_leader(&mut self, leader: ProcessId, term: u64, own_term: u64) {
         self.follows(term);
         if term == self.node().term && own_term <= term {
-            self.other().leader = Some((term, leader));
+            self.history().leader = Some((term, leader));
             if !self.shows.status {
                 self.set_role(Role::Follower);
             }
@@ -96,7 +90,7 @@ impl Hearing<'_> {
 
     /// Returns whether a request for votes may be a recent one.
     fn may_campaign(&mut self) -> bool {
-        !self.shows.status || self.other().campaigns
+        !self.shows.status || self.history().campaigns
     }
 
     fn asks_for_votes(&mut self, term: u64, last: Option<Position>) {
@@ -108,18 +102,18 @@ impl Hearing<'_> {
         self.votes(term, self.id);
         // A request that has stalled says nothing about the node as it is now.
         let is_late = term != self.node().term || self.all.leader_of(self.id).is_some();
-        if is_late || core::mem::replace(&mut self.other().asked_in, term) == term {
+        if is_late || core::mem::replace(&mut self.history().asked_in, term) == term {
             return;
         }
         if last.is_some_and(|last| self.follows_calls() && self.has_entry(last) && self.ends_at(last.0)) {
-            self.other().exact_in = term;
+            self.history().exact_in = term;
         }
         if self.may_campaign() {
             self.set_role(Role::Candidate);
         }
     }
 
-    fn sends_entries(&mut self, term: u64, before: Position, call: &Said) {
+    fn sends_entries(&mut self, term: u64, before: Position, call: &ObservedCall) {
         self.all.sent.add(before, call);
         if !self.node().leads() || self.node().term != term {
             return;
@@ -133,7 +127,7 @@ impl Hearing<'_> {
     }
 
     /// The node has started. If it is the only voter, it makes no calls, and counts as the leader at once.
-    pub(in crate::adapter::program) fn lead_if_alone(&mut self) {
+    pub fn lead_if_alone(&mut self) {
         if !self.shows.status && self.all.founders.voters == [self.id] {
             let term = self.node().term + 1;
             self.uses_term(term);

@@ -1,7 +1,7 @@
 //! A program for tests, whose nodes do what a script says and nothing else.
 
-use super::implementation;
-use super::value::Value;
+use crate::adapter::program::implementation;
+use crate::adapter::program::value::Value;
 use crate::{Outcome, Run};
 use seaworthy_checker::record::{Note, ProgramNote, Record};
 use seaworthy_checker::violation::RuleId;
@@ -164,7 +164,7 @@ impl Script {
     }
 
     /// Runs the script on this many nodes.
-    pub(super) fn run_on(&self, nodes: u16) -> Ran {
+    pub(super) fn run_on(&self, nodes: u16) -> ScriptRun {
         let text = format!(
             r#"{{ "name": "script", "nodes": {nodes}, "network": {{ "latency": {{ "constant": "1ms" }} }},
                 "end": {{ "stop": "the script ends" }}, "steps": [{}] }}"#,
@@ -180,34 +180,34 @@ impl Script {
             Record::Noted { process, note } => Some((process.0, note)),
             _ => None,
         });
-        Ran { outcome, notes: notes.collect() }
+        ScriptRun { outcome, notes: notes.collect() }
     }
 
     /// Runs the script on three nodes, and asserts that it passes.
     #[track_caller]
-    pub(super) fn passes(&self) -> Ran {
-        let ran = self.run_on(3);
-        assert_eq!(ran.outcome.violations, []);
-        ran
+    pub(super) fn passes(&self) -> ScriptRun {
+        let run = self.run_on(3);
+        assert_eq!(run.outcome.violations, []);
+        run
     }
 
     /// Runs the script on three nodes, and asserts that it breaks this rule first.
     #[track_caller]
-    pub(super) fn breaks(&self, rule: RuleId) -> Ran {
-        let ran = self.run_on(3);
-        let first = ran.outcome.violation();
+    pub(super) fn breaks(&self, rule: RuleId) -> ScriptRun {
+        let run = self.run_on(3);
+        let first = run.outcome.violation();
         assert_eq!(first.and_then(|violation| violation.rule_id()), Some(rule), "{first:?}");
-        ran
+        run
     }
 }
 
 /// The outcome of a script, and the notes of its nodes.
-pub(super) struct Ran {
+pub(super) struct ScriptRun {
     pub(super) outcome: Outcome,
     notes: Vec<(u16, Note)>,
 }
 
-impl Ran {
+impl ScriptRun {
     /// Returns what `read` finds in the notes of a node.
     pub(super) fn of<T>(&self, node: u16, read: impl Fn(&Note) -> Option<T>) -> Vec<T> {
         self.notes.iter().filter(|(its, _)| *its == node).filter_map(|(_, note)| read(note)).collect()

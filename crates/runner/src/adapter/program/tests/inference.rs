@@ -1,6 +1,6 @@
 //! Tests the inference from calls: legal runs pass in any order of the evidence, and the illegal ones next to them fail.
 
-use crate::adapter::program::script::{APPEND, Ran, Script, VOTE, numbers};
+use super::script::{APPEND, Script, ScriptRun, VOTE, numbers};
 use seaworthy_checker::record::{Note, Role};
 use seaworthy_checker::violation::RuleId::*;
 use seaworthy_kv::{Config, Machine};
@@ -16,13 +16,13 @@ fn committed(script: Script) -> Script {
     script.vote((0, 1), 1, START).append((0, 1), 1, START, &[(1, A)]).apply(0, 1, A)
 }
 
-fn roles(ran: &Ran, node: u16) -> Vec<(Role, u64)> {
-    ran.of(node, |note| if let Note::Role { role, term } = *note { Some((role, term)) } else { None })
+fn roles(run: &ScriptRun, node: u16) -> Vec<(Role, u64)> {
+    run.of(node, |note| if let Note::Role { role, term } = *note { Some((role, term)) } else { None })
 }
 
 /// Returns the index and the term of each entry that a node has applied.
-fn applied(ran: &Ran, node: u16) -> Vec<(u64, u64)> {
-    ran.of(node, |note| if let Note::Apply { index, term, .. } = *note { Some((index, term)) } else { None })
+fn applied(run: &ScriptRun, node: u16) -> Vec<(u64, u64)> {
+    run.of(node, |note| if let Note::Apply { index, term, .. } = *note { Some((index, term)) } else { None })
 }
 
 /// A node restores a snapshot that ends at `index`, and has the command `A` at index 1.
@@ -66,9 +66,9 @@ fn entries_with_two_indexes_show_no_log() {
 fn a_candidate_may_forget_the_vote_that_it_has_not_written() {
     let asked = Script::raft().call((0, 1), 0, &[2, 0, 0], &[]).restart(0);
     asked.clone().vote((2, 0), 2, START).append((2, 0), 2, START, &[(2, A)]).passes();
-    let ran =
+    let run =
         asked.clone().vote((2, 0), 1, START).append((2, 0), 1, START, &[(1, A)]).apply(0, 1, A).passes();
-    assert_eq!(ran.of(0, |note| if let Note::Term { term } = note { Some(*term) } else { None }), [2, 1]);
+    assert_eq!(run.of(0, |note| if let Note::Term { term } = note { Some(*term) } else { None }), [2, 1]);
     assert_eq!(roles(&asked.vote((0, 1), 2, START).passes(), 0), [(Role::Candidate, 2); 2]);
 }
 
@@ -88,21 +88,21 @@ fn two_grants_are_no_double_vote_if_they_may_be_pre_votes() {
 #[test]
 fn a_stalled_request_changes_neither_role_nor_log() {
     let follower = committed(Script::raft()).append((0, 2), 1, START, &[(1, A), (1, B)]);
-    let ran = follower.call((2, 1), 0, &[1, 0, 0], &[1, 0]).passes();
-    assert_eq!(roles(&ran, 2), []);
-    assert_eq!(ran.of(2, |note| matches!(note, Note::Truncate { .. }).then_some(())), []);
+    let run = follower.call((2, 1), 0, &[1, 0, 0], &[1, 0]).passes();
+    assert_eq!(roles(&run, 2), []);
+    assert_eq!(run.of(2, |note| matches!(note, Note::Truncate { .. }).then_some(())), []);
 
     let script = Script::of(&[VOTE, APPEND, ["PreVote", "Term", VOTE[2]]]);
-    let ran = committed(script).call((0, 2), 2, &[1], &[0, 1]).passes();
-    assert_eq!(roles(&ran, 0).last(), Some(&(Role::Leader, 1)));
+    let run = committed(script).call((0, 2), 2, &[1], &[0, 1]).passes();
+    assert_eq!(roles(&run, 0).last(), Some(&(Role::Leader, 1)));
 }
 
 #[test]
 fn a_leader_may_show_itself_after_its_term_is_over() {
     let script =
         Script::raft().vote((0, 1), 1, START).vote((1, 0), 2, START).append((1, 0), 2, START, &[(2, B)]);
-    let ran = script.apply(1, 1, B).append((0, 2), 1, START, &[(1, A)]).apply(0, 1, B).passes();
-    assert_eq!(roles(&ran, 0)[2..], [(Role::Leader, 1), (Role::Follower, 2)]);
+    let run = script.apply(1, 1, B).append((0, 2), 1, START, &[(1, A)]).apply(0, 1, B).passes();
+    assert_eq!(roles(&run, 0)[2..], [(Role::Leader, 1), (Role::Follower, 2)]);
 }
 
 #[test]
@@ -138,8 +138,8 @@ fn a_call_may_overtake_the_one_with_the_entries_before_it() {
         (3, 1),
         &[(2, "")],
     );
-    let ran = script.apply(2, 1, A).apply(2, 2, B).apply(2, 3, C).passes();
-    assert_eq!(applied(&ran, 2), [(1, 1), (2, 1), (3, 1)]);
+    let run = script.apply(2, 1, A).apply(2, 2, B).apply(2, 3, C).passes();
+    assert_eq!(applied(&run, 2), [(1, 1), (2, 1), (3, 1)]);
 }
 
 #[test]
@@ -173,8 +173,8 @@ fn a_follower_may_apply_before_it_replies() {
 #[test]
 fn entries_are_applied_in_order_and_again_after_a_restart() {
     let script = committed(Script::raft()).append((0, 1), 1, (1, 1), &[(1, ""), (1, B), (1, C)]);
-    let ran = script.clone().apply(0, 3, B).restart(0).apply(0, 1, A).apply(0, 2, "").passes();
-    assert_eq!(applied(&ran, 0), [(1, 1), (2, 1), (3, 1), (1, 1), (2, 1)]);
+    let run = script.clone().apply(0, 3, B).restart(0).apply(0, 1, A).apply(0, 2, "").passes();
+    assert_eq!(applied(&run, 0), [(1, 1), (2, 1), (3, 1), (1, 1), (2, 1)]);
     script.clone().apply(0, 4, C).breaks(AppliedOutOfOrder);
     script.clone().apply(0, 1, A).breaks(AppliedOutOfOrder);
     script.apply(1, 1, B).breaks(AppliedOtherCommand);
@@ -218,9 +218,9 @@ fn indexes_may_count_from_zero_or_begin_with_a_placeholder() {
 fn an_unknown_method_shows_a_leader_only_if_it_has_the_votes() {
     let script =
         Script::of(&[VOTE, APPEND, ["Heartbeat", "Term Commit", "Term"]]).call((2, 1), 0, &[1, 0, 0], &[]);
-    let ran = script.vote((0, 1), 1, START).call((2, 1), 2, &[1], &[1]).call((0, 2), 2, &[1], &[1]).passes();
-    assert_eq!(roles(&ran, 0), [(Role::Candidate, 1), (Role::Leader, 1)]);
-    assert_eq!(roles(&ran, 2), [(Role::Candidate, 1), (Role::Follower, 1)]);
+    let run = script.vote((0, 1), 1, START).call((2, 1), 2, &[1], &[1]).call((0, 2), 2, &[1], &[1]).passes();
+    assert_eq!(roles(&run, 0), [(Role::Candidate, 1), (Role::Leader, 1)]);
+    assert_eq!(roles(&run, 2), [(Role::Candidate, 1), (Role::Follower, 1)]);
 }
 
 #[test]
@@ -238,10 +238,10 @@ fn a_status_in_the_middle_of_stepping_down_is_no_second_leader() {
 #[test]
 fn the_only_node_leads_without_a_call() {
     let script = Script::raft().apply(0, 2, A).restart(0).apply(0, 2, A).apply(0, 4, B);
-    let ran = script.run_on(1);
-    assert_eq!(ran.outcome.violations, []);
-    assert_eq!(roles(&ran, 0), [(Role::Leader, 1), (Role::Leader, 2)]);
-    assert_eq!(applied(&ran, 0)[4..], [(3, 2), (4, 2)]);
+    let run = script.run_on(1);
+    assert_eq!(run.outcome.violations, []);
+    assert_eq!(roles(&run, 0), [(Role::Leader, 1), (Role::Leader, 2)]);
+    assert_eq!(applied(&run, 0)[4..], [(3, 2), (4, 2)]);
     assert_eq!(restore(Script::raft().apply(0, 1, A).restart(0), 0, 2).run_on(1).outcome.violations, []);
     let lost = script.restart(0).apply(0, 2, B).run_on(1).outcome;
     assert_eq!(lost.violation().and_then(|violation| violation.rule_id()), Some(AppliedOtherCommand));

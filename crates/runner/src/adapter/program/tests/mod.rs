@@ -1,7 +1,10 @@
 //! Tests what is recognised in a program, and its network and storage.
 
-use super::script::{APPEND, Script, Signature, VOTE};
+mod inference;
+mod script;
+
 use super::value::Value;
+use script::{APPEND, Script, Signature, VOTE};
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property::{self, *};
 use seaworthy_checker::violation::RuleId;
