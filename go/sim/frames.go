@@ -192,30 +192,3 @@ func takeSnapshot() {
 		program.TakeSnapshot()
 	}
 }
-
-func describe() {
-	p := &program
-	features := p.Features[:len(p.Features):len(p.Features)]
-	for name, isSet := range map[string]bool{
-		"reads": p.Read != nil, "transfer": p.Transfer != nil, "configuration_changes": p.Change != nil,
-		"snapshots": p.TakeSnapshot != nil,
-	} {
-		if isSet {
-			features = append(features, name)
-		}
-	}
-	w := frame(fromDescription, 1).list(15).text(p.Name).text(p.Version).list(len(p.Methods))
-	for _, method := range p.Methods {
-		w = w.list(3).text(method.name).schema(method.arguments, 0).schema(method.reply, 0)
-	}
-	w = w.flag(p.CountsFromZero).flag(p.DescribesWrites).flag(p.Status != nil).texts(features).texts(p.Differences)
-	w = w.numbers([]int{int(p.Timing.Heartbeat), int(p.Timing.ElectionMin), int(p.Timing.ElectionMax)}).list(len(p.Settings))
-	for _, setting := range p.Settings {
-		w = w.list(2).text(setting.Name).texts(setting.Values)
-	}
-	w = w.list(len(p.Bugs))
-	for _, bug := range p.Bugs {
-		w = w.texts([]string{bug.Name, bug.Description})
-	}
-	w.number(int(p.Files)).texts(p.Lacks).flag(p.CourseFaults).flag(p.IsLab).emit()
-}

@@ -1,12 +1,14 @@
 //! Asks a program what it is, and decides which properties can be checked in it.
 
+use super::description::{Description, DescriptionError, FileSystem, Timing};
 use super::frames::{FromProgram, ToProgram};
 use super::methods::{Kind, Method};
 use super::value::Value;
+use core::fmt;
 use seaworthy_checker::inference::cluster::Visibility;
 use seaworthy_checker::violation::Property;
 use seaworthy_node::{
-    BUILTIN, Convention, Declaration, Difference, Implementation, Program, Recognition, Setting, TimeoutRange,
+    BUILTIN, Convention, Declaration, Difference, Implementation, Program, Recognition, TimeoutRange,
 };
 use seaworthy_program::{Death, Input, Module, Output, Stalls};
 use seaworthy_text::escaped;
@@ -23,90 +25,153 @@ pub(super) struct Connected {
     pub(super) has_strict_files: bool,
 }
 
+/// Why a program cannot be a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ConnectError {
+    /// It died before it described itself.
+    Died(Death),
+    /// It sent no description.
+    NotRegistered,
+    /// Its description cannot be read.
+    Description(DescriptionError),
+    /// Neither its calls nor its status show a leader.
+    NoVisibleLeader,
+    /// Its intervals are not in order.
+    InvalidTiming,
+    /// The setting with this name has no values.
+    EmptySetting(String),
+    /// It says that it lacks this, which is unknown.
+    UnknownLack(String),
+    /// Its name, its version, a feature or a difference is invalid, for this reason.
+    InvalidDeclaration(String),
+    /// It has the name of the built-in node.
+    ReservedName,
+}
+
+impl ConnectError {
+    fn invalid_declaration(reason: impl fmt::Display) -> Self {
+        Self::InvalidDeclaration(reason.to_string())
+    }
+}
+
+impl fmt::Display for ConnectError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Died(Death { message, stack, .. }) => {
+                let place = stack.first().map(|frame| format!(" at {frame}")).unwrap_or_default();
+                f.write_str(&escaped(&format!("the program ended before its start{place}: {message}")))
+            }
+            Self::NotRegistered => f.write_str(
+                "the program registers no Raft: call `sim.Register` or `hashicorp.Register` in an `init`",
+            ),
+            Self::Description(error) => error.fmt(f),
+            Self::NoVisibleLeader => f.write_str(
+                "no method is recognised as AppendEntries, so no leader can be seen: give it that name and \
+                 the field `Term`, or set `Program.Status`",
+            ),
+            Self::InvalidTiming => {
+                f.write_str("invalid `Program.Timing`: expected 0 < Heartbeat < ElectionMin <= ElectionMax")
+            }
+            Self::EmptySetting(name) => write!(f, "the setting `{}` has no values", escaped(name)),
+            Self::UnknownLack(name) => {
+                write!(f, "`Program.Lacks` has `{}`: expected commands or persistence", escaped(name))
+            }
+            Self::InvalidDeclaration(reason) => f.write_str(reason),
+            Self::ReservedName => write!(f, "the name `{BUILTIN}` belongs to Seaworthy's own node"),
+        }
+    }
+}
+
+impl core::error::Error for ConnectError {}
+
 /// Returns the implementation whose nodes are instances of a program.
 ///
 /// # Errors
 ///
 /// If the program dies, declares nothing or something invalid, or does not show its leaders.
-pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, String> {
-    let outputs = describe(&*module).map_err(|Death { message, stack, .. }| {
-        let place = stack.first().map(|frame| format!(" at {frame}")).unwrap_or_default();
-        escaped(&format!("the program ended before its start{place}: {message}"))
-    })?;
+pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, ConnectError> {
+    let outputs = describe(&*module).map_err(ConnectError::Died)?;
     let frame = outputs
         .iter()
         .find_map(|output| if let Output::Frame(frame) = output { Value::parse(frame) } else { None });
-    let Some(FromProgram::Description(it)) = frame.as_ref().and_then(|frame| FromProgram::read(frame, 0))
+    let Some(FromProgram::Description(value)) = frame.as_ref().and_then(|frame| FromProgram::read(frame, 0))
     else {
-        return Err(
-            "the program registers no Raft: call `sim.Register` or `hashicorp.Register` in an `init`".into(),
-        );
+        return Err(ConnectError::NotRegistered);
     };
-    let field = |position: usize| it.at(&[position]);
-    let methods = Method::all(field(2).items());
+    let description = Description::read(value).map_err(ConnectError::Description)?;
+
+    let methods = Method::all(&description.methods);
     let shows = Visibility {
-        stores: field(4).is_true(),
-        status: field(5).is_true(),
+        stores: description.describes_writes,
+        status: description.has_status,
         votes: methods.iter().any(|method| method.kind == Kind::Vote),
         entries: methods.iter().any(Method::shows_entries) && !methods.iter().any(Method::hides_entries),
     };
     let shows_leader =
         |method: &Method| method.kind == Kind::Append || (shows.votes && method.may_be_heartbeat());
     if !shows.status && !methods.iter().any(shows_leader) {
-        return Err("no method is recognised as AppendEntries, so no leader can be seen: give it that name and the field `Term`, \
-             or set `Program.Status`"
-            .into());
+        return Err(ConnectError::NoVisibleLeader);
     }
+
+    let mut program = program(&description)?;
+    program.recognition = recognition(&methods, shows, program.lacks_commands);
+    let declaration = declaration(&description)?.with_program(program);
+
+    let shift = description.counts_from_zero.into();
+    let has_strict_files = description.files == FileSystem::Strict;
+    Ok(Implementation::of_program(declaration, Connected { module, methods, shift, shows, has_strict_files }))
+}
+
+fn program(description: &Description<'_>) -> Result<Program, ConnectError> {
     let mut program = Program::default();
-    let timing = |position: usize| field(8).at(&[position]).number();
-    program.timing = match (timing(0), timing(1), timing(2)) {
-        (0, 0, 0) => None,
-        (heartbeat, min_ns, max_ns) if 0 < heartbeat && heartbeat < min_ns && min_ns <= max_ns => {
-            Some((heartbeat, TimeoutRange { min_ns, max_ns }))
-        }
-        _ => {
-            return Err(
-                "invalid `Program.Timing`: expected 0 < Heartbeat < ElectionMin <= ElectionMax".into()
-            );
-        }
-    };
-    for setting in field(9).items() {
-        let name = setting.at(&[0]).text();
-        let values = texts(setting.at(&[1]));
-        if values.is_empty() {
-            return Err(format!("the setting `{}` has no values", escaped(&name)));
-        }
-        program.settings.push(Setting { name, values });
+    program.timing = own_timing(&description.timing)?;
+    program.bugs.clone_from(&description.bugs);
+    program.has_files = description.files != FileSystem::None;
+    program.has_course_faults = description.has_course_faults;
+    program.is_lab = description.is_lab;
+
+    if let Some(empty) = description.settings.iter().find(|setting| setting.values.is_empty()) {
+        return Err(ConnectError::EmptySetting(empty.name.clone()));
     }
-    program.bugs = field(10).items().iter().map(|bug| (bug.at(&[0]).text(), bug.at(&[1]).text())).collect();
-    (program.has_files, program.has_course_faults) = (field(11).is_true(), field(13).is_true());
-    program.is_lab = field(14).is_true();
-    for lacked in texts(field(12)) {
-        match &*lacked {
+    program.settings.clone_from(&description.settings);
+
+    for lacked in &description.lacks {
+        match lacked.as_str() {
             "commands" => program.lacks_commands = true,
             "persistence" => program.lacks_persistence = true,
-            _ => {
-                return Err(format!(
-                    "`Program.Lacks` has `{}`: expected commands or persistence",
-                    escaped(&lacked)
-                ));
-            }
+            _ => return Err(ConnectError::UnknownLack(lacked.clone())),
         }
     }
-    program.recognition = recognition(&methods, shows, program.lacks_commands);
-    let declaration = Declaration::try_new(&field(0).text(), &field(1).text())?
-        .with_features(texts(field(6)).iter().map(|name| name.parse()).collect::<Result<Vec<_>, _>>()?)
-        .with_differences(texts(field(7)).iter().map(|name| name.parse()).collect::<Result<Vec<_>, _>>()?)
+    Ok(program)
+}
+
+fn own_timing(timing: &Timing) -> Result<Option<(u64, TimeoutRange)>, ConnectError> {
+    let Timing { heartbeat_ns, election } = *timing;
+    match (heartbeat_ns, election.min_ns, election.max_ns) {
+        (0, 0, 0) => Ok(None),
+        (1.., min_ns, max_ns) if heartbeat_ns < min_ns && min_ns <= max_ns => {
+            Ok(Some((heartbeat_ns, election)))
+        }
+        _ => Err(ConnectError::InvalidTiming),
+    }
+}
+
+fn declaration(description: &Description<'_>) -> Result<Declaration, ConnectError> {
+    let features: Result<Vec<_>, _> = description.features.iter().map(|name| name.parse()).collect();
+    let differences: Result<Vec<_>, _> = description.differences.iter().map(|name| name.parse()).collect();
+    let declaration = Declaration::try_new(&description.name, &description.version)
+        .map_err(ConnectError::invalid_declaration)?
+        .with_features(features.map_err(ConnectError::invalid_declaration)?)
+        .with_differences(differences.map_err(ConnectError::invalid_declaration)?)
         // Threads send and answer late.
         .with_differences([Difference::LateSends])
-        .with_conventions([Convention::LateAnswers])
-        .with_program(program);
+        .with_conventions([Convention::LateAnswers]);
+
     if declaration.name() == BUILTIN {
-        return Err(format!("the name `{BUILTIN}` belongs to Seaworthy's own node"));
+        return Err(ConnectError::ReservedName);
     }
-    let shift = field(3).is_true().into();
-    let has_strict_files = field(11).number() == 2;
-    Ok(Implementation::of_program(declaration, Connected { module, methods, shift, shows, has_strict_files }))
+    Ok(declaration)
 }
 
 fn describe(module: &dyn Module) -> Result<Vec<Output>, Death> {
@@ -119,10 +184,6 @@ fn describe(module: &dyn Module) -> Result<Vec<Output>, Death> {
         &mut outputs,
     )?;
     Ok(outputs)
-}
-
-fn texts(list: &Value<'_>) -> Vec<String> {
-    list.items().iter().map(Value::text).collect()
 }
 
 /// Lists what is recognised, and leaves out every check that would rest on a guess.

@@ -2,6 +2,7 @@
 //!
 //! Names can mislead, so a method counts only if its fields leave no doubt. Any other is only shown by its name.
 
+use super::description::MethodDescription;
 use super::frames::hash_in;
 use super::value::Value;
 use seaworthy_checker::inference::cluster::ObservedCall;
@@ -169,7 +170,7 @@ pub(super) struct Method {
 
 impl Method {
     /// Recognises the methods of a program from their descriptions.
-    pub(super) fn all(descriptions: &[Value<'_>]) -> Vec<Self> {
+    pub(super) fn all(descriptions: &[MethodDescription<'_>]) -> Vec<Self> {
         let mut all: Vec<Self> = descriptions.iter().map(Self::new).collect();
         if let [first, second, ..] = all.iter().filter(|method| method.may_be_vote).collect::<Vec<_>>()[..] {
             let doubt = format!("{} or {} may be a pre-vote", first.name, second.name);
@@ -180,11 +181,10 @@ impl Method {
         all
     }
 
-    /// A description has the name, and the types of the arguments and of the reply.
-    fn new(description: &Value<'_>) -> Self {
-        let name = description.at(&[0]).text();
-        let asked = Fields::of(description.at(&[1]));
-        let reply = Fields::of(description.at(&[2]));
+    fn new(description: &MethodDescription<'_>) -> Self {
+        let name = description.name.clone();
+        let asked = Fields::of(description.arguments);
+        let reply = Fields::of(description.reply);
         let word = plain(&name);
         let entries = asked.find(LIST, ENTRIES);
         let entry = entries.map(|field| Fields::of(field.of.at(&[1])));

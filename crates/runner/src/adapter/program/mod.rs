@@ -6,13 +6,14 @@
 //! | file | job |
 //! |---|---|
 //! | `value.rs`, `frames.rs` | the protocol; `go/sim` is its other end |
-//! | `connect.rs`, `methods.rs` | what a program declares, and what is recognised in it |
+//! | `description.rs`, `connect.rs`, `methods.rs` | what a program declares, and what is recognised in it |
 //! | `process.rs`, `requests.rs` | turn events into frames, and frames into effects |
 //! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
 //! | `files/` | the system calls for its files |
 
 mod calls;
 mod connect;
+mod description;
 mod files;
 mod frames;
 mod journal;
@@ -26,7 +27,8 @@ mod tests;
 mod value;
 
 pub use calls::Packet;
-pub use connect::implementation;
+pub use connect::{ConnectError, implementation};
+pub use description::DescriptionError;
 pub use kind::ProgramConfig;
 pub(crate) use kind::ProgramKind;
 pub use process::ProgramProcess;

@@ -3,8 +3,9 @@
 mod inference;
 mod script;
 
+use super::description::{Description, DescriptionError};
 use super::value::Value;
-use script::{APPEND, Script, Signature, VOTE};
+use script::{APPEND, Script, Signature, VOTE, record};
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property::{self, *};
 use seaworthy_checker::violation::RuleId;
@@ -21,6 +22,29 @@ fn loses(methods: &[Signature], properties: &[Property], reason: &str) {
     let lost = recognition(&Script::of(methods)).unchecked.split_off(usual.len());
     assert_eq!(lost.iter().flat_map(|(lost, _)| lost.clone()).collect::<Vec<_>>(), properties, "{lost:?}");
     assert!(lost.first().is_none_or(|(_, why)| why.contains(reason)), "{lost:?}");
+}
+
+#[test]
+fn a_description_needs_each_field_once_and_in_any_order() {
+    let error = |fields: &[(&str, Value<'_>)]| Description::read(&record(fields)).err();
+    let mut all = Script::raft().fields();
+    all.reverse();
+    assert_eq!(error(&all), None);
+
+    for index in 0..all.len() {
+        let mut fields = all.clone();
+        let (name, _) = fields.remove(index);
+        assert_eq!(error(&fields), Some(DescriptionError::Missing(name)));
+
+        fields.push((name, Value::Nil));
+        assert!(error(&fields).is_some(), "`{name}` accepts nil");
+    }
+
+    for name in ["colour", "is_lab"] {
+        let mut fields = all.clone();
+        fields.push((name, true.into()));
+        assert_eq!(error(&fields), Some(DescriptionError::Unexpected(name.into())));
+    }
 }
 
 #[test]
@@ -88,7 +112,7 @@ fn liveness_is_not_checked_if_an_idle_leader_cannot_be_seen() {
 #[test]
 fn a_program_with_nothing_recognised_needs_a_status() {
     let mut script = Script::of(&[["Step", "Kind Epoch Payload$", ""]]);
-    assert!(script.connect().err().is_some_and(|error| error.contains("`Program.Status`")));
+    assert!(script.connect().err().is_some_and(|error| error.to_string().contains("`Program.Status`")));
     script.has_status = true;
     let expected = ["roles and commits in its status", "commands in the entries that it applies"];
     assert_eq!(recognition(&script).recognised, expected);
@@ -108,7 +132,7 @@ fn a_timing_must_be_in_order() {
     };
     assert_eq!(with([1, 2, 2]), None);
     for timing in [[0, 2, 3], [2, 2, 3], [1, 3, 2]] {
-        assert!(with(timing).is_some_and(|error| error.contains("invalid `Program.Timing`")));
+        assert!(with(timing).is_some_and(|error| error.to_string().contains("invalid `Program.Timing`")));
     }
 }
 

@@ -1,7 +1,7 @@
 //! A program for tests, whose nodes do what a script says and nothing else.
 
-use crate::adapter::program::implementation;
 use crate::adapter::program::value::Value;
+use crate::adapter::program::{ConnectError, implementation};
 use crate::{Outcome, Run};
 use seaworthy_checker::record::{Note, ProgramNote, Record};
 use seaworthy_checker::violation::RuleId;
@@ -37,6 +37,10 @@ fn struct_type(fields: impl Iterator<Item = &'static str>) -> Value<'static> {
         Value::list([name.into(), of])
     };
     Value::list([4.into(), Value::list(fields.map(field))])
+}
+
+pub(super) fn record<'a>(fields: &[(&'a str, Value<'a>)]) -> Value<'a> {
+    Value::list(fields.iter().map(|(name, value)| Value::list([(*name).into(), value.clone()])))
 }
 
 fn bytes(value: &Value<'_>) -> Vec<u8> {
@@ -145,21 +149,44 @@ impl Script {
         self.frame(node, [4.into(), index.into(), text.into()])
     }
 
-    fn description(&self) -> Vec<u8> {
+    /// Returns the fields of the description.
+    pub(super) fn fields(&self) -> Vec<(&'static str, Value<'static>)> {
         let methods = self.methods.iter().map(|[name, arguments, reply]| {
-            Value::list([
-                (*name).into(),
-                struct_type(arguments.split_whitespace()),
-                struct_type(reply.split_whitespace()),
+            record(&[
+                ("name", (*name).into()),
+                ("arguments", struct_type(arguments.split_whitespace())),
+                ("reply", struct_type(reply.split_whitespace())),
             ])
         });
-        let mut all = vec!["script".into(), "0".into(), Value::list(methods)];
-        all.extend([self.counts_from_zero, false, self.has_status].map(Value::from));
-        all.extend([Value::Nil, Value::Nil, Value::list(self.timing)]);
-        bytes(&Value::list([0.into(), Value::List(all)]))
+        let [heartbeat, min, max] = self.timing.map(Value::from);
+        let timing =
+            record(&[("heartbeat_ns", heartbeat), ("election_min_ns", min), ("election_max_ns", max)]);
+        let empty = || Value::List(Vec::new());
+
+        vec![
+            ("name", "script".into()),
+            ("version", "0".into()),
+            ("methods", Value::list(methods)),
+            ("counts_from_zero", self.counts_from_zero.into()),
+            ("describes_writes", false.into()),
+            ("has_status", self.has_status.into()),
+            ("features", empty()),
+            ("differences", empty()),
+            ("timing", timing),
+            ("settings", empty()),
+            ("bugs", empty()),
+            ("files", "none".into()),
+            ("lacks", empty()),
+            ("has_course_faults", false.into()),
+            ("is_lab", false.into()),
+        ]
     }
 
-    pub(super) fn connect(&self) -> Result<Implementation, String> {
+    fn description(&self) -> Vec<u8> {
+        bytes(&Value::list([0.into(), record(&self.fields())]))
+    }
+
+    pub(super) fn connect(&self) -> Result<Implementation, ConnectError> {
         implementation(Arc::new(self.clone()))
     }
 

@@ -1,0 +1,95 @@
+package sim
+
+// field is a value with a name. The simulator's file description.rs refuses a missing or unknown name.
+type field struct {
+	name  string
+	value writer
+}
+
+// record returns a list of pairs, each a name and a value.
+func record(fields ...field) writer {
+	w := writer{}.list(len(fields))
+	for _, f := range fields {
+		w = append(w.list(2).text(f.name), f.value...)
+	}
+	return w
+}
+
+func records[T any](all []T, describe func(T) writer) writer {
+	w := writer{}.list(len(all))
+	for _, one := range all {
+		w = append(w, describe(one)...)
+	}
+	return w
+}
+
+// describe tells the simulator what was registered. It runs once, in an instance that never becomes a node.
+func describe() {
+	p := &program
+	description := record(
+		field{"name", writer{}.text(p.Name)},
+		field{"version", writer{}.text(p.Version)},
+		field{"methods", records(p.Methods, describeMethod)},
+		field{"counts_from_zero", writer{}.flag(p.CountsFromZero)},
+		field{"describes_writes", writer{}.flag(p.DescribesWrites)},
+		field{"has_status", writer{}.flag(p.Status != nil)},
+		field{"features", writer{}.texts(allFeatures(p))},
+		field{"differences", writer{}.texts(p.Differences)},
+		field{"timing", describeTiming(p.Timing)},
+		field{"settings", records(p.Settings, describeSetting)},
+		field{"bugs", records(p.Bugs, describeBug)},
+		field{"files", writer{}.text(nameOfFiles(p.Files))},
+		field{"lacks", writer{}.texts(p.Lacks)},
+		field{"has_course_faults", writer{}.flag(p.CourseFaults)},
+		field{"is_lab", writer{}.flag(p.IsLab)},
+	)
+	append(frame(fromDescription, 1), description...).emit()
+}
+
+func describeMethod(method Method) writer {
+	return record(
+		field{"name", writer{}.text(method.name)},
+		field{"arguments", writer{}.schema(method.arguments, 0)},
+		field{"reply", writer{}.schema(method.reply, 0)},
+	)
+}
+
+func describeTiming(timing Timing) writer {
+	return record(
+		field{"heartbeat_ns", writer{}.number(int(timing.Heartbeat))},
+		field{"election_min_ns", writer{}.number(int(timing.ElectionMin))},
+		field{"election_max_ns", writer{}.number(int(timing.ElectionMax))},
+	)
+}
+
+func describeSetting(setting Setting) writer {
+	return record(field{"name", writer{}.text(setting.Name)}, field{"values", writer{}.texts(setting.Values)})
+}
+
+func describeBug(bug Bug) writer {
+	return record(field{"name", writer{}.text(bug.Name)}, field{"description", writer{}.text(bug.Description)})
+}
+
+func nameOfFiles(files Files) string {
+	switch files {
+	case NoFiles:
+		return "none"
+	case StrictFiles:
+		return "strict"
+	}
+	return "common"
+}
+
+// allFeatures returns the declared features, and those that follow from the functions of the program.
+func allFeatures(p *Program) []string {
+	features := p.Features[:len(p.Features):len(p.Features)]
+	for name, isSet := range map[string]bool{
+		"reads": p.Read != nil, "transfer": p.Transfer != nil, "configuration_changes": p.Change != nil,
+		"snapshots": p.TakeSnapshot != nil,
+	} {
+		if isSet {
+			features = append(features, name)
+		}
+	}
+	return features
+}
