@@ -57,6 +57,16 @@ var (
 	methods []sim.Method
 )
 
+// testerError is the value of a panic with which the tester rejects what a solution did.
+type testerError string
+
+func (e testerError) Error() string { return string(e) }
+
+// FailsSeaworthyTester lets the engine tell this panic from those of the solution.
+func (testerError) FailsSeaworthyTester() bool { return true }
+
+func failure(format string, values ...any) error { return testerError(fmt.Sprintf(format, values...)) }
+
 // Register makes a solution the Raft that the simulator runs.
 func Register(solution Solution) {
 	s := &service{Solution: solution, turn: make(chan struct{}, 1)}
@@ -85,7 +95,7 @@ func Register(solution Solution) {
 func Call(end any, method string, arguments, reply any) bool {
 	index := slices.IndexFunc(methods, func(one sim.Method) bool { return "Raft."+one.Name() == method })
 	if index < 0 {
-		panic(fmt.Sprintf("the tester found no RPC handler for the call of %q", method))
+		panic(failure("the tester found no RPC handler for the call of %q", method))
 	}
 	argumentsType, replyType := methods[index].Types()
 	sent, received := reflect.New(argumentsType), reflect.New(replyType)

@@ -3,7 +3,6 @@ package lab
 import (
 	"bytes"
 	"encoding/gob"
-	"fmt"
 	"reflect"
 
 	"seaworthy/sim"
@@ -88,7 +87,7 @@ func (s *service) apply(message reflect.Value) {
 		}
 		own, state := decodeSnapshot(snapshot, "an ApplyMsg")
 		if own != index {
-			panic(fmt.Sprintf("the tester got an ApplyMsg with SnapshotIndex %d, whose Snapshot ends at index %d", index, own))
+			panic(failure("the tester got an ApplyMsg with SnapshotIndex %d, whose Snapshot ends at index %d", index, own))
 		}
 		s.restore(index, state)
 	case field[bool](message, "CommandValid"):
@@ -125,7 +124,7 @@ func (s *service) takeSnapshot() {
 func decodeSnapshot(snapshot []byte, source string) (index int, state []byte) {
 	rest := bytes.NewBuffer(snapshot)
 	if gob.NewDecoder(rest).Decode(&index) != nil {
-		panic(fmt.Sprintf("the tester found a snapshot of %d bytes in %s, which it never passed to Snapshot", len(snapshot), source))
+		panic(failure("the tester found a snapshot of %d bytes in %s, which it never passed to Snapshot", len(snapshot), source))
 	}
 	return index, rest.Bytes()
 }

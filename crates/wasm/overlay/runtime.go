@@ -92,6 +92,7 @@ const (
 	simFatalError = iota
 	simOwnPanic
 	simRuntimeError
+	simFailedTester
 )
 
 var simPanicKind uint32 = simOwnPanic
@@ -101,6 +102,11 @@ func simClassifyPanics(panics *_panic) {
 	for p := panics; p != nil; p = p.link {
 		if _, ok := p.arg.(Error); ok {
 			simPanicKind = simRuntimeError
+			return
+		}
+		// The package seaworthy/lab has such a type.
+		if value, ok := p.arg.(interface{ FailsSeaworthyTester() bool }); ok && value.FailsSeaworthyTester() {
+			simPanicKind = simFailedTester
 		}
 	}
 }

@@ -45,6 +45,7 @@ pub(super) fn reported(code: u32, text: &str, stack: Stack) -> Death {
     let kind = match code {
         1 => DeathKind::Panic,
         2 => DeathKind::RuntimeError,
+        3 => DeathKind::FailedTester,
         _ => return fatal(text, stack),
     };
     Death { kind, ..fatal(text, stack) }

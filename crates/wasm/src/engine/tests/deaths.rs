@@ -3,7 +3,7 @@
 use super::{Node, line, lines, load};
 use crate::engine::death::{BAD_ADDRESS, ENDLESS_LOOP, STACK_OVERFLOW};
 use crate::engine::stack::FRAMES_MAX;
-use seaworthy_program::Output;
+use seaworthy_program::{DeathKind, Output};
 
 /// Checks the message and the stack of each command's death, on a new machine and on a used one.
 fn check(deaths: &[(&str, &str, &[&str])]) {
@@ -28,6 +28,21 @@ fn panics_and_exits_have_their_message_and_their_stack() {
         ("fatal", "exit with status 1: term 3 is gone", &["is fatal"]),
         ("block", "the simulator's own goroutine is blocked", &["blocks", "is idle"]),
     ]);
+}
+
+#[test]
+fn each_death_has_its_kind() {
+    let module = load();
+    for (command, kind) in [
+        ("error", DeathKind::Panic),
+        ("index", DeathKind::RuntimeError),
+        ("unlock", DeathKind::Fatal),
+        ("exit", DeathKind::Exit),
+        ("spin", DeathKind::Hang),
+        ("huge", DeathKind::OutOfMemory),
+    ] {
+        assert_eq!(Node::of(&module).step(command).expect_err(command).kind, kind, "{command}");
+    }
 }
 
 #[test]
