@@ -153,6 +153,15 @@ impl AnyProcess {
         }
     }
 
+    /// Returns what the threads of the node do, or `None` if this is no node with threads.
+    #[must_use]
+    pub fn threads(&self) -> Option<Vec<seaworthy_program::Thread>> {
+        match self {
+            Self::Program(node) => Some(node.threads()),
+            Self::Node(_) | Self::Refused | Self::Client(_) | Self::Guest(_) => None,
+        }
+    }
+
     /// Returns the client, if this is one.
     #[must_use]
     pub const fn client(&self) -> Option<&ClientProcess> {

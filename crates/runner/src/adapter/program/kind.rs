@@ -15,7 +15,7 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::Members;
 use seaworthy_kv::Machine;
-use seaworthy_node::{Declaration, Implementation};
+use seaworthy_node::{Declaration, Implementation, Storage};
 use seaworthy_scenario::{File, Scenario};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
@@ -45,7 +45,7 @@ impl ProgramKind {
         scenario: &Scenario,
     ) -> Result<Option<Self>, Unavailable> {
         let node = implementation.declaration();
-        let Some((program, declared)) = implementation.program().zip(node.program()) else { return Ok(None) };
+        let Some(program) = implementation.program() else { return Ok(None) };
         let refuse =
             |why: String| Unavailable { name: node.label(), message: format!("{} {why}", node.name()) };
         if !scenario.initial.is_empty() || scenario.past.is_some() {
@@ -55,8 +55,8 @@ impl ProgramKind {
         }
         let chosen = &scenario.program.settings;
         for (name, value) in chosen {
-            let Some(setting) = declared.settings.iter().find(|setting| setting.name == *name) else {
-                let shown: Vec<String> = declared.settings.iter().map(|one| escaped(&one.name)).collect();
+            let Some(setting) = node.settings().iter().find(|setting| setting.name == *name) else {
+                let shown: Vec<String> = node.settings().iter().map(|one| escaped(&one.name)).collect();
                 let hint = did_you_mean(name, shown.iter().map(String::as_str));
                 return Err(refuse(format!("has no setting `{}`{hint}", escaped(name))));
             };
@@ -68,7 +68,7 @@ impl ProgramKind {
             }
         }
         let settings =
-            declared.settings.iter().map(|one| chosen.get(&one.name).unwrap_or(&one.values[0]).clone());
+            node.settings().iter().map(|one| chosen.get(&one.name).unwrap_or(&one.values[0]).clone());
         Ok(Some(Self {
             implementation: implementation.clone(),
             program,
@@ -158,7 +158,7 @@ impl NodeKind for ProgramKind {
 
     /// Its own files count as its log. Damage to our store of keys would show nothing about the program.
     fn file(&self, role: File) -> Option<FileId> {
-        (role == File::Log && self.declaration().program()?.has_files).then_some(LOG)
+        (role == File::Log && self.declaration().abilities().storage == Storage::OwnFiles).then_some(LOG)
     }
 
     fn files(&self) -> &[FileId] {

@@ -12,7 +12,7 @@ use seaworthy_checker::violation::RuleId;
 
 fn recognition(script: &Script) -> Recognition {
     let program = script.connect().expect("the program is valid");
-    program.declaration().program().expect("it is a program").recognition.clone()
+    program.declaration().recognition().expect("its records are inferred").clone()
 }
 
 /// Asserts which properties these methods lose, compared with the usual ones, and a part of the first reason.
