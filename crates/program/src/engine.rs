@@ -5,8 +5,8 @@ use sim_core::DeathKind;
 
 /// A compiled program.
 pub trait Module: Send + Sync {
-    /// Returns an instance whose initialisers have run. It is a function of `variant`, which decides the randomness and the
-    /// time that they see. The first step of an instance has a later time than they do.
+    /// Returns an instance whose initialisers have run. It is a function of `variant`, which decides the
+    /// randomness and the time that they see. The first step of an instance has a later time than they do.
     ///
     /// # Errors
     ///
@@ -21,8 +21,9 @@ impl dyn Module {
 
 /// A running program. All that it does is a function of its variant and of its steps.
 pub trait Instance: Send {
-    /// Runs all threads until none can run, and adds what they do to `outputs`, in order. Each thread that reaches a stall
-    /// point [visits](Stalls::visit) `stalls`. Returns the time of the program's next timer, if it has one.
+    /// Runs all threads until none can run, and adds what they do to `outputs`, in order. Each thread that
+    /// reaches a stall point [visits](Stalls::visit) `stalls`. Returns the time of the program's next timer,
+    /// if it has one.
     ///
     /// # Errors
     ///
@@ -37,7 +38,7 @@ pub trait Instance: Send {
     /// Returns a copy that continues exactly like this instance.
     fn copy(&self) -> Box<dyn Instance>;
 
-    /// Returns the threads that have the program's own code on their stacks, oldest first. This changes nothing.
+    /// Returns the threads with the program's own code on their stacks, oldest first. This changes nothing.
     fn threads(&self) -> Vec<Thread>;
 }
 

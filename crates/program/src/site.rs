@@ -16,7 +16,8 @@ pub struct Frame {
 }
 
 impl Frame {
-    /// Returns whether a scenario means this frame: `pattern` is its file and line, or its function with or without the receiver.
+    /// Returns whether a scenario means this frame: `pattern` is its file and line, or its function with or
+    /// without the receiver.
     #[must_use]
     pub fn is(&self, pattern: &str) -> bool {
         match pattern.rsplit_once(':') {
@@ -34,7 +35,7 @@ impl fmt::Display for Frame {
     }
 }
 
-/// A point at which a thread can stall: a call that the program's own code makes, with the calls that led there.
+/// A point at which a thread can stall: a call in the program's own code, with the calls that led there.
 ///
 /// It prints as ``before `Lock` at raft.go:312``.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -76,8 +77,8 @@ impl fmt::Display for Site {
 /// A thread of a program, such as a goroutine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Thread {
-    /// What it waits in: the function that its innermost frame calls, such as `Lock`, `Sleep` or `Call`, or else `select`,
-    /// `receive` or `send`. Empty if it is running.
+    /// What it waits in: the function that its innermost frame calls, such as `Lock`, `Sleep` or `Call`, or
+    /// else `select`, `receive` or `send`. Empty if it is running.
     pub waits_in: String,
     /// The program's own frames, innermost first.
     pub frames: Vec<Frame>,

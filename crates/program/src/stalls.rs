@@ -1,6 +1,7 @@
 //! Decides which threads of one node stall, and for how long.
 //!
-//! A stall stands for what an operating system or a collector can do to any thread. It matters if a whole election fits into it.
+//! A stall stands for what an operating system or a collector can do to any thread. It matters if a whole
+//! election fits into it.
 
 use crate::Site;
 use serde::{Deserialize, Serialize};
@@ -43,8 +44,8 @@ impl PlannedStall {
     }
 }
 
-/// Stalls at a random part of the sites. The first visits of a site stall most, so that rare code, such as winning an election,
-/// stalls as often as the heartbeat.
+/// Stalls at a random part of the sites. The first visits of a site stall most, so that rare code, such as
+/// winning an election, stalls as often as the heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RandomStalls {
     /// Chooses the sites. Nodes with the same number have the same sites.
@@ -130,10 +131,11 @@ impl Stalls {
     fn planned_span(&mut self, site: &Site) -> Option<Span> {
         let mut span = None;
         self.planned.retain_mut(|stall| {
-            let is_due = stall.matches(site) && {
-                stall.nth = stall.nth.saturating_sub(1);
-                stall.nth == 0
-            };
+            if !stall.matches(site) {
+                return true;
+            }
+            stall.nth = stall.nth.saturating_sub(1);
+            let is_due = stall.nth == 0;
             span = span.max(is_due.then_some(stall.span));
             !is_due
         });

@@ -1,6 +1,7 @@
 //! The cache of compiled packages: one private directory of files that appear completely or not at all.
 //!
-//! Any file may be removed at any time. Some hold machine code, so only files that no other user can have written are opened.
+//! Any file may be removed at any time. Some hold machine code, so only files that no other user can have
+//! written are opened.
 
 #![expect(clippy::disallowed_types, reason = "the ages of files decide only what is compiled again")]
 
@@ -83,8 +84,9 @@ impl Cache {
         Ok(Self { directory, ours })
     }
 
-    /// Does some work while no other process works on `name`. This only saves them the same work, so a file system without locks
-    /// does no harm. Calls must not be nested: names share 256 locks, which are never removed.
+    /// Does some work while no other process works on `name`. This only saves them the same work, so a file
+    /// system without locks does no harm. Calls must not be nested: names share 256 locks, which are never
+    /// removed.
     pub(crate) fn in_turn<T>(&self, name: &str, work: impl FnOnce() -> T) -> T {
         let path = self.directory.join(format!("{}.lock", &name[..2]));
         let _turn = File::create(path).and_then(|file| file.lock().map(|()| file));
@@ -120,7 +122,8 @@ impl Cache {
         write().map_err(|error| self.unusable(&error))
     }
 
-    /// Removes the least recently used files until at most `size_max` bytes remain, and what killed processes left behind.
+    /// Removes the least recently used files until at most `size_max` bytes remain, and what killed processes
+    /// left behind.
     pub(crate) fn trim(&self, size_max: u64) {
         let mut files = Vec::new();
         for entry in self.directory.read_dir().into_iter().flatten().flatten() {
@@ -135,6 +138,7 @@ impl Cache {
                 files.push((used, metadata.len(), path));
             }
         }
+
         files.sort();
         let mut kept = 0;
         for (_, size, path) in files.into_iter().rev() {

@@ -1,7 +1,7 @@
 //! Adapts Go's standard library to the engine, for `go build -overlay`.
 //!
-//! The patches apply to the sources of the user's own Go, so that one table serves many versions: 1.24 to 1.27 have all anchors
-//! that are needed. The code that the patches call is in the folder `overlay`.
+//! The patches apply to the sources of the user's own Go, so that one table serves many versions: 1.24 to
+//! 1.27 have all anchors that are needed. The code that the patches call is in the folder `overlay`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,8 @@ enum Patch {
     Body(&'static str, &'static str),
     /// Lets the compiler inline all functions that write no pointer.
     Inline,
-    /// Gives a body to each of the [`FILE_CALLS`] that the file imports. The text is the name of the package `syscall` there.
+    /// Gives a body to each of the [`FILE_CALLS`] that the file imports. The text is the name of the package
+    /// `syscall` there.
     FileCalls(&'static str),
 }
 use Patch::{After, Body, FileCalls, Inline, Replace};
@@ -61,7 +62,8 @@ const NEEDED: &[(&str, &[Patch])] = &[
             After("\tinittrace.active = false", "gcBgMarkStartWorkers(); simSettle()"),
             Replace(
                 "\n\tif sched.disable.user && !schedEnabled(gp) {",
-                "\nif sim.collector != 0 && simHolds(gp) { goto top } else if sched.disable.user && !schedEnabled(gp) {",
+                "\nif sim.collector != 0 && simHolds(gp) { goto top } else if sched.disable.user && \
+                 !schedEnabled(gp) {",
             ),
             After("func runqget(pp *p) (gp *g, inheritTime bool) {", "if sim.shuffles { simShuffle(pp) }"),
         ],
@@ -165,7 +167,8 @@ const NEEDED: &[(&str, &[Patch])] = &[
     ("internal/syscall/unix/at_wasip1.go", &[FileCalls("syscall.")]),
 ];
 
-/// Patches that only save time, most of them because there is one thread. A Go that lacks an anchor does without that patch.
+/// Patches that only save time, most of them because there is one thread. A Go that lacks an anchor does
+/// without that patch.
 const FASTER: &[(&str, &[Patch])] = &[
     (
         "runtime/proc.go",
@@ -194,7 +197,8 @@ const FASTER: &[(&str, &[Patch])] = &[
     ),
     ("runtime/stack.go", &[Replace("stackMin = 2048", "stackMin = 8192")]),
     ("internal/runtime/atomic/atomic_wasm.go", &[Inline]),
-    // A module for Go 1.22 or older keeps its buffered timers, but a timer that no goroutine waits for causes no step.
+    // A module for Go 1.22 or older keeps its buffered timers, but a timer that no goroutine waits for causes
+    // no step.
     ("time/sleep.go", &[Replace("if asynctimerchan.Value() == \"1\" {", "if false {")]),
 ];
 
@@ -229,6 +233,7 @@ impl Patch {
                 return Ok(text.split_inclusive("\n\n").map(inline).collect());
             }
         };
+
         if text.matches(anchor).count() == 1 { Ok(text.replace(anchor, &new)) } else { Err(anchor) }
     }
 }
@@ -245,6 +250,7 @@ pub(crate) fn files(goroot: &Path) -> Result<Vec<(PathBuf, String)>, String> {
         let version = version.lines().next().unwrap_or("unknown version");
         format!("the Go in {} ({version}) is not supported: {reason}", goroot.display())
     };
+
     let mut texts: BTreeMap<_, _> = ADDED.iter().map(|(name, text)| (*name, text.to_string())).collect();
     for (table, is_needed) in [(NEEDED, true), (FASTER, false)] {
         for (name, patches) in table {
@@ -255,6 +261,7 @@ pub(crate) fn files(goroot: &Path) -> Result<Vec<(PathBuf, String)>, String> {
                 }
                 Err(_) => continue,
             };
+
             for patch in *patches {
                 match patch.apply(&text) {
                     Ok(patched) => text = patched,
@@ -267,6 +274,7 @@ pub(crate) fn files(goroot: &Path) -> Result<Vec<(PathBuf, String)>, String> {
             texts.insert(name, text);
         }
     }
+
     Ok(texts.into_iter().map(|(name, text)| (path(name), text)).collect())
 }
 

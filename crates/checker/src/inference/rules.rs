@@ -8,7 +8,7 @@ use sim_core::ProcessId;
 pub struct Rules {
     /// Whether to infer a new term from its first use.
     pub terms: bool,
-    /// Whether to infer the vote of a candidate for itself. Set it only if all other votes are known: they are counted.
+    /// Whether to infer a candidate's own vote. Set it only if all other votes are known: they are counted.
     pub own_votes: bool,
     /// Where changes of the log come from.
     pub log: LogSource,
@@ -102,7 +102,7 @@ pub enum Evidence {
         /// The last index that the node applies before its log changes again; `index` if that is unknown.
         batch_end: u64,
     },
-    /// The node deletes a range at either end of its log. Some Rafts compact and truncate through the same call.
+    /// The node deletes a range at either end of its log. Some Rafts compact and truncate with one call.
     Deleted {
         /// The first index deleted.
         from: u64,
@@ -146,7 +146,7 @@ pub enum Inferred {
 }
 
 impl Rules {
-    /// Returns the reports that follow from `evidence` and are not `known` yet, in the order in which they happened.
+    /// Returns the reports that follow from `evidence` and are not `known` yet, oldest first.
     #[inline]
     pub fn infer(self, known: Known, evidence: Evidence) -> impl Iterator<Item = Inferred> {
         let (first, second) = match evidence {
@@ -189,6 +189,7 @@ impl Rules {
                 )
             }
         };
+
         first.into_iter().chain(second)
     }
 }

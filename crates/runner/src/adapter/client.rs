@@ -48,9 +48,9 @@ pub struct ClientProcess {
 }
 
 /// Random draws of the simulator, keyed by what the client decides.
-struct Keyed<'a, 'w>(&'a Effects<'w, AnyProcess>);
+struct KeyedDraws<'a, 'w>(&'a Effects<'w, AnyProcess>);
 
-impl Draws for Keyed<'_, '_> {
+impl Draws for KeyedDraws<'_, '_> {
     fn below(&mut self, which: Decision, bound: u64) -> u64 {
         self.0.draw(which.purpose_code(), which.which(), bound)
     }
@@ -80,6 +80,7 @@ impl ClientProcess {
                 (Client::scripted(*id, *servers, *options), false)
             }
         };
+
         let mut booted = Self {
             client,
             outputs: Vec::new(),
@@ -96,11 +97,12 @@ impl ClientProcess {
     fn step(&mut self, input: Input, fx: &mut Effects<'_, AnyProcess>) {
         let mut outputs = core::mem::take(&mut self.outputs);
         let waited = self.client.awaits_session();
-        self.client.step(input, &mut Keyed(fx), &mut outputs);
+        self.client.step(input, &mut KeyedDraws(fx), &mut outputs);
         let waits = self.client.awaits_session();
         if waits != waited && !outputs.iter().any(|output| matches!(output, Output::Call { .. })) {
             notes::rare(fx, Note::AwaitsSession { waits });
         }
+
         for output in outputs.drain(..) {
             self.perform(output, fx);
         }
@@ -110,7 +112,8 @@ impl ClientProcess {
     fn perform(&mut self, output: Output, fx: &mut Effects<'_, AnyProcess>) {
         match output {
             Output::Send { server, request } => {
-                if let (Body::Log(command), Some((client, number))) = (&request.body, self.unrecorded)
+                if let Body::Log(command) = &request.body
+                    && let Some((client, number)) = self.unrecorded
                     && command.operation.is_call()
                 {
                     let command = Hash64::of_command(&command.encode());
@@ -123,6 +126,7 @@ impl ClientProcess {
                 fx.set_random_timer(timer_id(timer), at_least_1ns(min), at_least_1ns(max), epoch);
             }
             Output::CancelTimer(timer) => fx.cancel_timer(timer_id(timer)),
+
             Output::Call { process, number, asked } => {
                 self.unrecorded = Some((process, number));
                 let call = call(process, number, asked);
@@ -149,6 +153,7 @@ impl ClientProcess {
                 let outcome = Outcome::Refused;
                 notes::rare(fx, Note::Return(Box::new(Return { client, number, outcome, index: None })));
             }
+
             Output::Done => {}
         }
     }
@@ -187,6 +192,8 @@ impl ClientProcess {
                 self.key_names.extend(key_name.map(|name| (key, name)));
                 self.step(Input::Do((**script).clone()), fx);
             }
+
+            // These are for nodes.
             Request::Propose { .. }
             | Request::Campaign
             | Request::Change(_)
@@ -240,6 +247,7 @@ fn call(process: u32, number: u64, asked: Asked) -> Call {
             }
         },
     };
+
     Call { client, number, key: u64::from(key), key_name: None, action, read }
 }
 

@@ -10,7 +10,7 @@ use sim_core::{Label, ProcessId};
 /// The size of a client request without the command: ids and lengths.
 const CLIENT_OVERHEAD_BYTES: u32 = 24;
 
-/// The frequent messages first, as `if`s, here and below: they predict better than a jump table over all kinds.
+/// The frequent messages first, as `if`s, here and below: they predict better than a full jump table.
 #[inline(always)]
 pub(super) fn label(message: &Message) -> Label {
     if let Message::Raft(append @ Raft::AppendEntries { term, .. }) = message {

@@ -2,8 +2,8 @@
 
 use super::recovered::{contents, recover_configurations, recover_state};
 use super::{
-    Configuration, Durable, Entry, EntryKind, HardState, Heard, LOG, LogIndex, NodeConfig, NodeProcess,
-    ProcessConfig, Replicas, SNAPSHOT, Snapshot, TAIL, node_id, service,
+    Acknowledgements, Configuration, Durable, Entry, EntryKind, HardState, LOG, LogIndex, NodeConfig,
+    NodeProcess, ProcessConfig, Replicas, SNAPSHOT, Snapshot, TAIL, node_id, service,
 };
 use crate::Unavailable;
 use crate::build::alone;
@@ -75,8 +75,8 @@ impl NodeKind for InServer {
         &[LOG, TAIL, SNAPSHOT]
     }
 
-    /// The server repairs one damaged copy of its newest writes from the other, and usually notices damage to both. But if the
-    /// newest writes are damaged in both copies, they look like writes that a crash tore.
+    /// The server repairs one damaged copy of its newest writes from the other, and usually notices damage to
+    /// both. But if the newest writes are damaged in both copies, they look like writes that a crash tore.
     fn may_overlook(&self, damaged: &[FileId]) -> bool {
         damaged.contains(&LOG) && damaged.contains(&TAIL)
     }
@@ -93,7 +93,8 @@ impl NodeKind for InServer {
         if self.declaration().differs(Difference::ConfigurationOnApply) {
             // Only the node knows how much of its log it will apply when it starts.
             let mut unapplied = recover_configurations(log, tail, snapshot, initial);
-            return Some(Recovered { configuration: unapplied.remove(0), unapplied, last: found.last });
+            let configuration = unapplied.remove(0);
+            return Some(Recovered { configuration, unapplied, last: found.last });
         }
         let configuration = (found.members_index, found.members.unwrap_or(initial));
         Some(Recovered { configuration, unapplied: Vec::new(), last: found.last })
@@ -130,7 +131,7 @@ impl NodeKind for InServer {
 }
 
 /// A node whose state can be read.
-trait Inspected {
+trait InspectableNode {
     fn entry_at(&self, index: u64) -> Option<&Entry>;
 
     fn blocks(&self) -> bool {
@@ -143,7 +144,7 @@ trait Inspected {
     }
 }
 
-/// Returns the number of bytes that a value hashes. A derived hash covers every field, so no queue can be left out.
+/// Returns the number of bytes that a value hashes. A derived hash covers every field, and so every queue.
 fn size_of(value: &(impl Hash + ?Sized)) -> u64 {
     struct Counter(u64);
     impl Hasher for Counter {
@@ -155,12 +156,13 @@ fn size_of(value: &(impl Hash + ?Sized)) -> u64 {
             self.0
         }
     }
+
     let mut counter = Counter(0);
     value.hash(&mut counter);
     counter.finish()
 }
 
-impl Inspected for Builtin {
+impl InspectableNode for Builtin {
     fn entry_at(&self, index: u64) -> Option<&Entry> {
         let view = self.raft().view();
         view.log.get(usize::try_from(index.checked_sub(view.base.0.0 + 1)?).ok()?)
@@ -175,7 +177,7 @@ impl Inspected for Builtin {
     }
 }
 
-impl Inspected for Guest {
+impl InspectableNode for Guest {
     fn entry_at(&self, index: u64) -> Option<&Entry> {
         self.entry(LogIndex(index))
     }
@@ -185,7 +187,7 @@ impl Inspected for Guest {
     }
 }
 
-impl<N: Inspected> RunningNode for NodeProcess<N> {
+impl<N: InspectableNode> RunningNode for NodeProcess<N> {
     fn store(&self) -> Option<&Machine> {
         Some(self.server.machine())
     }
@@ -210,8 +212,8 @@ impl<N: Inspected> RunningNode for NodeProcess<N> {
         self.server.service.waiting_writes()
     }
 
-    fn heard(&self) -> Option<&Heard> {
-        Some(&self.server.heard)
+    fn heard(&self) -> Option<&Acknowledgements> {
+        Some(&self.server.acknowledgements)
     }
 
     fn entry(&self, index: u64) -> Option<&Entry> {

@@ -1,13 +1,13 @@
 //! Connects Raft nodes to the simulator: the only module that knows both.
 //!
-//! It turns simulator events into events of a node (`node.rs`), and the node's actions into effects and records (`server.rs`).
-//! Around the node it adds a state machine (`service.rs`) and files (`store.rs`). Clients are processes too (`client.rs`). It
-//! decides nothing about Raft. `kind.rs` is all that the rest of the runner sees of the server. A Raft that brings its own
-//! server runs through [`program`] instead.
+//! It turns simulator events into events of a node (`node.rs`), and the node's actions into effects and
+//! records (`server.rs`). Around the node it adds a state machine (`service.rs`) and files (`store.rs`).
+//! Clients are processes too (`client.rs`). It decides nothing about Raft. `kind.rs` is all that the rest of
+//! the runner sees of the server. A Raft that brings its own server runs through [`program`] instead.
 
+mod acknowledgements;
 mod client;
 mod facts;
-mod heard;
 mod hooks;
 mod kind;
 mod model;
@@ -24,9 +24,10 @@ mod server;
 mod service;
 mod store;
 
+pub(crate) use acknowledgements::Acknowledgements;
+pub(crate) use acknowledgements::Acknowledgements as Heard;
 pub(crate) use client::scripted_call;
 pub use client::{ClientConfig, ClientProcess};
-pub(crate) use heard::Heard;
 pub(crate) use kind::InServer;
 pub(crate) use model::SharedModel;
 #[cfg(feature = "mutations")]
@@ -225,6 +226,7 @@ impl Process for AnyProcess {
             ProcessConfig::Program(config) => {
                 Self::Program(Box::new(ProgramProcess::boot(life, config, disk, fx)))
             }
+
             ProcessConfig::Client(config) => Self::Client(Box::new(ClientProcess::boot(config, fx))),
         }
     }
@@ -244,11 +246,12 @@ impl Process for AnyProcess {
             }
             return;
         }
+
         match message {
             Message::Raft(_) => {}
             Message::Guest(message) => {
                 if let Self::Guest(node) = self {
-                    node.server.heard.note(from, message.facts);
+                    node.server.acknowledgements.note(from, message.facts);
                     node.reconnect(fx);
                     node.on_message(from, message, fx);
                 }
@@ -296,8 +299,8 @@ impl Process for AnyProcess {
         }
     }
 
-    /// Stops the node: after a failed sync, the state of the data is unknown (PostgreSQL's "fsyncgate", 2018; etcd stops too).
-    /// A program decides that itself for its files.
+    /// Stops the node: after a failed sync, the state of the data is unknown (PostgreSQL's "fsyncgate", 2018;
+    /// etcd stops too). A program decides that itself for its files.
     fn on_write_failed(&mut self, write: WriteId, error: DiskError, fx: &mut Effects<'_, Self>) {
         if let Self::Program(node) = self
             && node.on_sync(write, Err(error), fx)

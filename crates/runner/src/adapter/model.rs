@@ -1,6 +1,7 @@
 //! Compares the state machines of a run with one independent model.
 //!
-//! The model follows whichever node applies a command first. The oracles compare the other nodes with that one.
+//! The model follows whichever node applies a command first. The oracles compare the other nodes with that
+//! one.
 
 use super::{AnyProcess, Replicas, notes, replicas};
 use seaworthy_checker::record::Note;
@@ -12,7 +13,7 @@ use sim_core::Effects;
 pub(crate) struct SharedModel {
     /// `None` before the first command.
     model: Option<Model>,
-    /// The index of the last command. After a mismatch it is the highest one, so that nothing more is compared.
+    /// The index of the last command. After a mismatch it is the highest one, which ends the comparison.
     index: u64,
     /// The replicas of a test's state machine, if the run has one.
     pub(crate) replicas: Option<Box<dyn Replicas>>,
@@ -57,8 +58,9 @@ pub(super) fn apply(
 /// Compares all keys and sessions of a machine with the model, if it has applied the same commands.
 pub(super) fn compare(machine: &Machine, fx: &mut Effects<'_, AnyProcess>) {
     let shared = fx.notebook::<SharedModel>();
-    if let Some(Err(mismatch)) =
-        shared.model.as_ref().filter(|_| machine.applied() >= shared.index).map(|it| it.compare(machine))
+    if let Some(model) = &shared.model
+        && machine.applied() >= shared.index
+        && let Err(mismatch) = model.compare(machine)
     {
         report(mismatch, machine.applied(), fx);
     }

@@ -1,4 +1,5 @@
-//! A server with its Raft node, as a process of the simulator: turns what happens to the process into events of the node.
+//! A server with its Raft node, as a process of the simulator: turns what happens to the process into events
+//! of the node.
 
 use super::hooks::bug_hook;
 use super::notes::{self, node_id};
@@ -117,10 +118,12 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         server.is_guest = is_guest;
         let repairs = server.store.is_repairing();
         bug_hook!(service.mutation => let repairs = waits_for_repair(repairs));
+
         let mut start = Start::new(raft.id, raft.membership.clone(), raft.options.clone());
         start.durable = durable;
         start.metadata = server.store.metadata().to_vec();
         start.seed = fx.draw(SEED, life.into(), u64::MAX);
+
         let reported_applied = (is_guest || raft.options.needs_applied()).then(|| server.machine().applied());
         let node = N::start(&settings(repairs), &start, &mut ServerHost { server: &mut server, fx });
         let mut booted = Self { node, server, reported_applied };
@@ -141,8 +144,9 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         self.step(event, fx);
     }
 
-    /// Tells the node what the state machine has applied, and passes on a snapshot if one is due. A loop instead of recursion:
-    /// with an apply window each applied entry releases the next, and a log can be longer than the stack.
+    /// Tells the node what the state machine has applied, and passes on a snapshot if one is due. A loop
+    /// instead of recursion: with an apply window each applied entry releases the next, and a log can be
+    /// longer than the stack.
     fn follow_up(&mut self, fx: &mut Effects<'_, AnyProcess>) {
         while let Some(reported) = &mut self.reported_applied
             && *reported != self.server.machine().applied()
@@ -153,10 +157,10 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
                 &mut ServerHost { server: &mut self.server, fx },
             );
         }
+
         self.server.got_entries = false;
-        if let Some((index, data)) =
-            self.server.service.snapshot(core::mem::take(&mut self.server.wants_snapshot))
-        {
+        let is_wanted = core::mem::take(&mut self.server.wants_snapshot);
+        if let Some((index, data)) = self.server.service.snapshot(is_wanted) {
             self.pass_on_snapshot(index, data, fx);
         }
     }
@@ -224,6 +228,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
     ) {
         self.server.service.forget(from);
         self.server.reads.retain(|(_, reader)| reader.client.is_none_or(|(client, _)| client != from));
+
         let id = request.id;
         match request.body {
             Body::Log(command) => {
@@ -288,6 +293,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         self.server.last_read += 1;
         let id = ReadId(self.server.last_read);
         notes::rare(fx, Note::ReadAsked { read: id.0, kind });
+
         if kind == ReadKind::Local {
             let index = self.server.service.machine().applied();
             notes::rare(fx, Note::ReadReady { read: id.0, index });
@@ -297,6 +303,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             notes::rare(fx, Note::ReadRefused { read: id.0 });
             return;
         }
+
         let mode = if kind == ReadKind::Lease { ReadMode::Lease } else { ReadMode::Index };
         self.server.reads.push((id, reader));
         self.step_rarely(Event::Read { id, mode }, fx);
@@ -315,6 +322,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
                 };
                 self.propose(command, hash, text, fx);
             }
+
             Request::Campaign => self.step_rarely(Event::Campaign, fx),
             Request::Change(change) => self.step_rarely(Event::Change(*change), fx),
             Request::Transfer { to } => self.step_rarely(Event::Transfer { to: node_id(to) }, fx),
@@ -323,6 +331,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             }
             Request::ForgetLeader => self.step_rarely(Event::ForgetLeader, fx),
             Request::Read(Reading { key, kind }) => self.read(Reader { client: None, key }, kind, fx),
+
             Request::Snapshot => {
                 if let Some((index, data)) = self.server.service.snapshot(true) {
                     self.pass_on_snapshot(index, data, fx);
@@ -331,6 +340,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             Request::Compact { keep } => self.step_rarely(Event::Compact { keep }, fx),
             Request::SendSnapshot { to } => self.step_rarely(Event::SendSnapshot { to: node_id(to) }, fx),
             Request::Unreachable { node } => self.step_rarely(Event::Unreachable(node_id(node)), fx),
+
             Request::HoldApplies(held) => {
                 self.server.service.hold(held);
                 if !held {

@@ -84,6 +84,7 @@ fn rare_event(event: &Event, fx: &mut Effects<'_, AnyProcess>) {
         Event::Vote { term, candidate } => {
             rare(fx, Note::Vote { term: term.0, candidate: process(*candidate) });
         }
+
         Event::Truncated { from } => rare(fx, Note::Truncate { from: from.0 }),
         Event::Membership { index, membership } => {
             rare(fx, Note::Members { index: index.0, members: Box::new(members(membership)) });

@@ -1,6 +1,7 @@
 //! Reads the state of a node that is down from its files.
 //!
-//! Owns the way from files to the state that the node would recover. Must not depend on the simulator's disks.
+//! Owns the way from files to the state that the node would recover. Must not depend on the simulator's
+//! disks.
 
 use super::{notes, service};
 use raft_node::wal::{Recovered, Wal};
@@ -28,11 +29,13 @@ pub fn recover_state(log: &[u8], tail: &[u8], snapshot: &[u8]) -> Result<Recover
         Wal::recover(log, tail, snapshot, 0).map_err(|corrupt| corrupt.to_string())?;
     let snapshot = durable.snapshot.as_deref();
     snapshot.map(service::facts).transpose()?;
+
     let covered = snapshot.map(|snapshot| (snapshot.index.0, snapshot.term.0, &*snapshot.membership));
     let (covered_index, covered_term) = covered.map_or((0, 0), |(index, term, _)| (index, term));
     let in_force = changes(&durable, covered_index)
         .last()
         .or_else(|| covered.map(|(index, _, membership)| (index, membership)));
+
     let last_index = durable.last_index().0;
     let last = match durable.log.last() {
         Some(entry) if last_index >= covered_index => (entry.term.0, last_index),
@@ -45,7 +48,8 @@ pub fn recover_state(log: &[u8], tail: &[u8], snapshot: &[u8]) -> Result<Recover
     })
 }
 
-/// Reads the configuration of the snapshot, or else takes `initial`, and then all later ones in the log, each with its index.
+/// Reads the configuration of the snapshot, or else takes `initial`, and then all later ones in the log, each
+/// with its index.
 pub(super) fn recover_configurations(
     log: &[u8],
     tail: &[u8],
@@ -60,7 +64,7 @@ pub(super) fn recover_configurations(
     [first].into_iter().chain(later).collect()
 }
 
-/// Converts the contents of a disk to the type that the checks use. Returns `None` if its snapshot is invalid.
+/// Converts the contents of a disk to the type of the checks. Returns `None` if its snapshot is invalid.
 pub(crate) fn contents(disk: &Durable) -> Option<InitialDisk> {
     let snapshot = disk.snapshot.as_deref().map(service::facts).transpose().ok()?;
     let covered = snapshot.as_ref().map_or(0, |facts| facts.index);
@@ -125,14 +129,17 @@ mod tests {
             base: (LogIndex(2), Term(1)),
             log: vec![entry(2, EntryKind::Command(Payload::from("x")))],
         };
+
         let members = |ids: &[u16]| ids.iter().copied().map(ProcessId).collect::<Vec<_>>();
         let before = read(&durable);
         assert_eq!((before.members_index, before.last), (2, (2, 3)));
         assert_eq!(before.members.unwrap().voters, members(&[0, 1]));
+
         durable.log.push(entry(3, EntryKind::Change(voters(&[0, 1, 4]))));
         let after = read(&durable);
         assert_eq!((after.members_index, after.last), (4, (3, 4)));
         assert_eq!(after.members.unwrap().voters, members(&[0, 1, 4]));
+
         durable.log.clear();
         assert_eq!(read(&durable).last, (1, 2));
     }

@@ -1,9 +1,12 @@
-//! Runs the state machine of a Rust test inside our server, beside the key-value store, which keeps the sessions of its clients.
+//! Runs the state machine of a Rust test inside our server, beside the key-value store, which keeps the
+//! sessions of its clients.
 //!
-//! The replicas of all nodes are in the notebook of the run, so that they can be compared. Must not know their types.
+//! The replicas of all nodes are in the notebook of the run, so that they can be compared. Must not know
+//! their types.
 //!
-//! Their snapshots and answers stay there too, and files and messages hold only a [`Handle`]. The search draws chunks of a few
-//! bytes and slow links for our small store, and a large state would make a correct cluster miss its time limits.
+//! Their snapshots and answers stay there too, and files and messages hold only a [`Handle`]. The search
+//! draws chunks of a few bytes and slow links for our small store, and a large state would make a correct
+//! cluster miss its time limits.
 
 use super::{AnyProcess, SharedModel, notes};
 use core::any::Any;
@@ -83,7 +86,7 @@ impl dyn Replicas {
         Some(Value::new(&answer.0.to_le_bytes()))
     }
 
-    /// Restores a replica. A snapshot from before the run has no part for it, and stands for the initial state.
+    /// Restores a replica. A snapshot from before the run has no part for it, and means the initial state.
     pub(super) fn install(&mut self, at: AppliedAt, part: Option<Handle>) {
         match part {
             Some(snapshot) => self.restore(at, snapshot),
@@ -92,8 +95,8 @@ impl dyn Replicas {
     }
 }
 
-/// Calls `action` with the replicas, and reports a rule that they break. Does nothing if the run has none, or the node has
-/// stopped.
+/// Calls `action` with the replicas, and reports a rule that they break. Does nothing if the run has none, or
+/// the node has stopped.
 #[cold]
 pub(super) fn with<T>(
     index: u64,

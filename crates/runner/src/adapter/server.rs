@@ -1,10 +1,11 @@
-//! What a server has besides its Raft node: files, a state machine and pending reads. It carries out what the node asks for.
+//! What a server has besides its Raft node: files, a state machine and pending reads. It carries out what the
+//! node asks for.
 
 use super::hooks::bug_hook;
 use super::notes::{self, command_hash, process};
 use super::service::{self, Reader, Service, ServiceOptions, answer_to};
 use super::store::{LOG, SNAPSHOT, Store, TAIL};
-use super::{Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Heard, Message, replicas};
+use super::{Acknowledgements, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, replicas};
 use seaworthy_checker::record::{Hash64, Note};
 use seaworthy_kv::{Answer, Machine};
 use seaworthy_node::{
@@ -32,18 +33,19 @@ pub(super) struct Server {
     pub(super) leaves_joint: bool,
     /// Whether the node's next snapshot comes from its own state machine.
     took_snapshot: bool,
-    /// Whether the node has handed over entries, or asked for a snapshot, since it last learned what is applied.
+    /// Whether the node has handed over entries or asked for a snapshot since it learned what is applied.
     pub(super) got_entries: bool,
     /// Whether the node has asked for a snapshot.
     pub(super) wants_snapshot: bool,
     /// What a node of another implementation has received.
-    pub(super) heard: Heard,
+    pub(super) acknowledgements: Acknowledgements,
     /// Why the node refused the current request.
     pub(super) refusal: Option<Refusal>,
 }
 
 impl Server {
-    /// Starts a server from its disk. Returns `None` if the disk is corrupt or a read fails; the process has stopped then.
+    /// Starts a server from its disk. Returns `None` if the disk is corrupt or a read fails; the process has
+    /// stopped then.
     ///
     /// `bug` is the injected bug of the node, which may belong to its write-ahead log.
     pub(super) fn boot(
@@ -66,6 +68,7 @@ impl Server {
                 return None;
             }
         };
+
         let (store, durable) = match Store::recover(files, bug, fx) {
             Ok(recovered) => recovered,
             Err(what) => return refuse(what, fx),
@@ -73,6 +76,7 @@ impl Server {
         bug_hook!(options.mutation => return refuse_files(&store, fx));
         bug_hook!(options.mutation => let durable = recovered_state(durable));
         bug_hook!(options.mutation => let store = recovered_store(store));
+
         let (snapshot, contents) = match durable.snapshot.as_deref().map(service::read).transpose() {
             Ok(snapshot) => snapshot.unzip(),
             Err(what) => return refuse(what, fx),
@@ -83,6 +87,7 @@ impl Server {
             usize::try_from(from.0 - durable.base.0.0).expect("a log in memory has a length in memory");
         let after = durable.log.iter().skip(skip);
         let last_hash = after.fold(from.1, |hash, entry| hash.then(entry.term.0, command_hash(entry)));
+
         if durable.base.0 > LogIndex::ZERO {
             notes::rare(fx, Note::RecoveredBase { base: durable.base.0.0 });
         }
@@ -96,12 +101,14 @@ impl Server {
                 snapshot: snapshot.map(Box::new),
             },
         );
+
         let mut service = Service::new(options);
         replicas::with(0, fx, |replicas, at| replicas.start(at.node));
         if let Some(contents) = contents {
             service.install(contents, fx);
         }
         bug_hook!(options.mutation => on_recovered(&mut service, durable.last_index()));
+
         bug_hook!(options.mutation => let life = life_for_reads(life));
         let server = Self {
             store,
@@ -117,7 +124,7 @@ impl Server {
             took_snapshot: false,
             got_entries: false,
             wants_snapshot: false,
-            heard: Heard::default(),
+            acknowledgements: Acknowledgements::default(),
             refusal: None,
         };
         Some((server, durable))
@@ -193,13 +200,13 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
     #[inline(always)]
     fn persist_from(&mut self, write: &Write, log: ((LogIndex, Term), &[Entry])) -> PersistId {
         let Self { server, fx } = self;
-        if core::mem::take(&mut server.took_snapshot)
-            && let Some(snapshot) = &write.snapshot
-        {
+        let took_snapshot = core::mem::take(&mut server.took_snapshot);
+        if took_snapshot && let Some(snapshot) = &write.snapshot {
             let facts =
                 service::facts(snapshot).expect("a node persists a snapshot as the state machine wrote it");
             notes::rare(fx, Note::Snapshot(Box::new(facts)));
         }
+
         server.last_write = server.last_write.next();
         server.store.persist(server.last_write, write, log, server.term, fx);
         server.last_write
@@ -249,7 +256,8 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
     }
 
     fn request_snapshot(&mut self) {
-        (self.server.wants_snapshot, self.server.got_entries) = (true, true);
+        self.server.wants_snapshot = true;
+        self.server.got_entries = true;
     }
 
     #[inline]

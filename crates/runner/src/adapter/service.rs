@@ -1,7 +1,7 @@
 //! Runs the state machine of a node and answers the clients that wait for it.
 //!
-//! Owns what is applied, what is committed but not applied, and which clients wait for it. Must not know elections, logs or
-//! disks.
+//! Owns what is applied, what is committed but not applied, and which clients wait for it. Must not know
+//! elections, logs or disks.
 
 use super::hooks::{BugState, bug_hook};
 use super::notes::{command_hash, effect, members};
@@ -20,8 +20,8 @@ pub struct ServiceOptions {
     pub machine: seaworthy_kv::Config,
     /// The number of applied entries after which to take a snapshot. `None`: never.
     pub snapshot_after: Option<u64>,
-    /// The delay before a committed entry is applied. It starts when no other entry waits, and all entries that arrive
-    /// meanwhile are applied together. `None`: apply at once.
+    /// The delay before a committed entry is applied. It starts when no other entry waits, and all entries
+    /// that arrive meanwhile are applied together. `None`: apply at once.
     pub apply_delay: Option<Latency>,
     /// The injected bug.
     #[cfg(feature = "mutations")]
@@ -30,7 +30,7 @@ pub struct ServiceOptions {
 
 /// A client that waits for its command to be applied.
 #[derive(Clone, Debug, Hash)]
-struct Waiting {
+struct WaitingClient {
     client: ProcessId,
     id: RequestId,
     command: Hash64,
@@ -59,7 +59,7 @@ pub(super) struct Service {
     held: bool,
     /// The index of the latest snapshot.
     pub(super) snapshot: u64,
-    waiting: Vec<Waiting>,
+    waiting: Vec<WaitingClient>,
     /// Pending reads whose index is not applied yet.
     ready: Vec<(u64, Reader)>,
     /// The last query of each client for the state machine of a test. Its [`Reader`] has no key.
@@ -124,7 +124,9 @@ impl Service {
         match self.options.apply_delay {
             None if !self.held && self.queue.is_empty() => self.apply(index, entry, fx),
             delay => {
-                if let (true, Some(delay)) = (self.queue.is_empty(), delay) {
+                if self.queue.is_empty()
+                    && let Some(delay) = delay
+                {
                     arm(delay, index, fx);
                 }
                 self.queue.push_back((index, entry.clone()));
@@ -138,7 +140,9 @@ impl Service {
             let Some((index, entry)) = self.queue.pop_front() else { break };
             self.apply(index, &entry, fx);
         }
-        if let (Some((index, _)), Some(delay)) = (self.queue.front(), self.options.apply_delay) {
+        if let Some((index, _)) = self.queue.front()
+            && let Some(delay) = self.options.apply_delay
+        {
             arm(delay, *index, fx);
         }
     }
@@ -176,6 +180,7 @@ impl Service {
         if let Some(mismatch) = mismatch {
             model::report(mismatch, index.0, fx);
         }
+
         if !self.waiting.is_empty() {
             self.waiting.retain(|waiting| {
                 let is_due = waiting.command == command;
@@ -204,16 +209,18 @@ impl Service {
 
     /// Answers the client that waits for a command which the node has refused.
     pub(super) fn refuse(&mut self, command: Hash64, answer: &Answer, fx: &mut Effects<'_, AnyProcess>) {
-        for Waiting { client, id, .. } in self.waiting.extract_if(.., |waiting| waiting.command == command) {
+        for WaitingClient { client, id, .. } in
+            self.waiting.extract_if(.., |waiting| waiting.command == command)
+        {
             answer_to(client, Answered { id, answer: answer.clone(), index: 0 }, fx);
         }
     }
 
-    /// Remembers to answer a client once `command` is applied. A client waits for one thing at a time: earlier ones were
-    /// [forgotten](Self::forget) when the request arrived.
+    /// Remembers to answer a client once `command` is applied. A client waits for one thing at a time:
+    /// earlier ones were [forgotten](Self::forget) when the request arrived.
     pub(super) fn wait(&mut self, client: ProcessId, id: RequestId, command: Hash64) {
         let index = core::mem::take(&mut self.accepted);
-        self.waiting.push(Waiting { client, id, command, index });
+        self.waiting.push(WaitingClient { client, id, command, index });
     }
 
     /// Forgets the earlier requests of a client.
@@ -267,13 +274,15 @@ impl Service {
     }
 
     /// Replaces the state machine by the one in a snapshot.
-    pub(super) fn install(&mut self, contents: Contents, fx: &mut Effects<'_, AnyProcess>) {
-        let Contents { index, log, machine, replica } = contents;
+    pub(super) fn install(&mut self, contents: SnapshotContents, fx: &mut Effects<'_, AnyProcess>) {
+        let SnapshotContents { index, log, machine, replica } = contents;
         replicas::with(index.0, fx, |replicas, at| replicas.install(at, replica));
         bug_hook!(self.options.mutation => let machine = installed_machine(machine, &self.machine));
-        (self.log, self.machine) = (log, machine);
+        self.log = log;
+        self.machine = machine;
         self.snapshot = index.0;
         model::compare(&self.machine, fx);
+
         self.drop_queued(index);
         self.serve_ready(fx);
     }
@@ -287,7 +296,7 @@ impl Service {
 
 /// The contents of a snapshot.
 #[derive(Debug)]
-pub(super) struct Contents {
+pub(super) struct SnapshotContents {
     index: LogIndex,
     log: Hash64,
     machine: Machine,
@@ -316,9 +325,11 @@ pub(super) fn replayed(
     empty: Machine,
     mut replicas: Option<&mut dyn Replicas>,
 ) -> Option<Arc<[u8]>> {
-    let Contents { index: covered, mut log, mut machine, replica } = match &disk.snapshot {
+    let SnapshotContents { index: covered, mut log, mut machine, replica } = match &disk.snapshot {
         Some(snapshot) => read(snapshot).ok()?.1,
-        None => Contents { index: LogIndex::ZERO, log: Hash64::default(), machine: empty, replica: None },
+        None => {
+            SnapshotContents { index: LogIndex::ZERO, log: Hash64::default(), machine: empty, replica: None }
+        }
     };
     let at = |index| AppliedAt { node, index };
     if let Some(replicas) = &mut replicas {
@@ -348,7 +359,7 @@ pub(super) fn answer_to(client: ProcessId, answered: Answered, fx: &mut Effects<
 /// # Errors
 ///
 /// If no state machine wrote these bytes.
-pub(super) fn read(snapshot: &Snapshot) -> Result<(SnapshotFacts, Contents), String> {
+pub(super) fn read(snapshot: &Snapshot) -> Result<(SnapshotFacts, SnapshotContents), String> {
     let Snapshot { index, term, membership, data } = snapshot;
     let (data, replica) = match replicas::split(data) {
         Some((store, replica)) => (store, Some(replica)),
@@ -357,9 +368,10 @@ pub(super) fn read(snapshot: &Snapshot) -> Result<(SnapshotFacts, Contents), Str
     let (log, machine) = data.split_first_chunk().ok_or("the snapshot is too short for its header")?;
     let log = Hash64(u64::from_le_bytes(*log));
     let machine = Machine::restore(machine).map_err(|error| error.to_string())?;
+
     let state = Hash64(machine.hash());
     let facts = SnapshotFacts { index: index.0, term: term.0, log, state, members: members(membership) };
-    Ok((facts, Contents { index: *index, log, machine, replica }))
+    Ok((facts, SnapshotContents { index: *index, log, machine, replica }))
 }
 
 /// Reads the facts of a snapshot.

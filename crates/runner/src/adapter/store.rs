@@ -1,7 +1,7 @@
 //! Stores the write-ahead log of a node on the simulator's disk.
 //!
-//! Turns writes of the node into storage operations, and finished syncs into acknowledgements. Must not depend on what is
-//! written.
+//! Turns writes of the node into storage operations, and finished syncs into acknowledgements. Must not
+//! depend on what is written.
 
 use super::AnyProcess;
 use super::hooks::{ChosenBug, bug_hook, recover_wal};
@@ -19,7 +19,8 @@ pub const TAIL: FileId = FileId(1);
 /// The file that holds the last snapshot.
 pub const SNAPSHOT: FileId = FileId(2);
 
-/// The purpose of the draw of a new log's salt. Checksums begin with it, so that no command can look like a frame of the log.
+/// The purpose of the draw of a new log's salt. Checksums begin with it, so that no command can look like a
+/// frame of the log.
 const SALT: u32 = 17;
 
 #[derive(Clone, Debug, Hash)]
@@ -33,8 +34,8 @@ pub(super) struct Store {
     early: BTreeSet<WriteId>,
     /// The sync that makes the repair of the files at the start durable.
     repairing: Option<WriteId>,
-    /// Whether an operation failed. Nothing is written after that until the node restarts: it would end up in the wrong place,
-    /// and the file could not be trusted.
+    /// Whether an operation failed. Nothing is written after that until the node restarts: it would end up in
+    /// the wrong place, and the file could not be trusted.
     failed: bool,
     pub(super) bug: ChosenBug,
 }
@@ -110,6 +111,7 @@ impl Store {
         let salt = u32::try_from(salt).expect("the draw is below 2^32");
         let Recovered { wal, durable, repair } =
             recover_wal(bug, files, salt).map_err(|corrupt| corrupt.to_string())?;
+
         // At the first start there is nothing that could be lost again.
         let repairs = repair.rewrites && durable != Durable::default();
         let repairing = repairs.then(|| fx.next_sync_id());
@@ -118,6 +120,7 @@ impl Store {
             let repaired_frames = repair.repaired_frames as u64;
             notes::rare(fx, Note::Mending { write, cut_bytes, repaired_frames });
         }
+
         let mut store = Self {
             wal,
             issued: WriteId(0),
@@ -161,7 +164,7 @@ impl Store {
         act(wal, &mut Disk { fx, epoch, issued, next, failed, bug: *bug })
     }
 
-    /// Issues a write of the node, or queues it until it may be issued. `remaining` is the log after a compaction.
+    /// Issues a write of the node, or queues it until its turn. `remaining` is the log after a compaction.
     #[inline]
     pub(super) fn persist(
         &mut self,
@@ -171,8 +174,9 @@ impl Store {
         epoch: u64,
         fx: &mut Effects<'_, AnyProcess>,
     ) {
-        // Queued writes are issued in order with one sync each, and a snapshot has its own sync: this gives the number of the
-        // sync to come. The write is recorded first, because a crash in the middle of it may leave any part of it on the disk.
+        // Queued writes are issued in order with one sync each, and a snapshot has its own sync: this gives
+        // the number of the sync to come. The write is recorded first, because a crash in the middle of it
+        // may leave any part of it on the disk.
         let before = self.wal.waiting() + usize::from(write.snapshot.is_some());
         let sync_to_come = WriteId(fx.next_sync_id().0 + before as u64);
         let hard = write.hard.map(|hard| (hard.term.0, hard.vote.map(process)));
@@ -184,11 +188,12 @@ impl Store {
         if write.compact.0 > 0 {
             notes::rare(fx, Note::PersistCompacted { write: sync_to_come, base: write.compact.0 });
         }
+
         self.with_disk(epoch, fx, |wal, disk| wal.persist_with_log(id, write, remaining, disk));
     }
 
-    /// Notes that a sync finished. Returns the writes of the node that are now durable. The node may learn this out of order,
-    /// the log only in order.
+    /// Notes that a sync finished. Returns the writes of the node that are now durable. The node may learn
+    /// this out of order, the log only in order.
     #[inline]
     pub(super) fn synced(
         &mut self,
@@ -217,12 +222,12 @@ impl Store {
 
 /// A disk in memory that finishes every operation at once.
 #[derive(Default)]
-struct Memory {
+struct MemoryDisk {
     files: [Vec<u8>; 3],
     syncs: u32,
 }
 
-impl Sink for Memory {
+impl Sink for MemoryDisk {
     fn append(&mut self, to: File, bytes: &[u8]) {
         self.files[file(to).index()].extend_from_slice(bytes);
     }
@@ -240,7 +245,7 @@ impl Sink for Memory {
 #[must_use]
 pub fn files(durable: &Durable, salt: u32) -> Vec<(FileId, Vec<u8>)> {
     let Recovered { mut wal, .. } = Wal::recover(&[], &[], &[], salt).expect("an empty disk is valid");
-    let mut disk = Memory::default();
+    let mut disk = MemoryDisk::default();
     wal.adopt(durable, &mut disk);
     while disk.syncs > 0 {
         disk.syncs -= 1;

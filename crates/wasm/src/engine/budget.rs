@@ -1,7 +1,8 @@
-//! Ends a step that would not end, at the same point on every machine, and finds the loop that is responsible.
+//! Ends a step that would not end, at the same point on every machine, and finds the loop that is
+//! responsible.
 //!
-//! The [rewritten](super::rewrite) program counts its work in units: about one for each call and each round of a loop. It gets
-//! them in small portions, and asks for the next one with its position.
+//! The [rewritten](super::rewrite) program counts its work in units: about one for each call and each round
+//! of a loop. It gets them in small portions, and asks for the next one with its position.
 
 use super::death;
 use super::memory::{words, write};
@@ -16,13 +17,15 @@ const UNITS_PER_BYTE: u64 = 1;
 /// The units of one portion.
 pub(super) const PORTION: i64 = 1_000;
 
-/// The native stack that a program may use. It is enough for [`DEEP`] bytes of Go's smallest frames and a portion of its largest.
+/// The native stack that a program may use. It is enough for [`DEEP`] bytes of Go's smallest frames and a
+/// portion of its largest.
 pub(super) const NATIVE_STACK: usize = 1 << 20;
 /// A goroutine with more bytes on its stack has to leave the native stack after each portion.
 const DEEP: u64 = 16 << 10;
 
-/// When the units are spent, the program runs on for some samples of its stack. The first ones follow each other directly, to see
-/// each line of a short loop. The others are far apart, to see the outer one of two loops.
+/// When the units are spent, the program runs on for some samples of its stack. The first ones follow each
+/// other directly, to see each line of a short loop. The others are far apart, to see the outer one of two
+/// loops.
 const CLOSE_SAMPLES: i64 = 500;
 const SAMPLES: i64 = 1_000;
 const SAMPLED_FRAMES_MAX: usize = 200;
@@ -67,10 +70,11 @@ impl Budget {
             return Err(death::fatal(death::STACK_OVERFLOW, walker.stack(memory, cursor, FRAMES_MAX)));
         }
         if cursor.sp.saturating_add(DEEP) < high && guard < high {
-            // The size of native frames depends on the machine, so they must never be the limit. This guard makes the next
-            // function ask for more stack, which unwinds the native one.
+            // The size of native frames depends on the machine, so they must never be the limit. This guard
+            // makes the next function ask for more stack, which unwinds the native one.
             write(memory, goroutine + 16, &high.to_le_bytes());
         }
+
         self.spent = self.spent.saturating_add(left.unsigned_abs());
         let mut portion = PORTION;
         if self.spent > Self::limit(memory) {
@@ -78,11 +82,13 @@ impl Budget {
             // Portions of one size could always end at the same place.
             portion = if self.samples < CLOSE_SAMPLES { 0 } else { self.samples };
         }
+
         self.spent = self.spent.saturating_add(portion.unsigned_abs());
         if self.samples < SAMPLES { Ok(portion) } else { Err(self.endless()) }
     }
 
-    /// Keeps the frames that stay the same, and the first line that is seen of the function in which the samples differ.
+    /// Keeps the frames that stay the same, and the first line that is seen of the function in which the
+    /// samples differ.
     fn sample(&mut self, mut frames: Vec<Frame>) {
         self.samples += 1;
         frames.reverse();

@@ -81,6 +81,7 @@ impl Console {
             )));
         }
         self.last.clear();
-        (self.lines, self.last_words) = (0, None);
+        self.lines = 0;
+        self.last_words = None;
     }
 }

@@ -1,4 +1,5 @@
-//! What a running program can reach: the state of its step, and the functions of the module `seaworthy` that it imports.
+//! What a running program can reach: the state of its step, and the functions of the module `seaworthy` that
+//! it imports.
 
 use super::budget::{Budget, Overdrawn};
 use super::console::Console;
@@ -15,12 +16,12 @@ pub(super) const MODULE: &str = "seaworthy";
 /// The functions that [`define`] adds.
 pub(super) const FUNCTIONS: [&str; 7] = ["describe", "refuel", "visit", "dying", "die", "receive", "send"];
 
-/// The units of work that a frame counts as, since the simulator has to handle it. Two bytes count as one more.
+/// The units of work that a frame counts as, since the simulator handles it. Two bytes count as one more.
 const FRAME_UNITS: usize = 500;
 
 /// What belongs to an instance besides its memory and its globals.
 #[derive(Clone, Default)]
-pub(super) struct Kept {
+pub(super) struct InstanceState {
     /// The number of stalls so far.
     stalls: u32,
 }
@@ -29,7 +30,7 @@ pub(super) struct Kept {
 pub(super) struct Host {
     /// The memory and Go's stack pointer, once the machine exists.
     pub(super) exports: Option<(Memory, Global)>,
-    pub(super) kept: Kept,
+    pub(super) kept: InstanceState,
     pub(super) walker: Walker,
     sites: Arc<Sites>,
     // The rest is valid for one step.
@@ -48,7 +49,7 @@ impl Host {
     pub(super) fn new(symbols: Arc<Symbols>, sites: Arc<Sites>) -> Self {
         Self {
             exports: None,
-            kept: Kept::default(),
+            kept: InstanceState::default(),
             walker: Walker::new(symbols),
             sites,
             clock: 0,
@@ -137,6 +138,7 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
             host.walker.symbols.describe(report).ok_or_else(|| death::fatal(unknown, Stack::default()).into())
         })
     })?;
+
     linker.func_wrap(
         MODULE,
         "refuel",
@@ -147,6 +149,7 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
             })
         },
     )?;
+
     let visit = |mut caller: Caller<'_, Host>, pc: u64, sp: u32, depth: u32, kind: u32| {
         let matters = |point: &&Point| **point == Point::Position || !caller.data().stalls.is_idle();
         let Some(&point) = Point::ALL.get(kind as usize).filter(matters) else {
@@ -156,6 +159,7 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
         serve(&mut caller, |memory, host| Ok(host.visit(memory, visit)))
     };
     linker.func_wrap(MODULE, "visit", visit)?;
+
     linker.func_wrap(MODULE, "dying", |mut caller: Caller<'_, Host>| {
         caller.data_mut().console.begin_last_words()
     })?;
@@ -165,6 +169,7 @@ pub(super) fn define(linker: &mut Linker<Host>) -> wasmtime::Result<()> {
             Err(death::reported(kind, &host.console.last_words(), stack).into())
         })
     })?;
+
     linker.func_wrap(MODULE, "receive", |mut caller: Caller<'_, Host>, address: u32| {
         serve(&mut caller, |memory, host| write(memory, address, &host.frames).ok_or(Stop::BadAddress))
     })?;

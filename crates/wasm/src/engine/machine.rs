@@ -1,8 +1,9 @@
-//! An instance of wasmtime. It runs one instance of the program after another: a snapshot replaces all of its state.
+//! An instance of wasmtime. It runs one instance of the program after another: a snapshot replaces all of its
+//! state.
 
 use super::budget::{Budget, PORTION};
 use super::death;
-use super::host::{Host, Kept};
+use super::host::{Host, InstanceState};
 use super::pages::{Pages, Tracker};
 use super::rewrite::{self, FIRST_FUNCTION};
 use super::stack::{Cursor, FRAMES_MAX};
@@ -23,7 +24,7 @@ pub(super) struct Snapshot {
     size: usize,
     pages: Pages,
     globals: Vec<Val>,
-    kept: Kept,
+    kept: InstanceState,
 }
 
 pub(super) struct Machine {
@@ -79,9 +80,11 @@ impl Machine {
         host.frames.extend_from_slice(input.frames);
         swap(&mut host.stalls, stalls);
         swap(&mut host.outputs, outputs);
+
         let size = u32::try_from(input.frames.len()).unwrap_or(u32::MAX);
         let result = self.step.call(&mut self.store, (clock, input.random, size));
         let result = self.finish(result);
+
         let host = self.store.data_mut();
         swap(&mut host.stalls, stalls);
         swap(&mut host.outputs, outputs);
@@ -91,7 +94,9 @@ impl Machine {
     fn begin(&mut self, clock: u64, random: u64) {
         self.fuel.set(&mut self.store, Val::I64(PORTION)).expect("the fuel is a mutable number");
         let host = self.store.data_mut();
-        (host.clock, host.random, host.budget) = (clock, random, Budget::default());
+        host.clock = clock;
+        host.random = random;
+        host.budget = Budget::default();
         host.frames.clear();
         host.outputs.clear();
     }

@@ -3,7 +3,8 @@
 /// The most memory that a program can have.
 pub(super) const SIZE_MAX: usize = 256 << 20;
 
-/// The free memory with which a program starts. Few need more, which matters because a memory cannot shrink for its next user.
+/// The free memory with which a program starts. Few need more, which matters because a memory cannot shrink
+/// for its next user.
 pub(super) const SPARE: usize = 12 << 20;
 
 fn range(address: u64, length: u64) -> Option<std::ops::Range<usize>> {

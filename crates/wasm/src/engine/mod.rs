@@ -1,8 +1,9 @@
 //! Runs a Go program as WebAssembly, on wasmtime. It knows nothing of Raft or of the simulator.
 //!
-//! The program is built for `wasip1`, with the [overlay](crate::overlay) and the package `seaworthy/internal/host`. Go keeps the
-//! stacks of goroutines in linear memory. So between two steps an instance is only its memory and its globals, and the engine can
-//! read any stack without running the program.
+//! The program is built for `wasip1`, with the [overlay](crate::overlay) and the package
+//! `seaworthy/internal/host`. Go keeps the stacks of goroutines in linear memory. So between two steps an
+//! instance is only its memory and its globals, and the engine can read any stack without running the
+//! program.
 
 mod budget;
 mod console;
@@ -53,7 +54,7 @@ pub(crate) fn compile(wasm: &[u8]) -> Result<Vec<u8>, String> {
     engine()?.precompile_module(&wasm).map_err(|error| format!("cannot compile the program: {error:#}"))
 }
 
-/// Returns a text for wasmtime's version, its settings and this processor. They decide what [`compile`] gives.
+/// Returns wasmtime's version, its settings and this processor. They decide what [`compile`] gives.
 pub(crate) fn version() -> String {
     struct Bytes(Sha256);
     impl Hasher for Bytes {
@@ -69,9 +70,11 @@ pub(crate) fn version() -> String {
     format!("{:016x}", bytes.finish())
 }
 
-/// Loads a file with the result of [`compile`]. The file must not change while the module exists, but may be renamed or removed.
+/// Loads a file with the result of [`compile`]. The file must not change while the module exists, but may be
+/// renamed or removed.
 ///
-/// `own` has the paths of the modules or packages that are the program's own code. Stacks show only their frames.
+/// `own` has the paths of the modules or packages that are the program's own code. Stacks show only their
+/// frames.
 ///
 /// # Errors
 ///
@@ -79,7 +82,8 @@ pub(crate) fn version() -> String {
 pub(crate) fn load(file: File, own: Vec<String>) -> Result<Arc<dyn Module>, String> {
     let engine = engine()?;
     #[expect(unsafe_code, reason = "wasmtime cannot check machine code")]
-    // SAFETY: the file is from `compile`. It is in the user's own cache, which is as trusted as the programs that they run.
+    // SAFETY: the file is from `compile`. It is in the user's own cache, which is as trusted as the programs
+    // that they run.
     let module = unsafe { wasmtime::Module::deserialize_open_file(engine, file) };
     match module.and_then(|module| instance::Program::new(&module, own)) {
         Ok(program) => Ok(Arc::new(program)),

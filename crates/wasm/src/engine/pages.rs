@@ -1,6 +1,8 @@
-//! Saves a memory as the pages that differ from the module's data, and restores it into a memory that was used before.
+//! Saves a memory as the pages that differ from the module's data, and restores it into a memory that was
+//! used before.
 //!
-//! A page fault costs far more than a copy of the page, so memories are reused and never given back to the system.
+//! A page fault costs far more than a copy of the page, so memories are reused and never given back to the
+//! system.
 
 use std::fs::File;
 use std::sync::Arc;
@@ -10,7 +12,7 @@ static ZERO: [u8; SIZE] = [0; SIZE];
 
 /// Finds the pages that may have been written since a memory was created.
 pub(super) struct Tracker {
-    /// The page table of this process, where the system shows it. Without it every page may have been written.
+    /// The page table of this process, if the system shows it. Without it every page may have been written.
     page_table: Option<File>,
 }
 
@@ -97,7 +99,9 @@ mod tests {
         let data = vec![7; 2 * SIZE];
         let with = |changes: &[usize]| {
             let mut memory = [&data[..], &[0; 4 * SIZE]].concat();
-            changes.iter().for_each(|number| memory[number * SIZE + 9] = 1);
+            for number in changes {
+                memory[number * SIZE + 9] = 1;
+            }
             memory
         };
         let written = Tracker { page_table: None }.written(&with(&[]));

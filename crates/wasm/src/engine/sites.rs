@@ -1,11 +1,12 @@
-//! Finds the site of a stall point. This runs at every lock, so all machines of a module share a table of the stacks seen so far.
+//! Finds the site of a stall point. This runs at every lock, so all machines of a module share a table of the
+//! stacks seen so far.
 
 use super::memory::word;
 use super::stack::{Cursor, Stack, Walker};
 use seaworthy_program::Site;
 use std::sync::{Arc, OnceLock};
 
-/// The table has 2 to the power of this many slots. A stack that finds none of its slots free is walked at each visit.
+/// The table has 2 to the power of this many slots. A stack without a free slot is walked at each visit.
 const SLOT_BITS: u32 = 13;
 const SLOTS_OF_A_STACK: usize = 32;
 
@@ -24,11 +25,13 @@ impl Point {
     pub(super) const ALL: [Self; 5] =
         [Self::Before, Self::After, Self::BeforeLock, Self::AfterUnlock, Self::Position];
 
-    /// Returns whether this is a stall point although a function with this name lies between it and the program's own code.
+    /// Returns whether this is a stall point although a function with this name lies between it and the
+    /// program's own code.
     fn counts_inside(self, name: &str) -> bool {
         match self {
             Self::Before | Self::After | Self::Position => true,
-            // Our own packages switch goroutines only where they say so. A pool locks only after a collection.
+            // Our own packages switch goroutines only where they say so. A pool locks only after a
+            // collection.
             Self::BeforeLock => !name.starts_with("seaworthy/") && !name.starts_with("sync.(*Pool)"),
             Self::AfterUnlock => name.starts_with("sync.") && name.ends_with("Unlock"),
         }
@@ -45,7 +48,7 @@ pub(super) struct Visit {
 }
 
 /// A walked stack. Any stack with the same return addresses has the same site.
-struct Known {
+struct WalkedStack {
     point: Point,
     pc: u64,
     /// The further return addresses that the walk has read, each after its distance from the stack pointer.
@@ -54,7 +57,7 @@ struct Known {
     site: Option<(u64, Arc<Site>)>,
 }
 
-impl Known {
+impl WalkedStack {
     fn walk(walker: &mut Walker, memory: &[u8], Visit { point, cursor, .. }: Visit) -> Option<Self> {
         let counts = |stack: &Stack| stack.inner.iter().all(|name| point.counts_inside(name));
         let mut path = Vec::new();
@@ -81,7 +84,7 @@ impl Known {
 }
 
 /// The stacks that the instances of a module have had at stall points.
-pub(super) struct Sites(Box<[OnceLock<Known>]>);
+pub(super) struct Sites(Box<[OnceLock<WalkedStack>]>);
 
 impl Sites {
     pub(super) fn new() -> Self {
@@ -98,15 +101,18 @@ impl Sites {
     ) -> Option<T> {
         let hash = (visit.cursor.pc ^ u64::from(visit.depth) << 32).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         let slots = &self.0[(hash >> (64 - SLOT_BITS)) as usize..][..SLOTS_OF_A_STACK];
-        let answer = |known: &Known| known.site.as_ref().and_then(|(key, site)| with(*key, site));
+        let answer = |known: &WalkedStack| known.site.as_ref().and_then(|(key, site)| with(*key, site));
         if let Some(known) = slots.iter().map_while(OnceLock::get).find(|known| known.matches(memory, visit))
         {
             return answer(known);
         }
-        let known = Known::walk(walker, memory, visit)?;
+
+        let known = WalkedStack::walk(walker, memory, visit)?;
         let result = answer(&known);
         // Another thread may be faster, and then a later visit tries again.
-        _ = slots.iter().find(|slot| slot.get().is_none()).map(|slot| slot.set(known));
+        if let Some(free) = slots.iter().find(|slot| slot.get().is_none()) {
+            _ = free.set(known);
+        }
         result
     }
 }

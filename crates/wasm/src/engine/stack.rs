@@ -120,7 +120,11 @@ impl Walker {
                     entry.insert(self.symbols.place(cursor.pc, cursor.is_return)?)
                 }
             };
-            let (true, Some(frame_size)) = (visit(cursor, place), place.frame_size) else { break };
+
+            if !visit(cursor, place) {
+                break;
+            }
+            let Some(frame_size) = place.frame_size else { break };
             cursor = cursor.caller(memory, frame_size)?;
         }
         Some(())

@@ -1,4 +1,5 @@
-//! Finds the source code of a program counter in Go's own tables (`pclntab`, as in `runtime/symtab.go` since Go 1.20).
+//! Finds the source code of a program counter in Go's own tables (`pclntab`, as in `runtime/symtab.go` since
+//! Go 1.20).
 //!
 //! It reads the memory as it was before the program ran, so each answer is a function of the module.
 
@@ -62,13 +63,15 @@ impl Symbols {
         Self { data, own, layout: OnceLock::new() }
     }
 
-    /// Accepts the report of `simInit`, which comes before any code of the user runs. Returns `None` if the format is unknown.
+    /// Accepts the report of `simInit`, which comes before any code of the user runs. Returns `None` if the
+    /// format is unknown.
     pub(super) fn describe(&self, report: [u64; 11]) -> Option<()> {
         let narrow = |word: u64| u64::from(word as u32);
         let [header, function_data, text, text_unit, wrapper, goroutines, fields @ .., waiting] =
             report.map(narrow);
         let [magic, function_count, _, _, offsets @ ..] = words::<9>(&self.data, header)?.map(narrow);
         let [names, units, files, tables, functions] = offsets.map(|offset| header + offset);
+
         let layout = Layout {
             function_count,
             names,
@@ -84,7 +87,12 @@ impl Symbols {
             fields,
             waiting,
         };
-        (magic == u64::from(MAGIC) && text_unit > 0).then(|| _ = self.layout.set(layout))
+
+        if magic != u64::from(MAGIC) || text_unit == 0 {
+            return None;
+        }
+        _ = self.layout.set(layout);
+        Some(())
     }
 
     pub(super) fn layout(&self) -> Option<&Layout> {
@@ -155,10 +163,12 @@ impl Symbols {
         let file = half(&self.data, layout.units + 4 * (unit + u64::from(self.value(layout, files, at)?)))?;
         let path = self.text(layout.files + u64::from(file))?;
         let (_, file) = path.rsplit_once('/')?;
+
         let is_below = |own: &String| path.strip_prefix(own).is_some_and(|rest| rest.starts_with(['/', '@']));
         if !self.own.iter().any(is_below) || file.starts_with("seaworthy_generated") {
             return None;
         }
+
         Some(Frame {
             function: without_package(name),
             file: file.into(),
@@ -166,10 +176,10 @@ impl Symbols {
         })
     }
 
-    /// Returns the value of a table at a position, unless it is negative. A table has pairs of a change and a length.
+    /// Returns a table's value at a position, unless negative. A table has pairs of a change and a length.
     fn value(&self, layout: &Layout, table: u64, position: u64) -> Option<u32> {
-        let mut bytes =
-            self.data.get(usize::try_from(layout.tables + table).ok().filter(|_| table != 0)?..)?.iter();
+        let start = usize::try_from(layout.tables + table).ok().filter(|_| table != 0)?;
+        let mut bytes = self.data.get(start..)?.iter();
         let mut number = || {
             let mut number = 0;
             for shift in (0..32).step_by(7) {
@@ -181,6 +191,7 @@ impl Symbols {
             }
             None
         };
+
         let mut value = -1_i32;
         let mut end = 0;
         while end <= position {
@@ -210,7 +221,7 @@ fn without_package(name: &str) -> String {
     name.split_once('.').map_or(name, |(_, rest)| rest).to_string()
 }
 
-/// Returns the name of a function without package and receiver. A closure has the name of the function around it.
+/// Returns the name of a function without package and receiver. A closure has that of the function around it.
 pub(super) fn short_name(name: &str) -> String {
     let name = without_package(name);
     let is_closure = |part: &&str| part.trim_start_matches("func").bytes().all(|byte| byte.is_ascii_digit());

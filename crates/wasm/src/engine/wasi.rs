@@ -1,7 +1,8 @@
-//! The system calls of a program (WASI preview 1). It can print, exit, and read its simulated clock and randomness.
+//! The system calls of a program (WASI preview 1). It can print, exit, and read its simulated clock and
+//! randomness.
 //!
-//! It has no environment, and no descriptor besides the standard ones. So it cannot name a file or a socket of
-//! this machine. Calls for its simulated files never come here: see `overlay/syscall.go`.
+//! It has no environment, and no descriptor besides the standard ones. So it cannot name a file or a socket
+//! of this machine. Calls for its simulated files never come here: see `overlay/syscall.go`.
 
 use super::host::{Host, Stop, serve};
 use super::memory::{bytes, bytes_mut, half, write};
@@ -63,6 +64,7 @@ pub(super) fn define(linker: &mut Linker<Host>, module: &Module) -> wasmtime::Re
             })?;
         }
     }
+
     linker.func_wrap(MODULE, "args_sizes_get", |mut caller: Caller<'_, Host>, count: u32, size: u32| {
         answer(&mut caller, &[(count, &1_u32.to_le_bytes()), (size, &(ARGUMENT.len() as u32).to_le_bytes())])
     })?;
@@ -76,6 +78,7 @@ pub(super) fn define(linker: &mut Linker<Host>, module: &Module) -> wasmtime::Re
             answer(&mut caller, &[(count, &[0; 4]), (size, &[0; 4])])
         },
     )?;
+
     linker.func_wrap(
         MODULE,
         "clock_time_get",
@@ -87,10 +90,12 @@ pub(super) fn define(linker: &mut Linker<Host>, module: &Module) -> wasmtime::Re
     linker.func_wrap(MODULE, "random_get", |mut caller: Caller<'_, Host>, address: u32, length: u32| {
         serve(&mut caller, |memory, host| fill_randomly(memory, host, address, length))
     })?;
+
     linker.func_wrap(MODULE, "sched_yield", || SUCCESS)?;
     linker.func_wrap(MODULE, "proc_exit", |mut caller: Caller<'_, Host>, status: u32| {
         serve::<()>(&mut caller, |_, _| Err(Stop::Exit(status)))
     })?;
+
     linker.func_wrap(
         MODULE,
         "fd_fdstat_get",

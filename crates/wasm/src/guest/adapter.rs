@@ -25,6 +25,7 @@ pub(crate) fn first(directory: &Path, cache: &Cache) -> Result<String, String> {
     if Solution::find(directory, None).is_some() {
         return Err("the Raft lab needs no adapter: run `seaworthy-go fuzz`".to_string());
     }
+
     let build = Build::new(directory, cache, &mut || ())?;
     let (imported, package) = build.survey(&mut || ())?;
     if package.go_files.is_empty() {
@@ -41,6 +42,7 @@ pub(crate) fn first(directory: &Path, cache: &Cache) -> Result<String, String> {
             "hashicorp/raft itself needs no adapter: run `seaworthy-go fuzz`, or {SEE_MANUAL}"
         ));
     }
+
     let source = package.source();
     // A module may use hashicorp/raft in one package, and have a Raft of its own in another.
     let raft = receiver(&source, |signature| signature.starts_with("AppendEntries("));

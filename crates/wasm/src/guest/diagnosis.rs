@@ -55,7 +55,8 @@ pub(super) fn of_own_code(errors: &str, directory: &Path) -> String {
     )
 }
 
-/// Returns the shortest chain of imports from the user's package to `culprit`. Each package follows its imports in `packages`.
+/// Returns the shortest chain of imports from the user's package to `culprit`. Each package follows its
+/// imports in `packages`.
 fn chain<'a>(packages: &'a [Package], culprit: &'a str) -> Vec<&'a str> {
     let mut chains: Vec<Vec<&str>> = vec![vec![culprit]];
     for package in packages.iter().filter(|package| !package.import_path.ends_with("/seaworthy_generated")) {
@@ -81,6 +82,7 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
     if !culprit.dir.is_absolute() {
         return of_modules(errors, build.named);
     }
+
     let importers = chain(&packages, path);
     let chain = format!("it is imported like this: {}", importers.join("\n  imports "));
     let with_cgo = list(true);
@@ -88,9 +90,11 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
         with_cgo.iter().find(|one| one.import_path == *path).and_then(|one| one.cgo_files.first())
     {
         return format!(
-            "{path} uses cgo in {file}, and WebAssembly has no cgo\n{chain}\nmove the code that needs it to {EXCLUDE}"
+            "{path} uses cgo in {file}, and WebAssembly has no cgo\n{chain}\n\
+             move the code that needs it to {EXCLUDE}"
         );
     }
+
     // The files of the overlay are gone when the user reads this.
     let rename = |line: &str| {
         let renamed = build.overlay.iter().find_map(|(path, copy)| {
@@ -103,6 +107,7 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
     };
     let renamed: String = errors.split_inclusive('\n').map(rename).collect();
     let output = shown(&renamed, if module.path == "seaworthy" { Path::new(".") } else { build.named });
+
     // The standard library has no module. It fails if the changes of the engine do not fit it.
     if matches!(&*module.path, "seaworthy" | "") {
         let library =
@@ -118,6 +123,7 @@ pub(super) fn of_build(build: &Build<'_>, target: &str, errors: &str) -> String 
     if module.main {
         return of_own_code(errors, build.named);
     }
+
     let why = culprit.error.as_ref().map_or(output, |error| error.err.clone());
     // The user knows the dependency that they import, but hardly the package that fails in it.
     let is_foreign = |path: &&str| packages.iter().any(|one| one.import_path == *path && !one.module.main);

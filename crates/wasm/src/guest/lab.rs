@@ -1,7 +1,8 @@
 //! Recognises a solution of the Raft lab of MIT 6.5840, and writes its adapter.
 //!
-//! The course's own files stay in the build, so that every year and every helper in them works. The overlay changes only
-//! `ClientEnd.Call`, and adds a write to the methods of `Persister` that save. `go/lab` does the rest.
+//! The course's own files stay in the build, so that every year and every helper in them works. The overlay
+//! changes only `ClientEnd.Call`, and adds a write to the methods of `Persister` that save. `go/lab` does the
+//! rest.
 
 use super::modules::Overlay;
 use seaworthy::cli::Lab;
@@ -61,6 +62,7 @@ fn code(source: &str) -> String {
             }
             _ => first.len_utf8(),
         };
+
         let (token, after) = rest.split_at(length);
         if !first.is_whitespace() && (first != '/' || length == 1) {
             code += token;
@@ -99,7 +101,7 @@ fn hidden(source: &str) -> String {
     format!("//line /course/files.go:1\n{source}")
 }
 
-/// Returns a file of the course that imports our package, with `change` applied to each line, and with more code.
+/// Returns a file of the course that imports our package, with `change` applied to each line, and more code.
 fn connected(source: &str, change: impl Fn(&str) -> Option<String>, more: &str) -> String {
     let line = |line: &str| match line.strip_prefix("package ") {
         Some(_) => format!("{line}\n{IMPORT}\n"),
@@ -156,7 +158,8 @@ impl Solution {
         format!("the Raft lab{place}: testing {}{rest}", tested.join(", "))
     }
 
-    /// Returns the files that connect the solution. `directory` is its absolute path, and `package` its name and import path.
+    /// Returns the files that connect the solution. `directory` is its absolute path, and `package` its name
+    /// and import path.
     pub(super) fn overlay(&self, directory: &Path, (name, path): (&str, &str)) -> Result<Overlay, String> {
         if called(&self.own) == BTreeSet::from(["RequestVote"]) {
             return Err(

@@ -205,7 +205,7 @@ impl<'a> Build<'a> {
         self.add(vec![(path, text)]).map(|()| target)
     }
 
-    /// Returns the program. The cache has the previous one as `name`, which saves Go the linking if it is up to date.
+    /// Returns the program. The cache has the previous one as `name`, which Go reuses if it is up to date.
     fn compile(&self, target: &str, name: &str, is_lab: bool, busy: Busy<'_>) -> Result<Vec<u8>, String> {
         let unusable = |error: io::Error| self.cache.unusable(&error);
         let output = self.scratch.path().join("program.wasm");
@@ -250,7 +250,8 @@ pub(crate) fn build(
         if !uses_hashicorp {
             return Err(format!(
                 "this package has no adapter, and its module does not use hashicorp/raft\n\
-                 add a file with the build tag `seaworthy` whose `init` calls `sim.Register` of seaworthy/sim\n\
+                 add a file with the build tag `seaworthy` whose `init` calls `sim.Register` of \
+                 seaworthy/sim\n\
                  `seaworthy-go init` in this directory writes one; {SEE_MANUAL}"
             ));
         }

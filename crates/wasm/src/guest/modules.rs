@@ -1,7 +1,8 @@
-//! Adds the module `seaworthy` to the user's modules, without a change to their files or to the version of any dependency.
+//! Adds the module `seaworthy` to the user's modules, without a change to their files or to the version of
+//! any dependency.
 //!
-//! The module exists only in an overlay, below the user's. Go writes the path of a replacement into the program, so a path in the
-//! cache would give each user another program.
+//! The module exists only in an overlay, below the user's. Go writes the path of a replacement into the
+//! program, so a path in the cache would give each user another program.
 
 use super::toolchain::{Busy, Toolchain, values};
 use serde::Deserialize;
@@ -66,7 +67,7 @@ fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     })
 }
 
-/// Returns a `go.mod` or `go.work` in which the unwanted lines are blank, so that the others keep their numbers.
+/// Returns a `go.mod` or `go.work` with the unwanted lines blank, so that the others keep their numbers.
 fn without(text: &str, is_unwanted: impl Fn(&Line<'_>) -> bool) -> String {
     lines(text).flat_map(|line| [if is_unwanted(&line) { "" } else { line.text }, "\n"]).collect()
 }
@@ -119,8 +120,8 @@ fn vendored(list: &str) -> Vec<(&str, &str, Option<&str>)> {
     modules
 }
 
-/// Returns the overlay that adds our module. In a workspace, it makes `go` use a copy of `go.work` in `scratch`, because Go
-/// updates the checksums next to that file.
+/// Returns the overlay that adds our module. In a workspace, it makes `go` use a copy of `go.work` in
+/// `scratch`, because Go updates the checksums next to that file.
 pub(super) fn add(
     go: &mut Toolchain,
     package: &Path,
@@ -203,7 +204,8 @@ mod tests {
 
     const MANIFEST: &str = "module \"a.example/m\" // require b.example/comment\r\n\
         require(\r\n\tb.example/b v1.0.0 // indirect (\r\n\r\n\t`c.example/c` v1.0.0\r\n)\r\n\
-        exclude d.example/d v1.0.0\r\nreplace ()\r\nreplace (\r\n\te.example/e => \"./x (1)\"\r\n)\r\nrequire f.example/f v1.0.0";
+        exclude d.example/d v1.0.0\r\nreplace ()\r\nreplace (\r\n\te.example/e => \"./x (1)\"\r\n)\r\n\
+        require f.example/f v1.0.0";
 
     #[test]
     fn a_module_uses_itself_and_what_it_requires() {
@@ -225,7 +227,8 @@ mod tests {
     fn vendored_modules_keep_their_version_of_go() {
         let list = "## workspace\n# a.example/a v1.2.0\n## explicit; go 1.21\na.example/a/x\n\
             # b.example/b v0.1.0 => ../b\n## go 1.16\n\
-            # c.example/c v1.0.0\n## explicit\n# seaworthy v0.0.0 => ./s\n## explicit; go 1.24\n# b.example/b => ../b\n";
+            # c.example/c v1.0.0\n## explicit\n# seaworthy v0.0.0 => ./s\n## explicit; go 1.24\n\
+            # b.example/b => ../b\n";
         let expected = [
             ("a.example/a", "v1.2.0", Some("1.21")),
             ("b.example/b", "v0.1.0", Some("1.16")),

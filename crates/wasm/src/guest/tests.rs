@@ -1,4 +1,5 @@
-//! Builds modules of every layout. These tests do not compile the results to machine code, which takes much longer.
+//! Builds modules of every layout. These tests do not compile the results to machine code, which takes much
+//! longer.
 
 #[path = "../../tests/it/package.rs"]
 mod package;
@@ -128,7 +129,8 @@ fn a_copy_of_our_module_for_an_editor_is_not_built() {
     let files = Files::new(&[
         (
             "go.mod",
-            "module example.com/app\n\ngo 1.24\n\nrequire seaworthy v0.0.0\n\nreplace seaworthy v0.0.0 => ./old\n",
+            "module example.com/app\n\ngo 1.24\n\nrequire seaworthy v0.0.0\n\nreplace seaworthy v0.0.0 => \
+             ./old\n",
         ),
         ("seaworthy.go", ADAPTER),
         ("old/go.mod", "module seaworthy\n\ngo 1.24\n"),

@@ -72,8 +72,8 @@ impl Toolchain {
         Ok(go)
     }
 
-    /// Lets overlays reach the standard library. They do not apply to the module cache, where Go keeps the versions of itself
-    /// that it downloads, so such a version gets a second path in `scratch`.
+    /// Lets overlays reach the standard library. They do not apply to the module cache, where Go keeps the
+    /// versions of itself that it downloads, so such a version gets a second path in `scratch`.
     pub(super) fn leave_module_cache(&mut self, scratch: &Path) -> io::Result<()> {
         let Environment { goroot, gomodcache, .. } = &mut self.environment;
         if !gomodcache.is_absolute() || !goroot.starts_with(gomodcache) {
@@ -109,8 +109,8 @@ fn minor(version: &str) -> Option<u32> {
     version.split_once("go1.")?.1.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
 }
 
-/// Runs a command of Go, and returns its standard output. The error is its standard error, without the lines that only show
-/// progress.
+/// Runs a command of Go, and returns its standard output. The error is its standard error, without the lines
+/// that only show progress.
 pub(super) fn run(command: &mut Command, busy: Busy<'_>) -> Result<String, String> {
     let mut errors = String::new();
     let mut attempt = || {
@@ -128,12 +128,14 @@ pub(super) fn run(command: &mut Command, busy: Busy<'_>) -> Result<String, Strin
                 errors += &format!("{}\n", line.trim_end());
             }
         }
+
         let status = child.wait()?;
         let mut bytes = Vec::new();
         output.rewind()?;
         output.read_to_end(&mut bytes)?;
         io::Result::Ok((status, String::from_utf8_lossy(&bytes).into_owned()))
     };
+
     match attempt() {
         Ok((status, output)) if status.success() => Ok(output),
         Ok((status, _)) if errors.trim().is_empty() => Err(format!("`go` ended with {status}")),

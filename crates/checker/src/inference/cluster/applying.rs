@@ -4,7 +4,7 @@ use super::NodeInference;
 use crate::inference::Evidence;
 use crate::record::{Effect, Hash64, Note, ProgramNote, SnapshotFacts};
 
-/// The number of committed entries that are remembered below every log, for a node that goes back to an old snapshot.
+/// The number of committed entries kept below every log, for a node that goes back to an old snapshot.
 const OLD_ENTRIES: u64 = 4_096;
 
 impl NodeInference<'_> {
@@ -18,6 +18,7 @@ impl NodeInference<'_> {
         if !self.infer(Evidence::Applied { index, batch_end: index }) {
             return;
         }
+
         let log = &self.all.cluster.nodes[self.id.index()].log;
         let committed = &mut self.all.committed;
         let last = committed.last_index();
@@ -60,8 +61,9 @@ impl NodeInference<'_> {
         }
     }
 
-    /// The node applies a command, or with [`Hash64::NOOP`] an entry without one. `states` are the hashes of its state machine
-    /// before and after. `leader_term` is the highest term of a leader whose call it handles.
+    /// The node applies a command, or with [`Hash64::NOOP`] an entry without one. `states` are the hashes of
+    /// its state machine before and after. `leader_term` is the highest term of a leader whose call it
+    /// handles.
     pub fn applies(
         &mut self,
         (index, command): (u64, Hash64),
@@ -70,13 +72,16 @@ impl NodeInference<'_> {
         leader_term: u64,
     ) {
         self.follows(leader_term);
-        if !core::mem::replace(&mut self.history().has_state, true) && self.node().applied > 0 {
+        let had_state = core::mem::replace(&mut self.history().has_state, true);
+        if !had_state && self.node().applied > 0 {
             self.note(ProgramNote::Rewound { index: 0, state: Hash64::default() });
         }
         if !self.shows.stores {
             self.find_applied(index, command);
         }
-        self.apply_empty_entries(index - u64::from(command != Hash64::NOOP && index > 0), states.0);
+
+        let last_empty = index - u64::from(command != Hash64::NOOP && index > 0);
+        self.apply_empty_entries(last_empty, states.0);
         if command != Hash64::NOOP || index > self.node().applied {
             let term = self.entry(index).map_or_else(|| self.node().term, |(term, _)| term);
             self.note_apply(index, (term, command), states.1, effect);
@@ -86,8 +91,8 @@ impl NodeInference<'_> {
         }
     }
 
-    /// The node may be in the term of a leader whose call it has not answered yet. If a commit seemed to be of an earlier term,
-    /// the leaders in between would be blamed for lacking it.
+    /// The node may be in the term of a leader whose call it has not answered yet. If a commit seemed to be
+    /// of an earlier term, the leaders in between would be blamed for lacking it.
     pub(super) fn follows(&mut self, leader_term: u64) {
         if leader_term > self.node().term {
             self.uses_term(leader_term);
@@ -99,20 +104,24 @@ impl NodeInference<'_> {
         let last = self.all.committed.last_index();
         let differs = self.all.committed.get(index).is_some_and(|cell| cell.command != command);
         let is_new = index > last || (differs && self.follows_calls());
-        if let Some(term) = is_new.then(|| self.all.sent.term_of(index, command)).flatten() {
-            self.has_applied_entry((index, term), command);
+
+        if is_new && let Some(term) = self.all.sent.term_of(index, command) {
+            self.adopt_applied_entry((index, term), command);
         } else if index <= last {
             self.adopt_committed(index);
         } else if index - last < OLD_ENTRIES {
             // No call has shown it, nor the empty entries before it.
             self.adopt_committed(last);
             let term = self.node().term.max(self.node().log.last_term());
-            (self.node().log.last_index() + 1..index).for_each(|index| self.put(index, term, Hash64::NOOP));
+            for empty in self.node().log.last_index() + 1..index {
+                self.put(empty, term, Hash64::NOOP);
+            }
             self.put(index, term, command);
         }
     }
 
-    /// A snapshot ends at `index`, after all that was applied. That is right if the node has not reported empty entries.
+    /// A snapshot ends at `index`, after all that was applied. That is right if the node has not reported
+    /// empty entries.
     fn commit_empty_entries(&mut self, index: u64) {
         if self.all.sent.has_any_at(index) && self.all.sent.term_of(index, Hash64::NOOP).is_none() {
             return;
@@ -137,12 +146,13 @@ impl NodeInference<'_> {
         })
     }
 
-    /// The node has a snapshot of what it had applied at `index`. Its contents are checked when a node restores it.
+    /// The node has a snapshot of what it had applied at `index`. It is checked when a node restores it.
     pub fn took_snapshot(&mut self, index: u64) {
         let Some(state) = self.all.states.get(&index).copied().filter(|_| index > self.covered()) else {
             return;
         };
         self.note(Note::Snapshot(self.snapshot_facts(index, state)));
+
         let floor = self.all.cluster.floor().saturating_sub(OLD_ENTRIES);
         if floor > self.all.committed.base() {
             let all = &mut self.all.configurations;
@@ -163,6 +173,7 @@ impl NodeInference<'_> {
         if !self.shows.stores && index > self.all.committed.last_index() {
             self.commit_empty_entries(index);
         }
+
         let node = self.node();
         let is_wrong = self.all.states.get(&index).is_some_and(|first| *first != state);
         if index > node.applied.max(node.log.base()) || is_wrong {

@@ -1,6 +1,7 @@
 //! The entries that calls have carried, and the logs that follow from them.
 //!
-//! An index and a term name one entry, and with it the whole log before it. So entries can be learned in any order.
+//! An index and a term name one entry, and with it the whole log before it. So entries can be learned in any
+//! order.
 
 use super::{NodeInference, ObservedCall, TERMS_MAX};
 use crate::record::Hash64;
@@ -57,8 +58,8 @@ impl SentEntries {
         self.all.range((index, 0)..=(index, u64::MAX)).next().is_some()
     }
 
-    /// Returns the term of the entry that a node means when it applies a command at an index. The same command can be there in
-    /// several terms: the committed one is in the log of the newest leader.
+    /// Returns the term of the entry that a node means when it applies a command at an index. The same
+    /// command can be there in several terms: the committed one is in the log of the newest leader.
     pub(super) fn term_of(&self, index: u64, command: Hash64) -> Option<u64> {
         let there = self.all.range((index, 0)..=(index, u64::MAX));
         let fitting = there.filter(|(_, entry)| entry.command == command || self.are_opaque());
@@ -68,6 +69,7 @@ impl SentEntries {
             let term = later.try_fold(term, |term, index| Some(self.all.get(&(index, term))?.previous_term));
             term.filter(|term| index <= last && terms.contains(term))
         };
+
         match terms[..] {
             [] => None,
             [only] => Some(only),
@@ -86,9 +88,11 @@ impl NodeInference<'_> {
         self.reads_entries() && !self.all.sent.are_opaque()
     }
 
-    /// The log has the entry at `position`. Returns false, and changes nothing, if the entries up to it are not all known.
-    pub(super) fn has_entry(&mut self, position: Position) -> bool {
+    /// The log has the entry at `position`. Returns false, and changes nothing, if the entries up to it are
+    /// not all known.
+    pub(super) fn adopt_entry(&mut self, position: Position) -> bool {
         assert!(!self.shows.stores, "a log that writes show is never guessed");
+
         let (mut index, mut term) = position;
         let mut missing = Vec::new();
         while index > 0 && self.node().log.term_at(index) != Some(term) {
@@ -100,8 +104,10 @@ impl NodeInference<'_> {
             }
             let Some(entry) = self.all.sent.all.get(&(index, term)) else { return false };
             missing.push((index, term, entry.command));
-            (index, term) = (index - 1, entry.previous_term);
+            index -= 1;
+            term = entry.previous_term;
         }
+
         for (index, term, command) in missing.into_iter().rev() {
             self.put(index, term, command);
         }
@@ -109,26 +115,32 @@ impl NodeInference<'_> {
         true
     }
 
-    /// The log has these entries after the one at `before`. Returns false if the entries up to that one are not all known.
-    pub(super) fn has_entries(&mut self, before: Position, entries: &[(u64, Hash64)]) -> bool {
+    /// The log has these entries after the one at `before`. Returns false if the entries up to that one are
+    /// not all known.
+    pub(super) fn adopt_entries(&mut self, before: Position, entries: &[(u64, Hash64)]) -> bool {
         let base = self.node().log.base();
         let all = (before.0 + 1..).zip(entries);
         let at_base = all.clone().find(|(index, _)| *index == base).map(|(index, (term, _))| (index, *term));
-        let is_known = self.has_entry(at_base.unwrap_or(before));
-        all.filter(|_| is_known).for_each(|(index, (term, command))| self.put(index, *term, *command));
+        let is_known = self.adopt_entry(at_base.unwrap_or(before));
+        if is_known {
+            for (index, (term, command)) in all {
+                self.put(index, *term, *command);
+            }
+        }
         is_known
     }
 
     /// The log has the sent entry at `position`, whose command is the one that the node applies.
-    pub(super) fn has_applied_entry(&mut self, (index, term): Position, command: Hash64) {
+    pub(super) fn adopt_applied_entry(&mut self, (index, term): Position, command: Hash64) {
         let sent = self.all.sent.all.get(&(index, term)).expect("the position is that of a sent entry");
-        if self.has_entry((index - 1, sent.previous_term)) {
+        if self.adopt_entry((index - 1, sent.previous_term)) {
             self.put(index, term, command);
         }
     }
 
-    /// The log has none of its known entries after `index`. Returns false if that cannot be, because they are committed.
-    pub(super) fn ends_at(&mut self, index: u64) -> bool {
+    /// The log has none of its known entries after `index`. Returns false if that cannot be, because they are
+    /// committed.
+    pub(super) fn end_log_at(&mut self, index: u64) -> bool {
         assert!(self.reads_entries(), "only calls with entries show where a log ends");
         let node = self.node();
         let is_possible = index >= node.commit.max(node.log.base());

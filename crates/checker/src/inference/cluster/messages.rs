@@ -18,6 +18,7 @@ impl NodeInference<'_> {
                     self.set_role(Role::PreCandidate);
                 }
             }
+
             MessageFacts::AppendEntries { term, prev_index, prev_term, .. } => {
                 self.leads(term, !self.shows.status);
                 if self.reads_entries() && observed.has_position {
@@ -55,6 +56,7 @@ impl NodeInference<'_> {
             }
             _ => {}
         }
+
         // Some Rafts accept a heartbeat without a look at their logs.
         if let MessageFacts::AppendEntries { prev_index, prev_term, .. } = call.facts
             && let MessageFacts::AppendEntriesAccepted { term, match_index } = reply
@@ -62,7 +64,7 @@ impl NodeInference<'_> {
         {
             self.all.sent.accept(term, (match_index, *last_term));
             if term == self.node().term && self.follows_calls() {
-                self.has_entries((prev_index, prev_term), &call.entries);
+                self.adopt_entries((prev_index, prev_term), &call.entries);
             }
         }
     }
@@ -100,17 +102,31 @@ impl NodeInference<'_> {
         }
         self.uses_term(term);
         self.votes(term, self.id);
+
         // A request that has stalled says nothing about the node as it is now.
         let is_late = term != self.node().term || self.all.leader_of(self.id).is_some();
-        if is_late || core::mem::replace(&mut self.history().asked_in, term) == term {
+        if is_late || self.history().asked_in == term {
             return;
         }
-        if last.is_some_and(|last| self.follows_calls() && self.has_entry(last) && self.ends_at(last.0)) {
+        self.history().asked_in = term;
+
+        if let Some(last) = last
+            && self.follows_calls()
+            && self.adopt_last_entry(last)
+        {
             self.history().exact_in = term;
         }
         if self.may_campaign() {
             self.set_role(Role::Candidate);
         }
+    }
+
+    /// Makes the log end with the entry at `last`. Returns false if that is not possible.
+    fn adopt_last_entry(&mut self, last: Position) -> bool {
+        if !self.adopt_entry(last) {
+            return false;
+        }
+        self.end_log_at(last.0)
     }
 
     fn sends_entries(&mut self, term: u64, before: Position, call: &ObservedCall) {
@@ -119,10 +135,15 @@ impl NodeInference<'_> {
             return;
         }
         if !self.follows_calls() {
-            self.ends_at(self.all.committed.last_index());
-        } else if !self.has_entries(before, &call.entries) && !call.entries.is_empty() {
-            // The call has overtaken the one with the entries before it, so the known log is at best right up to there.
-            self.ends_at(before.0);
+            self.end_log_at(self.all.committed.last_index());
+            return;
+        }
+
+        let is_known = self.adopt_entries(before, &call.entries);
+        if !is_known && !call.entries.is_empty() {
+            // The call has overtaken the one with the entries before it, so the known log is at best right up
+            // to there.
+            self.end_log_at(before.0);
         }
     }
 

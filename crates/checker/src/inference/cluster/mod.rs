@@ -9,8 +9,8 @@
 //! entries and commits. It must not know how a node runs or how it encodes anything. Its assertions hold for
 //! any observations, also those of a wrong Raft.
 //!
-//! A node has one log here, which outlasts its crashes: the stored one if the node says what its writes mean (`writes.rs`), or
-//! else the one that its calls have shown (`messages.rs`, `entries.rs`).
+//! A node has one log here, which outlasts its crashes: the stored one if the node says what its writes mean
+//! (`writes.rs`), or else the one that its calls have shown (`messages.rs`, `entries.rs`).
 
 mod applying;
 mod entries;
@@ -133,10 +133,12 @@ impl ClusterInference {
         self.sent.are_opaque()
     }
 
-    /// Returns whether a call asks for votes in a term in which the node has just voted for another. Such a request, which a
-    /// thread makes with a term that it has read too late, shows no vote of the node for itself.
+    /// Returns whether a call asks for votes in a term in which the node has just voted for another. Such a
+    /// request, which a thread makes with a term that it has read too late, shows no vote of the node for
+    /// itself.
     pub fn is_stray(&self, id: ProcessId, call: MessageFacts) -> bool {
-        matches!(call, MessageFacts::RequestVote { term, .. } if self.histories[id.index()].granted.contains(&term))
+        let MessageFacts::RequestVote { term, .. } = call else { return false };
+        self.histories[id.index()].granted.contains(&term)
     }
 
     /// Returns the leader of the node's term, if the node has heard from it.
@@ -230,6 +232,7 @@ impl NodeInference<'_> {
         self.all.cluster.apply(stamp, &Record::Booted { process: self.id, life });
         *self.history() =
             NodeHistory { written: self.history().written.min(written), ..NodeHistory::default() };
+
         let disk = self.node().durable.clone();
         if disk.log.base() > 0 {
             self.note(Note::RecoveredBase { base: disk.log.base() });
@@ -238,6 +241,7 @@ impl NodeInference<'_> {
         let last_hash = disk.log.last_prefix();
         let snapshot = disk.snapshot.map(|facts| Box::new((*facts).clone()));
         self.note(Note::Recovered { term: disk.term, vote: disk.vote, last_index, last_hash, snapshot });
+
         let (index, members) = self.configuration();
         self.note(Note::Members { index, members: Box::new(members) });
     }
@@ -265,7 +269,8 @@ impl NodeInference<'_> {
         }
     }
 
-    /// The node is in this term, or was. The first term after a start may be lower than before: the node need not have stored it.
+    /// The node is in this term, or was. The first term after a start may be lower than before: the node need
+    /// not have stored it.
     fn uses_term(&mut self, term: u64) {
         if self.shows.stores || term == 0 {
             return;
@@ -293,6 +298,7 @@ impl NodeInference<'_> {
         if is_new {
             remember(&mut self.history().led, term);
         }
+
         // Unless it has shown where its log ends, it may have stored entries that no reply has shown.
         if !self.shows.stores && self.history().exact_in != term {
             let committed = &self.all.committed;
@@ -300,6 +306,7 @@ impl NodeInference<'_> {
                 .rfind(|index| committed.term_at(*index) < Some(term));
             self.adopt_committed(earlier.unwrap_or(0));
         }
+
         let led = self.node().leader_of;
         self.note(Note::Role { role: Role::Leader, term });
         if !is_now {
@@ -331,9 +338,11 @@ impl NodeInference<'_> {
         if index <= own.base() {
             return true;
         }
+
         let shared = (own.base().max(committed.base())..=index.min(own.last_index()))
             .rfind(|index| own.prefix_at(*index) == committed.prefix_at(*index));
         let Some(shared) = shared.filter(|_| index <= committed.last_index()) else { return false };
+
         let cells: Vec<_> = committed.run(shared + 1, index - shared).copied().collect();
         for (index, cell) in (shared + 1..).zip(cells) {
             self.put(index, cell.term, cell.command);

@@ -45,8 +45,8 @@ fn observe_anything(node: &mut NodeInference<'_>, number: u32, stream: &mut Rand
         7..=9 => node.applies((index, command), (state, state), Effect::Carried, term),
         10 => node.took_snapshot(index),
         11 => node.restores(index, state, term),
-        12 => node.has_status(Status { term, leads: flag, campaigns: !flag, commit: index }, state),
-        _ => node.has_written(number.into(), &[write]),
+        12 => node.reports_status(Status { term, leads: flag, campaigns: !flag, commit: index }, state),
+        _ => node.wrote(number.into(), &[write]),
     }
 }
 

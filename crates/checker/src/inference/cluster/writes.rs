@@ -6,11 +6,12 @@ use crate::record::{Hash64, Note, Role};
 
 impl NodeInference<'_> {
     /// The write with this number is durable. One that was reported before a crash is ignored.
-    pub fn has_written(&mut self, number: u64, meanings: &[ObservedWrite]) {
+    pub fn wrote(&mut self, number: u64, meanings: &[ObservedWrite]) {
         if number <= self.history().written || !self.shows.stores {
             return;
         }
         self.history().written = number;
+
         for meaning in meanings {
             match *meaning {
                 ObservedWrite::Term(term) => {
@@ -32,7 +33,7 @@ impl NodeInference<'_> {
                     }
                     self.follow_configuration();
                 }
-                ObservedWrite::Removed { first, last } => self.has_removed(first, last),
+                ObservedWrite::Removed { first, last } => self.removed(first, last),
                 // A snapshot from the leader counts once the state machine has it.
                 ObservedWrite::Snapshot { index } if index <= self.node().applied => {
                     self.took_snapshot(index)
@@ -43,10 +44,11 @@ impl NodeInference<'_> {
     }
 
     /// Splits a deleted range at the snapshot: it truncates the log above, and compacts it below.
-    fn has_removed(&mut self, first: u64, last: u64) {
+    fn removed(&mut self, first: u64, last: u64) {
         let covered = self.covered();
         let base = self.node().log.base();
         let end = self.node().log.last_index();
+
         if last >= end {
             let was_truncated = self.truncate(first.max(covered + 1));
             if was_truncated {
@@ -59,7 +61,7 @@ impl NodeInference<'_> {
     }
 
     /// The status of the node has changed. `state` is the hash of its state machine.
-    pub fn has_status(&mut self, status: Status, state: Hash64) {
+    pub fn reports_status(&mut self, status: Status, state: Hash64) {
         self.uses_term(status.term);
         // A leader that steps down may write its new term before it changes its role.
         let won = &mut self.history().won;
@@ -67,16 +69,19 @@ impl NodeInference<'_> {
         let status =
             Status { leads: status.leads && (*won == Some(status.term) || self.shows.stores), ..status };
         self.history().campaigns = status.campaigns;
+
         // A leader that has just stepped down has committed before.
         let is_stepping_down = self.node().role == Role::Leader && !status.leads;
         if status.leads {
             self.leads(status.term, true);
         }
+
         // Calls show a log too late to say which entries a commit index means.
         if self.shows.stores {
             self.commit(status.commit.min(self.node().log.last_index()));
             self.apply_empty_entries(self.node().commit, state);
         }
+
         if is_stepping_down || !(status.leads || status.campaigns) {
             self.set_role(Role::Follower);
         }

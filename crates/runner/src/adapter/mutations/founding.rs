@@ -5,10 +5,12 @@ use crate::adapter::{Configuration, Durable, node_id};
 use seaworthy_checker::record::InitialDisk;
 use std::sync::Arc;
 
-/// Returns the state `new` with which a node founds a cluster, with the bug if it belongs there. `old` is its disk before.
+/// Returns the state `new` with which a node founds a cluster, with the bug if it belongs there. `old` is its
+/// disk before.
 pub(crate) fn with_founding_bug(bug: Option<Mutation>, old: &InitialDisk, mut new: Durable) -> Durable {
     if bug == Some(Mutation::Host(HostMutation::ForcedClusterKeepsLearners))
-        && let (Some(before), Some(snapshot)) = (&old.snapshot, &mut new.snapshot)
+        && let Some(before) = &old.snapshot
+        && let Some(snapshot) = &mut new.snapshot
     {
         let founder = snapshot.membership.voters();
         let learners = before.members.learners.iter().copied().map(node_id);

@@ -1,5 +1,5 @@
-//! The catalogue of injected bugs: those of the Raft node, and those of the server around it. Only with the feature
-//! `mutations`.
+//! The catalogue of injected bugs: those of the Raft node, and those of the server around it. Only with the
+//! feature `mutations`.
 //!
 //! Owns what each bug of the server is, which property it breaks and where it was reported. The other modules
 //! hold the wrong versions, which the server calls with `bug_hook!`.
@@ -37,13 +37,13 @@ struct Row {
 /// Defines the bugs of the server, one per row: details, variant, name, broken property, summary and source.
 macro_rules! catalogue {
     ($($set:ident {
-        $($(#[$doc:meta])+ $bug:ident $name:literal breaks $property:literal: $what:literal, $source:literal;)*
+        $($(#[$doc:meta])+ $bug:ident $name:literal breaks $breaks:literal: $what:literal, $source:literal;)*
     })*) => {
         /// An injected bug of the server around a node. The node itself is correct.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub enum HostMutation {
             $($(
-                #[doc = concat!("Injected: ", $what, ". Breaks `", $property, "`. Source: ", $source, ".")]
+                #[doc = concat!("Injected: ", $what, ". Breaks `", $breaks, "`. Source: ", $source, ".")]
                 #[doc = ""]
                 $(#[$doc])+
                 $bug,
@@ -55,7 +55,7 @@ macro_rules! catalogue {
 
             const fn row(self) -> Row {
                 match self {
-                    $($(Self::$bug => Row { name: $name, breaks: $property, what: $what, source: $source },)*)*
+                    $($(Self::$bug => Row { name: $name, breaks: $breaks, what: $what, source: $source },)*)*
                 }
             }
         }
@@ -68,13 +68,13 @@ catalogue! {
         RetryApplied "retry_applied" breaks "exactly_once":
             "the state machine executes a retried command again",
             "eliben/raft TestAppendLinearizableAfterDelay; MIT 6.5840 lab 3";
-        /// A node that starts from it executes retries again. The thesis says: "State machines must also serialize the
-        /// information they keep for providing linearizability to clients".
+        /// A node that starts from it executes retries again. The thesis says: "State machines must also
+        /// serialize the information they keep for providing linearizability to clients".
         SessionsNotInSnapshot "sessions_not_in_snapshot" breaks "snapshot_consistency":
             "a snapshot contains the keys but not the client sessions",
             "Ongaro's thesis, 5.1";
-        /// The state machine may not have reached that index. Only clients notice. The thesis says that the leader "waits for
-        /// its state machine to advance at least as far as the readIndex".
+        /// The state machine may not have reached that index. Only clients notice. The thesis says that the
+        /// leader "waits for its state machine to advance at least as far as the readIndex".
         ReadBeforeApplied "read_before_applied" breaks "linearizability":
             "a read is served as soon as its index is known, before that index is applied",
             "Ongaro's thesis, 6.4, step 4";
@@ -82,13 +82,13 @@ catalogue! {
         RecoveryDropsLastEntry "recovery_drops_last_entry" breaks "durability":
             "a node that starts drops the last log entry as torn, even if it was durable",
             "Alagappan et al., FAST 2018";
-        /// One corrupt byte may then destroy the only copy of what the node acknowledged (section 3.4 of the same paper: a torn
-        /// write and a corrupt one look alike).
+        /// One corrupt byte may then destroy the only copy of what the node acknowledged (section 3.4 of the
+        /// same paper: a torn write and a corrupt one look alike).
         AcksBeforeRepair "acks_before_repair" breaks "message_sanity":
             "a node that starts acknowledges what a crash left on its disk before the repair is durable",
             "Alagappan et al., FAST 2018";
-        /// Every crash may then cost a node, although its disk holds everything that it acknowledged (section 2.3 of the same
-        /// paper: systems that stop at a wrong checksum, whatever the reason).
+        /// Every crash may then cost a node, although its disk holds everything that it acknowledged (section
+        /// 2.3 of the same paper: systems that stop at a wrong checksum, whatever the reason).
         TornEndRefused "torn_end_refused" breaks "durability":
             "a node does not start if a crash has torn the end of its log",
             "Alagappan et al., FAST 2018";
@@ -122,7 +122,7 @@ catalogue! {
         SnapshotCountResetAtRestart "snapshot_count_reset_at_restart" breaks "expectation":
             "a server counts the entries for its next snapshot from the end of the log that it started with",
             "openbao #3342";
-        /// The table grows with every request, and a repeated command is answered once for each of its requests.
+        /// The table grows with every request, and a repeated command is answered once per request.
         AnsweredRequestsKept "answered_requests_kept" breaks "expectation":
             "a server never removes a request from its table of waiting clients",
             "hortonworks/ratis #7";
@@ -152,7 +152,7 @@ catalogue! {
         InstallMergesKeys "install_merges_keys" breaks "state_machine_safety":
             "installing a snapshot adds its keys to the state machine instead of replacing them",
             "jgroups-raft #301; JDRaftKeeper/RaftKeeper #100";
-        /// From index 2^31 on, clients get sessions that do not exist, and none of their commands takes effect.
+        /// From index 2^31 on, clients get sessions that do not exist, and their commands have no effect.
         SessionId31Bits "session_id_31_bits" breaks "state_machine_safety":
             "the id of a new session passes through a signed 32-bit integer on its way to the client",
             "compare jgroups-raft #126; redpanda #2310";
@@ -162,7 +162,8 @@ catalogue! {
             "etcd #3921; compare etcd #2880";
         /// A busy client loses its session while idle ones keep theirs.
         SessionsExpireByAge "sessions_expire_by_age" breaks "exactly_once":
-            "a full table of sessions expires the one that was opened first, not the one that was used least recently",
+            "a full table of sessions expires the one that was opened first, not the one that was used least \
+             recently",
             "compare use-novamira/novamira #76";
     }
 }
@@ -187,7 +188,7 @@ impl Mutation {
     pub const ALL: [Self; raft_node::Mutation::ALL.len() + HostMutation::ALL.len()] =
         joined(&raft_node::Mutation::ALL, &HostMutation::ALL);
 
-    /// Bugs that were written without knowledge of the search, to measure it. [`Mutation::every`] leaves them out.
+    /// Bugs written without knowledge of the search, to measure it. [`Mutation::every`] leaves them out.
     pub const FRESH: [Self; raft_node::Mutation::FRESH.len() + HostMutation::FRESH.len()] =
         joined(&raft_node::Mutation::FRESH, &HostMutation::FRESH);
 
@@ -195,7 +196,7 @@ impl Mutation {
     pub const HELD_OUT: [Self; raft_node::Mutation::HELD_OUT.len() + HostMutation::HELD_OUT.len()] =
         joined(&raft_node::Mutation::HELD_OUT, &HostMutation::HELD_OUT);
 
-    /// More bugs like [`Mutation::FRESH`]: of storage, snapshots, client sessions, flow control and operations.
+    /// More bugs like [`Mutation::FRESH`]: of storage, snapshots, sessions, flow control and operations.
     pub const SECOND_FRESH: [Self;
         raft_node::Mutation::SECOND_FRESH.len() + HostMutation::SECOND_FRESH.len()] =
         joined(&raft_node::Mutation::SECOND_FRESH, &HostMutation::SECOND_FRESH);

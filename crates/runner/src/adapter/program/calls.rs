@@ -1,6 +1,7 @@
 //! Calls between programs, over a network that loses, repeats and reorders messages.
 //!
-//! As over a connection, a request is handled at most once, and a call ends once: with its reply, or when its time is up.
+//! As over a connection, a request is handled at most once, and a call ends once: with its reply, or when its
+//! time is up.
 
 use seaworthy_checker::inference::cluster::ObservedCall;
 use seaworthy_checker::record::MessageFacts;
@@ -8,7 +9,8 @@ use sim_core::ProcessId;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-/// The number of requests of each caller that a node remembers. It ignores older ones, whose calls have long failed.
+/// The number of requests that a node remembers per caller. It ignores older ones, whose calls have long
+/// failed.
 const REMEMBERED_MAX: usize = 1_024;
 
 /// A request or a reply.
@@ -49,7 +51,7 @@ impl Packet {
 }
 
 #[derive(Clone, Debug)]
-enum Progress {
+enum RequestState {
     /// The request waits for an earlier one.
     Waiting(Arc<Packet>),
     Serving,
@@ -62,7 +64,7 @@ pub(super) struct Calls {
     /// Its open calls, oldest first: when each fails, and its number.
     open: VecDeque<(u64, u64)>,
     /// The requests that have arrived, by caller and call.
-    arrived: BTreeMap<ProcessId, BTreeMap<(u32, u64), Progress>>,
+    arrived: BTreeMap<ProcessId, BTreeMap<(u32, u64), RequestState>>,
     /// The requests that the program handles, by the number of their reply.
     serving: BTreeMap<u64, (ProcessId, Arc<Packet>)>,
     served: u64,
@@ -75,11 +77,9 @@ impl Calls {
 
     /// Ends a call. Returns whether it was open.
     pub(super) fn end(&mut self, number: u64) -> bool {
-        self.open
-            .iter()
-            .position(|(_, open)| *open == number)
-            .and_then(|index| self.open.remove(index))
-            .is_some()
+        let Some(index) = self.open.iter().position(|(_, open)| *open == number) else { return false };
+        self.open.remove(index);
+        true
     }
 
     pub(super) fn deadline(&self) -> Option<u64> {
@@ -98,15 +98,23 @@ impl Calls {
         if arrived.contains_key(&request.call) {
             return None;
         }
+
         let before = (request.call.0, after);
         // A stream can be idle for longer than its last call is remembered.
         let is_forgotten = arrived.len() == REMEMBERED_MAX
             && arrived.first_key_value().is_some_and(|(oldest, _)| before < *oldest);
-        let waits = after != 0 && !is_forgotten && !matches!(arrived.get(&before), Some(Progress::Answered));
-        arrived
-            .insert(request.call, if waits { Progress::Waiting(request.clone()) } else { Progress::Serving });
-        let is_too_old = arrived.len() > REMEMBERED_MAX && arrived.pop_first()?.0 == request.call;
-        (!waits && !is_too_old).then(|| self.serve(from, request.clone()))
+        let waits =
+            after != 0 && !is_forgotten && !matches!(arrived.get(&before), Some(RequestState::Answered));
+        let progress = if waits { RequestState::Waiting(request.clone()) } else { RequestState::Serving };
+        arrived.insert(request.call, progress);
+
+        if arrived.len() > REMEMBERED_MAX {
+            let (oldest, _) = arrived.pop_first()?;
+            if oldest == request.call {
+                return None;
+            }
+        }
+        if waits { None } else { Some(self.serve(from, request.clone())) }
     }
 
     fn serve(&mut self, from: ProcessId, request: Arc<Packet>) -> u64 {
@@ -120,7 +128,7 @@ impl Calls {
         let (from, request) = self.serving.remove(&number)?;
         if let Some(progress) = self.arrived.get_mut(&from).and_then(|arrived| arrived.get_mut(&request.call))
         {
-            *progress = Progress::Answered;
+            *progress = RequestState::Answered;
         }
         Some((from, request))
     }
@@ -128,14 +136,12 @@ impl Calls {
     /// Returns the request that has waited for the answer to `call`, with the number of its reply.
     pub(super) fn next_after(&mut self, from: ProcessId, call: (u32, u64)) -> Option<(u64, Arc<Packet>)> {
         let mut later = self.arrived.get_mut(&from)?.range_mut(call..=(call.0, u64::MAX));
-        let request = later.find_map(|(_, progress)| {
-            let Progress::Waiting(request) = progress else { return None };
-            let request = request.clone();
-            matches!(request.kind, PacketKind::Request { after, .. } if after == call.1).then(|| {
-                *progress = Progress::Serving;
-                request
-            })
+        let (request, progress) = later.find_map(|(_, progress)| {
+            let RequestState::Waiting(request) = progress else { return None };
+            let is_next = matches!(request.kind, PacketKind::Request { after, .. } if after == call.1);
+            is_next.then_some((request.clone(), progress))
         })?;
+        *progress = RequestState::Serving;
         Some((self.serve(from, request.clone()), request))
     }
 
@@ -204,7 +210,8 @@ mod tests {
     #[test]
     fn a_call_ends_once() {
         let mut calls = Calls::default();
-        (1..=2).for_each(|number| calls.begin(number, 10 * number));
+        calls.begin(1, 10);
+        calls.begin(2, 20);
         assert_eq!([calls.expire(9), calls.expire(10), calls.expire(10)], [None, Some(1), None]);
         assert_eq!([calls.end(1), calls.end(2), calls.end(2)], [false, true, false]);
     }

@@ -2,7 +2,7 @@
 
 use super::description::{Description, DescriptionError, FileSystem, Timing};
 use super::frames::{FromProgram, ToProgram};
-use super::methods::{Kind, Method};
+use super::methods::{Method, MethodKind};
 use super::value::Value;
 use core::fmt;
 use seaworthy_checker::inference::cluster::Visibility;
@@ -15,7 +15,7 @@ use seaworthy_text::escaped;
 use std::sync::Arc;
 
 /// A program that is ready to run.
-pub(super) struct Connected {
+pub(super) struct ConnectedProgram {
     pub(super) module: Arc<dyn Module>,
     pub(super) methods: Vec<Method>,
     /// 1 if the program counts entries from 0, else 0.
@@ -105,11 +105,11 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, Connect
     let shows = Visibility {
         stores: description.describes_writes,
         status: description.has_status,
-        votes: methods.iter().any(|method| method.kind == Kind::Vote),
+        votes: methods.iter().any(|method| method.kind == MethodKind::Vote),
         entries: methods.iter().any(Method::shows_entries) && !methods.iter().any(Method::hides_entries),
     };
     let shows_leader =
-        |method: &Method| method.kind == Kind::Append || (shows.votes && method.may_be_heartbeat());
+        |method: &Method| method.kind == MethodKind::Append || (shows.votes && method.may_be_heartbeat());
     if !shows.status && !methods.iter().any(shows_leader) {
         return Err(ConnectError::NoVisibleLeader);
     }
@@ -120,7 +120,10 @@ pub fn implementation(module: Arc<dyn Module>) -> Result<Implementation, Connect
 
     let shift = description.counts_from_zero.into();
     let has_strict_files = description.files == FileSystem::Strict;
-    Ok(Implementation::of_program(declaration, Connected { module, methods, shift, shows, has_strict_files }))
+    Ok(Implementation::of_program(
+        declaration,
+        ConnectedProgram { module, methods, shift, shows, has_strict_files },
+    ))
 }
 
 fn program(description: &Description<'_>) -> Result<Program, ConnectError> {
@@ -197,6 +200,7 @@ fn recognition(methods: &[Method], shows: Visibility, lacks_commands: bool) -> R
     recognised.extend(shows.stores.then(|| "terms, votes, entries and snapshots in its writes".to_string()));
     recognised.extend(shows.status.then(|| "roles and commits in its status".to_string()));
     recognised.extend((!lacks_commands).then(|| "commands in the entries that it applies".to_string()));
+
     let racing = [
         CommitLegality,
         CommitMonotonic,
@@ -214,6 +218,7 @@ fn recognition(methods: &[Method], shows: Visibility, lacks_commands: bool) -> R
         unchecked
             .extend(unchecked_in_calls(methods, shows).map(|(properties, why)| (properties, escaped(&why))));
     }
+
     if lacks_commands {
         let needing = [
             LogMatching,
@@ -223,7 +228,9 @@ fn recognition(methods: &[Method], shows: Visibility, lacks_commands: bool) -> R
             Linearizability,
             ExactlyOnce,
         ];
-        unchecked.iter_mut().for_each(|(properties, _)| properties.retain(|one| !needing.contains(one)));
+        for (properties, _) in &mut unchecked {
+            properties.retain(|one| !needing.contains(one));
+        }
         unchecked.retain(|(properties, _)| !properties.is_empty());
         unchecked.push((needing.to_vec(), "the program does not replicate commands yet".to_string()));
     }
@@ -239,14 +246,17 @@ fn unchecked_in_calls(
     let name =
         |is_it: fn(&Method) -> bool| methods.iter().find(|method| is_it(method)).map(|method| &method.name);
     let entries = (!shows.entries).then(|| {
-        let fields = "the fields `PrevLogIndex`, `PrevLogTerm` and `Entries` with a `Term`, and a reply with `Success`";
+        let fields = "the fields `PrevLogIndex`, `PrevLogTerm` and `Entries` with a `Term`, \
+                      and a reply with `Success`";
         let why = name(Method::hides_entries).map_or_else(
             || format!("no AppendEntries has {fields}"),
             |name| format!("{name} may carry entries, but is no AppendEntries with {fields}"),
         );
-        let twice = name(|method| method.has_two_indexes).map(|name| format!("the entries of {name} have two indexes"));
+        let twice = name(|method| method.has_two_indexes)
+            .map(|name| format!("the entries of {name} have two indexes"));
         (vec![LogMatching, LeaderCompleteness], twice.unwrap_or(why))
     });
+
     // Only a request for votes shows where the log of a new leader ends.
     let votes = (!shows.votes).then(|| {
         let doubt = methods.iter().find_map(|method| method.doubt.clone());
@@ -254,11 +264,12 @@ fn unchecked_in_calls(
             if shows.entries { vec![DurableVote, LeaderCompleteness] } else { vec![DurableVote] };
         (properties, doubt.unwrap_or_else(|| "no method is recognised as RequestVote".to_string()))
     });
-    let logs = name(|method| method.kind == Kind::Vote && !method.has_position())
+    let logs = name(|method| method.kind == MethodKind::Vote && !method.has_position())
         .filter(|_| shows.entries)
         .map(|name| {
             (vec![LeaderCompleteness], format!("{name} lacks the fields `LastLogIndex` and `LastLogTerm`"))
         });
+
     let leaders = name(Method::may_be_heartbeat).filter(|_| !shows.votes && !shows.status).map(|name| {
         (
             vec![Convergence],

@@ -19,7 +19,7 @@ pub(super) enum ToProgram {
     Request,
     /// The number of a call, whether it succeeded, and the reply or the error.
     Reply,
-    /// The number of a write that is durable; or that of a snapshot or of a call for a file, and then the answer.
+    /// The number of a durable write; or that of a snapshot or of a call for a file, and then the answer.
     Done,
     /// The number by which to refuse, and the command.
     Propose,
@@ -106,6 +106,7 @@ impl<'a> FromProgram<'a> {
         let field = |position: usize| frame.at(&[position]);
         let number = field(1).number();
         let index = field(1).shifted(shift);
+
         Some(match field(0).number() {
             0 => Self::Description(field(1)),
             1 => Self::Call {
@@ -149,6 +150,7 @@ fn read_meaning(meaning: &Value<'_>, shift: i64) -> Option<ObservedWrite> {
         nodes.sort_unstable();
         Some(nodes)
     };
+
     Some(match field(0).number() {
         0 => ObservedWrite::Term(term),
         1 => ObservedWrite::Vote { term, candidate: node(field(2))? },
@@ -167,7 +169,8 @@ fn read_meaning(meaning: &Value<'_>, shift: i64) -> Option<ObservedWrite> {
     })
 }
 
-/// Returns a command as a program gets it: plain text, which survives any encoding, with a prefix by which we find it again.
+/// Returns a command as a program gets it: plain text, which survives any encoding, with a prefix by which we
+/// find it again.
 pub(super) fn command_text(command: &[u8]) -> String {
     match str::from_utf8(command) {
         Ok(text) if text.bytes().all(|byte| (b' '..=b'~').contains(&byte)) => format!("cmd:{text}"),

@@ -1,7 +1,7 @@
 //! The storage of a program: keys and values, kept in one file as the list of its writes.
 //!
-//! Each write is atomic. A record is its length, its checksum, its number, and the frame that asked for it. A crash can leave an
-//! incomplete end, which no write has been told to be durable.
+//! Each write is atomic. A record is its length, its checksum, its number, and the frame that asked for it. A
+//! crash can leave an incomplete end, which no write has been told to be durable.
 
 use super::frames::FromProgram;
 use super::value::Value;
@@ -18,7 +18,7 @@ pub(super) type Pairs = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// A write that is not durable yet.
 #[derive(Clone, Debug)]
-pub(super) struct Pending {
+pub(super) struct PendingWrite {
     sync: WriteId,
     /// The number by which the program waits for it.
     pub(super) waiter: u64,
@@ -31,7 +31,7 @@ pub(super) struct Pending {
 pub(super) struct Journal {
     /// The number of the last write.
     last: u64,
-    pending: VecDeque<Pending>,
+    pending: VecDeque<PendingWrite>,
     /// The size at which the file is rewritten.
     bytes_max: usize,
 }
@@ -73,6 +73,7 @@ impl Contents {
         let number = word()?;
         let frame =
             rest.get(..usize::try_from(length).ok()?).filter(|frame| checksum(number, frame) == sum)?;
+
         let value = Value::parse(frame)?;
         let FromProgram::Write { number: waiter, pairs, meanings } = FromProgram::read(&value, shift)? else {
             return None;
@@ -81,6 +82,7 @@ impl Contents {
         if waiter != 0 && number != self.last() + 1 {
             return None;
         }
+
         for pair in pairs {
             match (pair.at(&[0]).bytes(), pair.at(&[1])) {
                 (key, Value::Nil) => self.pairs.remove(key),
@@ -135,9 +137,11 @@ impl Journal {
             self.bytes_max = SMALL_BYTES.max(4 * file.len());
             check(fx.replace(LOG, &file), fx);
         }
+
         self.last += 1;
         check(fx.append(LOG, &record(self.last, frame)), fx);
-        self.pending.push_back(Pending { sync: fx.sync(epoch), waiter, number: self.last, meanings });
+        let sync = fx.sync(epoch);
+        self.pending.push_back(PendingWrite { sync, waiter, number: self.last, meanings });
     }
 
     pub(super) fn is_writing(&self) -> bool {
@@ -145,7 +149,7 @@ impl Journal {
     }
 
     /// Returns the oldest write if `sync` has made it durable.
-    pub(super) fn take_durable(&mut self, sync: WriteId) -> Option<Pending> {
+    pub(super) fn take_durable(&mut self, sync: WriteId) -> Option<PendingWrite> {
         self.pending.front().filter(|oldest| oldest.sync <= sync)?;
         self.pending.pop_front()
     }

@@ -1,15 +1,13 @@
 //! A program as a kind of node: all that the rest of the runner sees of it.
 
 use super::ProgramProcess;
-use super::connect::Connected;
+use super::connect::ConnectedProgram;
 use super::frames::ToProgram;
 use super::journal::Pairs;
 use super::value::Value;
 use crate::Unavailable;
-use crate::adapter::Heard;
-use crate::adapter::{self, Durable, LOG, NodeConfig, ProcessConfig};
-use crate::kind::no_previous;
-use crate::kind::{Files, NodeKind, Recovered, RunningNode};
+use crate::adapter::{self, Acknowledgements, Durable, LOG, NodeConfig, ProcessConfig};
+use crate::kind::{Files, NodeKind, Recovered, RunningNode, no_previous};
 use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
@@ -26,7 +24,7 @@ use std::sync::Arc;
 #[derive(Clone)]
 pub(crate) struct ProgramKind {
     implementation: Implementation,
-    pub(super) program: Arc<Connected>,
+    pub(super) program: Arc<ConnectedProgram>,
     pub(super) nodes: u16,
     /// The value of each setting, in the order of the declaration.
     settings: Vec<String>,
@@ -53,6 +51,7 @@ impl ProgramKind {
                 "has its own format on disk, so a scenario cannot set `initial` or `past`".into(),
             ));
         }
+
         let chosen = &scenario.program.settings;
         for (name, value) in chosen {
             let Some(setting) = node.settings().iter().find(|setting| setting.name == *name) else {
@@ -67,6 +66,7 @@ impl ProgramKind {
                 ))));
             }
         }
+
         let settings =
             node.settings().iter().map(|one| chosen.get(&one.name).unwrap_or(&one.values[0]).clone());
         Ok(Some(Self {
@@ -128,6 +128,7 @@ impl ProgramConfig {
             self.kind.bug.as_str().into(),
             Value::list(stored.iter().map(|(key, value)| Value::list([&key[..], &value[..]]))),
         ];
+
         ToProgram::Start.write(out, numbers.map(Value::from).into_iter().chain(rest));
     }
 }
@@ -202,11 +203,11 @@ impl RunningNode for ProgramProcess {
     }
 
     fn waiting_reads(&self) -> usize {
-        self.asked.reads()
+        self.requests.reads()
     }
 
-    fn heard(&self) -> Option<&Heard> {
-        Some(&self.heard)
+    fn heard(&self) -> Option<&Acknowledgements> {
+        Some(&self.acknowledgements)
     }
 
     fn will_leave_joint(&self) -> bool {

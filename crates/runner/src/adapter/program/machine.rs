@@ -1,6 +1,7 @@
 //! The key-value store of a node that is a program, and the clients that wait for it.
 //!
-//! The program says what it applies, and the store is here. So clients and their checks work with any program.
+//! The program says what it applies, and the store is here. So clients and their checks work with any
+//! program.
 
 use crate::adapter::notes::effect;
 use crate::adapter::service::{Reader, answer_to};
@@ -43,7 +44,10 @@ impl StateMachine {
 
     /// Replaces the store by a snapshot. Returns false if no store wrote these bytes.
     pub(super) fn restore(&mut self, snapshot: &[u8], own: u64) -> bool {
-        Machine::restore(snapshot).map(|store| (self.store, self.own) = (store, own)).is_ok()
+        let Ok(store) = Machine::restore(snapshot) else { return false };
+        self.store = store;
+        self.own = own;
+        true
     }
 
     pub(super) fn wait(&mut self, client: ProcessId, id: RequestId, command: Hash64) {

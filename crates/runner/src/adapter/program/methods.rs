@@ -1,6 +1,8 @@
-//! Recognises Raft's messages among the methods of a program, by the names of the methods and of their fields.
+//! Recognises Raft's messages among the methods of a program, by the names of the methods and of their
+//! fields.
 //!
-//! Names can mislead, so a method counts only if its fields leave no doubt. Any other is only shown by its name.
+//! Names can mislead, so a method counts only if its fields leave no doubt. Any other is only shown by its
+//! name.
 
 use super::description::MethodDescription;
 use super::frames::hash_in;
@@ -107,7 +109,7 @@ impl<'a> Fields<'a> {
         self.0.iter().find(|field| !is_known(field)).map(|field| field.name.as_str())
     }
 
-    /// Returns whether an entry has two indexes. The program then applies it under another one than it has in the log.
+    /// Returns whether an entry has two indexes. The program then does not apply it under its log index.
     fn has_two_indexes(&self) -> bool {
         self.0
             .iter()
@@ -135,7 +137,7 @@ fn plain(name: &str) -> String {
 
 /// The message of Raft that a method carries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum MethodKind {
     Vote,
     PreVote,
     Append,
@@ -148,7 +150,7 @@ pub(super) enum Kind {
 #[derive(Clone, Debug)]
 pub(super) struct Method {
     pub(super) name: String,
-    pub(super) kind: Kind,
+    pub(super) kind: MethodKind,
     /// Why a method that is named like a request for a vote does not count as one.
     pub(super) doubt: Option<String>,
     /// Whether its name or its fields are those of a request for a vote.
@@ -156,7 +158,7 @@ pub(super) struct Method {
     may_have_entries: bool,
     pub(super) has_two_indexes: bool,
     term: Option<Path>,
-    /// The entry before the new ones, the last one of a candidate, or that of a snapshot: its index and its term.
+    /// The entry before the new ones, the last one of a candidate, or that of a snapshot: its index and term.
     position: (Option<Path>, Option<Path>),
     entries: Option<Path>,
     entry_term: Option<Path>,
@@ -174,8 +176,9 @@ impl Method {
         let mut all: Vec<Self> = descriptions.iter().map(Self::new).collect();
         if let [first, second, ..] = all.iter().filter(|method| method.may_be_vote).collect::<Vec<_>>()[..] {
             let doubt = format!("{} or {} may be a pre-vote", first.name, second.name);
-            for method in all.iter_mut().filter(|method| method.kind == Kind::Vote) {
-                (method.kind, method.doubt) = (Kind::Other, Some(doubt.clone()));
+            for method in all.iter_mut().filter(|method| method.kind == MethodKind::Vote) {
+                method.kind = MethodKind::Other;
+                method.doubt = Some(doubt.clone());
             }
         }
         all
@@ -189,6 +192,7 @@ impl Method {
         let entries = asked.find(LIST, ENTRIES);
         let entry = entries.map(|field| Fields::of(field.of.at(&[1])));
         let has = |names| asked.find(NUMBER, names).is_some();
+
         let is_named_vote = word.contains("vote") && !word.contains("prevote");
         // Next to another boolean, `Success` may only say that the request was handled.
         let booleans = reply.0.iter().filter(|field| field.is(BOOLEAN)).count();
@@ -200,27 +204,30 @@ impl Method {
             _ if is_granted.is_none() => Some(format!("the reply to {name} has no field `VoteGranted`")),
             other => other.map(|field| format!("the field `{field}` of {name} may mark a pre-vote")),
         };
+
         let is_from_leader = has(PREVIOUS_INDEX) || has(LEADER_COMMIT);
         let kind = match word {
-            word if word.contains("timeoutnow") => Kind::TimeoutNow,
-            _ if !has(TERM) || doubt.is_some() => Kind::Other,
-            word if word.contains("prevote") => Kind::PreVote,
-            _ if is_named_vote => Kind::Vote,
-            word if word.contains("append") && (is_from_leader || has(COMMIT)) => Kind::Append,
+            word if word.contains("timeoutnow") => MethodKind::TimeoutNow,
+            _ if !has(TERM) || doubt.is_some() => MethodKind::Other,
+            word if word.contains("prevote") => MethodKind::PreVote,
+            _ if is_named_vote => MethodKind::Vote,
+            word if word.contains("append") && (is_from_leader || has(COMMIT)) => MethodKind::Append,
             // A Raft that only elects leaders has no other fields yet.
-            word if word == "appendentries" || word == "appendentry" => Kind::Append,
+            word if word == "appendentries" || word == "appendentry" => MethodKind::Append,
             // All nodes may send heartbeats, to detect failures.
-            word if word.contains("heartbeat") && is_from_leader => Kind::Append,
-            word if word.contains("installsnap") && has(SNAPSHOT_INDEX) => Kind::Snapshot,
-            _ => Kind::Other,
+            word if word.contains("heartbeat") && is_from_leader => MethodKind::Append,
+            word if word.contains("installsnap") && has(SNAPSHOT_INDEX) => MethodKind::Snapshot,
+            _ => MethodKind::Other,
         };
         let has_vote_fields = has(LAST_TERM) || reply.find(BOOLEAN, GRANTED).is_some();
-        let may_be_vote =
-            matches!(kind, Kind::Vote | Kind::Other) && has(TERM) && (is_named_vote || has_vote_fields);
+        let may_be_vote = matches!(kind, MethodKind::Vote | MethodKind::Other)
+            && has(TERM)
+            && (is_named_vote || has_vote_fields);
+
         let (index, term) = match kind {
-            Kind::Vote | Kind::PreVote => (LAST_INDEX, LAST_TERM),
-            Kind::Append => (PREVIOUS_INDEX, PREVIOUS_TERM),
-            Kind::Snapshot | Kind::TimeoutNow | Kind::Other => (SNAPSHOT_INDEX, &[][..]),
+            MethodKind::Vote | MethodKind::PreVote => (LAST_INDEX, LAST_TERM),
+            MethodKind::Append => (PREVIOUS_INDEX, PREVIOUS_TERM),
+            MethodKind::Snapshot | MethodKind::TimeoutNow | MethodKind::Other => (SNAPSHOT_INDEX, &[][..]),
         };
         Self {
             kind,
@@ -248,7 +255,7 @@ impl Method {
 
     /// Returns whether calls of this method and their replies show the entries of a log.
     pub(super) const fn shows_entries(&self) -> bool {
-        matches!(self.kind, Kind::Append)
+        matches!(self.kind, MethodKind::Append)
             && self.has_position()
             && self.entry_term.is_some()
             && !self.has_two_indexes
@@ -260,9 +267,9 @@ impl Method {
         self.may_have_entries && !self.shows_entries()
     }
 
-    /// Returns whether this method has a term, and may be the leader's heartbeat although it is not recognised.
+    /// Returns whether this method has a term, and may be an unrecognised heartbeat of the leader.
     pub(super) fn may_be_heartbeat(&self) -> bool {
-        self.kind == Kind::Other && self.term.is_some() && !self.may_be_vote
+        self.kind == MethodKind::Other && self.term.is_some() && !self.may_be_vote
     }
 
     /// Returns what a call says. `shift` is 1 if the program counts entries from 0, else 0.
@@ -275,25 +282,29 @@ impl Method {
         let entries = entries.get(usize::from(is_before_start)..).unwrap_or_default();
         let index = get(&self.position.0).shifted(shift);
         let its_term = get(&self.position.1).number();
+
         let facts = match self.kind {
-            Kind::Vote if !get(&self.is_pre_vote).is_true() => {
+            MethodKind::Vote if !get(&self.is_pre_vote).is_true() => {
                 let transfer = get(&self.is_transfer).is_true();
                 MessageFacts::RequestVote { term, last_index: index, last_term: its_term, transfer }
             }
-            Kind::Vote | Kind::PreVote => {
+            MethodKind::Vote | MethodKind::PreVote => {
                 MessageFacts::PreVote { term, last_index: index, last_term: its_term }
             }
-            Kind::Append => MessageFacts::AppendEntries {
+            MethodKind::Append => MessageFacts::AppendEntries {
                 term,
                 prev_index: index,
                 prev_term: its_term,
                 entries: entries.len().try_into().unwrap_or(u32::MAX),
                 commit: get(&self.commit).shifted(shift),
             },
-            Kind::Snapshot => MessageFacts::InstallSnapshot { term, index, offset: 0, bytes: 0, done: true },
-            Kind::TimeoutNow => MessageFacts::TimeoutNow { term },
-            Kind::Other => MessageFacts::other(&self.name, term),
+            MethodKind::Snapshot => {
+                MessageFacts::InstallSnapshot { term, index, offset: 0, bytes: 0, done: true }
+            }
+            MethodKind::TimeoutNow => MessageFacts::TimeoutNow { term },
+            MethodKind::Other => MessageFacts::other(&self.name, term),
         };
+
         let entries = entries.iter().filter(|_| self.shows_entries());
         let has_text = entries.clone().any(|entry| entry.find(&|bytes| bytes.first().copied()).is_some());
         let entries =
@@ -301,12 +312,14 @@ impl Method {
         ObservedCall { facts, has_position: self.has_position(), entries, has_text }
     }
 
-    /// Returns what the reply to a call says. A reply that agrees is in the term of the call, whatever its own field says.
+    /// Returns what the reply to a call says. A reply that agrees is in the term of the call, whatever its
+    /// own field says.
     pub(super) fn reply(&self, call: MessageFacts, reply: &Value<'_>, shift: i64) -> MessageFacts {
         let get = |path: &Option<Path>| field(reply, path);
         let own = get(&self.reply_term).number();
         let agrees = get(&self.is_granted).is_true();
         let term = if agrees { call.term() } else { own };
+
         match call {
             MessageFacts::RequestVote { .. } => MessageFacts::RequestVoteResponse { term, granted: agrees },
             MessageFacts::PreVote { .. } => MessageFacts::PreVoteResponse { term, granted: agrees },
@@ -333,13 +346,13 @@ impl Method {
     /// Describes what was recognised, for reports. `shows_entries` says that no other method hides entries.
     pub(super) fn recognised(&self, shows_entries: bool) -> Option<String> {
         let what = match self.kind {
-            Kind::Vote => "terms and votes",
-            Kind::PreVote => "pre-votes",
-            Kind::Append if shows_entries && self.shows_entries() => "terms, leaders and entries",
-            Kind::Append => "terms and leaders",
-            Kind::Snapshot => "leaders and snapshots",
-            Kind::TimeoutNow => "transfers",
-            Kind::Other => return None,
+            MethodKind::Vote => "terms and votes",
+            MethodKind::PreVote => "pre-votes",
+            MethodKind::Append if shows_entries && self.shows_entries() => "terms, leaders and entries",
+            MethodKind::Append => "terms and leaders",
+            MethodKind::Snapshot => "leaders and snapshots",
+            MethodKind::TimeoutNow => "transfers",
+            MethodKind::Other => return None,
         };
         Some(format!("{what} in {}", self.name))
     }

@@ -1,13 +1,13 @@
 //! Runs a Raft that is a whole program, with its own threads, timers and storage.
 //!
-//! An engine runs the program ([`Module`]); this module gives it a network, a disk and a state machine, and passes what it does to
-//! [`seaworthy_checker::inference`], which infers its records.
+//! An engine runs the program ([`Module`]); this module gives it a network, a disk and a state machine, and
+//! passes what it does to [`seaworthy_checker::inference`], which infers its records.
 //!
 //! | file | job |
 //! |---|---|
 //! | `value.rs`, `frames.rs` | the protocol; `go/sim` is its other end |
 //! | `description.rs`, `connect.rs`, `methods.rs` | what a program declares, and what is recognised in it |
-//! | `process.rs`, `requests.rs` | turn events into frames, and frames into effects |
+//! | `process/`, `requests.rs` | turn events into frames, and frames into effects |
 //! | `calls.rs`, `journal.rs`, `machine.rs` | calls between nodes, storage, and the state machine with its clients |
 //! | `files/` | the system calls for its files |
 
@@ -76,7 +76,9 @@ impl Notebook {
 
     /// Counts the snapshots of every node from 0 again.
     pub(crate) fn forget_installs(&mut self) {
-        self.installs.values_mut().for_each(|installs| installs.count = 0);
+        for installs in self.installs.values_mut() {
+            installs.count = 0;
+        }
     }
 
     pub(crate) fn installs(&self) -> impl Iterator<Item = (ProcessId, Installs)> {

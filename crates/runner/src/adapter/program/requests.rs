@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 const OPEN_MAX: usize = 256;
 
 #[derive(Clone, Copy, Debug)]
-enum Open {
+enum OpenRequest {
     Command(Hash64),
     Change,
     Transfer,
@@ -26,13 +26,13 @@ enum Open {
 
 /// The requests that a program has not answered, by number.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Asked {
-    open: BTreeMap<u64, Open>,
+pub(super) struct OpenRequests {
+    open: BTreeMap<u64, OpenRequest>,
     last: u64,
 }
 
-impl Asked {
-    fn add(&mut self, open: Open) -> u64 {
+impl OpenRequests {
+    fn add(&mut self, open: OpenRequest) -> u64 {
         self.last += 1;
         self.open.insert(self.last, open);
         if self.open.len() > OPEN_MAX {
@@ -42,20 +42,21 @@ impl Asked {
     }
 
     pub(super) fn reads(&self) -> usize {
-        self.open.values().filter(|open| matches!(open, Open::Read(_))).count()
+        self.open.values().filter(|open| matches!(open, OpenRequest::Read(_))).count()
     }
 
-    /// Returns the acceptance that a note implies: a leader has a command or a change that it was asked for in its log.
+    /// Returns the acceptance that a note implies: a leader has a requested command or change in its log.
     pub(super) fn accepted(&mut self, note: &Note, node: &NodeState) -> Option<Note> {
         let (index, command) = match *note {
             Note::Append { index, term, command } if term == node.term => (index, Some(command)),
             Note::Members { index, .. } => (index, None),
             _ => return None,
         };
-        let is_it = |open: &Open| match open {
-            Open::Command(own) => command == Some(*own),
-            Open::Change => command.is_none(),
-            Open::Transfer | Open::Read(_) => false,
+
+        let is_it = |open: &OpenRequest| match open {
+            OpenRequest::Command(own) => command == Some(*own),
+            OpenRequest::Change => command.is_none(),
+            OpenRequest::Transfer | OpenRequest::Read(_) => false,
         };
         let number = *self.open.iter().find(|(_, open)| node.leads() && is_it(open))?.0;
         self.open.remove(&number);
@@ -91,7 +92,7 @@ impl ProgramProcess {
             Request::Propose { command, text } => self.propose(command.as_slice(), text, fx),
             Request::Read(Reading { key, kind }) => self.read(Reader { client: None, key }, kind, fx),
             Request::Campaign => self.campaign(fx),
-            Request::Transfer { to } => self.ask(ToProgram::Transfer, Open::Transfer, [to.into()], fx),
+            Request::Transfer { to } => self.ask(ToProgram::Transfer, OpenRequest::Transfer, [to.into()], fx),
             Request::Change(request) => {
                 let (kind, node) = match request.changes[..] {
                     [Change::AddVoter(node)] => (0, node),
@@ -99,7 +100,9 @@ impl ProgramProcess {
                     [Change::Remove(node)] => (2, node),
                     _ => return fx.note(Note::Refused { leader: None, why: Refusal::BadChange }),
                 };
-                self.ask(ToProgram::Change, Open::Change, [Value::Number(kind), process(node).into()], fx);
+
+                let fields = [Value::Number(kind), process(node).into()];
+                self.ask(ToProgram::Change, OpenRequest::Change, fields, fx);
             }
             Request::Snapshot => {
                 ToProgram::Snapshot.write(&mut self.frames, []);
@@ -115,54 +118,60 @@ impl ProgramProcess {
     fn ask<'a>(
         &mut self,
         frame: ToProgram,
-        open: Open,
+        open: OpenRequest,
         fields: impl IntoIterator<Item = Value<'a>>,
         fx: Fx<'_, '_>,
     ) {
-        frame.write(&mut self.frames, [self.asked.add(open).into()].into_iter().chain(fields));
+        let number = self.requests.add(open);
+        frame.write(&mut self.frames, [number.into()].into_iter().chain(fields));
         self.run(fx);
     }
 
     fn propose(&mut self, command: &[u8], text: Option<Box<str>>, fx: Fx<'_, '_>) {
         let hash = Hash64::of_command(command);
-        text.into_iter().for_each(|text| fx.note(Note::Proposed { command: hash, text }));
-        self.ask(ToProgram::Propose, Open::Command(hash), [command_text(command).as_str().into()], fx);
+        if let Some(text) = text {
+            fx.note(Note::Proposed { command: hash, text });
+        }
+        self.ask(ToProgram::Propose, OpenRequest::Command(hash), [command_text(command).as_str().into()], fx);
     }
 
     fn read(&mut self, reader: Reader, kind: ReadKind, fx: Fx<'_, '_>) {
-        fx.note(Note::ReadAsked { read: self.asked.last + 1, kind });
+        fx.note(Note::ReadAsked { read: self.requests.last + 1, kind });
         if kind == ReadKind::Local {
-            let number = self.asked.add(Open::Read(reader));
+            let number = self.requests.add(OpenRequest::Read(reader));
             let applied = known(fx).applied;
             self.on_read_ready(number, applied, fx);
             self.machine.serve(applied, fx);
         } else {
-            self.ask(ToProgram::Read, Open::Read(reader), [], fx);
+            self.ask(ToProgram::Read, OpenRequest::Read(reader), [], fx);
         }
     }
 
     pub(super) fn on_read_ready(&mut self, number: u64, index: u64, fx: Fx<'_, '_>) {
-        if let Some(Open::Read(reader)) = self.asked.open.remove(&number) {
+        if let Some(OpenRequest::Read(reader)) = self.requests.open.remove(&number) {
             fx.note(Note::ReadReady { read: number, index });
             self.machine.read_at(index, reader);
         }
     }
 
     pub(super) fn on_refusal(&mut self, number: u64, is_not_leader: bool, fx: Fx<'_, '_>) {
-        let Some(open) = self.asked.open.remove(&number) else { return };
+        let Some(open) = self.requests.open.remove(&number) else { return };
         let leader = leader(fx).filter(|_| is_not_leader);
         let (why, answer) = match is_not_leader {
             true => (Refusal::NotLeader, Answer::NotLeader { hint: leader.map(|node| node.0) }),
             false => (Refusal::Busy, Answer::Unavailable),
         };
-        if let Open::Read(Reader { client, .. }) = open {
+
+        if let OpenRequest::Read(Reader { client, .. }) = open {
             fx.note(Note::ReadRefused { read: number });
-            return client.into_iter().for_each(|(client, id)| {
-                answer_to(client, Answered { id, answer: answer.clone(), index: 0 }, fx)
-            });
+            if let Some((client, id)) = client {
+                answer_to(client, Answered { id, answer, index: 0 }, fx);
+            }
+            return;
         }
+
         fx.note(Note::Refused { leader, why });
-        if let Open::Command(command) = open {
+        if let OpenRequest::Command(command) = open {
             self.machine.answer(command, &answer, 0, fx);
         }
     }

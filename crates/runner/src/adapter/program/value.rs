@@ -1,4 +1,5 @@
-//! The values of which frames and the arguments of calls consist. Each begins with a tag; numbers are varints.
+//! The values of which frames and the arguments of calls consist. Each begins with a tag; numbers are
+//! varints.
 
 const NIL: u8 = 0;
 const NUMBER: u8 = 1;
@@ -67,7 +68,10 @@ impl<'a> Value<'a> {
             Self::List(items) => {
                 out.push(LIST);
                 put_varint(out, items.len() as u64);
-                items.iter().for_each(|item| item.write(out));
+
+                for item in items {
+                    item.write(out);
+                }
             }
         }
     }

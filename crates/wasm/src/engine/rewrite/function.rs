@@ -1,6 +1,7 @@
 //! Changes one function: it counts its work, and its jumps become direct.
 //!
-//! Go must be able to continue a function after any call, so its compiler (`cmd/internal/obj/wasm`) cuts the code into segments:
+//! Go must be able to continue a function after any call, so its compiler (`cmd/internal/obj/wasm`) cuts the
+//! code into segments:
 //!
 //! ```text
 //! block                        left to unwind the stack; may be missing
@@ -11,9 +12,10 @@
 //!     end  segment 1 …
 //! ```
 //!
-//! Every jump sets the position and goes through the table. Here a forward jump becomes a branch, and the table keeps only the
-//! segments that still need it. Cranelift then sees the real flow of control, and compiles faster code in less time. Only calls
-//! and backward jumps pass the top of the loop, so that is where a function counts.
+//! Every jump sets the position and goes through the table. Here a forward jump becomes a branch, and the
+//! table keeps only the segments that still need it. Cranelift then sees the real flow of control, and
+//! compiles faster code in less time. Only calls and backward jumps pass the top of the loop, so that is
+//! where a function counts.
 
 use super::{Error, STACK_POINTER};
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
@@ -61,11 +63,13 @@ impl Table {
         else {
             return Ok(None);
         };
+
         let blocks =
             rest.iter().take_while(|operator| matches!(operator, Block { .. } | Loop { .. })).count();
         let [LocalGet { local_index: POSITION }, BrTable { targets }, End, ..] = &rest[blocks..] else {
             return Ok(None);
         };
+
         let segments = targets.targets().chain([Ok(targets.default())]).collect::<Result<Vec<_>, _>>()?;
         if !segments.is_sorted() || targets.default() as usize >= blocks {
             return Err("a function begins with an unknown kind of table".into());
@@ -119,7 +123,8 @@ impl Nesting {
 /// The number of instructions that [`plain_call`] matches.
 const PLAIN_CALL: usize = 13;
 
-/// Returns the return address and the function if the code begins with a call that needs no arguments to be stored first.
+/// Returns the return address and the function if the code begins with a call that needs no arguments to be
+/// stored first.
 fn plain_call(code: &[Operator<'_>]) -> Option<(i64, u32)> {
     match code {
         [
@@ -142,18 +147,24 @@ fn plain_call(code: &[Operator<'_>]) -> Option<(i64, u32)> {
     }
 }
 
-/// Returns for each segment whether the table must still lead there, and whether the function can repeat anything.
+/// Returns for each segment whether the table must still lead there, and whether any code can repeat.
 fn entries(code: &[Operator<'_>], table: &Table) -> (Vec<bool>, bool) {
     let mut is_entry = vec![false; table.last() as usize + 1];
-    let mut enter = |segment: u32| is_entry.get_mut(segment as usize).map(|is_entry| *is_entry = true);
+    let mut enter = |segment: u32| {
+        if let Some(is_entry) = is_entry.get_mut(segment as usize) {
+            *is_entry = true;
+        }
+    };
     let mut nesting = Nesting::default();
     let mut repeats = false;
     enter(0);
+
     for (index, operator) in code.iter().enumerate() {
         if let Some(target) = table.jump(&code[index..]).filter(|target| nesting.label(*target).is_none()) {
             enter(target);
             repeats = true;
         }
+
         let may_unwind = match code[index..] {
             // A helper such as the write barrier has a result of its own.
             [Call { .. }, GlobalGet { .. }, LocalSet { .. }, LocalSet { .. } | LocalTee { .. }, ..] => false,
@@ -163,11 +174,13 @@ fn entries(code: &[Operator<'_>], table: &Table) -> (Vec<bool>, bool) {
             enter(nesting.segment + 1);
             repeats = true;
         }
+
         // After `recover`, a function continues at its call of `deferreturn`, which begins a segment.
         let previous = || code[..index].iter().rfind(|operator| !matches!(operator, Nop));
         if nesting.depth == 0 && plain_call(&code[index..]).is_some() && matches!(previous(), Some(End)) {
             enter(nesting.segment);
         }
+
         nesting.pass(operator);
     }
     (is_entry, repeats)
@@ -198,10 +211,12 @@ pub(super) fn rewrite(
     }
     let length = locals.iter().fold(context.parameters, |sum, (count, _)| sum.saturating_add(*count));
     locals.push((1, ValType::I32));
+
     let operators = body.get_operators_reader()?.into_iter_with_offsets();
     let (code, mut offsets): (Vec<_>, Vec<_>) = operators.collect::<Result<_, _>>()?;
     offsets.push(body.range().end);
     let table = Table::find(&code)?;
+
     let mut writer = Writer {
         wasm,
         code,
@@ -213,7 +228,11 @@ pub(super) fn rewrite(
     };
     match table {
         Some(table) => writer.segmented(&table),
-        None => (0..writer.code.len()).for_each(|index| writer.counted(index)),
+        None => {
+            for index in 0..writer.code.len() {
+                writer.counted(index);
+            }
+        }
     }
     Ok((writer.function, writer.unlikely))
 }
@@ -261,6 +280,7 @@ impl Writer<'_> {
             [.., Loop { .. }, _] => self.count(1),
             _ => {}
         }
+
         self.copy(index..index + 1);
     }
 
@@ -268,8 +288,8 @@ impl Writer<'_> {
         let Context { number, fuel, ask, .. } = self.context;
         let first = table.start + 3;
         let (is_entry, repeats) = entries(&self.code[first..], table);
-        // These blocks are around all others, so their labels stay the same. The inner one is left for a nil pointer, and the
-        // outer one for a position that should never come.
+        // These blocks are around all others, so their labels stay the same. The inner one is left for a nil
+        // pointer, and the outer one for a position that should never come.
         self.add().block(BlockType::Empty).block(BlockType::Empty);
         self.copy(0..table.start);
         if repeats {

@@ -1,4 +1,5 @@
-//! Changes a module before it is compiled: it counts its work, runs faster, has a limited memory, and exports its globals.
+//! Changes a module before it is compiled: it counts its work, runs faster, has a limited memory, and exports
+//! its globals.
 
 mod function;
 
@@ -20,7 +21,7 @@ const GOROUTINE: u32 = 2;
 
 type Error = Box<dyn std::error::Error>;
 
-/// Returns the name under which a global is exported. The last one has the units of work that are left of a portion.
+/// Returns the exported name of a global. The last one has the units of work that are left of a portion.
 pub(super) fn global_name(index: u32) -> String {
     format!("global {index}")
 }
@@ -70,6 +71,7 @@ fn survey<'a>(payloads: &[Payload<'a>]) -> Result<Survey<'a>, Error> {
                     if !is_offered || !matches!(ty, TypeRef::Func(_)) {
                         return Err(unknown_import(module, name).into());
                     }
+
                     if (module, name) == (host::MODULE, "refuel") {
                         survey.refuel.get_or_insert(survey.imports);
                     }
@@ -87,15 +89,17 @@ fn survey<'a>(payloads: &[Payload<'a>]) -> Result<Survey<'a>, Error> {
             _ => {}
         }
     }
+
     Ok(survey)
 }
 
 fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
     let payloads = Parser::new(0).parse_all(wasm).collect::<Result<Vec<_>, _>>()?;
     let survey = survey(&payloads)?;
-    let (Some(refuel), true) = (survey.refuel, survey.has_step) else {
+    let Some(refuel) = survey.refuel.filter(|_| survey.has_step) else {
         return Err("it was not built with Seaworthy's overlay and its Go module".into());
     };
+
     let mut module = wasm_encoder::Module::new();
     let mut copier = RoundtripReencoder;
     for payload in payloads {
@@ -120,6 +124,7 @@ fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
                         format!("its variables need more than {} MiB", (SIZE_MAX - SPARE) >> 20).into()
                     );
                 }
+
                 let memory = MemoryType { minimum, maximum: Some(maximum), ..copier.memory_type(old)? };
                 module.section(MemorySection::new().memory(memory));
             }
@@ -150,6 +155,7 @@ fn rewrite(wasm: &[u8]) -> Result<Vec<u8>, Error> {
             }
         }
     }
+
     Ok(module.finish())
 }
 
@@ -159,6 +165,7 @@ fn code(wasm: &[u8], survey: &Survey<'_>, refuel: u32) -> Result<(BranchHints, C
     let imports = survey.imports;
     let fuel = survey.globals;
     let ask = imports + survey.bodies.len() as u32;
+
     for ((index, body), signature) in (0..).zip(&survey.bodies).zip(&survey.function_types) {
         let parameters = *survey.parameters.get(*signature as usize).ok_or("a function has no type")?;
         let context = Context { number: FIRST_FUNCTION + index, parameters, imports, fuel, ask };
@@ -168,7 +175,9 @@ fn code(wasm: &[u8], survey: &Survey<'_>, refuel: u32) -> Result<(BranchHints, C
         }
         code.function(&function);
     }
-    // The function `ask` gets the next portion. Its parameters are the two halves of the caller's program counter.
+
+    // The function `ask` gets the next portion. Its parameters are the two halves of the caller's program
+    // counter.
     let mut ask = Function::new([]);
     let mut body = ask.instructions();
     body.local_get(0).i64_extend_i32_u().i64_const(16).i64_shl().local_get(1).i64_extend_i32_u().i64_or();

@@ -27,6 +27,7 @@ fn locks_and_calls_are_points_of_the_own_frames() {
     let mut node = Node::of(&load());
     let first = sites(&mut node, "points");
     assert_eq!(node.outputs, [Output::Frame(b"done".into())]);
+
     let site = |call: &str, is_after, names: &[&str]| {
         (call.to_string(), is_after, names.iter().map(|name| line(name)).collect())
     };
@@ -45,6 +46,7 @@ fn locks_and_calls_are_points_of_the_own_frames() {
     assert_eq!(first.iter().map(describe).collect::<Vec<_>>(), expected);
     assert_eq!(first[2].frames[0].function, "(*store).write");
     assert_eq!(sites(&mut node, "points").iter().map(describe).collect::<Vec<_>>(), expected);
+
     let nested = [
         site("Point", false, &["innermost", "nests", "nested"]),
         site("Point", false, &["innermost", "nests", "nests", "nests"]),

@@ -103,7 +103,8 @@ fn collections_do_not_change_the_order_of_goroutines() {
     let mut untidy = Node::of(&module);
     untidy.ask("more");
     for random in 0..8 {
-        (tidy.random, untidy.random) = (random, random);
+        tidy.random = random;
+        untidy.random = random;
         assert_eq!(tidy.ask("litter"), untidy.ask("litter"));
     }
 }

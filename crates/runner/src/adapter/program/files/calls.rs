@@ -1,4 +1,5 @@
-//! The system calls for files, as `crates/wasm/overlay/syscall.go` makes them. Errors and results have the forms of WASI.
+//! The system calls for files, as `crates/wasm/overlay/syscall.go` makes them. Errors and results have the
+//! forms of WASI.
 
 use super::super::value::Value;
 use sim_core::DiskError;
@@ -53,6 +54,7 @@ impl<'a> Call<'a> {
         let second = second.number();
         let text = text.bytes();
         let first = offset.unwrap_or(0);
+
         let call = match call.number() {
             0 => Self::Close,
             1 => Self::Read { offset, count: second },
@@ -121,12 +123,14 @@ impl From<DiskError> for Errno {
 }
 
 /// The number and the bytes that a call returns.
-pub(super) type Returned = Result<(u64, Vec<u8>), Errno>;
+pub(super) type CallResult = Result<(u64, Vec<u8>), Errno>;
 
 /// Returns the answer to a call, as the program reads it.
-pub(super) fn answer(returned: Returned) -> Vec<u8> {
-    let (errno, (number, bytes)) =
-        returned.map_or_else(|errno| (errno as u64, (0, Vec::new())), |it| (0, it));
+pub(super) fn answer(returned: CallResult) -> Vec<u8> {
+    let (errno, number, bytes) = match returned {
+        Ok((number, bytes)) => (0, number, bytes),
+        Err(errno) => (errno as u64, 0, Vec::new()),
+    };
     let mut answer = Vec::new();
     Value::list([errno.into(), number.into(), Value::Bytes(&bytes)]).write(&mut answer);
     answer

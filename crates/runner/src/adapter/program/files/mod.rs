@@ -1,4 +1,5 @@
-//! The files of a program: answers its system calls from the tree of its disk, and records those that change or sync it.
+//! The files of a program: answers its system calls from the tree of its disk, and records those that change
+//! or sync it.
 
 mod calls;
 mod paths;
@@ -10,8 +11,8 @@ pub(super) use unsynced::Operations;
 use super::Notebook;
 use super::process::{Fx, known};
 use crate::adapter::LOG;
-use calls::{Errno, Flags, Returned, size};
-use paths::Found;
+use calls::{CallResult, Errno, Flags, size};
+use paths::ResolvedPath;
 use seaworthy_checker::record::{FileAction, FileOperation, Frame, ProgramNote};
 use sim_core::disk::tree::{Change, Contents, Entry, Inode, Scope};
 use sim_core::{DiskError, WriteId};
@@ -43,7 +44,8 @@ impl Descriptor {
 pub(super) struct Files {
     is_strict: bool,
     open: BTreeMap<u64, Descriptor>,
-    /// For each sync in progress, the number by which the program waits for it, what its call returns, and its operation.
+    /// For each sync in progress, the number by which the program waits for it, what its call returns, and
+    /// its operation.
     syncs: BTreeMap<WriteId, (u64, u64, FileOperation)>,
     /// The line that makes the current call, or has made the last one.
     pub(super) at: Option<Frame>,
@@ -55,10 +57,8 @@ impl Files {
     /// Mounts the files of a node that starts. Also returns whether the disk is new.
     pub(super) fn mount(is_strict: bool, fx: Fx<'_, '_>) -> (Self, bool) {
         let open = BTreeMap::from([(ROOT, Descriptor::new(Inode::ROOT, Flags(Flags::READS)))]);
-        (
-            Self { is_strict, open, syncs: BTreeMap::new(), at: None, has_failed: false },
-            fx.mount(LOG, &["tmp"]),
-        )
+        let is_new = fx.mount(LOG, &["tmp"]);
+        (Self { is_strict, open, syncs: BTreeMap::new(), at: None, has_failed: false }, is_new)
     }
 
     /// Records what the last crash has left of the operations that were not durable, unless it has kept all.
@@ -84,6 +84,7 @@ impl Files {
         fx: Fx<'_, '_>,
     ) -> Option<Vec<u8>> {
         let returned = self.serve(number, call, fx);
+
         let synced = self.open.get(&number).filter(|open| {
             matches!(call, Call::Sync) || (matches!(call, Call::Write { .. }) && open.flags.has(Flags::SYNCS))
         });
@@ -98,7 +99,7 @@ impl Files {
         }
     }
 
-    /// Ends a sync, if it is one of a file. Returns the number by which the program waits for it, and the answer.
+    /// Ends a sync if it is a file's. Returns the number by which the program waits for it, and the answer.
     pub(super) fn end_sync(
         &mut self,
         sync: WriteId,
@@ -142,19 +143,25 @@ impl Files {
             }
             Change::Resize(length) => (FileAction::Resize(*length), own()),
         };
+
         let operation = self.record(action, path, fx);
         fx.change(inode, change).map_err(|error| self.fail(operation, error, fx))
     }
 
-    fn serve(&mut self, number: u64, call: Call<'_>, fx: Fx<'_, '_>) -> Returned {
-        if let Call::Read { .. } = call {
-            fx.begin_read().inspect_err(|_| self.has_failed = true)?;
+    fn serve(&mut self, number: u64, call: Call<'_>, fx: Fx<'_, '_>) -> CallResult {
+        if let Call::Read { .. } = call
+            && let Err(error) = fx.begin_read()
+        {
+            self.has_failed = true;
+            return Err(error.into());
         }
+
         let open = self.open.get_mut(&number).ok_or(Errno::BadDescriptor)?;
         let inode = open.inode;
         let tree = fx.tree();
         let contents = tree.contents(inode);
         let allows = |flag| if open.flags.has(flag) { Ok(()) } else { Err(Errno::BadDescriptor) };
+
         match call {
             Call::Read { offset, count } => {
                 allows(Flags::READS)?;
@@ -167,11 +174,8 @@ impl Files {
                 allows(Flags::WRITES)?;
                 let own = if open.flags.has(Flags::APPENDS) { size(contents) } else { open.position };
                 if !bytes.is_empty() {
-                    self.change(
-                        inode,
-                        Change::Write { offset: offset.unwrap_or(own), bytes: bytes.to_vec() },
-                        fx,
-                    )?;
+                    let write = Change::Write { offset: offset.unwrap_or(own), bytes: bytes.to_vec() };
+                    self.change(inode, write, fx)?;
                 }
                 if let Some(open) = self.open.get_mut(&number).filter(|_| offset.is_none()) {
                     open.position = own + bytes.len() as u64;
@@ -179,14 +183,19 @@ impl Files {
                 return Ok((bytes.len() as u64, Vec::new()));
             }
             Call::Seek { by, whence } => {
-                let from =
-                    [0, open.position, size(contents)].into_iter().zip(0..).find(|(_, it)| *it == whence);
-                let position = from.and_then(|(from, _)| from.checked_add_signed(by));
+                let from = match whence {
+                    0 => 0,
+                    1 => open.position,
+                    2 => size(contents),
+                    _ => return Err(Errno::Invalid),
+                };
+                let position = from.checked_add_signed(by);
                 open.position = position.filter(|it| i64::try_from(*it).is_ok()).ok_or(Errno::Invalid)?;
                 return Ok((open.position, Vec::new()));
             }
             Call::Status(path) => {
-                let inode = if path.is_empty() { inode } else { Found::at(tree, inode, path)?.existing()? };
+                let inode =
+                    if path.is_empty() { inode } else { ResolvedPath::at(tree, inode, path)?.existing()? };
                 return Ok((0, calls::status(inode, tree.contents(inode))));
             }
             Call::List { first, count } => {
@@ -203,27 +212,32 @@ impl Files {
             }
             Call::Open([.., b'/'], flags) if flags.has(Flags::CREATES) => return Err(Errno::IsDirectory),
             Call::Open(path, flags) => {
-                return Ok((self.open_file(Found::at(tree, inode, path)?, flags, fx)?, Vec::new()));
+                let descriptor = self.open_file(ResolvedPath::at(tree, inode, path)?, flags, fx)?;
+                return Ok((descriptor, Vec::new()));
             }
             Call::Resize(length) => {
                 let length = u64::try_from(length).ok().filter(|_| open.flags.has(Flags::WRITES));
                 self.change(inode, Change::Resize(length.ok_or(Errno::Invalid)?), fx)?;
             }
-            Call::MakeDirectory(path) => _ = self.create(Found::at(tree, inode, path)?, true, fx)?,
+            Call::MakeDirectory(path) => {
+                self.create(ResolvedPath::at(tree, inode, path)?, true, fx)?;
+            }
             Call::Remove { path, is_directory } => {
-                let found = Found::at(tree, inode, path)?;
+                let found = ResolvedPath::at(tree, inode, path)?;
                 let inode = found.existing()?;
-                may_go(tree.contents(inode), is_directory)?;
-                self.change(
-                    inode,
-                    Change::Move { from: Some(found.entry.ok_or(Errno::Invalid)?), to: None },
-                    fx,
-                )?;
+                check_removable(tree.contents(inode), is_directory)?;
+                let entry = found.entry.ok_or(Errno::Invalid)?;
+                self.change(inode, Change::Move { from: Some(entry), to: None }, fx)?;
                 self.free(fx);
             }
             Call::Move { from, base, to, is_link } => {
                 let base = self.open.get(&base).ok_or(Errno::BadDescriptor)?.inode;
-                self.move_file(Found::at(tree, inode, from)?, Found::at(tree, base, to)?, is_link, fx)?;
+                self.move_file(
+                    ResolvedPath::at(tree, inode, from)?,
+                    ResolvedPath::at(tree, base, to)?,
+                    is_link,
+                    fx,
+                )?;
             }
             Call::Close => {
                 self.open.remove(&number);
@@ -238,17 +252,18 @@ impl Files {
         fx.keep_only_open(self.open.values().map(|open| open.inode));
     }
 
-    fn create(&mut self, found: Found, is_directory: bool, fx: Fx<'_, '_>) -> Result<Inode, Errno> {
+    fn create(&mut self, found: ResolvedPath, is_directory: bool, fx: Fx<'_, '_>) -> Result<Inode, Errno> {
         let entry: Entry = found.entry.filter(|_| found.inode.is_none()).ok_or(Errno::Exists)?;
         let inode = fx.tree().next_inode();
         self.change(inode, Change::Create { entry, is_directory }, fx).map(|()| inode)
     }
 
-    fn open_file(&mut self, found: Found, flags: Flags, fx: Fx<'_, '_>) -> Result<u64, Errno> {
+    fn open_file(&mut self, found: ResolvedPath, flags: Flags, fx: Fx<'_, '_>) -> Result<u64, Errno> {
         // A gap is used only when it must be, because the search for one is slow.
         let after = self.open.last_key_value().map_or(ROOT, |(last, _)| last + 1);
         let mut numbers = (after..OPEN_MAX).chain(ROOT..after);
         let number = numbers.find(|number| !self.open.contains_key(number)).ok_or(Errno::TooManyOpen)?;
+
         let inode = if flags.has(Flags::CREATES) && (found.inode.is_none() || flags.has(Flags::EXCLUSIVE)) {
             self.create(found, false, fx)?
         } else {
@@ -265,11 +280,18 @@ impl Files {
             }
             inode
         };
+
         self.open.insert(number, Descriptor::new(inode, flags));
         Ok(number)
     }
 
-    fn move_file(&mut self, from: Found, to: Found, is_link: bool, fx: Fx<'_, '_>) -> Result<(), Errno> {
+    fn move_file(
+        &mut self,
+        from: ResolvedPath,
+        to: ResolvedPath,
+        is_link: bool,
+        fx: Fx<'_, '_>,
+    ) -> Result<(), Errno> {
         let tree = fx.tree();
         let inode = from.existing()?;
         let is_directory = matches!(tree.contents(inode), Contents::Directory(_));
@@ -277,9 +299,10 @@ impl Files {
             Some(_) if is_link => return Err(Errno::Exists),
             None if is_link && is_directory => return Err(Errno::NotPermitted),
             Some(other) if other == inode => return Ok(()),
-            Some(other) => may_go(tree.contents(other), is_directory)?,
+            Some(other) => check_removable(tree.contents(other), is_directory)?,
             None => {}
         }
+
         let entries = from.entry.zip(to.entry).filter(|(_, to)| !paths::leads_to(tree, inode, to.directory));
         let (from, to) = entries.ok_or(Errno::Invalid)?;
         self.change(inode, Change::Move { from: (!is_link).then_some(from), to: Some(to) }, fx)
@@ -287,7 +310,7 @@ impl Files {
 }
 
 /// Checks that something may be removed or replaced by a call for a directory, or for a file.
-fn may_go(contents: &Contents, is_directory: bool) -> Result<(), Errno> {
+fn check_removable(contents: &Contents, is_directory: bool) -> Result<(), Errno> {
     match (contents, is_directory) {
         (Contents::File(_), true) => Err(Errno::NotDirectory),
         (Contents::Directory(_), false) => Err(Errno::IsDirectory),

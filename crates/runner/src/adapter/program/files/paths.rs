@@ -7,14 +7,14 @@ use sim_core::disk::tree::{Contents, Entry, Inode, Tree};
 const NAME_MAX: usize = 255;
 
 /// What a path names.
-pub(super) struct Found {
+pub(super) struct ResolvedPath {
     /// Its last name. A path that ends with `.` or `..` has none.
     pub(super) entry: Option<Entry>,
     /// The file or directory, if it exists.
     pub(super) inode: Option<Inode>,
 }
 
-impl Found {
+impl ResolvedPath {
     /// Follows a path from a directory.
     pub(super) fn at(tree: &Tree, base: Inode, path: &[u8]) -> Result<Self, Errno> {
         let mut found = Self { entry: None, inode: Some(base) };
@@ -26,6 +26,7 @@ impl Found {
             let Contents::Directory(names) = tree.contents(directory) else {
                 return Err(Errno::NotDirectory);
             };
+
             found = match name {
                 b"" => found,
                 b"." => Self { entry: None, ..found },

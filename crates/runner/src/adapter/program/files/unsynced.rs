@@ -9,7 +9,7 @@ const REPORTED_MAX: usize = 32;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::adapter::program) struct Operations {
-    /// The operations by their numbers, each with whether the node sent a message before its next sync of any file.
+    /// The operations by number, each with whether the node sent a message before its next sync of any file.
     pending: BTreeMap<u64, (FileOperation, bool)>,
     /// The number of the last sync.
     synced: u64,
@@ -30,9 +30,10 @@ impl Operations {
 
     /// Notes that the node sends a message.
     pub(in crate::adapter::program) fn note_message(&mut self) {
-        self.pending
-            .range_mut(self.synced.max(self.sent + 1)..)
-            .for_each(|(_, (_, has_sent))| *has_sent = true);
+        let first = self.synced.max(self.sent + 1);
+        for (_, (_, has_sent)) in self.pending.range_mut(first..) {
+            *has_sent = true;
+        }
         self.sent = self.pending.last_key_value().map_or(self.sent, |(last, _)| *last);
     }
 

@@ -1,4 +1,5 @@
-//! Tests the inference from calls: legal runs pass in any order of the evidence, and the illegal ones next to them fail.
+//! Tests the inference from calls: legal runs pass in any order of the evidence, and the illegal ones next to
+//! them fail.
 
 use super::script::{APPEND, Script, ScriptRun, VOTE, numbers};
 use seaworthy_checker::record::{Note, Role};

@@ -10,8 +10,8 @@ use seaworthy_program::{Death, DeathKind, Frame, Input, Instance, Module, Output
 use seaworthy_scenario::Scenario;
 use std::sync::Arc;
 
-/// A method: its name, and the fields of its arguments and of its reply. A field is a number, or with `?` a boolean, with `$` a
-/// text, and with `[…]` a list of structs.
+/// A method: its name, and the fields of its arguments and of its reply. A field is a number, or with `?` a
+/// boolean, with `$` a text, and with `[…]` a list of structs.
 pub(super) type Signature = [&'static str; 3];
 
 pub(super) const VOTE: Signature = ["RequestVote", "Term LastLogIndex LastLogTerm", "Term VoteGranted?"];
@@ -199,10 +199,12 @@ impl Script {
         );
         let scenario = Scenario::parse("script.json", &text).expect("the scenario is valid");
         let program = self.connect().expect("the program is valid");
+
         let mut records = Vec::new();
         let run = Run::new(&scenario).observer(&mut records);
         let run = (0..nodes).fold(run, |run, node| run.implementation(node, program.clone()));
         let outcome = run.run().expect("the program fits the scenario");
+
         let notes = records.into_iter().filter_map(|(_, record)| match record {
             Record::Noted { process, note } => Some((process.0, note)),
             _ => None,
@@ -278,6 +280,7 @@ impl Instance for Actor {
         let lists = (0..20).map(|count| [&[3, count], input.frames].concat());
         let list =
             lists.into_iter().find(|list| Value::parse(list).is_some()).expect("a step has few frames");
+
         for frame in Value::parse(&list).iter().flat_map(Value::items) {
             let field = |position: usize| frame.at(&[position]);
             match field(0).number() {
@@ -308,6 +311,7 @@ impl Instance for Actor {
                 _ => {}
             }
         }
+
         for (_, frame) in self.due.extract_if(.., |(at, _)| *at <= input.now) {
             if frame.is_empty() {
                 let stack = vec![Frame { function: "tick".into(), file: "raft.go".into(), line: 7 }];

@@ -1,29 +1,31 @@
-//! A program as a process of the simulator: turns events into frames, and what the program does into effects and records.
+//! A program as a process of the simulator: turns events into frames, and what the program does into effects
+//! and records.
 
-use super::calls::{Calls, Packet, PacketKind};
+mod network;
+
+use super::calls::Calls;
 use super::files::Files;
 use super::frames::{FromProgram, ToProgram};
 use super::journal::Journal;
 use super::machine::StateMachine;
-use super::requests::Asked;
+use super::requests::OpenRequests;
 use super::value::Value;
 use super::{Notebook, ProgramConfig};
-use crate::adapter::Heard;
-use crate::adapter::{AnyProcess, LOG, Message};
+use crate::adapter::{Acknowledgements, AnyProcess, LOG};
 use core::fmt;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::inference::cluster::NodeInference;
 use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{Effect, Hash64, MessageFacts, Note, ProgramNote, Site};
+use seaworthy_checker::record::{Effect, Hash64, Note, ProgramNote, Site};
 use seaworthy_kv::Answer;
 use seaworthy_program::{Death, DeathKind, Input, Instance, Module, Output};
-use sim_core::{DiskError, DiskView, Effects, PanicReport, ProcessId, Span, WriteId};
+use sim_core::{DiskError, DiskView, Effects, PanicReport, Span, WriteId};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The purpose of the draw of [`Input::random`].
 const RANDOM: u32 = 19;
 
-/// The most steps that one event can cause. The simulator answers some frames at once, so a program could ask for ever.
+/// The most steps per event. The simulator answers some frames at once, so a program could ask for ever.
 const STEPS_MAX: u32 = 100_000;
 
 pub(super) type Fx<'a, 'w> = &'a mut Effects<'w, AnyProcess>;
@@ -32,7 +34,7 @@ pub(super) type Fx<'a, 'w> = &'a mut Effects<'w, AnyProcess>;
 #[derive(Clone, Debug)]
 pub struct ProgramProcess {
     pub(super) config: Arc<ProgramConfig>,
-    instance: Running,
+    instance: CloneableInstance,
     life: u32,
     /// The program's clock at its last step. Unlike the clock of the process, it never goes back.
     now: u64,
@@ -53,29 +55,29 @@ pub struct ProgramProcess {
     /// The frames for its next step.
     pub(super) frames: Vec<u8>,
     calls: Calls,
-    pub(super) heard: Heard,
+    pub(super) acknowledgements: Acknowledgements,
     journal: Journal,
     pub(super) files: Files,
     pub(super) machine: StateMachine,
-    pub(super) asked: Asked,
+    pub(super) requests: OpenRequests,
 }
 
 /// An instance that threads may copy, as those of `explore` do.
-struct Running(Mutex<Box<dyn Instance>>);
+struct CloneableInstance(Mutex<Box<dyn Instance>>);
 
-impl Running {
+impl CloneableInstance {
     fn get(&self) -> MutexGuard<'_, Box<dyn Instance>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Clone for Running {
+impl Clone for CloneableInstance {
     fn clone(&self) -> Self {
         Self(Mutex::new(self.get().copy()))
     }
 }
 
-impl fmt::Debug for Running {
+impl fmt::Debug for CloneableInstance {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a program")
     }
@@ -92,22 +94,8 @@ fn die(Death { kind, message, stack }: Death, fx: Fx<'_, '_>) -> ! {
 
 /// Ends the process because the program has done what its package `sim` never does.
 fn invalid(what: &str, fx: Fx<'_, '_>) -> ! {
-    die(
-        Death {
-            kind: DeathKind::InvalidAction,
-            message: format!("invalid action: {what}"),
-            stack: Vec::new(),
-        },
-        fx,
-    )
-}
-
-fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
-    let id = fx.id();
-    if let Some(operations) = fx.notebook::<Notebook>().file_operations.get_mut(&id) {
-        operations.note_message();
-    }
-    fx.send(to, Message::Program(Arc::new(packet)));
+    let message = format!("invalid action: {what}");
+    die(Death { kind: DeathKind::InvalidAction, message, stack: Vec::new() }, fx)
 }
 
 /// Returns what the records say about the node.
@@ -129,9 +117,10 @@ impl ProgramProcess {
         let instance = program.module.start(variant.to_le_bytes()[0]).unwrap_or_else(|death| die(death, fx));
         let (journal, contents) = Journal::open(disk.read(LOG), program.shift);
         let (files, is_wiped) = Files::mount(program.has_strict_files, fx);
+
         let mut node = Self {
             config: config.clone(),
-            instance: Running(Mutex::new(instance)),
+            instance: CloneableInstance(Mutex::new(instance)),
             life,
             now: 0,
             ahead: 0,
@@ -143,19 +132,23 @@ impl ProgramProcess {
             is_to_campaign: false,
             frames: Vec::new(),
             calls: Calls::default(),
-            heard: Heard::default(),
+            acknowledgements: Acknowledgements::default(),
             journal,
             files,
             machine: StateMachine::new(config.node.service.machine),
-            asked: Asked::default(),
+            requests: OpenRequests::default(),
         };
+
         fx.notebook::<Notebook>().inference.begin(config.kind.nodes, || config.founders());
         node.observe(fx, |node| {
             node.boot(life, is_wiped, contents.last());
-            contents.writes.iter().for_each(|(number, meanings)| node.has_written(*number, meanings));
+            for (number, meanings) in &contents.writes {
+                node.wrote(*number, meanings);
+            }
             node.lead_if_alone();
         });
         Files::report_crash(fx);
+
         config.start(&contents.pairs, &mut node.frames);
         node.run(fx);
         node
@@ -170,9 +163,11 @@ impl ProgramProcess {
             if let Note::Append { .. } = note {
                 fx.notebook::<Notebook>().installs.remove(&id);
             }
-            let accepted = self.asked.accepted(&note, known(fx));
+            let accepted = self.requests.accepted(&note, known(fx));
             fx.note(note);
-            accepted.into_iter().for_each(|note| fx.note(note));
+            if let Some(accepted) = accepted {
+                fx.note(accepted);
+            }
         }
     }
 
@@ -180,7 +175,8 @@ impl ProgramProcess {
         let now = fx.clock().0.saturating_add(self.ahead);
         self.ahead += self.now.saturating_sub(now);
         if now > self.now {
-            (self.now, self.steps) = (now, 0);
+            self.now = now;
+            self.steps = 0;
         }
         self.now
     }
@@ -200,22 +196,18 @@ impl ProgramProcess {
             fx.note(ProgramNote::Continued(site).into());
             ToProgram::Continue.write(&mut self.frames, [u64::from(id).into()]);
         }
+
         for step in 1.. {
             self.step(fx);
             if self.frames.is_empty() || fx.has_stopped() {
                 break;
             } else if step == STEPS_MAX {
-                die(
-                    Death {
-                        kind: DeathKind::Hang,
-                        message: Death::ENDLESS_LOOP.into(),
-                        stack: Vec::from_iter(self.files.at.take()),
-                    },
-                    fx,
-                );
+                let stack = Vec::from_iter(self.files.at.take());
+                die(Death { kind: DeathKind::Hang, message: Death::ENDLESS_LOOP.into(), stack }, fx);
             }
         }
         self.machine.serve(known(fx).applied, fx);
+
         let next = self.next_deadline();
         if next != self.wake {
             self.wake = next;
@@ -230,17 +222,16 @@ impl ProgramProcess {
         // Keyed by the time, so that the program draws the same after an earlier event is removed.
         let random = fx.draw(RANDOM, self.now ^ self.steps.reverse_bits(), u64::MAX);
         self.steps += 1;
+
         let id = fx.id();
         let true_time = fx.now().nanos();
         let mut outputs = Vec::new();
         let stalls = fx.notebook::<Notebook>().stalls(id);
         stalls.set_time(true_time);
-        let result = self.instance.get().step(
-            Input { now: self.now, random, frames: &self.frames },
-            stalls,
-            &mut outputs,
-        );
+        let input = Input { now: self.now, random, frames: &self.frames };
+        let result = self.instance.get().step(input, stalls, &mut outputs);
         self.frames.clear();
+
         for output in outputs {
             match output {
                 // It has crashed at a write.
@@ -254,6 +245,7 @@ impl ProgramProcess {
                 }
             }
         }
+
         match result {
             Ok(timer) => self.timer = timer,
             Err(_) if fx.has_stopped() => {}
@@ -277,6 +269,7 @@ impl ProgramProcess {
         let Some(frame) = value.as_ref().and_then(|value| FromProgram::read(value, shift)) else {
             invalid("a frame cannot be read, or names a node that cannot exist", fx)
         };
+
         let before = self.machine.state();
         let leader_term = self.calls.leader_term();
         match frame {
@@ -314,6 +307,7 @@ impl ProgramProcess {
                 if !self.machine.restore(snapshot, state) {
                     invalid("the node restores a snapshot that no state machine wrote", fx);
                 }
+
                 let state = self.machine.state();
                 let id = fx.id();
                 let own = known(fx).log.term_at(index);
@@ -323,10 +317,11 @@ impl ProgramProcess {
             }
             FromProgram::Refused { number, is_not_leader } => self.on_refusal(number, is_not_leader, fx),
             FromProgram::ReadReady { number, index } => self.on_read_ready(number, index, fx),
-            FromProgram::Status(status) => self.observe(fx, |node| node.has_status(status, before)),
+            FromProgram::Status(status) => self.observe(fx, |node| node.reports_status(status, before)),
             FromProgram::File { number, descriptor, call } => {
-                let answer = self.files.call(number, descriptor, call, fx);
-                answer.iter().for_each(|answer| self.done(number, answer));
+                if let Some(answer) = self.files.call(number, descriptor, call, fx) {
+                    self.done(number, &answer);
+                }
             }
         }
     }
@@ -335,94 +330,12 @@ impl ProgramProcess {
         ToProgram::Done.write(&mut self.frames, [number.into(), answer.into()]);
     }
 
-    fn call(
-        &mut self,
-        number: u64,
-        to: ProcessId,
-        (method, after): (u64, u64),
-        arguments: &[u8],
-        fx: Fx<'_, '_>,
-    ) {
-        let program = self.config.kind.program.clone();
-        let method = usize::try_from(method).ok().filter(|method| *method < program.methods.len());
-        let Some((method, value)) = method.zip(Value::parse(arguments)) else {
-            invalid("a call cannot be read", fx)
-        };
-        if to.0 >= self.config.kind.nodes || to == fx.id() {
-            invalid(&format!("a call to node {to}, which is not another node"), fx);
-        }
-        let observed = program.methods[method].call(&value, program.shift);
-        self.campaigns += u64::from(matches!(
-            observed.facts,
-            MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. }
-        ));
-        let id = fx.id();
-        let is_stray = fx.notebook::<Notebook>().inference.is_stray(id, observed.facts);
-        let shown = if is_stray {
-            MessageFacts::other("StrayRequestVote", observed.facts.term())
-        } else {
-            observed.facts
-        };
-        if !is_stray {
-            self.observe(fx, |node| node.calls(&observed));
-        }
-        self.calls.begin(number, self.now.saturating_add(self.config.call_timeout()));
-        let kind = PacketKind::Request { method, after, observed, shown };
-        send(to, Packet { call: (self.life, number), kind, bytes: arguments.to_vec() }, fx);
-    }
-
-    fn reply(&mut self, number: u64, is_ok: bool, reply: &[u8], fx: Fx<'_, '_>) {
-        let Some((caller, request)) = self.calls.answer(number) else { invalid("a reply to no call", fx) };
-        let PacketKind::Request { method, observed, .. } = &request.kind else {
-            unreachable!("only requests are served")
-        };
-        let program = self.config.kind.program.clone();
-        let facts = match Value::parse(reply).filter(|_| is_ok) {
-            Some(value) => program.methods[*method].reply(observed.facts, &value, program.shift),
-            None => MessageFacts::other("Error", 0),
-        };
-        if is_ok {
-            self.observe(fx, |node| node.replies(caller, observed, facts));
-        }
-        let kind = PacketKind::Reply { is_ok, facts };
-        send(caller, Packet { call: request.call, kind, bytes: reply.to_vec() }, fx);
-        if let Some((number, next)) = self.calls.next_after(caller, request.call) {
-            self.pass_on(number, &next);
-        }
-    }
-
-    fn pass_on(&mut self, number: u64, request: &Packet) {
-        let PacketKind::Request { method, .. } = request.kind else {
-            unreachable!("only requests are served")
-        };
-        ToProgram::Request
-            .write(&mut self.frames, [number.into(), (method as u64).into(), request.bytes[..].into()]);
-    }
-
-    pub(in crate::adapter) fn on_packet(&mut self, from: ProcessId, packet: &Arc<Packet>, fx: Fx<'_, '_>) {
-        self.heard.note(from, packet.facts());
-        match packet.kind {
-            PacketKind::Request { after, .. } => {
-                let Some(number) = self.calls.arrive(from, packet, after) else { return };
-                self.pass_on(number, packet);
-            }
-            PacketKind::Reply { is_ok, .. }
-                if packet.call.0 == self.life && self.calls.end(packet.call.1) =>
-            {
-                ToProgram::Reply
-                    .write(&mut self.frames, [packet.call.1.into(), is_ok.into(), packet.bytes[..].into()]);
-            }
-            PacketKind::Reply { .. } => return,
-        }
-        self.run(fx);
-    }
-
     pub(in crate::adapter) fn on_timer(&mut self, fx: Fx<'_, '_>) {
         self.wake = None;
         self.run(fx);
     }
 
-    /// Passes on the result of a sync. Returns false if a write has failed, for which the program has no error.
+    /// Passes on the result of a sync. Returns false for a failed write, for which the program has no error.
     pub(in crate::adapter) fn on_sync(
         &mut self,
         sync: WriteId,
@@ -435,10 +348,11 @@ impl ProgramProcess {
             return false;
         } else {
             while let Some(write) = self.journal.take_durable(sync) {
-                self.observe(fx, |node| node.has_written(write.number, &write.meanings));
+                self.observe(fx, |node| node.wrote(write.number, &write.meanings));
                 self.done(write.waiter, &[]);
             }
         }
+
         self.run(fx);
         if self.is_to_campaign {
             self.campaign(fx);
@@ -450,24 +364,30 @@ impl ProgramProcess {
         self.journal.is_writing() || self.files.is_syncing()
     }
 
-    /// Runs the program's clock ahead until it asks for votes. Does nothing if the node leads, is no voter, or is blocked.
+    /// Runs the program's clock ahead until it asks for votes. Does nothing if the node leads, is no voter,
+    /// or is blocked.
     pub(super) fn campaign(&mut self, fx: Fx<'_, '_>) {
         self.is_to_campaign = self.is_writing();
         let before = self.campaigns;
         let longest = self.config.node.raft.options.election_timeout_ns.1;
         let end = self.read_clock(fx).saturating_add(longest.saturating_mul(3));
+
         while self.campaigns == before && !known(fx).leads() && !fx.has_stopped() && !self.is_writing() {
             let Some(next) = self.timer.filter(|next| *next <= end) else { break };
             let skipped = next.saturating_sub(self.now).max(1);
             self.ahead += skipped;
-            self.stalled.iter_mut().for_each(|(until, ..)| *until += skipped);
+            for (until, ..) in &mut self.stalled {
+                *until += skipped;
+            }
             self.on_timer(fx);
         }
     }
 
     pub(super) fn end_stalls(&mut self, fx: Fx<'_, '_>) {
         if !self.stalled.is_empty() {
-            self.stalled.iter_mut().for_each(|(until, ..)| *until = 0);
+            for (until, ..) in &mut self.stalled {
+                *until = 0;
+            }
             self.run(fx);
         }
     }

@@ -1,0 +1,111 @@
+//! Sends the calls and replies of a program, and passes on those that arrive.
+
+use super::{Fx, ProgramProcess, invalid};
+use crate::adapter::Message;
+use crate::adapter::program::Notebook;
+use crate::adapter::program::calls::{Packet, PacketKind};
+use crate::adapter::program::frames::ToProgram;
+use crate::adapter::program::value::Value;
+use seaworthy_checker::record::MessageFacts;
+use sim_core::ProcessId;
+use std::sync::Arc;
+
+fn send(to: ProcessId, packet: Packet, fx: Fx<'_, '_>) {
+    let id = fx.id();
+    if let Some(operations) = fx.notebook::<Notebook>().file_operations.get_mut(&id) {
+        operations.note_message();
+    }
+    fx.send(to, Message::Program(Arc::new(packet)));
+}
+
+impl ProgramProcess {
+    pub(super) fn call(
+        &mut self,
+        number: u64,
+        to: ProcessId,
+        (method, after): (u64, u64),
+        arguments: &[u8],
+        fx: Fx<'_, '_>,
+    ) {
+        let program = self.config.kind.program.clone();
+        let method = usize::try_from(method).ok().filter(|method| *method < program.methods.len());
+        let Some((method, value)) = method.zip(Value::parse(arguments)) else {
+            invalid("a call cannot be read", fx)
+        };
+        if to.0 >= self.config.kind.nodes || to == fx.id() {
+            invalid(&format!("a call to node {to}, which is not another node"), fx);
+        }
+
+        let observed = program.methods[method].call(&value, program.shift);
+        self.campaigns += u64::from(matches!(
+            observed.facts,
+            MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. }
+        ));
+
+        let id = fx.id();
+        let is_stray = fx.notebook::<Notebook>().inference.is_stray(id, observed.facts);
+        let shown = if is_stray {
+            MessageFacts::other("StrayRequestVote", observed.facts.term())
+        } else {
+            observed.facts
+        };
+        if !is_stray {
+            self.observe(fx, |node| node.calls(&observed));
+        }
+
+        self.calls.begin(number, self.now.saturating_add(self.config.call_timeout()));
+        let kind = PacketKind::Request { method, after, observed, shown };
+        send(to, Packet { call: (self.life, number), kind, bytes: arguments.to_vec() }, fx);
+    }
+
+    pub(super) fn reply(&mut self, number: u64, is_ok: bool, reply: &[u8], fx: Fx<'_, '_>) {
+        let Some((caller, request)) = self.calls.answer(number) else { invalid("a reply to no call", fx) };
+        let PacketKind::Request { method, observed, .. } = &request.kind else {
+            unreachable!("only requests are served")
+        };
+
+        let program = self.config.kind.program.clone();
+        let facts = match Value::parse(reply).filter(|_| is_ok) {
+            Some(value) => program.methods[*method].reply(observed.facts, &value, program.shift),
+            None => MessageFacts::other("Error", 0),
+        };
+        if is_ok {
+            self.observe(fx, |node| node.replies(caller, observed, facts));
+        }
+
+        let kind = PacketKind::Reply { is_ok, facts };
+        send(caller, Packet { call: request.call, kind, bytes: reply.to_vec() }, fx);
+        if let Some((number, next)) = self.calls.next_after(caller, request.call) {
+            self.pass_on(number, &next);
+        }
+    }
+
+    fn pass_on(&mut self, number: u64, request: &Packet) {
+        let PacketKind::Request { method, .. } = request.kind else {
+            unreachable!("only requests are served")
+        };
+        ToProgram::Request
+            .write(&mut self.frames, [number.into(), (method as u64).into(), request.bytes[..].into()]);
+    }
+
+    pub(in crate::adapter) fn on_packet(&mut self, from: ProcessId, packet: &Arc<Packet>, fx: Fx<'_, '_>) {
+        self.acknowledgements.note(from, packet.facts());
+        match packet.kind {
+            PacketKind::Request { after, .. } => {
+                let Some(number) = self.calls.arrive(from, packet, after) else { return };
+                self.pass_on(number, packet);
+            }
+            PacketKind::Reply { is_ok, .. } if packet.call.0 == self.life => {
+                let was_open = self.calls.end(packet.call.1);
+                if !was_open {
+                    return;
+                }
+                ToProgram::Reply
+                    .write(&mut self.frames, [packet.call.1.into(), is_ok.into(), packet.bytes[..].into()]);
+            }
+            PacketKind::Reply { .. } => return,
+        }
+
+        self.run(fx);
+    }
+}
