@@ -70,6 +70,7 @@ impl Recording {
         if !is_held {
             return self.pinned(message, Fate::Drop);
         }
+
         let event = self
             .end_of(message)
             .ok_or("the message is held and never delivered: without it nothing changes")?;
@@ -79,6 +80,7 @@ impl Recording {
             is_alone = matches!(step, Step::DeliverOne(_));
             Vec::new()
         });
+
         match steps.filter(|_| is_alone) {
             Some(steps) => self.branch(Scenario { steps, ..self.scenario.clone() }),
             None => Err("the message is held and released together with others: expected one that the network or `deliver_one` \
@@ -150,6 +152,7 @@ impl Recording {
             }
             steps
         };
+
         let steps = steps.ok_or("the current step is not in the scenario")?;
         self.branch(Scenario { steps, ..self.scenario.clone() })
     }
@@ -169,6 +172,7 @@ impl Recording {
             };
             wrong.iter().map(why).collect::<Vec<_>>().join("; ").replace('\n', " ")
         })?;
+
         let mut left_out = Vec::new();
         let mut records = 0;
         loop {
@@ -177,6 +181,7 @@ impl Recording {
             let recording = Self::part_of(scenario.clone(), self.seed, self.limits, part, RECORDS_MAX);
             let recording = recording.map_err(|error| error.to_string())?;
             records += recording.lines().len();
+
             let may_go_on = left_out.len() < LEFT_OUT_MAX && records < RECORDS_MAX;
             // Stop if the original violation occurs again: leaving out more steps could hide it.
             let signature = |recording: &Self| recording.outcome.violation().map(Violation::signature);
@@ -224,20 +229,24 @@ impl Recording {
         };
         let ones = happened(self);
         let others = happened(other);
+
         let is_same = |(one, two): &(&usize, &usize)| {
-            let ((one, left), (two, right)) = (&self.lines()[**one], &other.lines()[**two]);
+            let (one, left) = &self.lines()[**one];
+            let (two, right) = &other.lines()[**two];
             one.at == two.at && left == right
         };
         let common = ones.iter().zip(&others).take_while(is_same).count();
         if common == ones.len() && common == others.len() {
             return None;
         }
+
         let event = |recording: &Self, indexes: &[usize]| {
             indexes.get(common).map_or_else(
                 || recording.last(),
                 |index| recording.event_of(recording.lines()[*index].0.number),
             )
         };
+
         // The delivery of a held message says more than the order for it.
         let record = |recording: &Self, indexes: &[usize]| {
             let is_order = |index: &usize| match &recording.lines()[*index].1 {
@@ -248,6 +257,7 @@ impl Recording {
             };
             indexes[common..].iter().copied().find(|index| !is_order(index))
         };
+
         let records = [record(self, &ones), record(other, &others)];
         Some(FirstDifference { one: event(self, &ones), other: event(other, &others), records })
     }

@@ -42,6 +42,7 @@ impl Recording {
             let (stamp, _) = before.iter().rev().find(|(_, record)| is(record))?;
             Some(self.event_of(stamp.number))
         };
+
         // A step that releases a message is not the cause of the message.
         let is_order = |record: &Record| is_order(record) || matches!(record, Record::Released { .. });
         let begin = match records.iter().map(|(_, record)| record).find(|record| !is_order(record))? {
@@ -78,6 +79,7 @@ impl Recording {
             }
             _ => None,
         };
+
         begin.filter(|cause| *cause < event)
     }
 }

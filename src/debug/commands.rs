@@ -31,6 +31,7 @@ impl Debugger {
             let what = format!("a line of {} bytes: expected at most {LINE_MAX}", line.len());
             return Reply::Refused(what);
         }
+
         let (verb, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
         let rest = rest.trim();
         let answer = match verb {
@@ -43,6 +44,7 @@ impl Debugger {
             }
             verb => self.answer(verb, rest),
         };
+
         match answer {
             Ok(text) => Reply::Told(self.renderer.spelled(text)),
             Err(why) => Reply::Refused(self.renderer.spelled(why)),
@@ -72,6 +74,7 @@ impl Debugger {
                 let place = parse::place(&self.run().recording, rest)?;
                 Ok(self.go_to(place))
             }
+
             "break" => self.set_breakpoint(rest),
             "breaks" => Ok(self.list_breakpoints()),
             "delete" => self.delete_breakpoint(rest),
@@ -81,6 +84,7 @@ impl Debugger {
                 self.now = number.ok_or_else(|| expected("the number of a run (`runs` lists them)", rest))?;
                 Ok(self.shown())
             }
+
             "diff" => self.differences(),
             "lose" => {
                 self.check_room()?;
@@ -116,6 +120,7 @@ impl Debugger {
         let (recording, event) = self.place();
         let node = |text: &str| parse::node(recording, text);
         let inspector = self.inspector();
+
         match verb {
             "where" | "w" => return Ok(self.shown()),
             "nodes" => return Ok(inspector.nodes()),
@@ -139,6 +144,7 @@ impl Debugger {
                 return Err(format!("unknown command {}{hint} (`help` lists all commands)", said(verb)));
             }
         }
+
         // These commands need the state of the simulator.
         let asked: Vec<ProcessId> = match verb {
             "node" | "disk" | "goroutines" => vec![node(rest)?],
@@ -152,6 +158,7 @@ impl Debugger {
             _ => Vec::new(),
         };
         let count = if verb == "queue" { parse::count(rest, SHOWN)? } else { usize::MAX };
+
         let Run { recording, snapshots, at, .. } = &mut self.runs[self.now];
         let world = snapshots.at(recording, *at);
         let inspector = Inspector { recording, event: *at, renderer };
@@ -179,6 +186,7 @@ impl Debugger {
             Place::Record(record) => record,
             Place::Time(at) => recording.record_at(at),
         };
+
         if recording.index_of(record).is_none() && record > 0 {
             let recording = recording.around(record);
             for breakpoint in &mut self.breakpoints {
@@ -188,6 +196,7 @@ impl Debugger {
             self.runs[now] =
                 Run { what: core::mem::take(&mut self.runs[now].what), recording, snapshots, at: 0 };
         }
+
         let recording = &self.runs[now].recording;
         let event = match place {
             Place::Record(record) => recording.event_of(record),
@@ -244,6 +253,7 @@ impl Debugger {
                 expected(&format!("`role`, `commit`, `fault`, `violation` or a node from 0 to {last}"), node)
             })?),
         };
+
         match recording.find(at, direction, goal) {
             Some(event) => Ok(self.go(event)),
             None => Ok(format!(
@@ -270,6 +280,7 @@ impl Debugger {
         } else {
             all.max_by_key(|breakpoint| breakpoint.0)
         };
+
         match nearest {
             Some((event, why)) if why.is_empty() => Ok(self.go(event)),
             Some((event, why)) => Ok(format!("{why}\n{}", self.go(event))),

@@ -31,6 +31,7 @@ fn within(step: &Step, place: &[String], change: &mut dyn FnMut(&Step) -> Vec<St
             let round = u32::try_from(which).ok()?;
             let again = |times: u32| Step::Repeat(Repeat { times, steps: steps.clone() });
             let is_numbered = steps.iter().any(|step| in_round(step, 0) != *step);
+
             let mut all = Vec::new();
             if round > 1 {
                 all.push(again(round - 1));
@@ -90,6 +91,7 @@ pub(super) fn parted(step: &Step, under: &ActiveStep, now: VirtualTime, done: &[
     let around = |before: Option<Step>, behind: Option<Step>| {
         before.into_iter().chain(done.iter().cloned()).chain(behind).collect()
     };
+
     match step {
         Step::Sleep(Sleep::For(span)) => around(sleep(past), sleep(left(*span))),
         Step::Sleep(Sleep::Between(shortest, longest)) => {

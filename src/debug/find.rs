@@ -88,6 +88,7 @@ impl Recording {
             }
             (event < self.count()).then(|| self.seen(event))
         };
+
         let inspector = Inspector::after(self.seen(0), look);
         Run::unchecked(&self.scenario)
             .seed(self.seed)

@@ -100,6 +100,7 @@ impl Inspector<'_> {
         if first > last {
             return format!("  the log of node {node} is empty after index {}\n", node_state.log.base());
         }
+
         let from = first.max(last.saturating_sub(count.saturating_sub(1)));
         let title = |text: &str| (DIM, text.to_string());
         let mut rows = vec![vec![title("index"), title("term"), title("command"), title("state")]];
@@ -121,6 +122,7 @@ impl Inspector<'_> {
                 (if index <= node_state.commit { BOLD } else { PLAIN }, is.to_string()),
             ]);
         }
+
         let mut out = self.renderer.wrapped(&rows);
         if from > first {
             let _ = writeln!(out, "  {} earlier entries: `log {node} {}`", from - first, last - first + 1);
@@ -137,6 +139,7 @@ impl Inspector<'_> {
             if all == durable { format!("{all} bytes") } else { format!("{all} bytes, {durable} durable") }
         };
         let vote = node_state.vote.map_or_else(|| "none".to_string(), |vote| format!("node {vote}"));
+
         let mut facts = vec![
             ("term", format!("{}, vote for {vote}", node_state.term)),
             (
@@ -154,6 +157,7 @@ impl Inspector<'_> {
             facts.splice(2..5, [("storage", file(LOG))]);
             facts.drain(..if picture.shows_disks { 0 } else { 2 });
         }
+
         if world.is_stalled(node) {
             facts.push(("stalled", format!("{} syncs waiting", world.syncs_stalled(node))));
         }
@@ -178,6 +182,7 @@ impl Inspector<'_> {
         if coming.is_empty() {
             return "  nothing pending\n".to_string();
         }
+
         let title = |text: &str| (DIM, text.to_string());
         let mut rows = vec![vec![title("when"), title("sent"), title("event"), title("later")]];
         let fates = self.fates();
@@ -193,6 +198,7 @@ impl Inspector<'_> {
             let (sent, what, becomes) = self.describe(what, &fates);
             rows.push(vec![(PLAIN, when), (DIM, sent), (PLAIN, what), (style, becomes)]);
         }
+
         let mut out = self.renderer.wrapped(&rows);
         if coming.len() > count {
             let _ = writeln!(out, "  {} more: `queue {}`", coming.len() - count, coming.len());
@@ -224,6 +230,7 @@ impl Inspector<'_> {
     ) -> (String, String, String) {
         let name = |process: &ProcessId| self.recording.name(*process);
         let plain = |text: String| (String::new(), text, String::new());
+
         match what {
             EventKind::Message { id, facts } => {
                 let message = crate::text::escaped(&self.recording.narrator.message(facts));

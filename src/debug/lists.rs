@@ -89,6 +89,7 @@ impl Inspector<'_> {
             window: Some(head.saturating_sub(LANES)..=head + LANES),
             violation: Some(head),
         };
+
         self.recording.kept().table(&heading, &options)
     }
 

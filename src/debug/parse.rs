@@ -81,6 +81,7 @@ pub(super) fn predicate(scenario: &Scenario, text: &str) -> Result<Predicate, St
         Err(_) => serde_json::Value::from(text),
     };
     let number = |text: &str| text.parse::<u64>().map_err(|_| expected("a number", text));
+
     let json = match parse[..] {
         [] => return Err(expected(EXPECTED, text)),
         [of, role @ ("follower" | "candidate" | "leader" | "pre_candidate")] => {
@@ -98,6 +99,7 @@ pub(super) fn predicate(scenario: &Scenario, text: &str) -> Result<Predicate, St
     };
     let predicate: Predicate = document(&json)
         .map_err(|error| format!("{}: {}: expected {EXPECTED}", said(text), escaped(&error)))?;
+
     // The predicate may use names that the scenario's steps bind, so check it together with them.
     let asked = Step::Assert(Assert { that: predicate.clone(), bind: None });
     let scenario = scenario.clone().steps([asked]);
@@ -142,6 +144,7 @@ pub(super) fn step(verb: &str, rest: &str) -> Result<Step, String> {
         }
         (verb, rest) => format!("{{\"{verb}\": {}}}", serde_json::Value::from(rest)),
     };
+
     let step: Step = document(&json).map_err(|error| escaped(&error))?;
     if step.family() == Family::Flow && !matches!(step, Step::Stop(_) | Step::Sleep(_)) {
         return Err(format!("expected a step that takes no time, found `{}`", step.verb()));

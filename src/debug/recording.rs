@@ -73,7 +73,7 @@ impl Part {
 
 /// One event: a message arrives, a timer fires, or a step runs.
 #[derive(Clone, Copy, Debug)]
-struct Event {
+struct RecordedEvent {
     /// The number of kept records before the event.
     begin: usize,
     /// The number of kept records up to the end of the event; while the run is recorded, that of all records.
@@ -117,7 +117,7 @@ pub struct Recording {
     /// The outcome of the run.
     pub outcome: Outcome,
     kept: Kept,
-    events: Vec<Event>,
+    events: Vec<RecordedEvent>,
     pub(super) active_steps: Vec<ActiveStep>,
     frames: Vec<NodeStates>,
     frame_length: usize,
@@ -125,14 +125,14 @@ pub struct Recording {
 }
 
 /// Collects the ends of events and the steps they belong to.
-struct Course {
+struct EventCollector {
     part: Part,
     most: usize,
-    events: VecDeque<Event>,
+    events: VecDeque<RecordedEvent>,
     active_steps: Vec<ActiveStep>,
 }
 
-impl Course {
+impl EventCollector {
     fn see(&mut self, inspection: &Inspection<'_>) -> u64 {
         let sim = inspection.asking.sim;
         let is_same = |under: &ActiveStep| {
@@ -153,18 +153,28 @@ impl Course {
         if inspection.is_done {
             self.active_steps[under].ended = Some(sim.now());
         }
+
         let end = usize::try_from(sim.records()).unwrap_or(usize::MAX);
         let kept = self.part.may_keep(sim.records(), self.most);
         while self.events.front().is_some_and(|event| event.seen <= *kept.start()) && self.events.len() > 1 {
             self.events.pop_front();
         }
+
         let at = sim.now();
         let is_done = inspection.is_done;
         match self.events.back_mut() {
             Some(last) if last.end == end => last.is_done |= (last.under, last.at) == (under, at) && is_done,
             Some(last) if last.seen >= *kept.end() => {}
-            _ => self.events.push_back(Event { begin: 0, end, seen: sim.records(), at, under, is_done }),
+            _ => self.events.push_back(RecordedEvent {
+                begin: 0,
+                end,
+                seen: sim.records(),
+                at,
+                under,
+                is_done,
+            }),
         }
+
         if sim.records() < *kept.end() { sim.records() + 1 } else { u64::MAX }
     }
 }
@@ -188,7 +198,7 @@ impl Recording {
         most: usize,
     ) -> Result<Self, Unavailable> {
         let mut keeper = part.keeper(&scenario, most);
-        let mut course = Course { part, most, events: VecDeque::new(), active_steps: Vec::new() };
+        let mut course = EventCollector { part, most, events: VecDeque::new(), active_steps: Vec::new() };
         let inspector = Inspector::after(0, |inspection| Some(course.see(inspection)));
         let outcome = Run::unchecked(&scenario)
             .seed(seed)
@@ -196,12 +206,16 @@ impl Recording {
             .observer(&mut keeper)
             .inspector(inspector)
             .run()?;
+
         let kept = keeper.finish();
-        let Course { mut events, active_steps, .. } = course;
+        let EventCollector { mut events, active_steps, .. } = course;
         let dropped = usize::try_from(kept.past.last().number).unwrap_or(usize::MAX);
-        events.iter_mut().for_each(|event| event.end = event.end.saturating_sub(dropped));
+        for event in &mut events {
+            event.end = event.end.saturating_sub(dropped);
+        }
         let events = whole(events.into(), &kept.lines, scenario.nodes);
         let narrator = Narrator::of_records(kept.records(), false);
+
         let (mirror, cluster) = kept.past.nodes();
         let mut picture = NodeStates { mirror, cluster, shows_disks: kept.records().shows_disks() };
         let frame_length = FRAME_LENGTH.max(kept.lines.len().div_ceil(FRAMES_MAX));
@@ -210,6 +224,7 @@ impl Recording {
             picture.take(chunk);
             frames.push(picture.clone());
         }
+
         Ok(Self {
             abilities: abilities(&scenario),
             scenario,
@@ -239,6 +254,7 @@ impl Recording {
         if at >= dropped.at && (at < last.at || self.is_end_kept()) {
             return dropped.number + kept.partition_point(|(stamp, _)| stamp.at <= at) as u64;
         }
+
         let mut found = 0;
         let look = |inspection: &Inspection<'_>| {
             let sim = inspection.asking.sim;
@@ -248,6 +264,7 @@ impl Recording {
             found = sim.records();
             Some(found + 1)
         };
+
         Run::unchecked(&self.scenario)
             .seed(self.seed)
             .limits(self.limits)
@@ -326,7 +343,7 @@ impl Recording {
     /// Returns the records of an event.
     #[must_use]
     pub fn records(&self, event: usize) -> &[(Stamp, Record)] {
-        let Event { begin, end, .. } = self.events[event];
+        let RecordedEvent { begin, end, .. } = self.events[event];
         &self.lines()[begin..end]
     }
 
@@ -364,7 +381,7 @@ impl Recording {
 
     /// Returns the step that was running after an event, and whether it was done.
     pub(super) fn under(&self, event: usize) -> (&ActiveStep, bool) {
-        let Event { under, is_done, .. } = self.events[event];
+        let RecordedEvent { under, is_done, .. } = self.events[event];
         (&self.active_steps[under], is_done)
     }
 
@@ -401,13 +418,14 @@ pub(super) fn is_order(record: &Record) -> bool {
 
 /// Groups all records into events. An order belongs to the event that it causes, and the final records belong to the last
 /// event. A program that wakes up and does nothing makes no event.
-fn whole(events: Vec<Event>, lines: &[(Stamp, Record)], nodes: u16) -> Vec<Event> {
-    let mut all: Vec<Event> = Vec::with_capacity(events.len());
+fn whole(events: Vec<RecordedEvent>, lines: &[(Stamp, Record)], nodes: u16) -> Vec<RecordedEvent> {
+    let mut all: Vec<RecordedEvent> = Vec::with_capacity(events.len());
     let mut begin = 0;
     let mut events = events.into_iter().peekable();
     while let Some(mut event) = events.next() {
         event.end = event.end.min(lines.len());
         let records = &lines[begin..event.end];
+
         // A step releases a message that arrives at the same time.
         let is_heard = events.peek().is_some_and(|next| next.at == event.at);
         let is_order =
@@ -416,6 +434,7 @@ fn whole(events: Vec<Event>, lines: &[(Stamp, Record)], nodes: u16) -> Vec<Event
         {
             continue;
         }
+
         let is_idle = |record: &Record| match record {
             Record::TimerFired { process, timer } | Record::TimerSet { process, timer, .. } => {
                 *timer == WAKE && process.0 < nodes
@@ -428,9 +447,10 @@ fn whole(events: Vec<Event>, lines: &[(Stamp, Record)], nodes: u16) -> Vec<Event
             all.push(event);
         }
     }
+
     match all.last_mut() {
         Some(last) => last.end = lines.len(),
-        None => all.push(Event {
+        None => all.push(RecordedEvent {
             begin: 0,
             end: lines.len(),
             seen: 0,

@@ -137,6 +137,7 @@ fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
         Reach::Partly => "some links cut".to_string(),
         Reach::Isolated => "cut off".to_string(),
     };
+
     let texts = [
         node.to_string(),
         mark.standing.name().to_string(),
@@ -149,6 +150,7 @@ fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
         if picture.shows_disks { last(&mirror.durable.log) } else { "?".to_string() },
         reach,
     ];
+
     let mut cells: Vec<Cell> = texts.into_iter().map(|text| (PLAIN, text)).collect();
     cells[1].0 = plain(mark);
     cells
@@ -177,6 +179,7 @@ impl Renderer {
             HEADINGS.map(|line| line.map(|word| (DIM, word.to_string())).into()).into();
         let mut others = 0;
         let is_many = !all && nodes.len() > NODES_MAX;
+
         for node in nodes.map(ProcessId) {
             let mut cells = row(now, node);
             let mut has_changed = false;
@@ -190,19 +193,28 @@ impl Renderer {
                     has_changed = true;
                 }
             }
+
             if is_many && !has_changed && now.cluster.mark(node).standing != Standing::Leader {
                 others += 1;
             } else {
                 rows.push(self.spelled_cells(&cells));
             }
         }
+
         // The last column, about cut links, becomes a line of its own if the table is too wide with it.
         let is_wide = widths(&rows).iter().map(|wide| wide + 2).sum::<usize>() > self.width;
-        let links = rows.iter_mut().filter(|_| is_wide).filter_map(|row| {
-            let (_, links) = row.pop().filter(|(_, links)| !links.is_empty())?;
-            Some(format!("node {}: {links}", row[0].1))
-        });
-        let links: Vec<String> = links.collect();
+        let mut links = Vec::new();
+        if is_wide {
+            for row in &mut rows {
+                let last = row.pop();
+                if let Some((_, cut)) = last
+                    && !cut.is_empty()
+                {
+                    links.push(format!("node {}: {cut}", row[0].1));
+                }
+            }
+        }
+
         let mut out = self.columns(&rows) + &self.lines(2, PLAIN, &links);
         if others > 0 {
             let _ =
@@ -218,6 +230,7 @@ impl Renderer {
         let which = format!("event {} of {}{name}", event + 1, recording.count());
         let gap = self.width.saturating_sub(width(&place) + width(&which)).max(2);
         let mut out = format!("{}{:gap$}{}\n", self.ink(BOLD, &place), "", self.ink(DIM, &which));
+
         let mut sentences = recording.describe(event);
         // The mark of a failed step says the same as its violation.
         if recording.violations(event).next().is_some()
@@ -234,6 +247,7 @@ impl Renderer {
             );
             out.push_str(&self.lines(0, WRONG, &[sentences]));
         }
+
         let before = event.checked_sub(1).map(|before| recording.picture(before));
         out.push_str(&self.nodes(&recording.picture(event), before.as_ref(), false));
         out

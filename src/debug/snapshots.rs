@@ -43,6 +43,7 @@ fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
     let reach = if recording.abilities.is_costly { 0 } else { AROUND };
     let first = event.saturating_sub(reach);
     let last = recording.last().min(event + reach);
+
     let mut next = first;
     let mut kept = BTreeMap::new();
     let look = |inspection: &Inspection<'_>| {
@@ -61,6 +62,7 @@ fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
         }
         (next <= last).then(|| recording.seen(next))
     };
+
     let inspector = Inspector::after(recording.seen(first), look);
     Run::unchecked(&recording.scenario)
         .seed(recording.seed)

@@ -79,6 +79,7 @@ impl Debugger {
         let Branch { tape: mut recording, left_out } = branch;
         let number = self.runs.len();
         recording.scenario.shows = what_if(&what, &recording.scenario);
+
         let mut out = self.renderer.lines(0, PLAIN, &[format!("run {number}: what if {what}?")]);
         let count = left_out.len();
         for step in left_out.iter().take(3) {
@@ -88,6 +89,7 @@ impl Debugger {
         if count > 3 {
             let _ = writeln!(out, "  and {} more steps", count - 3);
         }
+
         let old = self.run();
         let parting = old.recording.parting(&recording);
         let at = parting.map_or_else(|| old.at.min(recording.last()), |parting| parting.other);
@@ -97,6 +99,7 @@ impl Debugger {
         let before = self.now;
         self.runs.push(Run { what, recording, snapshots: super::Snapshots::default(), at });
         self.now = number;
+
         let _ = writeln!(out, "  run {before}: {}", self.summary(before));
         let _ = writeln!(out, "  run {number}: {}", self.summary(number));
         match parting {

@@ -18,6 +18,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
     let voided =
         outcome.voided.iter().map(|(property, because)| json!({ "property": property, "because": because }));
     let refusals = outcome.refusals.iter().map(|(node, error)| json!({ "node": node, "error": error }));
+
     let mut run = json!({
         "name": scenario.name,
         "implementation": scenario.implementation,
@@ -42,6 +43,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "service": service_json(outcome),
         "replay": replay,
     });
+
     if outcome.recognition.is_some() {
         run["program"] = program_json(outcome);
     }
@@ -91,6 +93,7 @@ fn service_json(outcome: &Outcome) -> Value {
         messages += traffic.messages;
         bytes += traffic.bytes;
     }
+
     let if_called = |span: Span| (stats.calls > 0).then_some(span.nanos());
     json!({
         "calls": stats.calls,

@@ -11,6 +11,7 @@ pub(super) fn options(scenario: &Scenario) -> Vec<String> {
         ["election_timeout", "heartbeat"].contains(&name)
             || name == "clock_drift_max" && scenario.raft.lease_reads
     };
+
     let mut options = Vec::new();
     for group in ["raft", "program", "members", "node_options", "clocks", "network", "storage"] {
         for (name, value) in own[group].as_object().into_iter().flatten() {
@@ -20,6 +21,7 @@ pub(super) fn options(scenario: &Scenario) -> Vec<String> {
             }
         }
     }
+
     if scenario.raft.lease_reads {
         options.push("a lease must end before the shortest election timeout".to_string());
     }

@@ -43,6 +43,7 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Op
     let seed = Seed(outcome.seed);
     let end = time(outcome.at.nanos());
     let ended = |word: &str| format!("{word} {name}  seed {seed}  ended at {end}");
+
     let mut lines = match (outcome.verdict, outcome.violation()) {
         (Verdict::Passed, _) | (Verdict::Failed, None) => vec![ended(outcome.verdict.word())],
         (Verdict::FailedAsExpected(property), _) => {
@@ -59,6 +60,7 @@ pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Op
         }
         (Verdict::Failed, Some(violation)) => failure(scenario, outcome, violation, location),
     };
+
     let mut notes = Warnings::of_run(outcome);
     notes.extend(outcome.excused.iter().map(|why| format!("liveness was not checked: {why}")));
     if outcome.verdict == Verdict::Passed {
@@ -98,6 +100,7 @@ fn failure(
         Some(node) => format!("on {node}  seed {seed}"),
         None => format!("seed {seed}"),
     };
+
     let mut lines =
         vec![format!("FAIL {property}  {}  at {}, record {record}", escaped(&subject), time(at.nanos()))];
     lines.extend(finding(violation));
@@ -107,6 +110,7 @@ fn failure(
     if violation.death_kind() == Some(DeathKind::InvalidAction) && !abilities(scenario).has_inferred_records {
         lines.push("  this is a mistake in the adapter: `seaworthy check-node` says what to change".into());
     }
+
     let others: Vec<&str> =
         outcome.violations[1..].iter().take(4).map(|other| other.property.name()).collect();
     if !others.is_empty() {

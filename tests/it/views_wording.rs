@@ -189,6 +189,7 @@ fn every_view_of_a_trace_shows_the_keys_of_the_user() {
     let file = directory.join("keys.json");
     let trace = directory.join("keys.ndjson");
     std::fs::write(&file, scenario(TOO_EARLY).to_text()).unwrap();
+
     let ran = program().arg("run").arg(&file).arg("--trace").arg(&trace).output().unwrap();
     let mut views =
         vec![text(&ran.stdout), text(&program().arg("explain").arg(&file).output().unwrap().stdout)];
@@ -203,6 +204,7 @@ fn every_view_of_a_trace_shows_the_keys_of_the_user() {
         let shown = program().arg("show").arg(&trace).args(options.split(' ')).output().unwrap();
         views.push(text(&shown.stdout));
     }
+
     let renderer = Renderer { width: 200, color: false, ascii: false };
     let mut debugger = Debugger::new(scenario(TOO_EARLY), 1, Limits::default(), renderer).unwrap();
     debugger.execute("continue");
@@ -210,6 +212,7 @@ fn every_view_of_a_trace_shows_the_keys_of_the_user() {
         let Reply::Told(log) = debugger.execute(command) else { panic!("{command} fails") };
         views.extend(log.contains("session").then_some(log));
     }
+
     assert!(views.len() >= 10, "two nodes have the entries");
     for view in views {
         assert!(

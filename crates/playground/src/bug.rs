@@ -23,6 +23,7 @@ pub(crate) fn with_bug(question: &str) -> String {
     let text = word("text");
     let Ok(root) = CstRootNode::parse(text, &ParseOptions::default()) else { return text.to_string() };
     let Some(scenario) = root.object_value() else { return text.to_string() };
+
     match word("bug") {
         "" => {
             remove(&scenario, BUG);
@@ -37,6 +38,7 @@ pub(crate) fn with_bug(question: &str) -> String {
             }
         },
     }
+
     root.to_string()
 }
 

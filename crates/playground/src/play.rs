@@ -156,6 +156,7 @@ fn answer(scenario: &Scenario, about: &About, records: u64, kept: &[(Stamp, Reco
         "records": records,
         "drawn": kept.len(),
     });
+
     let mut text = Page(format!("{head}\n").into_bytes());
     match page(scenario.nodes, kept, about, &mut text) {
         Ok(()) => String::from_utf8(text.0).expect("a page is text"),

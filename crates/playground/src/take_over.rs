@@ -71,6 +71,7 @@ fn with_step(scenario: &Scenario, record: u64, at: VirtualTime, click: Step) -> 
         ..scenario.clone()
     };
     let run = |steps: &[Step]| Run::unchecked(&with(steps)).run().ok();
+
     // The last record of a run is its end.
     let is_done = |outcome: Outcome| outcome.records <= record + 1 && outcome.at <= at;
     let lengths: Vec<usize> = (1..=scenario.steps.len()).collect();
@@ -78,6 +79,7 @@ fn with_step(scenario: &Scenario, record: u64, at: VirtualTime, click: Step) -> 
     let mut steps = scenario.steps[..done].to_vec();
     let left = at.nanos().saturating_sub(run(&steps)?.at.nanos());
     steps.extend((left > 0).then(|| sleep(left)));
+
     let mut before = Actions { last: record, most: usize::MAX, all: Vec::new() };
     Run::unchecked(scenario).observer(&mut before).run().ok()?;
     let mut after = Actions { last: u64::MAX, most: before.all.len(), all: Vec::new() };
@@ -88,6 +90,7 @@ fn with_step(scenario: &Scenario, record: u64, at: VirtualTime, click: Step) -> 
         // The moment is within a step that does more than wait.
         steps = scenario.steps[..=done].to_vec();
     }
+
     steps.push(Step::Note(format!("You take over with the step {}.", json!(click))));
     steps.push(click);
     // This checks the step, which may name any node.
@@ -96,10 +99,12 @@ fn with_step(scenario: &Scenario, record: u64, at: VirtualTime, click: Step) -> 
     if outcome.violation().is_some() {
         return Some(json!({ "remark": "The run has failed by this moment. Step back, and click again." }));
     }
+
     let record = outcome.records.saturating_sub(1);
     steps.extend(releases(&steps));
     let timeouts = (0..scenario.nodes).map(|node| scenario.options_of(node).election_timeout.1.nanos());
     steps.push(sleep(timeouts.max()?.saturating_mul(TIMEOUTS).max(FREE_MIN.nanos())));
+
     let remark = match (is_exact, is_late) {
         (true, _) => "",
         (false, true) => "Your click takes effect after the current step ends.",

@@ -116,6 +116,7 @@ impl Cluster {
             Some(Role::PreCandidate) => Standing::PreCandidate,
             Some(Role::Follower) | None => Standing::Follower,
         };
+
         let links = 2 * self.nodes.len().saturating_sub(1);
         let reach = match node.side {
             _ if node.isolated || node.cuts > 0 && node.cuts == links => Reach::Isolated,
@@ -123,6 +124,7 @@ impl Cluster {
             None if node.cuts > 0 => Reach::Partly,
             None => Reach::Everybody,
         };
+
         Mark { standing, term: node.term, reach }
     }
 
@@ -136,19 +138,26 @@ impl Cluster {
         if let Record::Injected { fault } = record {
             return self.inject(fault);
         }
+
         let Some(node) = record.process().and_then(|process| self.nodes.get_mut(process.index())) else {
             return;
         };
         match record {
             Record::Booted { .. } => {
-                (node.started, node.up, node.paused) = (true, true, false);
+                node.started = true;
+                node.up = true;
+                node.paused = false;
                 node.role = Some(Role::Follower);
             }
-            Record::Crashed { .. } | Record::Panicked { .. } => (node.up, node.paused) = (false, false),
+            Record::Crashed { .. } | Record::Panicked { .. } => {
+                node.up = false;
+                node.paused = false;
+            }
             Record::Paused { .. } => node.paused = true,
             Record::Resumed { .. } => node.paused = false,
             Record::Noted { note: Note::Role { role, term }, .. } => {
-                (node.role, node.term) = (Some(*role), *term)
+                node.role = Some(*role);
+                node.term = *term;
             }
             Record::Noted { note: Note::Term { term } | Note::Recovered { term, .. }, .. } => {
                 node.term = *term
@@ -171,6 +180,7 @@ impl Cluster {
                     self.recount(from, to, -1);
                 }
             }
+
             Fault::Partition { groups, .. } => {
                 let last = side(groups.len());
                 for (index, node) in self.nodes.iter_mut().enumerate() {
@@ -182,7 +192,9 @@ impl Cluster {
             Fault::Heal => {
                 self.cuts.clear();
                 for node in &mut self.nodes {
-                    (node.isolated, node.side, node.cuts) = (false, None, 0);
+                    node.isolated = false;
+                    node.side = None;
+                    node.cuts = 0;
                 }
             }
             _ => {}

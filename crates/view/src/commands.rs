@@ -35,9 +35,12 @@ impl CommandReader {
         let is_request =
             matches!(record, Record::Delivered { facts: MessageFacts::ClientRequest { .. }, .. });
         let was_request = core::mem::replace(&mut self.is_request, is_request);
+
         let Record::Noted { process, note } = record else { return None };
         match note {
-            Note::Call(call) => _ = self.calls.insert(*process, call.clone()),
+            Note::Call(call) => {
+                self.calls.insert(*process, call.clone());
+            }
             Note::Submitted { command, .. } => {
                 return Some((*command, Command::Call(*process, self.calls.remove(process)?)));
             }

@@ -53,7 +53,6 @@ impl Words {
         } else {
             Glyphs { to: "→", from: "←", lost: "×" }
         };
-        let (past_leaders, commands, heartbeats, writes) = Default::default();
         Self {
             glyphs,
             count,
@@ -62,16 +61,18 @@ impl Words {
             owns_timers: false,
             has_inferred_records: false,
             shows_disks: true,
-            past_leaders,
-            commands,
-            heartbeats,
-            writes,
+            past_leaders: BTreeSet::new(),
+            commands: BTreeMap::new(),
+            heartbeats: BTreeSet::new(),
+            writes: BTreeMap::new(),
         }
     }
 
     /// Learns all commands of a run in advance: a change of the configuration is in a log before a record says so.
     pub(super) fn learn_commands(&mut self, past: Option<&Past>, lines: &[(Stamp, Record)]) {
-        past.into_iter().flat_map(Past::commands).for_each(|(hash, command)| self.know(*hash, command));
+        for (hash, command) in past.into_iter().flat_map(Past::commands) {
+            self.know(*hash, command);
+        }
         let mut reader = past.map(|past| past.reader.clone()).unwrap_or_default();
         for (hash, command) in lines.iter().filter_map(|(_, record)| reader.read(record)) {
             self.know(hash, &command);
@@ -99,7 +100,9 @@ impl Words {
             Record::Sent { id, facts: MessageFacts::AppendEntries { entries: 0, .. }, .. } => {
                 self.heartbeats.insert(*id);
             }
-            Record::Sent { id, .. } | Record::Delivered { id, .. } => _ = self.heartbeats.remove(id),
+            Record::Sent { id, .. } | Record::Delivered { id, .. } => {
+                self.heartbeats.remove(id);
+            }
             Record::Noted { process, note } => match note {
                 Note::Persist { write, hard, log } if self.full => {
                     let contents = persisted(hard.as_ref(), log.as_ref());
@@ -113,6 +116,7 @@ impl Words {
                 }
                 _ => {}
             },
+
             Record::Crashed { process, .. } => {
                 let lost = (*process, WriteId(0))..=(*process, WriteId(u64::MAX));
                 let lost: Vec<_> = self.writes.range(lost).map(|(key, _)| *key).collect();
@@ -191,8 +195,8 @@ impl Words {
     }
 
     /// A quiet period of one leader.
-    pub(super) fn heartbeats(&self, beats: &Beats) -> String {
-        let Beats { term, heartbeats, resends, lost, unanswered, under_way, from, until } = *beats;
+    pub(super) fn heartbeats(&self, beats: &HeartbeatCounts) -> String {
+        let HeartbeatCounts { term, heartbeats, resends, lost, unanswered, under_way, from, until } = *beats;
         let mut text = match (heartbeats, resends) {
             (0, resends) => many(resends, "resend"),
             (heartbeats, 0) => many(heartbeats, "heartbeat"),
@@ -205,6 +209,7 @@ impl Words {
             let _ = write!(text, " in {}", milliseconds(until.since(from)));
         }
         let _ = write!(text, " (term {term})");
+
         let all = heartbeats + resends;
         let whole = if all == 1 { "" } else { "all " };
         let mut rest = [(lost, "lost"), (unanswered, "unanswered"), (under_way, "in flight")]
@@ -257,6 +262,7 @@ impl Words {
                 let at = if place.starts_with("on ") { "" } else { "at " };
                 format!("{} ({at}{place})", death_phrase(report.kind, &message, Tense::Present))
             }
+
             Record::Sent { id, facts, .. } => {
                 let after = format!(": {}", self.facts(facts));
                 return Phrase::Toward { before: format!("{to} "), others: vec![id.to], after };
@@ -273,6 +279,7 @@ impl Words {
             Record::Duplicated { id } => return self.mishap(id, "is duplicated"),
             Record::Held { id } => return self.mishap(id, "is held"),
             Record::Released { id } => return self.mishap(id, "is released"),
+
             Record::TimerSet { process, timer, due } if self.full => {
                 format!("sets its {} for {}", self.timer(*process, *timer), time(due.nanos()))
             }
@@ -284,6 +291,7 @@ impl Words {
                 Some(parts) => format!("completes write {}: {}", write.0, parts.join(", ")),
                 None => format!("completes write {}", write.0),
             },
+
             Record::Noted { note: Note::Role { term, .. }, .. }
                 if self.past_leaders.contains(&stamp.number) =>
             {
@@ -303,6 +311,7 @@ impl Words {
                 format!("fails storage operation {operation}: {error}")
             }
         };
+
         Phrase::Text(text)
     }
 
@@ -327,7 +336,7 @@ impl Words {
 
 /// Describes the heartbeats of one leader in a quiet period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
-pub(super) struct Beats {
+pub(super) struct HeartbeatCounts {
     pub(super) term: u64,
     pub(super) heartbeats: u64,
     pub(super) resends: u64,

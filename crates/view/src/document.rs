@@ -31,6 +31,7 @@ pub enum Content {
 impl Content {
     fn markup(&self) -> String {
         let lines = |text: &str| text.lines().map(escaped).collect::<Vec<_>>().join("\n");
+
         match self {
             Self::Text(text) => escaped(text),
             Self::Strong(text) => format!("<b>{}</b>", escaped(text)),
@@ -87,7 +88,9 @@ impl Document {
     /// Adds paragraphs that belong together.
     pub fn block(&mut self, paragraphs: &[Content]) {
         self.body += "<div class=\"block\">\n";
-        paragraphs.iter().for_each(|content| self.paragraph(content));
+        for content in paragraphs {
+            self.paragraph(content);
+        }
         self.body += "</div>\n";
     }
 

@@ -11,6 +11,7 @@ impl Words {
         let link = |from: &ProcessId, to: &ProcessId| format!("from {} to {}", name(from), name(to));
         let kind = |kind: &Option<u8>, none: &str| kind.map_or_else(|| none.to_string(), named_kind);
         let verb = verb(fault);
+
         match fault {
             Fault::Cut { from, to, in_flight } => {
                 format!("{verb} the link {}{}", link(from, to), spared(*in_flight))
@@ -54,6 +55,7 @@ impl Words {
             }
             Fault::Clog { from, to, span } => format!("{verb} the link {} for {span}", link(from, to)),
             Fault::SetQuality { from, to, .. } => format!("{verb} the link {}", link(from, to)),
+
             Fault::Crash { process }
             | Fault::Restart { process }
             | Fault::Pause { process }
@@ -73,6 +75,7 @@ impl Words {
             Fault::DropAfter { process, count } => {
                 format!("{verb} of {} after the next {count}", name(process))
             }
+
             Fault::FailOperation { process, nth } => {
                 format!("{verb} on {}, storage operation {nth} from now", name(process))
             }

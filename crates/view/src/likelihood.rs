@@ -64,6 +64,7 @@ pub fn course(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) ->
         // A chart of full bars says nothing.
         text.clear();
     }
+
     let since = since.map(|moment| (moment, sentence(nodes, lines, moment.after.number)));
     text.push(match (since, before) {
         (None, _) => "No point of no return: some branches pass until the event that violates the property."
@@ -82,6 +83,7 @@ pub fn course(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) ->
             )
         }
     });
+
     text.push(String::new());
     text.join("\n")
 }
@@ -101,6 +103,7 @@ pub fn since(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) -> 
         Some(before) => format!("just before it, {} of {} did", before.failed, before.of),
         None => "branches from the start fail too".to_string(),
     };
+
     let text = format!(
         "Point of no return (at {}{said}): from here on {failed} of {of} branches fail; {before}.{}",
         time(after.at.nanos()),

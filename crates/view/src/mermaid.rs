@@ -4,7 +4,7 @@
 
 use crate::describe::Words;
 use crate::records::Records;
-use crate::selection::diagram::{Event, last_of};
+use crate::selection::diagram::{DiagramEvent, last_of};
 use crate::selection::is_stall;
 use core::ops::RangeInclusive;
 use seaworthy_checker::record::Record;
@@ -43,6 +43,7 @@ impl Records<'_> {
             window.is_none_or(|window| window.contains(&number)) && last.is_none_or(|last| number <= last)
         };
         let (events, mut left_out) = last_of(lines, SHOWN_MAX, is_in);
+
         let band = band(nodes);
         let mut text = String::from("sequenceDiagram\n");
         for node in 0..nodes {
@@ -56,16 +57,20 @@ impl Records<'_> {
         let clients: BTreeSet<u16> =
             actors.chain(ends.flatten()).filter_map(|it| it.0.checked_sub(nodes)).collect();
         text.extend(clients.iter().map(|client| format!("    participant c{client} as client {client}\n")));
+
         let mut words = self.words(false, true);
         let mut read = 0;
         let mut spelled = Vec::new();
         for event in &events {
             // Earlier records already named the subject.
             let end = event.last() + 1;
-            lines[read.min(end)..end].iter().for_each(|(_, record)| words.learn(record));
+            for (_, record) in &lines[read.min(end)..end] {
+                words.learn(record);
+            }
             read = end;
             spelled.push(spell_event(&words, nodes, lines, event));
         }
+
         let mut room = BYTES_MAX.saturating_sub(text.len());
         let fits = |event: &&String| {
             let is_small = event.len() <= room;
@@ -74,6 +79,7 @@ impl Records<'_> {
         };
         let shown = spelled.iter().rev().take_while(fits).count();
         left_out += (spelled.len() - shown) as u64;
+
         let dropped = self.dropped().number;
         if left_out > 0 {
             text.push_str(&format!("    Note over {band}: {left_out} earlier events are left out\n"));
@@ -89,7 +95,7 @@ impl Records<'_> {
 }
 
 /// Returns an event and its effects, with a line for each.
-fn spell_event(words: &Words, nodes: u16, lines: &[(Stamp, Record)], event: &Event) -> String {
+fn spell_event(words: &Words, nodes: u16, lines: &[(Stamp, Record)], event: &DiagramEvent) -> String {
     let at = |index: usize| spell(words, nodes, &lines[index]);
     let mut text = event.head.map(|index| format!("    {}\n", at(index))).unwrap_or_default();
     if let Some(actor) = event.actor.filter(|_| !event.notes.is_empty()) {

@@ -32,6 +32,7 @@ impl Words {
                 }
                 text
             }
+
             Note::Role { role: Role::PreCandidate, term } => format!("becomes pre-candidate in term {term}"),
             Note::Role { role, term } => format!("becomes {} in term {term}", role.name()),
             Note::Term { term } => format!("advances to term {term}"),
@@ -39,6 +40,7 @@ impl Words {
                 format!("votes for itself in term {term}")
             }
             Note::Vote { term, candidate } => format!("votes for node {candidate} in term {term}"),
+
             Note::Append { index, term, command } => {
                 let verb = "appends";
                 let first = *index;
@@ -63,6 +65,7 @@ impl Words {
                 let term = *term;
                 return Phrase::Entries { verb, first, last, term, commands: vec![*command] };
             }
+
             Note::Proposed { command, .. } => format!("gets a proposal: {}", self.command(*command)),
             Note::Accepted { index, term } => format!("accepts it at index {index} (term {term})"),
             Note::Refused { leader: Some(leader), why: Refusal::NotLeader } => {
@@ -73,6 +76,7 @@ impl Words {
             }
             Note::Refused { why, .. } => format!("refuses it: {}", refusal(*why)),
             Note::Forwarded { to } => format!("forwards it to node {to}"),
+
             Note::Members { index: 0, members } => {
                 format!("uses the initial configuration: {}", configuration(members))
             }
@@ -93,6 +97,7 @@ impl Words {
                 format!("stores in write {}: log compacted up to index {base}", write.0)
             }
             Note::RecoveredBase { base } => format!("finds its log compacted up to index {base}"),
+
             Note::ReadAsked { read, kind } => {
                 let kind = if *kind == ReadKind::ReadIndex { "ReadIndex" } else { kind.name() };
                 format!("starts read {read} ({kind})")
@@ -103,6 +108,7 @@ impl Words {
             Note::DiffersFromModel { how, .. } => {
                 format!("differs from the model: {}", inert(how, self.ascii))
             }
+
             Note::StorageFailed { what } | Note::InvalidSnapshot { what } => match note.invalid_snapshot() {
                 Some(what) => format!("stops: it received an invalid snapshot: {}", inert(what, self.ascii)),
                 None => format!("stops on a disk error: {}", inert(what, self.ascii)),
@@ -117,6 +123,7 @@ impl Words {
                 many(*cut_bytes, "byte"),
                 many(*repaired_frames, "write")
             ),
+
             Note::Program(note) => self.program_note(note),
             Note::AwaitsSession { waits: true } => "waits for a session".to_string(),
             Note::AwaitsSession { waits: false } => "stops waiting for a session".to_string(),
@@ -126,6 +133,7 @@ impl Words {
                 format!("ends call {}: it {}", back.number, back.outcome.describe(self.ascii))
             }
         };
+
         Phrase::Text(text)
     }
 }

@@ -57,16 +57,19 @@ impl Past {
         if let Some(recognition) = recognition_in(record) {
             self.recognition = Some(recognition.clone());
         }
+
         if ClusterState::INTEREST.has(record.kind()) {
             self.state.apply(stamp, record);
         }
         self.cluster.apply(record);
+
         if let Some((hash, command)) = self.reader.read(record) {
             self.commands.entry(hash).or_insert(command);
             if self.commands.len() >= COMMANDS_MAX {
                 self.forget();
             }
         }
+
         if let Record::Injected { fault } = record {
             self.cuts.retain(|(cut, _)| !cut.is_ended_by(fault));
             self.cuts.extend(Cut::by(fault).map(|cut| (cut, fault.clone())));

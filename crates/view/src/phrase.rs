@@ -43,7 +43,12 @@ pub(super) fn add(phrases: &mut Vec<Phrase>, phrase: Phrase) {
             });
             // Two messages to one node are no message to two nodes.
             let like = like.filter(|like| !others.iter().any(|other| like.contains(other)));
-            like.map(|like| like.extend(others)).is_some()
+            if let Some(like) = like {
+                like.extend(others);
+                true
+            } else {
+                false
+            }
         }
         Phrase::Entries { verb, first, last, term, commands } => match phrases.last_mut() {
             Some(Phrase::Entries { verb: v, last: l, term: t, commands: c, .. })
@@ -56,6 +61,7 @@ pub(super) fn add(phrases: &mut Vec<Phrase>, phrase: Phrase) {
             Some(_) | None => false,
         },
     };
+
     if !joined {
         phrases.push(phrase);
     }

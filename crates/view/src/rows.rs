@@ -2,10 +2,10 @@
 
 use crate::cluster::{Cluster, Mark};
 use crate::cuts::Cut;
-use crate::describe::{Beats, Words};
+use crate::describe::{HeartbeatCounts, Words};
 use crate::phrase::{Phrase, add};
 use crate::records::Records;
-use crate::selection::routine_messages::{self, Fate, Letter};
+use crate::selection::routine_messages::{self, Fate, Novelty};
 use crate::selection::table::{is_cause, is_implied, is_shown};
 use crate::table_writer::{Cell, Pen, Place, Row};
 use crate::{Detail, TableOptions};
@@ -21,7 +21,7 @@ pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) ->
     let mut writer = RowWriter {
         lines,
         options,
-        letters: if full { Vec::new() } else { routine_messages::read(lines) },
+        novelties: if full { Vec::new() } else { routine_messages::read(lines) },
         cluster: run.cluster(),
         words: run.words(full, options.ascii),
         open: None,
@@ -31,9 +31,11 @@ pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) ->
         marked: None,
         pen,
     };
+
     for index in 0..lines.len() {
         if full { writer.full(index) } else { writer.folded(index) }
     }
+
     writer.close(lines.len());
     writer.flush_stretch();
     writer.flush();
@@ -42,7 +44,7 @@ pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) ->
 
 /// An event: what a process does at one instant for one cause. Its records are adjacent.
 #[derive(Clone, Copy)]
-struct Open {
+struct OpenEvent {
     process: ProcessId,
     at: VirtualTime,
     /// The index of its first record.
@@ -52,10 +54,10 @@ struct Open {
 }
 
 /// A period with only routine events.
-struct Stretch {
+struct QuietPeriod {
     place: Place,
     marks: Vec<Mark>,
-    leaders: BTreeMap<ProcessId, (Mark, Beats)>,
+    leaders: BTreeMap<ProcessId, (Mark, HeartbeatCounts)>,
 }
 
 /// A band that further faults may join.
@@ -72,12 +74,12 @@ const FAULTS_MAX: usize = 6;
 struct RowWriter<'a> {
     lines: &'a [(Stamp, Record)],
     options: &'a TableOptions,
-    letters: Vec<Letter>,
+    novelties: Vec<Novelty>,
     cluster: Cluster,
     words: Words,
     // At most one of row and band is pending. The period comes after both, and the event after all.
-    open: Option<Open>,
-    stretch: Option<Stretch>,
+    open: Option<OpenEvent>,
+    stretch: Option<QuietPeriod>,
     row: Option<Row>,
     band: Option<Band>,
     /// The last mark, which already describes the faults of its step.
@@ -125,9 +127,10 @@ impl RowWriter<'_> {
             self.close(index);
             if let Some(process) = process {
                 let before = self.cluster.mark(process);
-                self.open = Some(Open { process, at: stamp.at, begin: index, before });
+                self.open = Some(OpenEvent { process, at: stamp.at, begin: index, before });
             }
         }
+
         self.cluster.apply(record);
         self.words.learn(record);
         if let Some(kind) = record.mark_kind() {
@@ -160,9 +163,11 @@ impl RowWriter<'_> {
         if !self.in_window(index) {
             return;
         }
+
         let (stamp, record) = &self.lines[index];
         let text = self.words.phrase(*stamp, record).spell(&self.words);
         let place = self.place(index);
+
         self.flush_stretch();
         match &mut self.band {
             Some(band) if fault && band.faults > 0 && band.place.at == place.at => {
@@ -191,9 +196,10 @@ impl RowWriter<'_> {
         while last > begin && !self.in_window(last - 1) {
             last -= 1;
         }
+
         let violation = (begin..last).find(|index| self.place(*index).violation);
         if violation.is_some()
-            || (begin..last).any(|index| is_shown(&self.lines[index].1, self.letters[index], open.before))
+            || (begin..last).any(|index| is_shown(&self.lines[index].1, self.novelties[index], open.before))
         {
             let phrases = self.phrases(begin, last);
             let sender =
@@ -223,18 +229,19 @@ impl RowWriter<'_> {
 
     /// Counts a routine message.
     fn count(&mut self, index: usize) {
-        let (fate, resend) = match self.letters[index] {
-            Letter::Heartbeat(fate) => (fate, false),
-            Letter::Resend(fate) => (fate, true),
-            Letter::Shown | Letter::Routine => return,
+        let (fate, resend) = match self.novelties[index] {
+            Novelty::Heartbeat(fate) => (fate, false),
+            Novelty::Resend(fate) => (fate, true),
+            Novelty::New | Novelty::Routine => return,
         };
         let (stamp, Record::Sent { id, facts, .. }) = &self.lines[index] else {
             unreachable!("only what is sent is a heartbeat")
         };
+
         let begin = self.place(index);
         let cluster = &self.cluster;
         let marks_all = self.pen.marks_all();
-        let stretch = self.stretch.get_or_insert_with(|| Stretch {
+        let stretch = self.stretch.get_or_insert_with(|| QuietPeriod {
             place: begin,
             // Events of a quiet period do not change the marks.
             marks: if marks_all { cluster.marks().collect() } else { Vec::new() },
@@ -242,9 +249,18 @@ impl RowWriter<'_> {
         });
         let fresh = || {
             let mark = cluster.mark(id.from);
-            (mark, Beats { term: facts.term(), from: stamp.at, until: stamp.at, ..Beats::default() })
+            (
+                mark,
+                HeartbeatCounts {
+                    term: facts.term(),
+                    from: stamp.at,
+                    until: stamp.at,
+                    ..HeartbeatCounts::default()
+                },
+            )
         };
         let (_, beats) = stretch.leaders.entry(id.from).or_insert_with(fresh);
+
         beats.until = stamp.at;
         if resend {
             beats.resends += 1;
@@ -268,6 +284,7 @@ impl RowWriter<'_> {
                 .pen
                 .client_row(place, &format!("{} {}", self.words.name(process), phrases.join("; ")));
         }
+
         let cell = Cell { mark: self.cluster.mark(process), phrases };
         let joins = self.row.as_ref().is_some_and(|row| {
             // An effect must not be next to its cause in one row.
@@ -282,6 +299,7 @@ impl RowWriter<'_> {
         if !joins || self.band.is_some() {
             self.flush();
         }
+
         let row = self.row.get_or_insert_with(|| Row {
             place,
             marks: Vec::new(),

@@ -29,11 +29,13 @@ impl Records<'_> {
         let name = |process: &ProcessId| {
             if process.0 < nodes { format!("node{process}") } else { format!("client{}", process.0 - nodes) }
         };
+
         let mut words = self.words(false, true);
         let mut clocks: BTreeMap<ProcessId, Clock> = BTreeMap::new();
         let mut sent: BTreeMap<MessageId, Clock> = BTreeMap::new();
         // ShiViz takes the first two lines of an uploaded file as its pattern and delimiter. Empty ones mean the defaults.
         let mut text = String::from("\n\n");
+
         for (stamp, record) in lines {
             words.learn(record);
             if window.is_some_and(|window| !window.contains(&stamp.number)) {
@@ -43,11 +45,14 @@ impl Records<'_> {
             if words.owns_timers && is_timer_of_node(record, nodes) {
                 continue;
             }
+
             let clock = clocks.entry(process).or_default();
             *clock.entry(process).or_default() += 1;
             match record {
                 // A duplicate has the same sending.
-                Record::Sent { id, .. } => drop(sent.insert(id.original(), clock.clone())),
+                Record::Sent { id, .. } => {
+                    sent.insert(id.original(), clock.clone());
+                }
                 Record::Delivered { id, .. } => {
                     for (process, known) in sent.get(&id.original()).into_iter().flatten() {
                         let own = clock.entry(*process).or_default();
@@ -56,6 +61,7 @@ impl Records<'_> {
                 }
                 _ => {}
             }
+
             let what = inert(&words.phrase(*stamp, record).spell(&words), true);
             let known: Vec<String> =
                 clock.iter().map(|(process, count)| format!("\"{}\":{count}", name(process))).collect();

@@ -59,6 +59,7 @@ fn leaderships(run: Records<'_>) -> Vec<Leadership> {
         state.those(|node| node.leads()).map(|node| begin(node, cluster.mark(node).term, None)).collect();
     let mut open: Vec<usize> = (0..all.len()).collect();
     let mut newest = all.iter().map(|one| one.term).max().unwrap_or_default();
+
     for (stamp, record) in run.lines {
         cluster.apply(record);
         state.apply(*stamp, record);
@@ -67,6 +68,7 @@ fn leaderships(run: Records<'_>) -> Vec<Leadership> {
             all.push(begin(*process, *term, Some(stamp.at)));
             newest = newest.max(*term);
         }
+
         open.retain(|position| {
             let one = &mut all[*position];
             match fault(one.node, &cluster, &state) {
@@ -78,6 +80,7 @@ fn leaderships(run: Records<'_>) -> Vec<Leadership> {
                 None if one.term == newest => one.fault = None,
                 None => {}
             }
+
             let leads = state.node(one.node).is_some_and(|node| node.leads() && node.term == one.term);
             one.until = (!leads).then_some(stamp.at);
             leads
@@ -98,6 +101,7 @@ fn fault(node: ProcessId, cluster: &Cluster, state: &ClusterState) -> Option<&'s
         };
         other == node || (is_linked && !matches!(theirs.standing, Standing::Down | Standing::Paused))
     };
+
     match (mark.standing, mark.reach) {
         (Standing::Down, _) => Some("went down"),
         (Standing::Paused, _) => Some("was paused"),
@@ -127,7 +131,14 @@ impl Leadership {
 }
 
 fn counts(run: Records<'_>) -> String {
-    let [mut commit, mut calls, mut served, mut crashes, mut sent, mut lost, mut stalls] = [0; 7];
+    let mut commit = 0;
+    let mut calls = 0;
+    let mut served = 0;
+    let mut crashes = 0;
+    let mut sent = 0;
+    let mut lost = 0;
+    let mut stalls = 0;
+
     for (_, record) in run.lines {
         match record {
             Record::Noted { note: Note::Commit { index }, .. } => commit = commit.max(*index),
@@ -142,6 +153,7 @@ fn counts(run: Records<'_>) -> String {
             _ => {}
         }
     }
+
     let parts = [
         Some(if commit == 0 {
             "nothing committed".to_string()

@@ -122,6 +122,7 @@ impl Pen {
 
     pub(super) fn top(&mut self) {
         self.rule(0);
+
         let Layout { pointer, number, time, .. } = self.layout;
         let mut head = String::new();
         pad(&mut head, 0, pointer);
@@ -132,6 +133,7 @@ impl Pen {
         let _ = write!(head, "{:>room$}", "time");
         self.border();
         self.ink(BOLD, &head);
+
         if self.layout.strip > 0 {
             let names: Vec<String> =
                 (0..self.nodes).map(|node| format!("{node:<0$}", self.layout.mark)).collect();
@@ -144,6 +146,7 @@ impl Pen {
             self.ink(BOLD, &name);
             pad(&mut self.out, name.len(), self.layout.lanes[lane]);
         }
+
         self.border();
         self.out.push('\n');
         self.rule(1);
@@ -151,6 +154,7 @@ impl Pen {
 
     pub(super) fn bottom(&mut self) {
         self.rule(2);
+
         let mut legend: Vec<String> = Vec::new();
         for standing in core::mem::take(&mut self.seen) {
             if standing != Standing::Absent {
@@ -160,6 +164,7 @@ impl Pen {
         if !legend.is_empty() {
             legend.push("the number is the term".to_string());
         }
+
         let mut sides = Vec::new();
         for reach in core::mem::take(&mut self.reached) {
             let glyph = self.glyph(reach);
@@ -173,6 +178,7 @@ impl Pen {
         if !sides.is_empty() {
             legend.push(format!("{} sides of a partition", sides.join(" ")));
         }
+
         for line in wrap(&legend, self.layout.width) {
             self.ink(DIM, &line);
             self.out.push('\n');
@@ -201,6 +207,7 @@ impl Pen {
             let end = format!(" {rest}{right}");
             let style = if place.violation { PLAIN.invert() } else { style };
             let dim = if place.violation { PLAIN.invert() } else { DIM };
+
             self.border_in(dim);
             self.ink(style, &time);
             self.ink(dim, &begin);
@@ -229,6 +236,7 @@ impl Pen {
             })
             .collect();
         let height = texts.iter().map(Vec::len).max().unwrap_or(0).max(1);
+
         for index in 0..height {
             self.begin(row.place, index == 0);
             for (node, text) in texts.iter().enumerate() {
@@ -240,6 +248,7 @@ impl Pen {
             }
             self.end(row.place);
         }
+
         self.above = Some(row.place.at);
     }
 
@@ -252,6 +261,7 @@ impl Pen {
             if has_strip {
                 self.strip(row, node, index == 0);
             }
+
             self.lane(
                 row.place,
                 0,
@@ -262,6 +272,7 @@ impl Pen {
             );
             self.end(row.place);
         }
+
         self.above = Some(row.place.at);
     }
 

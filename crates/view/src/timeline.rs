@@ -47,10 +47,12 @@ impl Records<'_> {
         if calls.is_empty() {
             return "No client calls.\n".to_string();
         }
+
         let answered = calls.iter().filter(|call| call.returned.is_some()).count();
         let begin = calls.iter().map(|call| call.called.at).min().unwrap_or(VirtualTime::ZERO);
         let last = lines.last().map_or(begin, |(stamp, _)| stamp.at);
         let end = calls.iter().map(|call| call.returned.map_or(last, |stamp| stamp.at)).max().unwrap_or(last);
+
         let columns = columns.max(40);
         let words = WORDS_WIDTH.min((columns - 13) * 2 / 3);
         let room = columns - words - 13;
@@ -59,10 +61,12 @@ impl Records<'_> {
             let whole = u128::from(end.since(begin).nanos().max(1));
             usize::try_from(behind * (room as u128 - 1) / whole).unwrap_or(room - 1).min(room - 1)
         };
+
         let mut order: Vec<&Call> = calls.iter().collect();
         order.sort_by_key(|call| {
             (call.effect.map_or(call.called.at, |(_, at)| at.unwrap_or(call.called.at)), call.called)
         });
+
         let from = time(begin.nanos());
         let to = time(end.nanos());
         let mut text = format!("{} calls, {answered} answered; from {from} to {to}\n", calls.len());
@@ -72,6 +76,7 @@ impl Records<'_> {
             if !call.answered.is_empty() {
                 label.push_str(&format!(" {}", call.answered));
             }
+
             let mut used = 0;
             let fits = |c: &char| {
                 used += columns_of(*c);
@@ -84,6 +89,7 @@ impl Records<'_> {
             text.push_str(line.trim_end());
             text.push('\n');
         }
+
         let signs = if ascii { "o" } else { "●" };
         text.push_str(&format!("{signs} where it first took effect; without one: no effect, or unknown.\n"));
         text
@@ -111,6 +117,7 @@ fn calls(run: Records<'_>, ascii: bool) -> Vec<Call> {
     let mut calls: Vec<Call> = Vec::new();
     let mut open: BTreeMap<ProcessId, usize> = BTreeMap::new();
     let mut commands: BTreeMap<Hash64, usize> = BTreeMap::new();
+
     for (stamp, record) in run.lines {
         let Record::Noted { process, note } = record else { continue };
         match note {
@@ -147,6 +154,7 @@ fn calls(run: Records<'_>, ascii: bool) -> Vec<Call> {
             _ => {}
         }
     }
+
     calls
 }
 

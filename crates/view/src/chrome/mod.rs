@@ -57,7 +57,7 @@ pub struct ChromeWriter<W: Write> {
     messages: Vec<Option<Slice>>,
     /// The messages in flight: when they were sent, and the number of copies.
     flows: BTreeMap<MessageId, (VirtualTime, u32)>,
-    stalls: stalls::Open,
+    stalls: stalls::OpenStalls,
     /// The time of the last record in the window.
     last: VirtualTime,
     out: W,
@@ -111,10 +111,11 @@ impl<W: Write> ChromeWriter<W> {
             open: Vec::new(),
             messages: (0..nodes).map(|_| None).collect(),
             flows: BTreeMap::new(),
-            stalls: stalls::Open::default(),
+            stalls: stalls::OpenStalls::default(),
             last: VirtualTime::ZERO,
             out,
         };
+
         let name = metadata("process_name", 0, &json!({ "name": "cluster" }));
         write!(writer.out, "{{\"displayTimeUnit\":\"ms\",\"traceEvents\":[\n{name}")?;
         for node in 0..nodes {
@@ -128,6 +129,7 @@ impl<W: Write> ChromeWriter<W> {
                 write!(writer.out, ",\n{name},\n{position}")?;
             }
         }
+
         Ok(writer)
     }
 
@@ -232,6 +234,7 @@ impl<W: Write> ChromeWriter<W> {
                 }
                 Ok(())
             }
+
             Record::Noted { process, note: Note::Commit { index } } if process.0 < self.nodes => {
                 let name = format!("commit index of node {process}");
                 self.event('C', 0, at, &name, format_args!("\"args\":{{\"index\":{index}}}"))
@@ -285,6 +288,7 @@ impl<W: Write> ChromeWriter<W> {
         if process.0 >= self.nodes {
             return Ok(());
         }
+
         if self.messages[process.index()].as_ref().is_some_and(|slice| slice.at != stamp.at) {
             self.end_messages(process.0, Some(stamp.at))?;
         }
@@ -337,6 +341,7 @@ impl<W: Write> ChromeWriter<W> {
         if was.standing == Standing::Absent {
             return Ok(());
         }
+
         let cut = match was.reach {
             Reach::Everybody => "",
             Reach::Side(_) => ", in a partition",

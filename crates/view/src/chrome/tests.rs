@@ -73,6 +73,7 @@ fn every_arrow_attaches_to_the_slice_of_its_message() {
         Stamp { number: trace.lines.len() as u64 + 1, at: VirtualTime::from_nanos(400_000_001) },
         Record::Delivered { id: answer, facts: heartbeat(1) },
     ));
+
     let events = events(&trace, None);
     let nanos = |value: &Value| {
         let text = value.to_string();
@@ -81,6 +82,7 @@ fn every_arrow_attaches_to_the_slice_of_its_message() {
     };
     let slices: Vec<&Value> = events.iter().filter(|event| event["args"]["records"].is_array()).collect();
     let ends = events.iter().filter(|event| event["ph"] == "s" || event["ph"] == "f");
+
     let mut arrows = 0;
     for end in ends {
         let at = nanos(&end["ts"]);
@@ -90,6 +92,7 @@ fn every_arrow_attaches_to_the_slice_of_its_message() {
         };
         let around: Vec<&&Value> = slices.iter().filter(encloses).collect();
         assert_eq!(around.len(), 1, "{end}");
+
         let position = |record: &Value| {
             usize::try_from(record.as_u64().expect("a number")).expect("a place in the list") - 1
         };

@@ -27,6 +27,7 @@ pub fn html(difference: &Difference) -> String {
         [0, 0] => String::new(),
         [one, other] => format!("{one} and {other} more records follow."),
     };
+
     let sentence = difference.sentence();
     let replaced = [
         ("title", format!("{one} and {other}")),
@@ -37,6 +38,7 @@ pub fn html(difference: &Difference) -> String {
         ("rows", rows),
         ("rest", rest),
     ];
+
     let mut page = String::new();
     for (index, part) in TEMPLATE.split("{{").enumerate() {
         let (name, rest) = part.split_once("}}").filter(|_| index > 0).unwrap_or(("", part));

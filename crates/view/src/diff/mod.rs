@@ -152,6 +152,7 @@ pub fn diff(one: &Side<'_>, other: &Side<'_>, shown: usize) -> Difference {
     let common = one.lines.iter().zip(other.lines).take_while(|(left, right)| agree(left, right)).count();
     let all = one.dropped() + common;
     let lengths = [one, other].map(|side| side.length.unwrap_or(side.lines.len()));
+
     let about = one
         .about
         .iter()
@@ -163,6 +164,7 @@ pub fn diff(one: &Side<'_>, other: &Side<'_>, shown: usize) -> Difference {
     if lengths == [all, all] {
         return Difference { names, about, common: all, lengths, rows: Vec::new(), rest: [0, 0] };
     }
+
     let first = common.saturating_sub(BEFORE);
     let mut rows: Vec<Row> = words(one, first..common).into_iter().map(Row::Same).collect();
     let sides = [one, other].map(|side| {
@@ -212,6 +214,7 @@ fn aligned(
             };
         }
     }
+
     let mut i = 0;
     let mut j = 0;
     let mut rows = Vec::new();
@@ -219,6 +222,7 @@ fn aligned(
     let mut rights = right.into_iter();
     let rows_left = left_lines.len();
     let rows_right = right_lines.len();
+
     while i < rows_left || j < rows_right {
         let is_pair = i < rows_left && j < rows_right && left_lines[i].1 == right_lines[j].1;
         let goes_left =
@@ -229,7 +233,8 @@ fn aligned(
                 true => Row::Same(one),
                 false => Row::Moved(one, other),
             }));
-            (i, j) = (i + 1, j + 1);
+            i += 1;
+            j += 1;
         } else if goes_left {
             rows.extend(lefts.next().map(Row::Left));
             i += 1;
@@ -238,6 +243,7 @@ fn aligned(
             j += 1;
         }
     }
+
     rows
 }
 

@@ -51,10 +51,12 @@ fn what_happens_in_both_stands_beside_each_other() {
     let common = one.lines.len();
     one.at(400_000).mark("only here").mark("both").mark("late").crash(0, 0);
     other.at(400_000).mark("both").at(500_000).mark("late").mark("only there").crash(0, 0).mark("more");
+
     let difference = compared(&one.lines, &other.lines, 40);
     assert_eq!((difference.common, difference.lengths), (common, [common + 4, common + 5]));
     // Five that are the same come first. "both" has another number.
     assert_eq!(marks(&difference), "=====<~~>~>");
+
     let shown = text(&difference, 160, false);
     assert!(
         shown.starts_with(&format!(
@@ -68,10 +70,12 @@ fn what_happens_in_both_stands_beside_each_other() {
         shown.contains("verdict: PASS | FAIL")
             && shown.lines().any(|line| line.contains("only here") && line.ends_with('<'))
     );
+
     let page = html(&difference);
     assert!(page.contains("default-src 'none'") && !page.contains("<script") && !page.contains("{{"));
     assert_eq!(page.matches("<tr class=\"only\">").count(), 3);
     assert_eq!((shown.clone(), page), (text(&difference, 160, false), html(&difference)));
+
     let narrow = text(&difference, 80, false);
     let rows: Vec<&str> = narrow.lines().skip_while(|line| !line.contains("only here")).take(4).collect();
     let expected = [

@@ -16,6 +16,7 @@ pub fn text(difference: &Difference, columns: usize, ascii: bool) -> String {
     for (what, one, other) in &difference.about {
         lines.push(format!("{what}: {} | {}", inert(one, ascii), inert(other, ascii)));
     }
+
     if !difference.rows.is_empty() {
         lines.push(String::new());
         let names = difference.names.clone().map(|name| inert(&name, ascii));
@@ -27,6 +28,7 @@ pub fn text(difference: &Difference, columns: usize, ascii: bool) -> String {
         lines.push(String::new());
         lines.push(format!("{one} and {other} more records follow (--records N shows more)."));
     }
+
     lines.push(String::new());
     lines.join("\n")
 }
@@ -58,6 +60,7 @@ fn record_lines(rows: &[Row], columns: usize, ascii: bool) -> impl Fn(&Described
 fn unified(rows: &[Row], [one, other]: &[String; 2], columns: usize, ascii: bool) -> Vec<String> {
     let legend = [format!("< only in {one}"), format!("> only in {other}"), "~ at another time".to_string()];
     let mut lines = wrap(&legend, columns);
+
     let record_lines = record_lines(rows, columns - 2, ascii);
     for row in rows {
         let records = match row {

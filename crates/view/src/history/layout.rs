@@ -1,6 +1,6 @@
 //! Chooses the calls of a picture and places them, in pixels. Events keep their order, and each text has room.
 
-use super::Drawn;
+use super::CheckedHistory;
 use seaworthy_checker::linear::{Action, Operation, OperationId, Order, OrderEnd, Outcome, Value, Verdict};
 use seaworthy_text::{time, width};
 use sim_core::VirtualTime;
@@ -113,12 +113,13 @@ pub(super) fn label(call: &Operation) -> String {
 }
 
 impl<'a> Layout<'a> {
-    pub(super) fn of(drawn: &Drawn<'a>, order: &Order) -> Self {
+    pub(super) fn of(drawn: &CheckedHistory<'a>, order: &Order) -> Self {
         let operations = drawn.history.operations();
         let conflict: &[OperationId] = match &drawn.checked.verdict {
             Verdict::Violation(explanation) => &explanation.operations,
             Verdict::Linearizable | Verdict::Undecided { .. } => &[],
         };
+
         let has_key = |id: &OperationId| order.key.as_ref().is_none_or(|key| *key == operations[id.0].key);
         let all: Vec<OperationId> = (0..operations.len()).map(OperationId).filter(has_key).collect();
         let mut shown = window(operations, &all, order, conflict);
@@ -131,6 +132,7 @@ impl<'a> Layout<'a> {
             .map_or(first, |last| last + 1)
             .min(first + 2 * if order.end == OrderEnd::Complete { CALLS_USUAL } else { CALLS_MAX });
         shown.extend(&order.calls[first..end]);
+
         let mut values = vec![value(order.initial.as_ref())];
         let mut position = 0;
         order.execute(drawn.history, |_, after| {
@@ -141,11 +143,13 @@ impl<'a> Layout<'a> {
                 values.push(value(after));
             }
         });
+
         let processes: BTreeSet<u64> = shown.iter().map(|id| operations[id.0].process).collect();
         let rows: BTreeSet<(usize, String)> =
             processes.into_iter().map(drawn.name).map(|name| (name.len(), name)).collect();
         let rows: Vec<String> =
             if rows.len() > PROCESSES_MAX { Vec::new() } else { rows.into_iter().map(|row| row.1).collect() };
+
         let bar = |id: &OperationId| {
             let call = &operations[id.0];
             let conflicts = conflict.contains(id) || order.end == OrderEnd::Blocked(*id);
@@ -154,6 +158,7 @@ impl<'a> Layout<'a> {
             let row = rows.iter().position(|row| *row == name).unwrap_or(0);
             Bar { id: *id, call, label: number + &label(call), conflicts, row, left: 0, right: 0 }
         };
+
         let mut layout =
             Self { bars: shown.iter().map(bar).collect(), rows, calls: all.len(), ..Self::default() };
         layout.place(&order.calls[first..end], &values, drawn.faults);
@@ -200,8 +205,11 @@ impl<'a> Layout<'a> {
                     let bar = &mut self.bars[index];
                     // A call without a result may be followed by another one of the same client.
                     x = x.max(row_ends.get(bar.row).map_or(0, |end| end + GAP));
-                    (bar.left, bar.right) = (x, x + room(&bar.label));
-                    row_ends.get_mut(bar.row).into_iter().for_each(|end| *end = bar.right);
+                    bar.left = x;
+                    bar.right = x + room(&bar.label);
+                    if let Some(end) = row_ends.get_mut(bar.row) {
+                        *end = bar.right;
+                    }
                     let at = bar.call.call.at;
                     if at != VirtualTime::ZERO
                         && self.times.last().is_none_or(|(left, text)| left + room(text) + 40 < x)

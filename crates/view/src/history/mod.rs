@@ -22,7 +22,7 @@ const KEYS_MAX: usize = 20;
 const KEYS_IN_REPORT_MAX: usize = 3;
 
 /// A history with what is known about it.
-struct Drawn<'a> {
+struct CheckedHistory<'a> {
     history: &'a History,
     checked: &'a Checked,
     /// The faults in order, each with the number of its event.
@@ -31,7 +31,7 @@ struct Drawn<'a> {
     name: &'a dyn Fn(u64) -> String,
 }
 
-impl Drawn<'_> {
+impl CheckedHistory<'_> {
     /// Returns a figure for each of the first keys.
     fn figures(&self, model: &Model, keys: usize, budget: u64) -> String {
         let is_violation = matches!(self.checked.verdict, Verdict::Violation(_));
@@ -50,7 +50,7 @@ impl Drawn<'_> {
 impl Document {
     /// Adds the pictures of a history. `checked` is its result with this model.
     pub fn history(&mut self, history: &History, model: &Model, checked: &Checked) {
-        let drawn = Drawn {
+        let drawn = CheckedHistory {
             history,
             checked,
             faults: history.faults(),
@@ -66,10 +66,12 @@ impl Records<'_> {
         if self.dropped().number > 0 {
             return String::new();
         }
+
         let mut oracle = Linearizability::default();
         let mut clients = BTreeMap::new();
         let mut faults = Vec::new();
         let words = crate::describe::Words::new(self.nodes, false, false);
+
         for (stamp, record) in self.lines {
             oracle.observe(*stamp, record);
             let fault = match record {
@@ -94,16 +96,14 @@ impl Records<'_> {
             };
             faults.push((stamp.number, fault));
         }
+
         let is_suspect = violation.is_some_and(|violation| violation.property == Property::Linearizability);
         // Other reports do not wait for a long search.
         let budget = if is_suspect { BUDGET_DEFAULT } else { BUDGET_DEFAULT / 10 };
         let history = oracle.history();
         let model = Model::kv();
         let name = |client| clients.get(&client).map(|process| words.name(*process)).unwrap_or_default();
-        Drawn { history, checked: &check(history, &model, budget), faults: &faults, name: &name }.figures(
-            &model,
-            KEYS_IN_REPORT_MAX,
-            budget,
-        )
+        CheckedHistory { history, checked: &check(history, &model, budget), faults: &faults, name: &name }
+            .figures(&model, KEYS_IN_REPORT_MAX, budget)
     }
 }

@@ -1,6 +1,6 @@
 //! Draws the calls on one key as an HTML figure.
 
-use super::Drawn;
+use super::CheckedHistory;
 use super::layout::{Bar, Layout, clipped, label, room, value};
 use crate::describe::many;
 use crate::page::escaped;
@@ -41,10 +41,11 @@ fn text(x: usize, top: usize, class: &str, text: &str) -> String {
 }
 
 /// Returns the figure of an order, with its caption and legend.
-pub(super) fn figure(drawn: &Drawn<'_>, order: &Order) -> String {
+pub(super) fn figure(drawn: &CheckedHistory<'_>, order: &Order) -> String {
     let layout = Layout::of(drawn, order);
     let rows = Rows::of(&layout);
     let blocked = layout.bars.iter().find(|bar| order.end == OrderEnd::Blocked(bar.id));
+
     let key = order.key.as_ref().filter(|key| !key.bytes().is_empty());
     let key = key.map_or_else(|| "The register".to_string(), |key| format!("Key {}", value(Some(key))));
     let verdict = match blocked {
@@ -59,6 +60,7 @@ pub(super) fn figure(drawn: &Drawn<'_>, order: &Order) -> String {
         .then(|| format!(" The picture has {} of {}.", layout.bars.len(), many(layout.calls as u64, "call")));
     let key = escaped(&key);
     let caption = escaped(&(verdict + &part.unwrap_or_default()));
+
     let names = layout.rows.iter().enumerate().map(|(row, name)| text(0, rows.top(row), "", name));
     let others = [
         ("faults", 0, !layout.faults.is_empty()),
@@ -69,6 +71,7 @@ pub(super) fn figure(drawn: &Drawn<'_>, order: &Order) -> String {
         .chain(others.iter().filter(|it| it.2).map(|(name, top, _)| text(0, *top, "soft", name)))
         .collect();
     let names_width = layout.rows.iter().map(|name| room(name)).fold(room("faults"), usize::max);
+
     // A picture that ends at a call opens there.
     let opens = if order.end == OrderEnd::Complete { "" } else { " at-end" };
     let width = layout.width;
@@ -79,6 +82,7 @@ pub(super) fn figure(drawn: &Drawn<'_>, order: &Order) -> String {
     } else {
         ""
     };
+
     format!(
         "<figure class=\"history\"><figcaption><b>{key}.</b> {caption}</figcaption>\n<div class=\"rows\">\
          <svg width=\"{names_width}\" height=\"{height}\" aria-hidden=\"true\">{names}</svg>\n\
@@ -91,12 +95,13 @@ pub(super) fn figure(drawn: &Drawn<'_>, order: &Order) -> String {
 }
 
 /// Says why a call fits nowhere.
-fn misfit(drawn: &Drawn<'_>, layout: &Layout<'_>, bar: &Bar<'_>) -> String {
+fn misfit(drawn: &CheckedHistory<'_>, layout: &Layout<'_>, bar: &Bar<'_>) -> String {
     let first = layout.values.partition_point(|(left, _)| *left <= bar.left).saturating_sub(1);
     let mut held: Vec<&str> = Vec::new();
     for (_, value) in layout.values[first..].iter().filter(|(left, _)| *left < bar.right) {
         held.extend(Some(value.as_str()).filter(|value| !held.contains(value)));
     }
+
     let is_cut = first == 0 && layout.bars.len() < layout.calls;
     let part = if is_cut { ", as far as the picture shows" } else { "" };
     let result = match &bar.call.outcome {
@@ -104,6 +109,7 @@ fn misfit(drawn: &Drawn<'_>, layout: &Layout<'_>, bar: &Bar<'_>) -> String {
         Outcome::Mismatch(seen) => format!("found {}", value(seen.as_ref())),
         Outcome::Done | Outcome::Unknown | Outcome::Failed => "succeeded".to_string(),
     };
+
     format!(
         "The {} #{} of {} {result}, but in this order the key held {} while it ran{part}. No other order gets past it.",
         bar.call.action.name(),
@@ -114,7 +120,7 @@ fn misfit(drawn: &Drawn<'_>, layout: &Layout<'_>, bar: &Bar<'_>) -> String {
 }
 
 /// Returns the shapes of a picture, those in the background first.
-fn body(drawn: &Drawn<'_>, layout: &Layout<'_>, rows: &Rows, blocked: Option<&Bar<'_>>) -> String {
+fn body(drawn: &CheckedHistory<'_>, layout: &Layout<'_>, rows: &Rows, blocked: Option<&Bar<'_>>) -> String {
     let mut shapes = Vec::new();
     let top = rows.first - 4;
     let bottom = rows.values + BAR + 3;
@@ -125,6 +131,7 @@ fn body(drawn: &Drawn<'_>, layout: &Layout<'_>, rows: &Rows, blocked: Option<&Ba
             bottom - top
         ));
     }
+
     for (x, label, all) in &layout.faults {
         let all = escaped(all);
         let label = text(x + 4, 0, "fault", label);
@@ -133,6 +140,7 @@ fn body(drawn: &Drawn<'_>, layout: &Layout<'_>, rows: &Rows, blocked: Option<&Ba
             rows.values
         ));
     }
+
     let points: Vec<(usize, usize)> =
         layout.points.iter().map(|(x, bar)| (*x, rows.top(layout.bars[*bar].row) + BAR)).collect();
     for ((x, y), (_, bar)) in points.iter().zip(&layout.points) {
@@ -141,6 +149,7 @@ fn body(drawn: &Drawn<'_>, layout: &Layout<'_>, rows: &Rows, blocked: Option<&Ba
         shapes.extend((*x > right).then(|| format!("<path class=\"pending\" d=\"M{right} {y}H{x}\"/>")));
     }
     let line: Vec<String> = points.iter().map(|(x, y)| format!("{x},{y}")).collect();
+
     // No value is known after the call that fits nowhere.
     let last = layout.values.last().map_or(0, |(left, value)| left + room(value));
     let end = blocked.map_or(layout.width, |bar| bar.right.max(last));
@@ -157,6 +166,7 @@ fn body(drawn: &Drawn<'_>, layout: &Layout<'_>, rows: &Rows, blocked: Option<&Ba
         );
     }
     shapes.extend(layout.times.iter().map(|(x, time)| text(*x, rows.values + BAR + 2, "soft", time)));
+
     let is_blocked = |bar: &Bar<'_>| blocked.is_some_and(|blocked| blocked.id == bar.id);
     shapes.extend(layout.bars.iter().map(|it| bar(drawn, it, rows.top(it.row), is_blocked(it))));
     shapes.push(format!("<polyline class=\"order\" points=\"{}\"/>", line.join(" ")));
@@ -166,7 +176,7 @@ fn body(drawn: &Drawn<'_>, layout: &Layout<'_>, rows: &Rows, blocked: Option<&Ba
     shapes.join("\n")
 }
 
-fn bar(drawn: &Drawn<'_>, bar: &Bar<'_>, top: usize, is_blocked: bool) -> String {
+fn bar(drawn: &CheckedHistory<'_>, bar: &Bar<'_>, top: usize, is_blocked: bool) -> String {
     let Bar { call, left, right, .. } = bar;
     let class = match call.outcome {
         _ if is_blocked => "misfit",
@@ -174,6 +184,7 @@ fn bar(drawn: &Drawn<'_>, bar: &Bar<'_>, top: usize, is_blocked: bool) -> String
         Outcome::Unknown | Outcome::Failed => "unsure",
         Outcome::Read(_) | Outcome::Done | Outcome::Mismatch(_) => "plain",
     };
+
     let moment = |number: u64, at: VirtualTime| {
         if at == VirtualTime::ZERO {
             format!("#{number}")
@@ -187,6 +198,7 @@ fn bar(drawn: &Drawn<'_>, bar: &Bar<'_>, top: usize, is_blocked: bool) -> String
     );
     let begin = moment(call.call.number, call.call.at);
     let title = escaped(&format!("{}: {}, called {begin}, {end}", (drawn.name)(call.process), label(call)));
+
     // The end of a long call may be all that is visible.
     let again = (right - left > LONG + room(&bar.label))
         .then(|| text(right - room(&bar.label) - 15, top, "", &format!("… {}", bar.label)));

@@ -14,7 +14,9 @@ fn stale(clients: u64, calls: u64, text: &str) -> History {
     let at = VirtualTime::from_nanos(5);
     for number in 0..calls {
         let client = stream.below(clients);
-        open.remove(&client).into_iter().for_each(|outcome| _ = history.end(client, outcome, at).unwrap());
+        if let Some(outcome) = open.remove(&client) {
+            history.end(client, outcome, at).unwrap();
+        }
         let (action, outcome) = if number > 0 && stream.coin() {
             (Action::Get, Outcome::Read(held.clone()))
         } else {
@@ -23,15 +25,22 @@ fn stale(clients: u64, calls: u64, text: &str) -> History {
         history.call(client, text.into(), action, at).unwrap();
         open.insert(client, outcome);
     }
-    open.into_iter().for_each(|(client, outcome)| _ = history.end(client, outcome, at).unwrap());
+    for (client, outcome) in open {
+        history.end(client, outcome, at).unwrap();
+    }
     history.call(0, text.into(), Action::Get, at).unwrap();
     history.end(0, Outcome::Read(None), at).unwrap();
     history
 }
 
-fn with<T>(history: &History, faults: &[(u64, String)], then: impl Fn(&Drawn<'_>) -> T) -> T {
+fn with<T>(history: &History, faults: &[(u64, String)], then: impl Fn(&CheckedHistory<'_>) -> T) -> T {
     let checked = check(history, &Model::kv(), BUDGET_DEFAULT);
-    then(&Drawn { history, checked: &checked, faults, name: &|process| format!("process {process}") })
+    then(&CheckedHistory {
+        history,
+        checked: &checked,
+        faults,
+        name: &|process| format!("process {process}"),
+    })
 }
 
 #[test]

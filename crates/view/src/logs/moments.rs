@@ -47,6 +47,7 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
     if start >= end {
         return Vec::new();
     }
+
     let mut moments = Vec::new();
     for (first, mut moment) in chapters(lines, &about.captions) {
         if first >= end || moment.end <= start {
@@ -58,6 +59,7 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
         }
         moments.push(Moment::new(moment.end.min(end), moment.caption));
     }
+
     let has_chapters = !moments.is_empty();
     if !has_chapters {
         moments.extend((start..end).filter_map(|index| {
@@ -65,6 +67,7 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
             Some(Moment::new(index + 1, format!("Node {node} becomes leader of term {term}.")))
         }));
     }
+
     if (!has_chapters || violation.is_some()) && moments.last().is_none_or(|moment| moment.end < end) {
         let caption = match (violation, &about.window) {
             (Some(_), _) => String::new(),

@@ -70,13 +70,20 @@ pub(super) fn replay<'a>(
         committed: BTreeSet::new(),
         removed: BTreeMap::new(),
     };
-    ProcessId::all(run.nodes).for_each(|node| logs.learn_commit(node));
+    for node in ProcessId::all(run.nodes) {
+        logs.learn_commit(node);
+    }
     let mut read = since.max(window_start(run.lines, about));
-    run.lines[..read].iter().for_each(|(stamp, record)| logs.apply(*stamp, record));
+    for (stamp, record) in &run.lines[..read] {
+        logs.apply(*stamp, record);
+    }
+
     let mut panels = Vec::new();
     for moment in moments {
         logs.removed.clear();
-        run.lines[read..moment.end].iter().for_each(|(stamp, record)| logs.apply(*stamp, record));
+        for (stamp, record) in &run.lines[read..moment.end] {
+            logs.apply(*stamp, record);
+        }
         read = moment.end;
         let columns = logs.columns(nodes);
         let rows = nodes.iter().map(|node| (logs.cluster.mark(*node), logs.cells(*node, &columns))).collect();
@@ -152,10 +159,12 @@ impl Logs {
             |node: &ProcessId| self.removed.range((*node, 0)..=(*node, u64::MAX)).map(|(key, _)| key.1);
         let ends = || logs().map(LogState::last_index);
         let last = ends().chain(nodes.iter().filter_map(|node| removed(node).next_back())).max().unwrap_or(0);
+
         let mut wanted = vec![last];
         wanted.extend(self.committed.last().map(|(index, _)| *index));
         wanted.extend(nodes.iter().filter_map(|node| removed(node).next()));
         wanted.extend(ends().chain(logs().map(LogState::base)).filter(|index| *index > 0));
+
         let mut indexes = BTreeSet::new();
         for distance in (0..).take(COLUMNS_MAX) {
             for index in wanted
@@ -192,6 +201,7 @@ impl Logs {
                 (None, None) => Cell::Empty,
             }
         };
+
         columns.iter().map(cell).collect()
     }
 }

@@ -74,7 +74,8 @@ pub(super) fn draw(about: &About, nodes: &[ProcessId], panels: &[Panel<'_>], lef
         y = bottom + LINE;
     }
     let height = canvas.legend(grid.left + PADDING, y, panels) + MARGIN;
-    let (label, Canvas { body }) = (escaped(&lines(&title, across / LETTER).join(" ")), canvas);
+    let label = escaped(&lines(&title, across / LETTER).join(" "));
+    let Canvas { body } = canvas;
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\" \
          role=\"img\" aria-label=\"{label}\">\n<style>{STYLE}</style>\n\
@@ -186,6 +187,7 @@ impl Canvas {
             grid.panel,
             y - top - 2,
         );
+
         let left = x + PADDING;
         let width = grid.column - 3;
         for (column, index) in panel.columns.iter().enumerate() {
@@ -199,6 +201,7 @@ impl Canvas {
                 self.cell(left + column * grid.column, row_top(top, row), width, *cell);
             }
         }
+
         y += LINE;
         let left = x + 4;
         let width = grid.panel - 4;
@@ -208,6 +211,7 @@ impl Canvas {
         let when = format!("at {}", seaworthy_text::time(panel.stamp.at.nanos()));
         self.text("soft", left + letter.map_or(0, |_| 30), y, &when);
         y += 6;
+
         let caption = &panel.moment.caption;
         if !caption.is_empty() {
             y += self.paragraph("", left, y, width, caption);
@@ -247,6 +251,7 @@ impl Canvas {
     fn cell(&mut self, x: usize, y: usize, width: usize, cell: Cell) {
         let middle = x + width / 2;
         let baseline = y + 18;
+
         match cell {
             Cell::Empty => {}
             Cell::Gap => self.text("soft middle", middle, baseline, "…"),
@@ -265,6 +270,7 @@ impl Canvas {
                     self.rectangle("committed", x, y + ENTRY - 2, width, 6);
                 }
                 self.text("term", middle, baseline, &short(term));
+
                 if let Some(old) = overwrote {
                     let tag = width_of(old) + 6;
                     let left = (x + width + 5).saturating_sub(tag);
@@ -291,16 +297,19 @@ impl Canvas {
             };
             kinds[kind].get_or_insert_with(|| (cell, width_of(term) + 22, text));
         }
+
         let mut x = left;
         for (cell, width, text) in kinds.into_iter().flatten() {
             let whole = width + 10 + text.len() * LETTER;
             if x + whole > WIDTH - MARGIN {
-                (x, y) = (left, y + ROW);
+                x = left;
+                y += ROW;
             }
             self.cell(x, y, width, cell);
             self.text("soft", x + width + 10, y + 17, &text);
             x += whole + 20;
         }
+
         if x == left {
             self.text(
                 "soft",

@@ -126,7 +126,9 @@ fn dropped_records_do_not_change_a_window() {
     append(trace.note(0, Note::Commit { index: 1 }), 0, 2, &[2]);
     let (dropped, kept) = trace.lines.split_at(trace.lines.len() - 1);
     let mut past = Past::new(1, &[]);
-    dropped.iter().for_each(|(stamp, record)| past.take(*stamp, record));
+    for (stamp, record) in dropped {
+        past.take(*stamp, record);
+    }
     let about = About { window: Some(kept[0].0.number..=u64::MAX), ..About::default() };
     assert_eq!(Records::since(&past, kept).logs(&about), Records::whole(1, &trace.lines).logs(&about));
 }

@@ -1,9 +1,9 @@
 //! The parts of an explanation. `explain` prints them, and the HTML report lays them out.
 
-use super::decisive::{self, Counted};
-use super::listing::{Event, Listing, rows};
+use super::decisive::{self, QuorumMessages};
+use super::listing::{ListedEvent, Listing, rows};
 use super::loops::Loop;
-use super::obstacles::Wait;
+use super::obstacles::FailedWait;
 use super::sentences::{Sentence, sentences};
 use super::{Evidence, ExplainOptions};
 use crate::likelihood::{PointOfNoReturn, course};
@@ -22,8 +22,8 @@ const ROWS_VERBOSE: usize = 5_000;
 pub(crate) struct Account {
     /// What is left out of the events.
     pub(crate) caveats: Vec<String>,
-    pub(crate) events: Vec<Event>,
-    pub(crate) wait: Wait,
+    pub(crate) events: Vec<ListedEvent>,
+    pub(crate) wait: FailedWait,
     pub(crate) likelihood: Vec<String>,
     /// What only a whole program shows.
     pub(crate) evidence: Vec<String>,
@@ -45,7 +45,7 @@ impl Account {
     pub(crate) fn of(run: Records<'_>, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Self {
         let last = violation.map_or(u64::MAX, |violation| last_record(run, violation));
         let (words, mut sentences) = sentences(run, last, options.is_verbose);
-        let counted = violation.and_then(|violation| Counted::of(run, violation));
+        let counted = violation.and_then(|violation| QuorumMessages::of(run, violation));
         let decisive =
             violation.map(|found| decisive::records(run, found, counted.as_ref())).unwrap_or_default();
         let evidence = violation.map(|violation| Evidence::new(run, violation, &decisive, options));
@@ -53,7 +53,9 @@ impl Account {
         let stalls = stalls.flat_map(|(stall, _)| [Some(stall.begin), stall.end]).flatten();
         for record in decisive.iter().copied().chain(stalls.map(|stamp| stamp.number)) {
             let after = up_to(&sentences, record);
-            sentences[..after].last_mut().into_iter().for_each(Sentence::decide);
+            if let Some(sentence) = sentences[..after].last_mut() {
+                sentence.decide();
+            }
         }
         let point = options.point.and_then(PointOfNoReturn::clear_step).and_then(|(before, since)| {
             let after = up_to(&sentences, since.after.number);
@@ -68,7 +70,7 @@ impl Account {
         let waited = violation.filter(|it| it.property.needs_live_end() || it.is_failed_step());
         let repeated = waited.and_then(|violation| Loop::find(&sentences, violation.at));
         let since = repeated.as_ref().map(|repeated| repeated.second_half);
-        let wait = waited.map(|violation| Wait::of(run, violation, since)).unwrap_or_default();
+        let wait = waited.map(|violation| FailedWait::of(run, violation, since)).unwrap_or_default();
         let likelihood = match (options.point.filter(|_| options.is_verbose), point) {
             (Some(point), _) => {
                 course(run.nodes, run.lines, point).lines().map(ToString::to_string).collect()
@@ -135,6 +137,7 @@ impl Finding {
             [line] => *line = format!("Violation at {at}: {}.", line.trim_start()),
             _ => details.insert(0, format!("Violation at {at}:")),
         }
+
         Self {
             headline: format!("{}.", escaped(&violation.headline())),
             details,

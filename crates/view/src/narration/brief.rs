@@ -12,14 +12,14 @@ use sim_core::{ProcessId, RecordKind, Stamp, VirtualTime, WriteId};
 use std::collections::BTreeMap;
 
 /// What brief sentences need from earlier records.
-pub(super) struct Brief {
+pub(super) struct Shortener {
     /// The configuration that the nodes began with.
     initial: Members,
     /// What each pending write holds.
     writes: BTreeMap<(ProcessId, WriteId), Vec<String>>,
 }
 
-impl Brief {
+impl Shortener {
     pub(super) fn new(nodes: u16) -> Self {
         Self { initial: Members::voters(nodes), writes: BTreeMap::new() }
     }
@@ -38,6 +38,7 @@ impl Brief {
         {
             return;
         }
+
         let count = sentences.len();
         describe(words, stamp, record, reason, sentences);
         if sentences.len() > count {
@@ -59,6 +60,7 @@ impl Brief {
     ) -> bool {
         let mut holds =
             |write: &WriteId, what: String| self.writes.entry((process, *write)).or_default().push(what);
+
         match note {
             Note::Persist { write, hard, log } => {
                 if let Some((_, vote)) = hard {
@@ -92,6 +94,7 @@ impl Brief {
                 let phrases =
                     sentences.last_mut().filter(|last| last.at == stamp.at && last.actor == Some(process));
                 let Some(phrases) = phrases.map(|last| &mut last.phrases) else { return false };
+
                 let applies = |index: u64| Phrase::Text(format!("applies up to index {index}"));
                 let commits = words.note(process, &Note::Commit { index: *index });
                 phrases.pop_if(|last| *last == applies(index.saturating_sub(1)));
@@ -101,6 +104,7 @@ impl Brief {
             }
             _ => return false,
         }
+
         true
     }
 
@@ -111,6 +115,7 @@ impl Brief {
         let at = new.at;
         let is_bare_step =
             |step: &Sentence| step.at == at && step.shapes == [Shape::Other(RecordKind::Marked)];
+
         match record {
             Record::Delivered { id, facts } => {
                 new.head = format!(
@@ -139,11 +144,13 @@ impl Brief {
                 if matches!(record, Record::Booted { .. }) {
                     self.writes.retain(|(writer, _), _| writer != process);
                 }
+
                 // These steps say no more than their effects.
                 let is_plain =
                     |step: &Sentence| matches!(step.mark, Some(MarkKind::Lifecycle(_) | MarkKind::Reboot));
                 if let Some(step) = sentences.pop_if(|step| is_bare_step(step) && is_plain(step)) {
-                    (new.number, new.cause) = (step.number, Cause::Step);
+                    new.number = step.number;
+                    new.cause = Cause::Step;
                 }
             }
             // The step says the same as the call.
@@ -151,12 +158,16 @@ impl Brief {
                 if let Some(step) =
                     sentences.pop_if(|step| is_bare_step(step) && step.mark == Some(MarkKind::Call))
                 {
-                    (new.number, new.cause, new.weight) = (step.number, Cause::Step, step.weight);
+                    new.number = step.number;
+                    new.cause = Cause::Step;
+                    new.weight = step.weight;
                 }
             }
             Record::Noted { .. } | Record::Sent { .. } if new.actor.is_some() && !new.phrases.is_empty() => {
                 if let Some(step) = sentences.last_mut().filter(|step| is_bare_step(step)) {
-                    (step.actor, step.names_actor, step.phrases) = (new.actor, true, new.phrases);
+                    step.actor = new.actor;
+                    step.names_actor = true;
+                    step.phrases = new.phrases;
                     step.weight = step.weight.max(new.weight);
                     step.shapes.extend(new.shapes);
                     return;
@@ -164,6 +175,7 @@ impl Brief {
             }
             _ => {}
         }
+
         sentences.push(new);
     }
 }

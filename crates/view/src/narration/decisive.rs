@@ -15,14 +15,14 @@ use std::collections::{BTreeMap, BTreeSet};
 const MACHINE_CALLS_MAX: usize = 12;
 
 /// The nodes, terms, indexes and reads that the facts of a violation name.
-struct Named {
+struct NamedInFacts {
     nodes: BTreeSet<u64>,
     terms: BTreeSet<u64>,
     indexes: BTreeSet<u64>,
     reads: BTreeSet<u64>,
 }
 
-impl Named {
+impl NamedInFacts {
     /// Goes by the names of the fields, which files store and which thus stay. One name may have two meanings; then a few
     /// events too many are listed.
     fn by(violation: &Violation) -> Self {
@@ -30,6 +30,7 @@ impl Named {
         let numbers = |fields: &[&str]| fields.iter().filter_map(|field| facts[field].as_u64()).collect();
         let mut nodes: BTreeSet<u64> = numbers(&["to", "other", "first", "second", "candidate"]);
         nodes.extend(violation.node.map(|node| u64::from(node.0)));
+
         Self {
             nodes,
             terms: numbers(&["term", "entry_term", "committed_in"]),
@@ -49,11 +50,16 @@ impl Named {
 }
 
 /// Returns the numbers of the decisive records.
-pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&Counted>) -> BTreeSet<u64> {
-    let named = Named::by(violation);
+pub(super) fn records(
+    run: Records<'_>,
+    violation: &Violation,
+    counted: Option<&QuorumMessages>,
+) -> BTreeSet<u64> {
+    let named = NamedInFacts::by(violation);
     let calls = violation.conflicting_calls();
     let is_about_votes = matches!(violation.property, Property::ElectionSafety | Property::DurableVote);
     let is_named = |process: ProcessId| named.nodes.contains(&process.0.into());
+
     let mut found = BTreeSet::new();
     let mut machine_calls = Vec::new();
     // The first and the last record of each kind, by a name and two numbers.
@@ -61,13 +67,19 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
     let mut last = BTreeMap::new();
     let mut open_calls = BTreeSet::new();
     let mut cause = None;
+
     for (Stamp { number, .. }, record) in run.up_to(violation.record) {
         let node = record.process().map_or(0, |process| u64::from(process.0));
-        let mut keep_first = |key: (&'static str, u64, u64)| _ = first.entry(key).or_insert(*number);
-        let mut keep_last = |key: (&'static str, u64, u64)| _ = last.insert(key, *number);
+        let mut keep_first = |key: (&'static str, u64, u64)| {
+            first.entry(key).or_insert(*number);
+        };
+        let mut keep_last = |key: (&'static str, u64, u64)| {
+            last.insert(key, *number);
+        };
         if BEGINNINGS.contains(&record.kind()) {
             cause = if let Record::Delivered { id, .. } = record { Some(*id) } else { None };
         }
+
         match record {
             Record::Captioned { kind: MarkKind::Liveness, .. } => keep_first(("end", 0, 0)),
             _ if record.mark_kind().is_some_and(|kind| kind != MarkKind::Check) => keep_last(("step", 0, 0)),
@@ -107,7 +119,9 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
                     }
                 }
                 Note::Commit { index } => {
-                    named.indexes.range(..=index).for_each(|it| keep_first(("commit", *it, 0)))
+                    for it in named.indexes.range(..=index) {
+                        keep_first(("commit", *it, 0));
+                    }
                 }
                 Note::Call(call) if calls.contains(number) => {
                     found.insert(*number);
@@ -116,7 +130,9 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
                 Note::Call(call) if matches!(call.action, Action::Execute(_) | Action::Query(_)) => {
                     machine_calls.push(*number)
                 }
-                Note::Return(back) if open_calls.remove(&back.client) => _ = found.insert(*number),
+                Note::Return(back) if open_calls.remove(&back.client) => {
+                    found.insert(*number);
+                }
                 _ if !is_named(*process) => {}
                 Note::Truncate { .. } => keep_last(("truncate", node, 0)),
                 Note::Installed(_) => keep_last(("install", node, 0)),
@@ -130,9 +146,11 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
             _ => {}
         }
     }
+
     if violation.may_come_from_test_machine() {
         found.extend(machine_calls.iter().rev().take(MACHINE_CALLS_MAX));
     }
+
     // These properties are found after the event that breaks them.
     let is_late = violation.property == Property::Linearizability || violation.is_failed_step();
     let mut messages = BTreeSet::new();
@@ -144,6 +162,7 @@ pub(super) fn records(run: Records<'_>, violation: &Violation, counted: Option<&
         found.insert(*number);
         messages.insert(id.original());
     }
+
     let sends = run
         .up_to(violation.record)
         .iter()
@@ -164,7 +183,7 @@ fn first_request(run: Records<'_>, violation: &Violation, node: ProcessId) -> Op
 }
 
 /// The votes that a new leader had to count, or the acknowledgements for a commit.
-pub(super) struct Counted {
+pub(super) struct QuorumMessages {
     node: ProcessId,
     /// The committed index; `None` for an election.
     index: Option<u64>,
@@ -172,7 +191,7 @@ pub(super) struct Counted {
     messages: Vec<(u64, MessageId, MessageFacts)>,
 }
 
-impl Counted {
+impl QuorumMessages {
     /// Returns `None` if the violation is not about a quorum, or if the records do not show what the node has received.
     pub(super) fn of(run: Records<'_>, violation: &Violation) -> Option<Self> {
         let (role, index) = match violation.facts.as_deref()? {
@@ -183,6 +202,7 @@ impl Counted {
             _ => return None,
         };
         let node = violation.node?;
+
         let counts = |facts: &MessageFacts| match *facts {
             MessageFacts::RequestVoteResponse { granted, .. }
             | MessageFacts::PreVoteResponse { granted, .. } => granted && index.is_none(),
@@ -192,10 +212,12 @@ impl Counted {
             }
             _ => false,
         };
+
         run.up_to(violation.record).iter().find(|(_, record)| matches!(record, Record::Delivered { .. }))?;
         // The role of a program can show after the first votes have arrived.
         let campaign =
             if run.has_inferred_records() { Some(first_request(run, violation, node)?) } else { None };
+
         let mut last = BTreeMap::new();
         for (stamp, record) in run.up_to(violation.record).iter().rev() {
             if let Record::Delivered { id, facts } = record
@@ -204,6 +226,7 @@ impl Counted {
             {
                 last.entry(id.from).or_insert((stamp.number, *id, *facts));
             }
+
             let has_role = match record {
                 Record::Noted { process, note: Note::Role { role: new, .. } } => {
                     (*process, *new) == (node, role)

@@ -1,7 +1,7 @@
 //! What the failure of a whole program shows besides its events: its last printed lines, the stalls that matter, what
 //! crashes did to its files, the goroutines of a stuck node, and the stack with which it ended.
 
-use super::decisive::{self, Counted};
+use super::decisive::{self, QuorumMessages};
 use super::{ExplainOptions, aligned};
 use crate::describe::many;
 use crate::program::files::{LossyCrash, failures};
@@ -58,6 +58,7 @@ impl<'a> Evidence<'a> {
         };
         let mut stalls: Vec<(Stalled, Vec<u64>)> =
             stalls::all(run.up_to(violation.record)).into_iter().map(with_spanned).collect();
+
         let count = stalls.len();
         if count > STALLS_MAX {
             let is_clear = stalls.iter().any(|(stall, _)| stall.leads_to(violation));
@@ -65,18 +66,20 @@ impl<'a> Evidence<'a> {
                 if is_clear { stall.leads_to(violation) } else { options.is_minimal || !spanned.is_empty() }
             });
         }
+
         stalls.sort_by_key(|(stall, spanned)| {
             let is_own = violation.node == Some(stall.node);
             Reverse((stall.leads_to(violation), is_own, spanned.len(), stall.begin.number))
         });
         stalls.truncate(if options.is_minimal { STALLS_MINIMAL_MAX } else { STALLS_MAX });
         stalls.sort_by_key(|(stall, _)| stall.begin.number);
+
         Self { run, violation, is_verbose: options.is_verbose, other_stalls: count - stalls.len(), stalls }
     }
 
     /// Returns the evidence of a program for a view that lists no events.
     pub(crate) fn of(run: Records<'a>, violation: &'a Violation) -> Self {
-        let decisive = decisive::records(run, violation, Counted::of(run, violation).as_ref());
+        let decisive = decisive::records(run, violation, QuorumMessages::of(run, violation).as_ref());
         Self::new(run, violation, &decisive, ExplainOptions::default())
     }
 
@@ -93,6 +96,7 @@ impl<'a> Evidence<'a> {
             lines.push(format!("The stall in event {}{spans}:", number(stall.begin.number)));
             lines.push(format!("  {}", stall.sentence()));
             lines.extend(stack(&stall.stall.site.frames, usize::MAX, 4));
+
             let end = stall.end.map(|end| format!("{} (event {})", time(end.at.nanos()), number(end.number)));
             let end = match end {
                 None => "The goroutine is still stalled at the violation.".to_string(),
@@ -104,6 +108,7 @@ impl<'a> Evidence<'a> {
             };
             lines.extend(self.meanwhile(stall).into_iter().chain([end]).map(|line| format!("  {line}")));
         }
+
         lines.extend(match self.other_stalls as u64 {
             0 => None,
             count if self.stalls.is_empty() => {
@@ -111,6 +116,7 @@ impl<'a> Evidence<'a> {
             }
             count => Some(format!("The run has {}.", many(count, "other stall"))),
         });
+
         let records = self.run.up_to(self.violation.record);
         let failures = failures(self.violation, records);
         lines.extend((!failures.is_empty()).then(|| "File operations that failed:".to_string()));
@@ -118,6 +124,7 @@ impl<'a> Evidence<'a> {
         for crash in LossyCrash::before(self.violation, records) {
             lines.extend(crash.table(records, |restart| format!("event {}", number(restart))));
         }
+
         lines.extend(self.stuck_nodes().iter().flat_map(|node| node.lines(self.is_verbose)));
         lines
     }
@@ -152,6 +159,7 @@ impl<'a> Evidence<'a> {
         if self.is_verbose || self.violation.property == Property::Linearizability {
             return Vec::new();
         }
+
         let letters = |line: &'a str| line.chars().filter(|c| !c.is_ascii_digit());
         let mut last: Vec<(VirtualTime, ProcessId, &str, u64)> = Vec::new();
         for (stamp, record) in self.run.up_to(self.violation.record).iter().rev() {
@@ -167,6 +175,7 @@ impl<'a> Evidence<'a> {
             }
         }
         last.reverse();
+
         let lines =
             last.iter().zip(aligned(last.iter().map(|it| it.0))).map(|((_, node, line, more), at)| {
                 let more = if *more > 0 { format!(" (after {more} like it)") } else { String::new() };
@@ -183,6 +192,7 @@ impl<'a> Evidence<'a> {
         if self.is_verbose || nodes.is_empty() {
             return nodes;
         }
+
         let has_waited = self.violation.property.needs_live_end()
             || matches!(
                 self.violation.facts.as_deref(),
@@ -191,8 +201,11 @@ impl<'a> Evidence<'a> {
         if !has_waited || nodes.iter().any(|it| !it.blocked().is_empty()) {
             return nodes.into_iter().filter(|it| !it.blocked().is_empty()).take(NODES_MAX).collect();
         }
+
         let mut state = self.run.state_before(&[]);
-        self.run.lines.iter().for_each(|(stamp, record)| state.apply(*stamp, record));
+        for (stamp, record) in self.run.lines {
+            state.apply(*stamp, record);
+        }
         let known = || nodes.iter().filter_map(|it| Some((it.node, state.node(it.node)?)));
         let Some((leader, ahead)) = known().max_by_key(|(_, node)| (node.leads(), node.term, node.applied))
         else {
@@ -201,6 +214,7 @@ impl<'a> Evidence<'a> {
         let lagging =
             known().filter(|(id, node)| node.applied < ahead.applied && ahead.members.contains(*id));
         let last = lagging.min_by_key(|(_, node)| node.applied).map(|(id, _)| id);
+
         nodes.retain(|it| it.node == leader || Some(it.node) == last);
         nodes
     }

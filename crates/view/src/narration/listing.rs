@@ -31,7 +31,7 @@ const MINIMAL_MAX: usize = 80;
 pub(crate) const LOOP: &str = "From here on, the cluster repeats itself, with events like these:";
 
 /// An event that is listed.
-pub(crate) struct Event {
+pub(crate) struct ListedEvent {
     /// Its number among all events, from 1.
     pub(crate) number: usize,
     pub(crate) records: RangeInclusive<u64>,
@@ -43,7 +43,7 @@ pub(crate) struct Event {
 }
 
 /// Returns events with their numbers and times in columns.
-pub(super) fn lines(events: &[Event]) -> Vec<String> {
+pub(super) fn lines(events: &[ListedEvent]) -> Vec<String> {
     let digits = events.last().map_or(0, |last| last.number.to_string().len()).max(3) + 1;
     let mut lines = Vec::new();
     for (event, at) in events.iter().zip(aligned(events.iter().map(|event| event.at))) {
@@ -63,13 +63,19 @@ pub(super) struct Listing<'a> {
 impl Listing<'_> {
     /// Returns lines about what is left out, and the decisive events with as many others as fit into `room` rows. `dropped` is
     /// the last record before them all.
-    pub(super) fn choose(&self, dropped: Stamp, room: usize, is_minimal: bool) -> (Vec<String>, Vec<Event>) {
+    pub(super) fn choose(
+        &self,
+        dropped: Stamp,
+        room: usize,
+        is_minimal: bool,
+    ) -> (Vec<String>, Vec<ListedEvent>) {
         let count = self.sentences.len();
         let digits = count.to_string().len().max(3) + 1;
         let indent = digits + 4 + self.sentences.last().map_or(0, |last| time(last.at.nanos()).len());
         // Lines about what is left out, and about a loop.
         let mut room =
             room.saturating_sub(1 + usize::from(dropped.number > 0) + usize::from(self.repeated.is_some()));
+
         let mut chosen = BTreeMap::new();
         for (weight, index) in self.by_weight(is_minimal) {
             let text = format!("{}.", self.sentences[index].spell(self.words));
@@ -80,6 +86,7 @@ impl Listing<'_> {
             room = room.saturating_sub(needed);
             chosen.insert(index, text);
         }
+
         let mut lines = Vec::new();
         if dropped.number > 0 {
             lines.push(format!("The events up to {} were not kept.", time(dropped.at.nanos())));
@@ -87,13 +94,21 @@ impl Listing<'_> {
         if chosen.len() < count {
             lines.push(format!("These are {} of {count} events; the numbers skip the others.", chosen.len()));
         }
+
         let round = self.repeated.map_or(&[][..], |repeated| &repeated.round);
         let event = |(index, text): (usize, String)| {
             let Sentence { number, last, at, weight, .. } = self.sentences[index];
             let weight =
                 if round.iter().take(ROUND_MIN).any(|it| *it == index) { Weight::Decisive } else { weight };
             let begins_loop = round.first() == Some(&index);
-            Event { number: index + 1, records: number..=last, at, text, weight: weight as u8, begins_loop }
+            ListedEvent {
+                number: index + 1,
+                records: number..=last,
+                at,
+                text,
+                weight: weight as u8,
+                begins_loop,
+            }
         };
         (lines, chosen.into_iter().map(event).collect())
     }
@@ -104,11 +119,14 @@ impl Listing<'_> {
         for series in self.sentences.chunk_by(|one, next| one.is_routine && next.is_routine) {
             weights.extend(series.iter().map(|it| Some(it.weight).filter(|_| series.len() < ROUTINE_MIN)));
         }
+
         let raise = |weight: &mut Option<Weight>, to: Weight| *weight = (*weight).max(Some(to));
         if let Some(Loop { round, .. }) = self.repeated {
             // The loop stands for what follows it.
             let later = weights[round[0]..].iter_mut();
-            later.for_each(|weight| *weight = weight.filter(|weight| *weight == Weight::Decisive));
+            for weight in later {
+                *weight = weight.filter(|weight| *weight == Weight::Decisive);
+            }
             for (number, index) in round.iter().enumerate() {
                 raise(
                     &mut weights[*index],
@@ -116,13 +134,17 @@ impl Listing<'_> {
                 );
             }
         } else {
-            weights.iter_mut().rev().take(LAST_EVENTS).for_each(|weight| raise(weight, Weight::Great));
+            for weight in weights.iter_mut().rev().take(LAST_EVENTS) {
+                raise(weight, Weight::Great);
+            }
         }
+
         let steps =
             self.sentences.iter().take_while(|sentence| sentence.mark != Some(MarkKind::Liveness)).count();
         if is_minimal && steps <= MINIMAL_MAX {
             weights[..steps].fill(Some(Weight::Decisive));
         }
+
         let mut order: Vec<(Weight, usize)> =
             weights.into_iter().enumerate().filter_map(|(index, weight)| Some((weight?, index))).collect();
         order.sort_by_key(|entry| Reverse(*entry));
@@ -141,7 +163,8 @@ pub(super) fn rows(text: &str, first: usize, indent: usize) -> usize {
     }) {
         let word = width(&group.join(" "));
         if used + word > COLUMNS {
-            (rows, used) = (rows + 1, indent);
+            rows += 1;
+            used = indent;
         }
         used += word + 1;
     }

@@ -92,7 +92,9 @@ fn kinds(sentences: &[Sentence]) -> Vec<usize> {
 
 fn frequent(kinds: impl Iterator<Item = usize>) -> BTreeSet<usize> {
     let mut counts: BTreeMap<usize, usize> = BTreeMap::new();
-    kinds.for_each(|kind| *counts.entry(kind).or_default() += 1);
+    for kind in kinds {
+        *counts.entry(kind).or_default() += 1;
+    }
     let most = counts.values().copied().max().unwrap_or_default();
     counts
         .into_iter()

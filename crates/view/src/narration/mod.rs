@@ -16,7 +16,7 @@ mod votes;
 
 pub(crate) use account::Account;
 pub(crate) use evidence::Evidence;
-pub(crate) use listing::{Event, LOOP};
+pub(crate) use listing::{LOOP, ListedEvent};
 
 use crate::describe::Words;
 use crate::likelihood::PointOfNoReturn;
@@ -123,7 +123,9 @@ impl Narrator {
     #[must_use]
     pub fn of_records(run: Records<'_>, ascii: bool) -> Self {
         let mut words = run.words(false, ascii);
-        run.lines.iter().for_each(|(_, record)| words.learn(record));
+        for (_, record) in run.lines {
+            words.learn(record);
+        }
         let mut votes = votes::Votes::new(run);
         let reason = |(stamp, record): &(Stamp, Record)| Some((stamp.number, votes.observe(*stamp, record)?));
         Self { words, reasons: run.lines.iter().filter_map(reason).collect() }

@@ -57,7 +57,7 @@ struct Traffic {
 
 /// The state of a cluster when a wait failed.
 #[derive(Default)]
-pub(crate) struct Wait {
+pub(crate) struct FailedWait {
     /// Which nodes the liveness check has healed.
     pub(crate) healing: Option<String>,
     /// A heading, and the state of the nodes. Empty if the initial disks are not known.
@@ -68,7 +68,7 @@ pub(crate) struct Wait {
     pub(crate) stop: Option<u64>,
 }
 
-impl Wait {
+impl FailedWait {
     /// Describes the nodes at the violation, and the obstacles from the record `since` on.
     pub(super) fn of(run: Records<'_>, violation: &Violation, since: Option<u64>) -> Self {
         let mut votes = Votes::new(run);
@@ -84,6 +84,7 @@ impl Wait {
                 traffic.count(record, reason);
             }
         }
+
         let healed = healed(run, violation);
         let is_relied_on = |node: &ProcessId| healed.is_empty() || healed.contains(node);
         let stop = traffic
@@ -93,11 +94,13 @@ impl Wait {
             .map(|(_, (record, _))| *record)
             .min();
         let mut wait = Self { healing: healing(run.nodes, &healed), stop, ..Self::default() };
+
         if !votes.unknown_logs.is_empty() {
             return wait;
         }
         wait.nodes = nodes(run, &votes.state, &cluster);
         let Some(began) = began else { return wait };
+
         let is_stuck = violation.property == Property::Convergence;
         if is_stuck {
             // The liveness check cuts off the nodes that it does not heal.
@@ -105,6 +108,7 @@ impl Wait {
                 |node: &ProcessId| node.0 >= run.nodes || cluster.mark(*node).reach != Reach::Isolated;
             traffic.links.retain(|(from, to), _| is_healed(from) && is_healed(to));
         }
+
         // A scenario may wait for anything, so its obstacle may be another one.
         let what = if is_stuck { "Why the cluster is stuck" } else { "What keeps failing" };
         let heading = format!("{what} (counted from {} on):", time(began.nanos()));
@@ -177,6 +181,7 @@ fn node_line(id: ProcessId, node: &NodeState, cluster: &Cluster, nodes: u16, is_
             line += &format!(", with {}", configuration(&node.members));
         }
     }
+
     line + match mark.reach {
         Reach::Everybody => "",
         Reach::Side(_) => ", on one side of a partition",
@@ -197,7 +202,9 @@ impl Traffic {
                     (number, format!("it received an invalid snapshot: {}", escaped(what))),
                 );
             }
-            Record::Booted { process, .. } => drop(self.stopped.remove(process)),
+            Record::Booted { process, .. } => {
+                self.stopped.remove(process);
+            }
             _ => {}
         }
     }
@@ -222,6 +229,7 @@ impl Traffic {
                     _ => {}
                 }
             }
+
             Record::Sent { id, facts, .. } => {
                 self.links.entry((id.from, id.to)).or_default().sent += 1;
                 let link = self.links.entry((id.to, id.from)).or_default();
@@ -262,6 +270,7 @@ impl Traffic {
         } else if self.campaigns == 0 && !state.nodes.iter().any(NodeState::leads) {
             found.push("no node leads, and none starts an election".to_string());
         }
+
         let mut refusals = Vec::new();
         for ((from, to), link) in &self.links {
             if let (Some(sender), Some(receiver)) =
@@ -273,6 +282,7 @@ impl Traffic {
                         sender.term, receiver.term
                     ));
                 }
+
                 let lacks_entries = are_logs_known
                     && sender.leads()
                     && receiver.term == sender.term
@@ -285,6 +295,7 @@ impl Traffic {
                 found.extend(link.obstacles(*from, *to, lacks_entries));
             }
         }
+
         // A node that lags asks for votes in vain. Why it lags matters more, if there is no room for both.
         if found.len() > LINES_MAX {
             let refusals: Vec<String> = refusals.into_iter().rev().map(|index| found.remove(index)).collect();
@@ -328,6 +339,7 @@ impl Link {
         } else if self.acknowledgements + rejections + self.errors + self.unknown == 0 && appends > 1 {
             found.push(format!("node {to} answers none of {appends} AppendEntries of node {from}"));
         }
+
         if self.errors > 1 {
             found.push(format!("node {to} answers {} calls of node {from} with an error", self.errors));
         }

@@ -1,6 +1,6 @@
 //! Turns records into sentences, one for each event.
 
-use super::brief::Brief;
+use super::brief::Shortener;
 use super::votes::Votes;
 use crate::describe::{Words, timer_name};
 use crate::phrase::{self, Phrase};
@@ -89,7 +89,7 @@ pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words
     let mut words = run.words(false, false);
     let mut sentences: Vec<Sentence> = Vec::new();
     let mut votes = Votes::new(run);
-    let mut brief = Brief::new(run.nodes);
+    let mut brief = Shortener::new(run.nodes);
     for (stamp, record) in run.lines.iter().filter(|(stamp, _)| stamp.number <= last) {
         if !Class::of(record).is_explained(has_output) {
             continue;
@@ -155,7 +155,9 @@ impl Sentence {
     /// Marks the event as one that is always listed.
     pub(super) fn decide(&mut self) {
         if !self.head.is_empty() {
-            (self.weight, self.stands, self.is_routine) = (Weight::Decisive, true, false);
+            self.weight = Weight::Decisive;
+            self.stands = true;
+            self.is_routine = false;
         }
     }
 
@@ -209,7 +211,9 @@ pub(super) fn describe(
         Record::Resumed { process } => begin(format!("{} resumes", name(process)), Some(*process), true),
         Record::TimerFired { process, timer: WAKE } if !words.is_client(*process) => {
             begin(format!("{} wakes up", name(process)), Some(*process), false);
-            sentences.last_mut().into_iter().for_each(|sentence| sentence.is_routine = true);
+            if let Some(sentence) = sentences.last_mut() {
+                sentence.is_routine = true;
+            }
         }
         Record::TimerFired { process, timer } => {
             let timer = if words.is_client(*process) { "timer".to_string() } else { timer_name(*timer) };
@@ -290,6 +294,7 @@ pub(super) fn add(
         let head = actor.map(|actor| words.name(actor)).unwrap_or_default();
         sentences.push(Sentence::new(stamp, record, head, actor, false));
     }
+
     let sentence = sentences.last_mut().expect("the event has a sentence");
     sentence.is_routine &= is_routine(record);
     sentence.weight = sentence.weight.max(weight_of(record));
@@ -297,6 +302,7 @@ pub(super) fn add(
     if !sentence.shapes.contains(&shape) {
         sentence.shapes.push(shape);
     }
+
     phrase::add(&mut sentence.phrases, phrase);
 }
 

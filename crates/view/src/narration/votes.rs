@@ -39,15 +39,14 @@ pub(super) struct Votes {
 
 impl Votes {
     pub(super) fn new(run: Records<'_>) -> Self {
-        let (waiting, heard, unknown_logs) = Default::default();
         let has_inferred_records = run.has_inferred_records();
         let shows_disks = run.shows_disks();
         Self {
             state: run.state_before(&[]),
-            waiting,
+            waiting: BTreeMap::new(),
             current: None,
-            heard,
-            unknown_logs,
+            heard: BTreeMap::new(),
+            unknown_logs: BTreeSet::new(),
             has_inferred_records,
             shows_disks,
         }
@@ -59,6 +58,7 @@ impl Votes {
         if BEGINNINGS.contains(&record.kind()) {
             self.current = None;
         }
+
         match record {
             Record::Delivered { id, facts } => self.delivered(stamp.at, *id, facts),
             Record::Sent { id, facts: MessageFacts::RequestVoteResponse { term, granted }, .. } => {
@@ -93,6 +93,7 @@ impl Votes {
             }
             _ => return,
         };
+
         let reason = self.reason(at, id, term, last);
         let poll = (id.to, id.from, is_pre_vote);
         let waiting = self.waiting.entry(poll).or_default();
@@ -107,6 +108,7 @@ impl Votes {
     fn reason(&self, at: VirtualTime, id: MessageId, term: u64, last: (u64, u64)) -> Option<String> {
         let voter = self.state.node(id.to)?;
         let own = (voter.log.last_term(), voter.log.last_index());
+
         // A program may have had another reason, and may print it.
         let because = if self.has_inferred_records { "while" } else { "because" };
         Some(match voter.vote.filter(|vote| voter.term == term && *vote != id.from) {

@@ -55,6 +55,7 @@ impl<'a> Canvas<'a> {
         let lane = (term.to_string().len() + 1).max(run.nodes.saturating_sub(1).to_string().len()) + 1;
         let width = options.width.max(WIDTH_MIN);
         let room = width.saturating_sub(time + 3 + TEXT_MIN) / lane;
+
         // Of too many nodes, those of the last rows get a lane.
         let actors = rows.iter().rev().filter(|row| row.rank == Rank::Major);
         let actors = actors.filter_map(|row| run.lines[row.position].1.process());
@@ -64,6 +65,7 @@ impl<'a> Canvas<'a> {
                 nodes.insert(node);
             }
         }
+
         Self { run, options, words, nodes: nodes.into_iter().collect(), width, time, lane }
     }
 
@@ -72,8 +74,11 @@ impl<'a> Canvas<'a> {
         let mut cluster = self.run.cluster();
         let mut read = 0;
         let lanes = |row: &Row| {
-            self.run.lines[read..=row.position].iter().for_each(|(_, record)| cluster.apply(record));
+            for (_, record) in &self.run.lines[read..=row.position] {
+                cluster.apply(record);
+            }
             read = row.position + 1;
+
             let is_cut_off = |reach| match reach {
                 Reach::Isolated => true,
                 Reach::Side(_) => {
@@ -87,6 +92,7 @@ impl<'a> Canvas<'a> {
                 .map(|mark| (mark, is_cut_off(mark.reach)))
                 .collect()
         };
+
         rows.iter().map(lanes).collect()
     }
 
@@ -103,6 +109,7 @@ impl<'a> Canvas<'a> {
                 self.nodes.iter().map(|node| format!("{:<1$}", node.0, self.lane)).collect();
             lines.push(self.ink(DIM, format!("{:>1$}  {numbers}", "node", self.time).trim_end()));
         }
+
         let mut above: Option<(&Row, &[Lane])> = None;
         for index in 0..=rows.len() {
             if let Some((_, text)) = gap.as_ref().filter(|(before, _)| *before == index) {
@@ -121,6 +128,7 @@ impl<'a> Canvas<'a> {
                 above = Some((row, lanes));
             }
         }
+
         lines.extend(wrap(&self.legend(lanes), self.width).iter().map(|line| self.ink(DIM, line)));
         lines
     }
@@ -134,6 +142,7 @@ impl<'a> Canvas<'a> {
             Rank::Minor | Rank::Major => ("", PLAIN),
         };
         let texts = self.wrapped(&row.spell(self.words), room - pointer.len());
+
         let line = |(index, text): (usize, &String)| {
             let is_later = index == 0 && above.is_none_or(|(above, _)| above.at != row.at);
             let at = if is_later { time(row.at.nanos()) } else { String::new() };
@@ -144,6 +153,7 @@ impl<'a> Canvas<'a> {
                 line.push_str(&self.ink(style, &cell));
                 pad(&mut line, width(&cell), self.lane);
             }
+
             pad(&mut line, 2, gaps);
             let text = format!("{:1$}{text}", if index == 0 { pointer } else { "" }, pointer.len());
             (line + &self.ink(style, &text)).trim_end().to_string()

@@ -1,10 +1,10 @@
 //! Adds the last events before a violation to an overview, and marks the violation.
 
-use super::row::{Row, What};
+use super::row::{Row, RowContent};
 use crate::describe::Words;
 use crate::phrase;
 use crate::selection::Rank;
-use crate::selection::diagram::{Event, last_of};
+use crate::selection::diagram::{DiagramEvent, last_of};
 use seaworthy_checker::record::{Note, Record};
 use sim_core::Stamp;
 
@@ -24,6 +24,7 @@ pub(super) fn add(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words)
         }
         _ => arrival(record, words).unwrap_or_else(|| words.sentence(*stamp, record)),
     };
+
     // A failed step, or a check of the whole run, does not follow from the last events.
     if record.process().is_some() {
         let (events, _) = last_of(lines, EVENTS, |_| true);
@@ -34,12 +35,13 @@ pub(super) fn add(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words)
         );
         rows.sort_by_key(|row| row.position);
     }
-    let what = own.map_or(What::Text(text), |row| row.what);
+
+    let what = own.map_or(RowContent::Text(text), |row| row.what);
     rows.push(Row { position, at: stamp.at, what, rank: Rank::Major, count: 1, is_violation: true });
 }
 
 /// Returns the notes of an event that its row names, without the violation. An election and a start have their own rows.
-fn notes(event: &Event, rows: &[Row], lines: &[(Stamp, Record)]) -> Vec<usize> {
+fn notes(event: &DiagramEvent, rows: &[Row], lines: &[(Stamp, Record)]) -> Vec<usize> {
     let note = |at: &usize| if let Record::Noted { note, .. } = &lines[*at].1 { Some(note) } else { None };
     let mut notes: Vec<usize> = event.notes.iter().copied().filter(|at| at + 1 < lines.len()).collect();
     if event
@@ -50,6 +52,7 @@ fn notes(event: &Event, rows: &[Row], lines: &[(Stamp, Record)]) -> Vec<usize> {
     {
         notes.clear();
     }
+
     // A leader that steps down does so because of the message, so the row of the message says it.
     if let Some((head, last)) = event.head.zip(notes.last().copied()) {
         notes.extend(
@@ -58,6 +61,7 @@ fn notes(event: &Event, rows: &[Row], lines: &[(Stamp, Record)]) -> Vec<usize> {
         notes.sort_unstable();
         notes.dedup();
     }
+
     // The lanes show the term, and a node applies what it commits.
     let commits = notes.iter().filter_map(note).any(|note| matches!(note, Note::Commit { .. }));
     notes.retain(|at| match note(at) {
@@ -74,7 +78,7 @@ fn arrival(record: &Record, words: &Words) -> Option<String> {
 }
 
 /// Returns the row of an event: the message that a process receives, and what it does then.
-fn describe(event: &Event, notes: &[usize], lines: &[(Stamp, Record)], words: &Words) -> Option<Row> {
+fn describe(event: &DiagramEvent, notes: &[usize], lines: &[(Stamp, Record)], words: &Words) -> Option<Row> {
     let head = event.head.filter(|head| head + 1 < lines.len());
     let arrival = head.and_then(|head| arrival(&lines[head].1, words));
     let mut phrases = Vec::new();
@@ -89,5 +93,5 @@ fn describe(event: &Event, notes: &[usize], lines: &[(Stamp, Record)], words: &W
         (None, Some(last)) => (format!("{} {effects}", words.name(event.actor?)), *last),
     };
     let at = lines[position].0.at;
-    Some(Row { position, at, what: What::Text(text), rank: Rank::Major, count: 1, is_violation: false })
+    Some(Row { position, at, what: RowContent::Text(text), rank: Rank::Major, count: 1, is_violation: false })
 }

@@ -25,9 +25,11 @@ impl Records<'_> {
         if let Some(window) = &options.window {
             rows.retain(|row| window.contains(&self.lines[row.position].0.number));
         }
+
         let canvas = Canvas::new(self, options, &words, &rows);
         let omitted = |shown: &[Row]| self.left_out(&rows, shown);
         let fits = |lines: &Vec<String>| lines.len() <= lines_max;
+
         // Leave out the least important rows first, and then the middle of the run.
         let from = |rank: Rank| merged(rows.iter().filter(|row| row.rank >= rank));
         let mut whole =
@@ -35,6 +37,7 @@ impl Records<'_> {
                 let gap = if self.dropped().number > 0 { 0 } else { shown.len() };
                 canvas.draw(&shown, &canvas.marks(&shown), omitted(&shown).map(|text| (gap, text)))
             });
+
         let without_middle = || {
             let mut shown = from(Rank::Major);
             if shown.len() / 2 > lines_max {
@@ -51,6 +54,7 @@ impl Records<'_> {
             };
             (0..=shown.len().min(lines_max)).rev().map(ends).find(fits).unwrap_or_default()
         };
+
         let lines = whole.find(fits).unwrap_or_else(without_middle);
         lines.into_iter().map(|line| line + "\n").collect()
     }

@@ -1,7 +1,7 @@
 //! Finds the elections, faults, commits and steps among the records.
 
 use super::last_events;
-use super::row::{CRASHES, RESTARTS, Row, What, few};
+use super::row::{CRASHES, RESTARTS, Row, RowContent, few};
 use crate::cluster::{Cluster, Standing};
 use crate::describe::Words;
 use crate::marks::begins_check;
@@ -21,8 +21,9 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
     let violation =
         violation.and_then(|number| run.lines.iter().position(|(stamp, _)| stamp.number == number));
     let lines = &run.lines[..violation.map_or(run.lines.len(), |position| position + 1)];
+
     let state = run.state_before(&[]);
-    let mut reader = Reader {
+    let mut reader = RowCollector {
         lines,
         words: run.words(false, ascii),
         cluster: run.cluster(),
@@ -35,9 +36,12 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
         described: 0,
         rows: Vec::new(),
     };
-    (0..lines.len()).for_each(|position| reader.take(position));
-    let Reader { words, mut rows, .. } = reader;
+    for position in 0..lines.len() {
+        reader.take(position);
+    }
+    let RowCollector { words, mut rows, .. } = reader;
     stress_stalls(&mut rows, lines, &words, violation.is_some());
+
     let is_passed = |row: &Row| lines[row.position].1.mark_kind() == Some(MarkKind::LivenessPassed);
     let is_start = |row: &Row| begins_check(&lines[row.position].1);
     if let Some((start, passed)) = rows.iter().position(is_start).zip(rows.iter().position(is_passed))
@@ -53,6 +57,7 @@ pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Wo
             *position <= start || *position == passed || *position > passed && has_failed || is_waiver
         });
     }
+
     if let Some(position) = violation {
         last_events::add(&mut rows, &lines[..=position], &words);
     }
@@ -79,7 +84,7 @@ fn stress_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, 
         }
         if let Some(end) = end {
             let position = lines.partition_point(|(other, _)| other.number < end.number);
-            let what = What::Text(words.sentence(end, &lines[position].1));
+            let what = RowContent::Text(words.sentence(end, &lines[position].1));
             rows.push(Row { position, at: end.at, what, rank: Rank::Major, count: 1, is_violation: false });
         }
     }
@@ -87,7 +92,7 @@ fn stress_stalls(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words, 
     rows.sort_by_key(|row| row.position);
 }
 
-struct Reader<'a> {
+struct RowCollector<'a> {
     lines: &'a [(Stamp, Record)],
     words: Words,
     cluster: Cluster,
@@ -135,7 +140,7 @@ fn row_text(kind: MarkKind, caption: &str) -> String {
     }
 }
 
-impl Reader<'_> {
+impl RowCollector<'_> {
     fn take(&mut self, position: usize) {
         let (stamp, record) = &self.lines[position];
         self.words.learn(record);
@@ -179,7 +184,7 @@ impl Reader<'_> {
             Record::Noted { process, note: Note::Recovered { .. } } => {
                 // The lane of a node that starts shows the term from its disk.
                 if let Some(row) = self.rows.iter_mut().rfind(|row| !is_stall(&self.lines[row.position].1))
-                    && matches!(&row.what, What::Nodes(nodes, _) if *nodes == [*process])
+                    && matches!(&row.what, RowContent::Nodes(nodes, _) if *nodes == [*process])
                 {
                     row.position = position;
                 }
@@ -189,7 +194,7 @@ impl Reader<'_> {
     }
 
     /// Describes a selected record, unless it is no news after the other rows.
-    fn describe(&mut self, position: usize) -> Option<What> {
+    fn describe(&mut self, position: usize) -> Option<RowContent> {
         let (stamp, record) = &self.lines[position];
         if let Some((kind, text)) = record.mark() {
             return self.step(position, kind, text);
@@ -203,7 +208,7 @@ impl Reader<'_> {
     }
 
     /// Describes the start or the failure of a node.
-    fn process(&self, stamp: Stamp, record: &Record) -> Option<What> {
+    fn process(&self, stamp: Stamp, record: &Record) -> Option<RowContent> {
         let node = record.process().filter(|process| !self.words.is_client(*process))?;
         let verb = match record {
             Record::Booted { life: 1, .. } => ["starts", "start"],
@@ -211,9 +216,9 @@ impl Reader<'_> {
             Record::Crashed { synced_lost: 0, .. } => CRASHES,
             Record::Paused { .. } => ["is paused", "are paused"],
             Record::Resumed { .. } => ["resumes", "resume"],
-            _ => return Some(What::Text(self.words.sentence(stamp, record))),
+            _ => return Some(RowContent::Text(self.words.sentence(stamp, record))),
         };
-        Some(What::Nodes(vec![node], verb))
+        Some(RowContent::Nodes(vec![node], verb))
     }
 
     /// Returns the records that follow the mark of a step at the same instant, up to the next step.
@@ -234,7 +239,7 @@ impl Reader<'_> {
         })
     }
 
-    fn step(&self, position: usize, kind: MarkKind, text: &str) -> Option<What> {
+    fn step(&self, position: usize, kind: MarkKind, text: &str) -> Option<RowContent> {
         let is_caption_of = |fault: &Fault| match kind {
             MarkKind::Reboot => true,
             MarkKind::RestartWithChanges => false,
@@ -248,43 +253,45 @@ impl Reader<'_> {
             return None;
         }
 
-        Some(What::Text(inert(&row_text(kind, text), self.words.ascii)))
+        Some(RowContent::Text(inert(&row_text(kind, text), self.words.ascii)))
     }
 
-    fn fault(&self, position: usize, fault: &Fault) -> Option<What> {
+    fn fault(&self, position: usize, fault: &Fault) -> Option<RowContent> {
         let mut shown = self.rows.iter().map(|row| &self.lines[row.position].1);
         let is_healing = shown.rfind(|record| !is_stall(record)).is_some_and(begins_check);
 
         let what = match fault {
-            Fault::Isolate { process, .. } => What::Nodes(vec![*process], ["is cut off", "are cut off"]),
+            Fault::Isolate { process, .. } => {
+                RowContent::Nodes(vec![*process], ["is cut off", "are cut off"])
+            }
             Fault::Reconnect { process } => {
-                What::Nodes(vec![*process], ["is reconnected", "are reconnected"])
+                RowContent::Nodes(vec![*process], ["is reconnected", "are reconnected"])
             }
             Fault::Heal if is_healing => return None,
-            Fault::Heal => What::Text("the network heals".to_string()),
+            Fault::Heal => RowContent::Text("the network heals".to_string()),
             Fault::Partition { groups, .. } => {
                 let nodes = ProcessId::all(u16::try_from(self.state.nodes.len()).unwrap_or(u16::MAX));
                 let rest: Vec<ProcessId> =
                     nodes.filter(|node| !groups.iter().flatten().any(|it| it == node)).collect();
                 let sides = groups.iter().chain([&rest]).filter(|side| !side.is_empty());
                 let sides: Vec<String> = sides.map(|side| self.words.names(side)).collect();
-                What::Text(format!("partition: {}", sides.join(" | ")))
+                RowContent::Text(format!("partition: {}", sides.join(" | ")))
             }
             fault if has_sentence(fault) || position < self.described => return None,
-            fault => What::Text(self.words.fault(fault)),
+            fault => RowContent::Text(self.words.fault(fault)),
         };
         Some(what)
     }
 
-    fn note(&mut self, position: usize, node: ProcessId, note: &Note) -> Option<What> {
+    fn note(&mut self, position: usize, node: ProcessId, note: &Note) -> Option<RowContent> {
         let (stamp, record) = &self.lines[position];
-        let plain = |words: &Words| Some(What::Text(words.sentence(*stamp, record)));
+        let plain = |words: &Words| Some(RowContent::Text(words.sentence(*stamp, record)));
 
         match note {
             Note::Return(back) => {
                 let call = self.calls.remove(&node)?;
                 let result = back.outcome.describe(self.words.ascii);
-                Some(What::Text(format!("{}: {call} {result}", self.words.name(node))))
+                Some(RowContent::Text(format!("{}: {call} {result}", self.words.name(node))))
             }
             _ if self.words.is_client(node) => None,
             Note::Role { .. } if self.words.past_leaders.contains(&stamp.number) => plain(&self.words),
@@ -294,7 +301,7 @@ impl Reader<'_> {
                 let first = core::mem::replace(&mut self.committed, *index) + 1;
                 let log = &self.state.node(node)?.log;
                 let commands = few((first..=*index).map(|index| Some(log.get(index)?.command)));
-                Some(What::Commits { node, first, last: *index, commands })
+                Some(RowContent::Commits { node, first, last: *index, commands })
             }
             Note::Members { index, members } if self.state.node(node)?.leads() => {
                 let new = Some((*index, (**members).clone()));
@@ -303,7 +310,7 @@ impl Reader<'_> {
                 }
 
                 self.members = new;
-                Some(What::Text(format!(
+                Some(RowContent::Text(format!(
                     "node {node} changes the configuration to {}",
                     configuration(members)
                 )))
@@ -313,12 +320,12 @@ impl Reader<'_> {
         }
     }
 
-    fn role(&mut self, node: ProcessId, role: Role, term: u64) -> Option<What> {
+    fn role(&mut self, node: ProcessId, role: Role, term: u64) -> Option<RowContent> {
         let votes = self.votes.remove(&node).unwrap_or_default();
         let text = match role {
             Role::Candidate | Role::PreCandidate => {
                 let count = u64::from(role == Role::Candidate);
-                return Some(What::Elections { nodes: vec![node], count, term });
+                return Some(RowContent::Elections { nodes: vec![node], count, term });
             }
             Role::Leader => {
                 let members = &self.state.node(node)?.members;
@@ -343,7 +350,8 @@ impl Reader<'_> {
                 _ => format!("node {node} steps down"),
             },
         };
-        Some(What::Text(text))
+
+        Some(RowContent::Text(text))
     }
 
     /// Returns whether a leader leads an earlier term than this one.

@@ -19,7 +19,7 @@ const REBOOTS: Verb = ["crashes and restarts", "crash and restart"];
 
 /// What a row says.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum What {
+pub(super) enum RowContent {
     Text(String),
     /// The same happens to these nodes at one instant.
     Nodes(Vec<ProcessId>, Verb),
@@ -44,7 +44,7 @@ pub(super) struct Row {
     /// The index of its last record. The lanes show the state after it.
     pub(super) position: usize,
     pub(super) at: VirtualTime,
-    pub(super) what: What,
+    pub(super) what: RowContent,
     pub(super) rank: Rank,
     /// The number of events that were merged into it.
     pub(super) count: u64,
@@ -84,15 +84,19 @@ impl Row {
     fn joined(&self, next: &Self) -> Option<Self> {
         let what = match (&self.what, &next.what) {
             _ if next.is_violation || self.rank != next.rank => return None,
-            (What::Nodes(one, verb), What::Nodes(other, same)) if verb == same && self.at == next.at => {
-                What::Nodes(union(one, other), *verb)
+            (RowContent::Nodes(one, verb), RowContent::Nodes(other, same))
+                if verb == same && self.at == next.at =>
+            {
+                RowContent::Nodes(union(one, other), *verb)
             }
-            (What::Nodes(one, CRASHES), What::Nodes(same, RESTARTS)) if one == same && self.at == next.at => {
-                What::Nodes(one.clone(), REBOOTS)
+            (RowContent::Nodes(one, CRASHES), RowContent::Nodes(same, RESTARTS))
+                if one == same && self.at == next.at =>
+            {
+                RowContent::Nodes(one.clone(), REBOOTS)
             }
             (
-                What::Elections { nodes: one, count, term },
-                What::Elections { nodes, count: more, term: later },
+                RowContent::Elections { nodes: one, count, term },
+                RowContent::Elections { nodes, count: more, term: later },
             ) => {
                 // An election makes the pre-votes around it unimportant.
                 let nodes = match (count, more) {
@@ -101,18 +105,19 @@ impl Row {
                     _ => union(one, nodes),
                 };
                 let term = if *count == 0 { *later } else { *term.max(later) };
-                What::Elections { nodes, count: count + more, term }
+                RowContent::Elections { nodes, count: count + more, term }
             }
             (
-                What::Commits { node, first, commands, .. },
-                What::Commits { node: same, last, commands: more, .. },
+                RowContent::Commits { node, first, commands, .. },
+                RowContent::Commits { node: same, last, commands: more, .. },
             ) if node == same => {
                 let are_known = !commands.is_empty() && !more.is_empty();
                 let commands = few(commands.iter().chain(more).map(|command| are_known.then_some(*command)));
-                What::Commits { node: *node, first: *first, last: *last, commands }
+                RowContent::Commits { node: *node, first: *first, last: *last, commands }
             }
             _ => return None,
         };
+
         Some(Self { what, count: self.count + next.count, ..next.clone() })
     }
 
@@ -122,18 +127,18 @@ impl Row {
             format!("{} {}", words.names(nodes), if nodes.len() == 1 { one } else { many })
         };
         match &self.what {
-            What::Text(text) => text.clone(),
-            What::Nodes(nodes, verb) => subject(nodes, *verb),
-            What::Elections { nodes, count: 0, .. } => {
+            RowContent::Text(text) => text.clone(),
+            RowContent::Nodes(nodes, verb) => subject(nodes, *verb),
+            RowContent::Elections { nodes, count: 0, .. } => {
                 format!("{} for pre-votes", subject(nodes, ["asks", "ask"]))
             }
-            What::Elections { nodes, count: 1, term } => {
+            RowContent::Elections { nodes, count: 1, term } => {
                 format!("{} an election for term {term}", subject(nodes, ["starts", "start"]))
             }
-            What::Elections { nodes, count, term } => {
+            RowContent::Elections { nodes, count, term } => {
                 format!("{} {count} elections, up to term {term}", subject(nodes, ["starts", "start"]))
             }
-            What::Commits { node, first, last, commands } => {
+            RowContent::Commits { node, first, last, commands } => {
                 format!(
                     "node {node} commits {}{}",
                     named_indexes(*first, *last),

@@ -17,6 +17,7 @@ pub(super) struct Calls {
 impl Calls {
     pub(super) fn take(&mut self, at: usize, record: &Record) {
         let Record::Noted { process: client, note } = record else { return };
+
         match note {
             Note::Call(_) => {
                 self.open.insert(*client, self.rows.len());

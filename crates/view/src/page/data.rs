@@ -6,7 +6,7 @@ use super::About;
 use super::bands::Bands;
 use super::calls::Calls;
 use super::captions::Captions;
-use super::explanation::Explained;
+use super::explanation::ExplanationData;
 use super::kinds::kind;
 use super::messages::Messages;
 use super::programs::Program;
@@ -66,7 +66,7 @@ impl Texts {
 
 /// A violation.
 #[derive(Serialize)]
-struct Broken<'a> {
+struct ViolationData<'a> {
     record: u64,
     /// Nanoseconds.
     at: u64,
@@ -97,8 +97,8 @@ pub(super) struct Data<'a> {
     nodes: u16,
     /// The active processes beyond the nodes.
     clients: Vec<u16>,
-    violations: Vec<Broken<'a>>,
-    explanation: Option<Explained>,
+    violations: Vec<ViolationData<'a>>,
+    explanation: Option<ExplanationData>,
     inevitable: Option<(u64, &'a str)>,
     likelihood: &'a [(u64, u32, u32)],
     window: Option<(u64, u64)>,
@@ -146,12 +146,14 @@ impl<'a> Data<'a> {
         let mut before = 0;
         let mut timers = Vec::new();
         let mut timed = 0;
+
         for (index, (stamp, record)) in lines.iter().enumerate() {
             words.learn(record);
             let acts = record.process();
             if let Some(client) = acts.filter(|process| process.0 >= nodes) {
                 clients.insert(client.0);
             }
+
             let is_message = messages.take(index, record, &words, &mut texts);
             let text =
                 if is_message { -1 } else { texts.index_of(words.phrase(*stamp, record).spell(&words)) };
@@ -168,6 +170,7 @@ impl<'a> Data<'a> {
                 text,
             ]);
             before = stamp.at.nanos();
+
             let left = match record {
                 Record::TimerSet { timer: ELECTION, due, .. } => {
                     Some(number(due.nanos().saturating_sub(before)))
@@ -179,12 +182,14 @@ impl<'a> Data<'a> {
                 timers.extend([number((index - timed) as u64), left]);
                 timed = index;
             }
+
             states.take(index, *stamp, record, &words, &mut texts);
             bands.take(index, record, &words, &mut texts);
             calls.take(index, record);
             captions.take(index, record, &mut texts);
         }
-        let broken = about.violations.iter().map(|violation| Broken {
+
+        let broken = about.violations.iter().map(|violation| ViolationData {
             record: run.showing(violation.record),
             at: violation.at.nanos(),
             node: violation.node.map(|node| node.0),
@@ -195,6 +200,7 @@ impl<'a> Data<'a> {
             cause: violation.cause.as_deref(),
             calls: violation.conflicting_calls(),
         });
+
         Self {
             name: &about.name,
             shows: &about.shows,
@@ -209,7 +215,10 @@ impl<'a> Data<'a> {
             nodes,
             clients: clients.into_iter().collect(),
             violations: broken.collect(),
-            explanation: about.violations.first().map(|first| Explained::of(run, first, about.is_minimal)),
+            explanation: about
+                .violations
+                .first()
+                .map(|first| ExplanationData::of(run, first, about.is_minimal)),
             inevitable: about.inevitable.as_ref().map(|(record, text)| (*record, text.as_str())),
             likelihood: &about.likelihood,
             window: about.window.as_ref().map(|window| (*window.start(), *window.end())),

@@ -1,13 +1,13 @@
 //! The explanation of the first violation, as the script of the report needs it.
 
-use crate::narration::{Account, Event, ExplainOptions, LOOP};
+use crate::narration::{Account, ExplainOptions, LOOP, ListedEvent};
 use crate::records::Records;
 use seaworthy_checker::violation::Violation;
 use serde::Serialize;
 
 /// The parts of an [`Account`].
 #[derive(Serialize)]
-pub(super) struct Explained {
+pub(super) struct ExplanationData {
     reasons: Vec<String>,
     /// A heading and its lines, as is `nodes`.
     obstacles: Vec<String>,
@@ -33,14 +33,15 @@ struct Line {
     heading: Option<&'static str>,
 }
 
-impl Explained {
+impl ExplanationData {
     pub(super) fn of(run: Records<'_>, violation: &Violation, is_minimal: bool) -> Self {
         let options = ExplainOptions { is_minimal, ..ExplainOptions::default() };
         let Account { caveats, events, wait, evidence, finding, .. } =
             Account::of(run, Some(violation), options);
         let (reasons, stack) = finding.map(|finding| (finding.reasons, finding.stack)).unwrap_or_default();
         let repeats = events.iter().find(|event| event.begins_loop).map(|event| *event.records.start());
-        let line = |event: Event| Line {
+
+        let line = |event: ListedEvent| Line {
             number: event.number,
             first: *event.records.start(),
             last: *event.records.end(),
@@ -48,6 +49,7 @@ impl Explained {
             weight: event.weight,
             heading: event.begins_loop.then_some(LOOP),
         };
+
         Self {
             reasons,
             obstacles: wait.obstacles,

@@ -48,6 +48,7 @@ impl Messages {
                     MessageFacts::AppendEntriesAccepted { .. } => self.beaten.get(&id.from) == Some(&true),
                     _ => false,
                 };
+
                 let row = self.begin(*id, index_or_none(Some(at)), text, Some(*facts));
                 self.rows[row + 6] |= if is_quiet { QUIET } else { 0 };
                 return true;
@@ -70,6 +71,7 @@ impl Messages {
             }
             _ => {}
         }
+
         false
     }
 
@@ -121,7 +123,8 @@ impl Messages {
             // In traces of other programs, duplicates may share a name.
             row = self.copy(id, row);
         }
-        (self.rows[row + 4], self.rows[row + 5]) = (number(at as u64), how);
+        self.rows[row + 4] = number(at as u64);
+        self.rows[row + 5] = how;
         row
     }
 

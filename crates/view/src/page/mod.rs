@@ -111,11 +111,13 @@ impl Records<'_> {
                 }
                 "history" => out.write_all(self.history(about.violations.first()).as_bytes())?,
                 "data" => {
-                    Data::of(self, about).serialize(&mut Serializer::with_formatter(&mut *out, Inert))?;
+                    Data::of(self, about)
+                        .serialize(&mut Serializer::with_formatter(&mut *out, ScriptSafeFormatter))?;
                 }
                 "script" => SCRIPT.iter().try_for_each(|part| out.write_all(part.as_bytes()))?,
                 _ => {}
             }
+
             out.write_all(rest.as_bytes())?;
         }
         Ok(())
@@ -133,9 +135,9 @@ pub(crate) fn escaped(text: &str) -> String {
 }
 
 /// Escapes JSON so that no tag can start or end in it, and that it is safe to print: `<` occurs only in its strings, as a number.
-struct Inert;
+struct ScriptSafeFormatter;
 
-impl Formatter for Inert {
+impl Formatter for ScriptSafeFormatter {
     fn write_string_fragment<W: Write + ?Sized>(&mut self, out: &mut W, fragment: &str) -> io::Result<()> {
         let fragment = printable(fragment);
         let mut parts = fragment.split('<');

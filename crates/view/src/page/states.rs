@@ -23,7 +23,7 @@ const MEMORY: i64 = 17;
 const DISK: i64 = MEMORY + 1;
 
 /// The last written state of a node.
-struct Written {
+struct WrittenNode {
     fields: [i64; FIELDS],
     /// The configuration of the text in the fields.
     members: Option<Arc<Members>>,
@@ -43,7 +43,7 @@ struct WrittenLog {
 pub(super) struct States {
     current: ClusterState,
     cluster: Cluster,
-    written: Vec<Written>,
+    written: Vec<WrittenNode>,
     pub(super) changes: Vec<i64>,
 }
 
@@ -55,13 +55,14 @@ impl States {
         texts: &mut Texts,
     ) -> Self {
         let nodes = run.nodes;
-        let none = || Written {
+        let none = || WrittenNode {
             fields: [-1; FIELDS],
             members: None,
             memory: WrittenLog::default(),
             disk: WrittenLog::default(),
         };
         let written = (0..nodes).map(|_| none()).collect();
+
         let current = run.state_before(disks);
         let cluster = run.cluster();
         let mut states = Self { current, cluster, written, changes: Vec::new() };
@@ -84,10 +85,13 @@ impl States {
             self.current.apply(stamp, record);
         }
         self.cluster.apply(record);
+
         match record {
             Record::Injected { .. } => {
                 let nodes = u16::try_from(self.written.len()).unwrap_or(u16::MAX);
-                ProcessId::all(nodes).for_each(|node| self.write_changes(at, node, words, texts));
+                for node in ProcessId::all(nodes) {
+                    self.write_changes(at, node, words, texts);
+                }
             }
             _ if self.current.version() != version => {
                 if let Some(node) = record.process().filter(|node| node.index() < self.written.len()) {
@@ -108,6 +112,7 @@ impl States {
             written.members = Some(state.members.clone());
             texts.index_of(configuration(&state.members))
         };
+
         let fields = fields(node, state, self.cluster.mark(node).reach, members);
         for (field, (value, before)) in fields.iter().zip(&mut written.fields).enumerate() {
             if value != before {
@@ -120,6 +125,7 @@ impl States {
                 *before = *value;
             }
         }
+
         for (which, log, written) in
             [(MEMORY, &state.log, &mut written.memory), (DISK, &state.durable.log, &mut written.disk)]
         {
@@ -150,6 +156,7 @@ fn fields(id: ProcessId, node: &NodeState, reach: Reach, members: i64) -> [i64; 
     };
     let [snapshot_index, snapshot_term] = snapshot(node.snapshot.as_deref());
     let [disk_snapshot_index, disk_snapshot_term] = snapshot(node.durable.snapshot.as_deref());
+
     [
         standing,
         i64::from(node.life),
@@ -193,6 +200,7 @@ impl WrittenLog {
         if (kept, log.base()) == (written_last, self.base) && kept == log.last_index() {
             return None;
         }
+
         let drop = usize::try_from(log.base().saturating_sub(self.base)).unwrap_or(usize::MAX);
         let keep = usize::try_from(kept.saturating_sub(self.base)).unwrap_or(usize::MAX);
         let is_continued = log.base() >= self.base && kept >= log.base();
@@ -203,6 +211,7 @@ impl WrittenLog {
             self.prefixes.clear();
         }
         self.base = log.base();
+
         let staying = self.prefixes.len();
         let mut change = vec![number(log.base()), index_or_none(Some(staying)), 0];
         for cell in log.run(self.base + staying as u64 + 1, u64::MAX) {

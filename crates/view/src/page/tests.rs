@@ -76,6 +76,7 @@ fn every_message_and_every_copy_has_its_two_ends() {
     for _ in 0..2 {
         trace.deliver(MessageId { copy: 1, ..beat }, heartbeat(1));
     }
+
     let data = data(&text(3, &trace.lines, &About::default()));
     let index = |what: fn(&Record) -> bool, nth: usize| {
         let indexes = trace.lines.iter().enumerate().filter(|(_, (_, record))| what(record));
@@ -84,6 +85,7 @@ fn every_message_and_every_copy_has_its_two_ends() {
     let sending = |nth| index(|record| matches!(record, Record::Sent { .. }), nth);
     let delivery = |nth| index(|record| matches!(record, Record::Delivered { .. }), nth);
     let drop = index(|record| matches!(record, Record::Dropped { .. }), 0);
+
     let messages = numbers(&data["messages"]);
     let rows: Vec<&[i64]> = messages.chunks(8).map(|row| &row[..7]).collect();
     let kind = rows[0][2];
@@ -140,14 +142,18 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
     for (index, record) in (0..).zip(numbers(&data["records"]).chunks(4)) {
         assert!(record[3] >= 0 || ends.contains(&index), "record {index} has no words");
     }
+
     let changes = numbers(&data["changes"]);
     let mut cluster_state = ClusterState::new(nodes);
-    about.disks.iter().for_each(|(node, disk)| cluster_state.begin_with(*node, disk.clone()));
+    for (node, disk) in &about.disks {
+        cluster_state.begin_with(*node, disk.clone());
+    }
     let mut words = Records::whole(nodes, lines).words(true, false);
     let mut fields = vec![[-1_i64; 17]; usize::from(nodes)];
     let mut logs = vec![[Log::default(), Log::default()]; usize::from(nodes)];
     let mut at = 0;
     let mut compared = 0;
+
     for (index, (stamp, record)) in (0..).zip(lines) {
         words.learn(record);
         cluster_state.apply(*stamp, record);
@@ -172,6 +178,7 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
                 }
             }
         }
+
         let Some(node) = record.process().filter(|node| node.0 < nodes) else { continue };
         let state = &cluster_state.nodes[node.index()];
         let fields = &fields[node.index()];
@@ -191,6 +198,7 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
         assert_eq!(fields[2..8], wanted, "{node} at {}", stamp.number);
         assert_eq!((fields[12], fields[13]), (number(state.durable.term), vote(state.durable.vote)));
         assert_eq!(fields[0] == 1, state.up && !state.paused && state.life > 0, "{node} at {}", stamp.number);
+
         for (log, expected) in logs[node.index()].iter().zip([&state.log, &state.durable.log]) {
             let terms: Vec<i64> = log.entries.iter().map(|entry| entry.0).collect();
             let wanted: Vec<i64> = expected.cells().map(|cell| number(cell.term)).collect();

@@ -137,6 +137,7 @@ impl<'a> LossyCrash<'a> {
             operations
                 .any(|it| it.path == *path || matches!(&it.action, FileAction::Rename(to) if to == path))
         };
+
         let first = self.unsynced[0].operation.number;
         let row = |(stamp, record): &(Stamp, Record)| {
             let (node, ProgramNote::File(operation)) = note_in(record)? else { return None };
@@ -150,7 +151,9 @@ impl<'a> LossyCrash<'a> {
             })
         };
         let mut rows: Vec<[String; 4]> = lines.iter().filter_map(row).collect();
-        let more = rows.drain(rows.len().min(OPERATIONS_MAX)..).count() as u64;
+        let more = rows.len().saturating_sub(OPERATIONS_MAX) as u64;
+        rows.truncate(OPERATIONS_MAX);
+
         let widths = [0, 1, 2, 3].map(|column| rows.iter().map(|row| width(&row[column])).max().unwrap_or(0));
         let line = |[at, rest @ ..]: &[String; 4]| {
             let cells = rest
@@ -159,6 +162,7 @@ impl<'a> LossyCrash<'a> {
                 .map(|(cell, widest)| format!("  {cell}{:1$}", "", widest - width(cell)));
             format!("  {at:>0$}{1}", widths[0], cells.collect::<String>().trim_end())
         };
+
         let node = self.node;
         let restart = restart(self.restart.number);
         let heading =

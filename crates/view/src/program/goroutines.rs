@@ -60,6 +60,7 @@ impl<'a> Goroutines<'a> {
     fn new(run: Records<'_>, record: u64, node: ProcessId, threads: &'a [Thread]) -> Self {
         let mut stalled = stalls::all(run.up_to(record));
         stalled.retain(|stall| stall.node == node && stall.end.is_none());
+
         let mut groups: Vec<Group<'a>> = Vec::new();
         for thread in threads {
             // On its stack, a goroutine that is stalled before `Lock` looks like one that waits for the lock.
@@ -73,11 +74,13 @@ impl<'a> Goroutines<'a> {
                 "select" | "Sleep" => Wait::Idle,
                 _ => Wait::Other,
             };
+
             match groups.iter_mut().find(|group| group.wait == wait && group.thread == thread) {
                 Some(group) => group.count += 1,
                 None => groups.push(Group { wait, thread, count: 1 }),
             }
         }
+
         groups.sort_by_key(|group| group.wait);
         Self { node, groups }
     }
@@ -99,6 +102,7 @@ impl<'a> Goroutines<'a> {
                 .rev()
                 .max_by_key(|group| group.count)
                 .filter(|group| group.wait <= Wait::Send)?;
+
             let all = Group { count: count(groups), ..*largest };
             let part = largest.count;
             let part = if part < all.count { format!(", {part} of them") } else { String::new() };
@@ -110,6 +114,7 @@ impl<'a> Goroutines<'a> {
                 all.place()
             )))
         };
+
         self.by_wait().filter_map(sentence).collect()
     }
 
@@ -136,6 +141,7 @@ impl<'a> Goroutines<'a> {
                     ));
                 }
             }
+
             lines.extend(
                 (!rest.is_empty()).then(|| format!("  and {} more like these, elsewhere", count(rest))),
             );

@@ -37,12 +37,13 @@ impl Stalled {
 
 /// The stalls in progress.
 #[derive(Default)]
-pub(crate) struct Open(pub(crate) Vec<Stalled>);
+pub(crate) struct OpenStalls(pub(crate) Vec<Stalled>);
 
-impl Open {
+impl OpenStalls {
     /// Reads the next record, and returns the stalls that it ends.
     pub(crate) fn take(&mut self, stamp: Stamp, record: &Record) -> Vec<Stalled> {
         let ended = |has_gone_on| move |stall| Stalled { end: Some(stamp), has_gone_on, ..stall };
+
         match (record, note_in(record)) {
             (Record::Crashed { process, .. } | Record::Panicked { process, .. }, _) => {
                 return self.0.extract_if(.., |stall| stall.node == *process).map(ended(false)).collect();
@@ -67,13 +68,14 @@ impl Open {
             }
             _ => {}
         }
+
         Vec::new()
     }
 }
 
 /// Returns the stalls that begin in these records, in order.
 pub(crate) fn all(lines: &[(Stamp, Record)]) -> Vec<Stalled> {
-    let mut open = Open::default();
+    let mut open = OpenStalls::default();
     let mut all: Vec<Stalled> = lines.iter().flat_map(|(stamp, record)| open.take(*stamp, record)).collect();
     all.append(&mut open.0);
     all.sort_by_key(|stall| stall.begin.number);

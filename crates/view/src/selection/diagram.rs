@@ -21,7 +21,7 @@ pub(super) enum InDiagram {
 
 /// An event with its effects, as positions of records. Only those that are shown are put into words.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Event {
+pub(crate) struct DiagramEvent {
     /// A message, a crash, a stall or a step; none if only the effect is shown.
     pub(crate) head: Option<usize>,
     /// The node whose notes follow.
@@ -31,7 +31,7 @@ pub(crate) struct Event {
     stands: bool,
 }
 
-impl Event {
+impl DiagramEvent {
     fn is_shown(&self) -> bool {
         self.stands || !self.notes.is_empty()
     }
@@ -47,19 +47,21 @@ pub(crate) fn last_of(
     lines: &[(Stamp, Record)],
     most: usize,
     is_in: impl Fn(u64) -> bool,
-) -> (VecDeque<Event>, u64) {
-    let mut events: VecDeque<Event> = VecDeque::new();
+) -> (VecDeque<DiagramEvent>, u64) {
+    let mut events: VecDeque<DiagramEvent> = VecDeque::new();
     let mut left_out = 0;
     for (position, (stamp, record)) in lines.iter().enumerate() {
         if !is_in(stamp.number) {
             continue;
         }
+
         add(&mut events, position, record);
-        if events.len() > most && events.back().is_some_and(Event::is_shown) {
+        if events.len() > most && events.back().is_some_and(DiagramEvent::is_shown) {
             events.pop_front();
             left_out += 1;
         }
     }
+
     if events.back().is_some_and(|event| !event.is_shown()) {
         events.pop_back();
     }
@@ -67,25 +69,25 @@ pub(crate) fn last_of(
 }
 
 /// Adds a record to the last event, or starts an event with it.
-fn add(events: &mut VecDeque<Event>, position: usize, record: &Record) {
+fn add(events: &mut VecDeque<DiagramEvent>, position: usize, record: &Record) {
     // What a node does next is no effect of its stall, or of the loss of its message.
     let actor = record.process().filter(|_| !matches!(Class::of(record), Class::Lost | Class::Stall));
-    let event = Event { actor, ..Event::default() };
+    let event = DiagramEvent { actor, ..DiagramEvent::default() };
 
     match levels(record).diagram {
         InDiagram::Never => {}
         InDiagram::Effect => match events.back_mut().filter(|last| last.actor == actor) {
             Some(last) => last.notes.push(position),
-            None => begin(events, Event { notes: vec![position], ..event }),
+            None => begin(events, DiagramEvent { notes: vec![position], ..event }),
         },
         InDiagram::Unseen => begin(events, event),
-        InDiagram::IfEffect => begin(events, Event { head: Some(position), ..event }),
-        InDiagram::Always => begin(events, Event { head: Some(position), stands: true, ..event }),
+        InDiagram::IfEffect => begin(events, DiagramEvent { head: Some(position), ..event }),
+        InDiagram::Always => begin(events, DiagramEvent { head: Some(position), stands: true, ..event }),
     }
 }
 
 /// Starts the next event, and keeps the previous one if it is shown.
-fn begin(events: &mut VecDeque<Event>, event: Event) {
+fn begin(events: &mut VecDeque<DiagramEvent>, event: DiagramEvent) {
     if events.back().is_some_and(|last| !last.is_shown()) {
         events.pop_back();
     }

@@ -1,4 +1,4 @@
-//! Decides for all views what a record is and whether it counts. Reads no caption and no other text.
+//! Decides for the views of events what a record is and whether it counts. Reads no caption and no other text.
 //!
 //! `class.rs` gives each record a [`Class`], and [`levels`] says how much of each class each view shows. A view
 //! words what it gets, and drops only what its other rows or words already say. `diagram.rs` and `table.rs`

@@ -18,11 +18,11 @@ pub(crate) enum Fate {
     Answered,
 }
 
-/// The part of a record in the folded table.
+/// Whether a record is news, or belongs to a routine message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Letter {
+pub(crate) enum Novelty {
     /// Not routine, or no message.
-    Shown,
+    New,
     /// A heartbeat is sent.
     Heartbeat(Fate),
     /// The same entries are sent to the same node again.
@@ -33,7 +33,7 @@ pub(crate) enum Letter {
 
 /// A routine message in flight, or its response.
 #[derive(Clone, Copy)]
-struct Trail {
+struct TrackedMessage {
     /// The index of the record that sends it.
     sent: usize,
     /// Whether it is the original. The loss of a response or of a duplicate is not its loss.
@@ -44,9 +44,9 @@ struct Trail {
 type Link = (ProcessId, ProcessId);
 
 #[derive(Default)]
-struct Reader {
-    letters: Vec<Letter>,
-    under_way: BTreeMap<MessageId, Trail>,
+struct MessageTracker {
+    novelties: Vec<Novelty>,
+    under_way: BTreeMap<MessageId, TrackedMessage>,
     /// The last append on each link: where it starts, how many entries, and its term.
     last: BTreeMap<Link, (u64, u32, u64)>,
     /// Messages that arrived on each link and have no response yet; for routine messages, the index where they were sent.
@@ -55,30 +55,31 @@ struct Reader {
     handling: Option<Link>,
 }
 
-/// Returns the part of every record, in order.
-pub(crate) fn read(lines: &[(Stamp, Record)]) -> Vec<Letter> {
-    let mut reader = Reader { letters: vec![Letter::Shown; lines.len()], ..Reader::default() };
+/// Returns the novelty of every record, in order.
+pub(crate) fn read(lines: &[(Stamp, Record)]) -> Vec<Novelty> {
+    let mut reader =
+        MessageTracker { novelties: vec![Novelty::New; lines.len()], ..MessageTracker::default() };
     for (index, (_, record)) in lines.iter().enumerate() {
         reader.record(index, record);
     }
     for trail in core::mem::take(&mut reader.under_way).into_values() {
-        if let Letter::Heartbeat(Fate::Unanswered) | Letter::Resend(Fate::Unanswered) =
-            reader.letters[trail.sent]
+        if let Novelty::Heartbeat(Fate::Unanswered) | Novelty::Resend(Fate::Unanswered) =
+            reader.novelties[trail.sent]
         {
             reader.decide(trail.sent, Fate::UnderWay);
         }
     }
-    reader.letters
+    reader.novelties
 }
 
-impl Reader {
+impl MessageTracker {
     fn record(&mut self, index: usize, record: &Record) {
         match record {
             Record::Sent { id, facts, .. } => self.sent(index, *id, facts),
             Record::Delivered { id, facts } => self.delivered(index, *id, facts),
             Record::Dropped { id, .. } => {
                 if let Some(trail) = self.under_way.remove(id) {
-                    self.letters[index] = Letter::Routine;
+                    self.novelties[index] = Novelty::Routine;
                     if trail.original {
                         self.decide(trail.sent, Fate::Lost);
                     }
@@ -86,13 +87,14 @@ impl Reader {
             }
             Record::Duplicated { id } => {
                 if let Some(trail) = self.under_way.get(&MessageId { copy: 0, ..*id }).copied() {
-                    self.letters[index] = Letter::Routine;
-                    self.under_way.insert(*id, Trail { original: false, ..trail });
+                    self.novelties[index] = Novelty::Routine;
+                    self.under_way.insert(*id, TrackedMessage { original: false, ..trail });
                 }
             }
             Record::Held { id } | Record::Released { id } if self.under_way.contains_key(id) => {
-                self.letters[index] = Letter::Routine;
+                self.novelties[index] = Novelty::Routine;
             }
+
             Record::Crashed { process, .. } | Record::Booted { process, .. } => {
                 self.handling = None;
                 let of = (*process, ProcessId(0))..=(*process, ProcessId(u16::MAX));
@@ -113,14 +115,15 @@ impl Reader {
                 let begins = (prev_index, entries, term);
                 let before = self.last.insert((id.from, id.to), begins);
                 if entries == 0 {
-                    self.letters[index] = Letter::Heartbeat(Fate::Unanswered);
+                    self.novelties[index] = Novelty::Heartbeat(Fate::Unanswered);
                 } else if before == Some(begins) {
-                    self.letters[index] = Letter::Resend(Fate::Unanswered);
+                    self.novelties[index] = Novelty::Resend(Fate::Unanswered);
                 } else {
                     return;
                 }
-                self.under_way.insert(id, Trail { sent: index, original: true });
+                self.under_way.insert(id, TrackedMessage { sent: index, original: true });
             }
+
             MessageFacts::AppendEntriesAccepted { .. } | MessageFacts::AppendEntriesRefused { .. } => {
                 let link = (id.from, id.to);
                 let Some(waiting) = self.unanswered.get_mut(&link) else { return };
@@ -128,8 +131,8 @@ impl Reader {
                 let answered =
                     if self.handling == Some(link) { waiting.pop_back() } else { waiting.pop_front() };
                 if let Some(Some(sent)) = answered {
-                    self.letters[index] = Letter::Routine;
-                    self.under_way.insert(id, Trail { sent, original: false });
+                    self.novelties[index] = Novelty::Routine;
+                    self.under_way.insert(id, TrackedMessage { sent, original: false });
                 }
             }
             _ => {}
@@ -139,7 +142,7 @@ impl Reader {
     fn delivered(&mut self, index: usize, id: MessageId, facts: &MessageFacts) {
         let trail = self.under_way.remove(&id);
         if trail.is_some() {
-            self.letters[index] = Letter::Routine;
+            self.novelties[index] = Novelty::Routine;
         }
         self.handling = Some((id.to, id.from));
         match facts {
@@ -157,9 +160,9 @@ impl Reader {
     }
 
     fn decide(&mut self, sent: usize, became: Fate) {
-        match &mut self.letters[sent] {
-            Letter::Heartbeat(fate) | Letter::Resend(fate) => *fate = became,
-            Letter::Shown | Letter::Routine => {
+        match &mut self.novelties[sent] {
+            Novelty::Heartbeat(fate) | Novelty::Resend(fate) => *fate = became,
+            Novelty::New | Novelty::Routine => {
                 unreachable!("only the sending of a routine message is remembered")
             }
         }

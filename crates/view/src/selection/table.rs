@@ -1,6 +1,6 @@
 //! Decides which records a table shows.
 
-use super::routine_messages::{self, Letter};
+use super::routine_messages::{self, Novelty};
 use super::{implied_term, levels};
 use crate::cluster::{Mark, Standing};
 use crate::records::Records;
@@ -30,9 +30,9 @@ impl Records<'_> {
     pub fn is_long(self) -> bool {
         let mut events = 0;
         let mut is_counted = false;
-        for ((_, record), letter) in self.lines.iter().zip(routine_messages::read(self.lines)) {
+        for ((_, record), novelty) in self.lines.iter().zip(routine_messages::read(self.lines)) {
             is_counted &= !is_cause(record);
-            if !is_counted && is_shown(record, letter, Mark::default()) {
+            if !is_counted && is_shown(record, novelty, Mark::default()) {
                 is_counted = true;
                 events += 1;
             }
@@ -42,10 +42,10 @@ impl Records<'_> {
 }
 
 /// Returns whether a record makes its event worth showing. `before` is the mark of its node before the event.
-pub(crate) fn is_shown(record: &Record, letter: Letter, before: Mark) -> bool {
+pub(crate) fn is_shown(record: &Record, novelty: Novelty, before: Mark) -> bool {
     match levels(record).table {
         InTable::Never | InTable::Along => false,
-        InTable::IfNew => letter == Letter::Shown,
+        InTable::IfNew => novelty == Novelty::New,
         InTable::IfAwaited => is_awaited(record, before),
         InTable::Always => true,
     }

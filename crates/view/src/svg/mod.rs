@@ -85,7 +85,7 @@ struct Picture<'a> {
     open: Vec<(Mark, u32)>,
     /// The height at which each message in flight was sent.
     sent: BTreeMap<MessageId, u32>,
-    stalls: stalls::Open,
+    stalls: stalls::OpenStalls,
     /// The height at which each stall in progress began, by its record.
     stalled: BTreeMap<u64, u32>,
     bars: String,
@@ -132,7 +132,7 @@ impl<'a> Picture<'a> {
             y: 10,
             open: Vec::new(),
             sent: BTreeMap::new(),
-            stalls: stalls::Open::default(),
+            stalls: stalls::OpenStalls::default(),
             stalled: BTreeMap::new(),
             bars: String::new(),
             arrows: String::new(),
@@ -175,6 +175,7 @@ impl<'a> Picture<'a> {
         };
         self.y +=
             6 + self.text(if is_wrong { "head wrong" } else { "head" }, 8, self.y, columns * 2 / 3, &head);
+
         let texts = match about.violations.first() {
             Some(violation) => vec![
                 ("", violation.details().trim_end().to_string()),
@@ -185,6 +186,7 @@ impl<'a> Picture<'a> {
         for (class, text) in texts.iter().filter(|(_, text)| !text.is_empty()) {
             self.y += self.text(class, 8, self.y, columns, text);
         }
+
         self.y += 10;
         for node in ProcessId::all(self.run.nodes) {
             let x = self.x(node);
@@ -211,7 +213,9 @@ impl<'a> Picture<'a> {
         if is_stall(record) {
             self.stalled.insert(stamp.number, y);
         }
-        self.stalls.take(*stamp, record).iter().for_each(|stall| self.stall(stall, y));
+        for stall in &self.stalls.take(*stamp, record) {
+            self.stall(stall, y);
+        }
         self.words.learn(record);
         self.cluster.apply(record);
         if let Record::Sent { id, .. } = record {
@@ -236,6 +240,7 @@ impl<'a> Picture<'a> {
         if self.open.is_empty() {
             self.open = self.cluster.marks().map(|mark| (mark, self.y - ABOVE)).collect();
         }
+
         if let Some((record, text)) = &about.inevitable
             && self.is_before
             && *record <= end.number
@@ -248,12 +253,16 @@ impl<'a> Picture<'a> {
             let _ = writeln!(self.arrows, "<path class=\"sooner\" d=\"M{LEFT},{line}H{}\"/>", right - 8);
             self.y += height + GAP;
         }
+
         let top = self.y;
         let middle = top + LINE / 2 + 1;
         // The words need what the event itself reports.
-        (first..=last).for_each(|index| self.record(index, middle + 3));
+        for index in first..=last {
+            self.record(index, middle + 3);
+        }
         let is_wrong =
             about.violations.first().is_some_and(|it| self.run.showing(record_to_mark(it)) <= end.number);
+
         let time = time(begin.at.nanos());
         let _ = writeln!(self.texts, "<text class=\"soft\" x=\"8\" y=\"{}\">{time}</text>", top + LINE - 4);
         let mut drawn = BTreeSet::new();
@@ -263,6 +272,7 @@ impl<'a> Picture<'a> {
                 self.head(*index, middle);
             }
         }
+
         let right = self.right();
         for (class, text) in self.texts(row) {
             let class = if is_wrong && class.is_empty() { "wrong" } else { class };
@@ -280,6 +290,7 @@ impl<'a> Picture<'a> {
                 top - 2
             );
         }
+
         for node in ProcessId::all(self.run.nodes) {
             let mark = self.cluster.mark(node);
             if mark != self.open[node.index()].0 {
@@ -326,6 +337,7 @@ impl<'a> Picture<'a> {
                 record => ("", self.words.sentence(*stamp, record)),
             });
         }
+
         let notes: Vec<&Note> = row.notes.iter().filter_map(|index| self.note(*index)).collect();
         let is_named = |term: u64| notes.iter().any(|note| implied_term(note) == Some(term));
         if let Some(actor) = row.actor {
@@ -363,6 +375,7 @@ impl<'a> Picture<'a> {
             }
             _ => return,
         };
+
         if id.from.0 >= self.run.nodes || id.to.0 >= self.run.nodes || id.from == id.to {
             return;
         }
@@ -372,6 +385,7 @@ impl<'a> Picture<'a> {
         let edge = |own: u32, other: u32| if other > own { own + BAR / 2 } else { own - BAR / 2 };
         let x1 = edge(from, to);
         let x2 = edge(to, from);
+
         if is_lost {
             let x = (x1 + x2) / 2;
             let middle = (begin + y) / 2;
@@ -393,6 +407,7 @@ impl<'a> Picture<'a> {
         if was.standing == Standing::Absent || since >= y {
             return;
         }
+
         let x = self.x(node) - BAR / 2;
         let height = y - since - 1;
         let class = was.standing.name();
@@ -408,6 +423,7 @@ impl<'a> Picture<'a> {
                 x - 3
             );
         }
+
         if height < LINE - 4 {
             return;
         }
@@ -425,18 +441,22 @@ impl<'a> Picture<'a> {
     }
 
     fn finish(mut self, about: &About) -> String {
-        core::mem::take(&mut self.stalls.0).iter().for_each(|stall| self.stall(stall, self.y));
+        for stall in &core::mem::take(&mut self.stalls.0) {
+            self.stall(stall, self.y);
+        }
         if !self.open.is_empty() {
             for node in ProcessId::all(self.run.nodes) {
                 self.close(node, Mark::default(), self.y);
             }
         }
+
         let cuts = if self.has_cuts { " An orange line: cut off." } else { "" };
         let legend = format!(
             "L leader, C candidate, F follower, with the term.{cuts} Messages that change nothing are left out."
         );
         self.y += GAP;
         self.y += self.text("soft", 8, self.y, 120, &legend);
+
         let width = self.width();
         let height = self.y + GAP;
         let label = escaped(&format!("{}: {}", about.name, about.verdict));

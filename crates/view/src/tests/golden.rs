@@ -43,6 +43,7 @@ fn quiet_heartbeats_are_counted_and_their_fate_is_shown() {
         trace.beat(200_000 + round * 50_000, 1, 1);
     }
     trace.at(500_000).mark("waited until all is quiet");
+
     trace.at(510_000).fired(1, false);
     let lost = trace.send(1, 0, heartbeat(1));
     trace.lose(lost, DropReason::Loss);
@@ -50,10 +51,12 @@ fn quiet_heartbeats_are_counted_and_their_fate_is_shown() {
     trace.at(511_000).deliver(unanswered, heartbeat(1));
     let answer = trace.send(2, 1, accepted(1, 0));
     trace.lose(answer, DropReason::Loss);
+
     trace.at(520_000).mark("the rest is on its way");
     trace.at(530_000).fired(1, false);
     trace.send(1, 0, heartbeat(1));
     trace.send(1, 2, heartbeat(1));
+
     let drawn = draw(&trace, &options(100));
     same(
         &drawn[drawn.find("waited until").expect("the mark is drawn")..],
@@ -85,6 +88,7 @@ fn a_partition_stands_beside_the_role_while_it_lasts() {
     trace
         .fault(Fault::Cut { from: p(0), to: p(1), in_flight: InFlight::Keep })
         .note(2, Note::Commit { index: 4 });
+
     let drawn = draw(&trace, &options(80));
     same(
         &drawn[drawn.find("partition nodes").expect("the mark is drawn")..],
@@ -201,6 +205,7 @@ L leader; C candidate; F follower; the number is the term
 fn every_record_is_an_entry_in_full() {
     let full = TableOptions { detail: Detail::Full, window: Some(30..=u64::MAX), ..options(120) };
     let drawn = draw(&replicated(), &full);
+
     same(
         &drawn,
         r#"
@@ -303,6 +308,7 @@ fn nodes_without_room_for_lanes_share_one() {
     for id in &ids[1..] {
         trace.lose(*id, DropReason::CutInFlight);
     }
+
     same(
         &draw(&trace, &TableOptions { window: Some(17..=u64::MAX), ..options(60) }),
         r#"
@@ -330,6 +336,7 @@ fn ascii_draws_with_plus_minus_and_bar() {
     let mut trace = Trace::elected();
     trace.at(160_000).mark("isolate node 1 → alone").fault(isolate(1));
     trace.at(161_000).note(1, Note::Proposed { command: Hash64(5), text: "né".into() });
+
     let drawn = draw(&trace, &TableOptions { ascii: true, window: Some(10..=u64::MAX), ..options(90) });
     assert!(drawn.is_ascii());
     same(

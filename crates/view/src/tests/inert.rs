@@ -122,12 +122,14 @@ pub(super) fn anything(nodes: u16, records: u64, seed: u64) -> Trace {
     let mut trace = Trace::new(nodes);
     let mut under_way: Vec<(sim_core::MessageId, MessageFacts)> = Vec::new();
     let mut now = 0;
+
     for _ in 0..records {
         now += dice.below(3) * dice.below(40_000);
         let node = dice.node(nodes);
         let term = dice.below(1_500);
         let other = (node + 1 + dice.node(nodes - 1)) % nodes;
         let hash = Hash64(dice.below(20));
+
         trace.at(now);
         match dice.below(22) {
             0 => trace.boot(node, 1 + u32::try_from(dice.below(3)).unwrap(), term),

@@ -27,7 +27,9 @@ fn run() -> Vec<(Stamp, Record)> {
 
 fn kept(keeper: Keeper, lines: &[(Stamp, Record)]) -> Kept {
     let mut keeper = keeper;
-    lines.iter().for_each(|(stamp, record)| keeper.push(*stamp, record.clone()));
+    for (stamp, record) in lines {
+        keeper.push(*stamp, record.clone());
+    }
     keeper.finish()
 }
 

@@ -220,11 +220,13 @@ fn a_stuck_node_shows_its_goroutines_in_groups_with_locks_first() {
     trace.wake(5, 2).stall(2, site(40), 900).wake(9, 0);
     let facts = Facts::NoProgress { goal: Goal::Commit, within: Span::from_secs(1), obstacle: "none".into() };
     let violation = trace.violates(None, facts);
+
     let thread = |call: &str, line| Thread { waits_in: call.into(), frames: frames(&[line, 7]) };
     trace.mark("convergence: no").does(0, ProgramNote::Threads(vec![thread("select", 10)]));
     let threads = [("select", 10), ("Lock", 40), ("send", 20), ("Lock", 30), ("Lock", 30)];
     trace.does(2, ProgramNote::Threads(threads.map(|(call, line)| thread(call, line)).into()));
     trace.push(Record::Declared { note: Directive::End { failure: Some(violation.clone()) }.into() });
+
     let text = trace.records().narrative(Some(&violation));
     let expected = "\
 Node 2 has 5 goroutines:
@@ -240,6 +242,7 @@ Node 2 has 5 goroutines:
   1 waits in `select` at raft.go:10 in f10
 ";
     assert!(text.contains(expected) && !text.contains("Node 0 has"), "{text}");
+
     let blocked = [
         "node 2: 2 goroutines wait for a lock at raft.go:30 in f30",
         "node 2: 1 goroutine waits to send on a channel at raft.go:20 in f20",
@@ -261,7 +264,9 @@ fn no_view_claims_what_the_records_of_a_program_do_not_show() {
     trace.send(0, 2, MessageFacts::RequestVoteResponse { term: 4, granted: false });
     // The first record, which says that these are programs, is not kept.
     let mut keeper = Keeper::new(3, &[], trace.lines.len() - 1);
-    trace.lines.iter().for_each(|(stamp, record)| keeper.push(*stamp, record.clone()));
+    for (stamp, record) in &trace.lines {
+        keeper.push(*stamp, record.clone());
+    }
     for text in [trace.records().narrative(None), keeper.finish().records().narrative(None)] {
         assert!(
             text.contains("node 0 restarts: had earlier shown term 3") && text.contains("to node 2.\n"),

@@ -24,6 +24,7 @@ fn notes_are_described_in_the_words_of_the_field() {
     };
     let returned = |outcome| Note::Return(Box::new(Return { client: 1, number: 3, outcome, index: None }));
     let bytes = |text: &str| text.parse().expect("a value");
+
     let expected = [
         (Note::Role { role: Role::PreCandidate, term: 4 }, "becomes pre-candidate in term 4"),
         (
@@ -51,6 +52,7 @@ fn notes_are_described_in_the_words_of_the_field() {
         (returned(Outcome::Read(Some(bytes("x")))), "ends call 3: it reads \"x\""),
         (returned(Outcome::Unknown), "ends call 3: it gets no answer"),
     ];
+
     for (note, text) in expected {
         let drawn = phrase(note);
         assert!(drawn.contains(&format!(" {text} ")), "no `{text}` in\n{drawn}");
@@ -152,6 +154,7 @@ fn messages_are_described_in_the_words_of_the_field() {
             "RequestVote (term 3, lastLogIndex 7, lastLogTerm 2, leadership transfer)",
         ),
     ];
+
     for (facts, text) in expected {
         let mut trace = Trace::new(2);
         trace.send(0, 1, facts);
