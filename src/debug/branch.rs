@@ -165,13 +165,11 @@ impl Recording {
     /// Runs a changed scenario. Leaves out steps that are no longer possible, such as the delivery of a message that is no
     /// longer sent.
     fn branch(&self, mut scenario: Scenario) -> Result<Branch, String> {
-        scenario.check().map_err(|wrong| {
-            // Drop the position in the file: the user typed a command, not a file.
-            let why = |wrong: &String| {
-                wrong.split_once(": ").map_or_else(|| wrong.clone(), |(_, why)| why.to_string())
-            };
-            wrong.iter().map(why).collect::<Vec<_>>().join("; ").replace('\n', " ")
-        })?;
+        // The positions in the file are left out: the user typed a command.
+        let problems: Vec<String> = scenario.findings().into_iter().map(|finding| finding.message).collect();
+        if !problems.is_empty() {
+            return Err(problems.join("; ").replace('\n', " "));
+        }
 
         let mut left_out = Vec::new();
         let mut records = 0;

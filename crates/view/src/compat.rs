@@ -11,7 +11,7 @@ pub use needs_no_caption as tells_itself;
 
 /// Returns whether a caption of an old trace is that of a step for which [`MarkKind::is_bookkeeping`] holds.
 pub fn needs_no_caption(step: &str) -> bool {
-    crate::old_marks::kind_of(step).is_some_and(MarkKind::is_bookkeeping)
+    sim_core::old_marks::kind_of(step).is_some_and(MarkKind::is_bookkeeping)
 }
 
 /// The names that `diff` re-exports.
