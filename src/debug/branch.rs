@@ -1,8 +1,8 @@
 //! What-if branches: the same run up to an event, with one change from there on.
 //!
-//! A branch is an ordinary scenario. A pin that names a message loses or delays it, so that no other random draw changes. If a
-//! step delivered the message, the branch leaves that step out. Other changes become steps at their time. The saved file
-//! therefore shows the change in one line, and reproduces the branch exactly.
+//! A branch is an ordinary scenario. A pin that names a message loses or delays it, so that no other random
+//! draw changes. If a step delivered the message, the branch leaves that step out. Other changes become steps
+//! at their time. The saved file therefore shows the change in one line, and reproduces the branch exactly.
 
 use super::edit;
 use super::recording::{ActiveStep, Part, RECORDS_MAX, Recording};
@@ -40,7 +40,8 @@ pub struct FirstDifference {
     pub one: usize,
     /// The event in the second run.
     pub other: usize,
-    /// The first record that differs in each run, as an index among those that are kept; `None` if the run has ended.
+    /// The first record that differs in each run, as an index among those that are kept; `None` if the run
+    /// has ended.
     pub records: [Option<usize>; 2],
 }
 
@@ -51,10 +52,13 @@ impl Recording {
         message_of(&self.lines()[self.index_of(record)?].1)
     }
 
-    /// Returns the event that delivers or drops a message, or `None` if the message is in flight when the run ends.
+    /// Returns the event that delivers or drops a message, or `None` if it is in flight at the end.
     #[must_use]
     pub fn end_of(&self, message: &MessageId) -> Option<usize> {
-        let ends = |record: &Record| matches!(record, Record::Delivered { id, .. } | Record::Dropped { id, .. } if id == message);
+        let ends = |record: &Record| match record {
+            Record::Delivered { id, .. } | Record::Dropped { id, .. } => id == message,
+            _ => false,
+        };
         let (stamp, _) = self.lines().iter().find(|(_, record)| ends(record))?;
         Some(self.event_of(stamp.number))
     }
@@ -83,8 +87,8 @@ impl Recording {
 
         match steps.filter(|_| is_alone) {
             Some(steps) => self.branch(Scenario { steps, ..self.scenario.clone() }),
-            None => Err("the message is held and released together with others: expected one that the network or `deliver_one` \
-                         delivers"
+            None => Err("the message is held and released together with others: expected one that the \
+                         network or `deliver_one` delivers"
                 .to_string()),
         }
     }
@@ -121,7 +125,8 @@ impl Recording {
         self.branch(scenario)
     }
 
-    /// Runs the scenario again with extra steps after an event. Everything else that is due at that time happens first.
+    /// Runs the scenario again with extra steps after an event. Everything else that is due at that time
+    /// happens first.
     ///
     /// # Errors
     ///
@@ -131,7 +136,8 @@ impl Recording {
         let steps = if is_over(under) {
             let last = self.head(self.last_step()).number;
             return Err(format!(
-                "all steps are done here, and the liveness check has begun: expected an earlier event (`goto {last}`)"
+                "all steps are done here, and the liveness check has begun: expected an earlier event (`goto \
+                 {last}`)"
             ));
         } else if under.place.is_empty() {
             Some([done, &self.scenario.steps].concat())
@@ -147,8 +153,9 @@ impl Recording {
                 }
             });
             if is_in_chain {
-                return Err("no step can be added in the middle of `provoke`: debug the minimal reproduction from `shrink`, \
-                            in which each fault is a step".to_string());
+                return Err("no step can be added in the middle of `provoke`: debug the minimal \
+                            reproduction from `shrink`, in which each fault is a step"
+                    .to_string());
             }
             steps
         };
@@ -162,8 +169,8 @@ impl Recording {
         (0..self.count()).take_while(|event| !is_over(self.under(*event).0)).last().unwrap_or(0)
     }
 
-    /// Runs a changed scenario. Leaves out steps that are no longer possible, such as the delivery of a message that is no
-    /// longer sent.
+    /// Runs a changed scenario. Leaves out steps that are no longer possible, such as the delivery of a
+    /// message that is no longer sent.
     fn branch(&self, mut scenario: Scenario) -> Result<Branch, String> {
         // The positions in the file are left out: the user typed a command.
         let problems: Vec<String> = scenario.findings().into_iter().map(|finding| finding.message).collect();

@@ -58,13 +58,15 @@ impl Recording {
                     ProgramNote::Continued(site) => Some(site),
                     _ => None,
                 })?;
-                last(
-                    &|record| matches!(program_note(record, *process), Some(ProgramNote::Stalled(it)) if it.site == *site),
-                )
+                last(&|record| match program_note(record, *process) {
+                    Some(ProgramNote::Stalled(stall)) => stall.site == *site,
+                    _ => false,
+                })
             }
-            Record::TimerFired { process, timer } => last(
-                &|record| matches!(record, Record::TimerSet { process: of, timer: which, .. } if (of, which) == (process, timer)),
-            ),
+            Record::TimerFired { process, timer } => last(&|record| match record {
+                Record::TimerSet { process: of, timer: which, .. } => (of, which) == (process, timer),
+                _ => false,
+            }),
             Record::WriteDurable { process, write } | Record::WriteFailed { process, write, .. } => {
                 let is_decided = |record: &Record| match record {
                     Record::Noted { process: of, note } => of == process && holds(note) == Some(*write),

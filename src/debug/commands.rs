@@ -178,7 +178,8 @@ impl Debugger {
         self.shown()
     }
 
-    /// Moves to a place in the run. If its records are not kept, runs the scenario again and keeps those around it.
+    /// Moves to a place in the run. If its records are not kept, runs the scenario again and keeps those
+    /// around it.
     fn go_to(&mut self, place: Place) -> String {
         let now = self.now;
         let recording = &self.runs[now].recording;

@@ -1,7 +1,7 @@
 //! Inserts steps into the middle of a scenario.
 //!
-//! Everything before that point must stay the same, to the last record. A step that takes time is therefore split at that
-//! moment, and a step with nested steps is replaced by those that ran.
+//! Everything before that point must stay the same, to the last record. A step that takes time is therefore
+//! split at that moment, and a step with nested steps is replaced by those that ran.
 
 use super::recording::ActiveStep;
 use crate::scenario::{Always, AwaitClients, Branch, If, Repeat, Sleep, Step, Until, document};

@@ -70,8 +70,8 @@ impl Recording {
         }
     }
 
-    /// Returns the events at which a predicate becomes true. This runs the scenario again, because names that steps bind exist
-    /// only during a run.
+    /// Returns the events at which a predicate becomes true. This runs the scenario again, because names that
+    /// steps bind exist only during a run.
     #[must_use]
     pub fn moments_of(&self, predicate: &Predicate) -> Vec<usize> {
         let mut moments = Vec::new();

@@ -1,10 +1,12 @@
-//! A debugger for recorded runs: it steps in both directions, inspects nodes, links and disks, and tries what-if changes.
+//! A debugger for recorded runs: it steps in both directions, inspects nodes, links and disks, and tries
+//! what-if changes.
 //!
-//! Owns a session: its runs, the current event of each, and the breakpoints. It takes commands as lines of text and answers
-//! with text. It must not depend on a terminal, and equal input must give equal output.
+//! Owns a session: its runs, the current event of each, and the breakpoints. It takes commands as lines of
+//! text and answers with text. It must not depend on a terminal, and equal input must give equal output.
 //!
-//! Each scenario runs once, and its records are kept ([`Recording`]). The state of the nodes follows from the records. Records
-//! do not show everything, such as the event queue: for that the scenario runs again up to the event.
+//! Each scenario runs once, and its records are kept ([`Recording`]). The state of the nodes follows from the
+//! records. Records do not show everything, such as the event queue: for that the scenario runs again up to
+//! the event.
 
 mod branch;
 mod causes;

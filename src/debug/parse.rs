@@ -73,8 +73,8 @@ pub(super) fn place(recording: &Recording, text: &str) -> Result<Place, String> 
 
 /// Parses a predicate: `2 leader`, `0 commit 3`, a single word, or JSON as in a scenario.
 pub(super) fn predicate(scenario: &Scenario, text: &str) -> Result<Predicate, String> {
-    const EXPECTED: &str = "`2 leader`, `0 term 3`, `0 commit 3`, `0 last 3`, a word such as `no_leader`, or JSON such as \
-                            {\"committed\": {\"command\": \"x\", \"on\": 3}}";
+    const EXPECTED: &str = "`2 leader`, `0 term 3`, `0 commit 3`, `0 last 3`, a word such as `no_leader`, \
+                            or JSON such as {\"committed\": {\"command\": \"x\", \"on\": 3}}";
     let parse: Vec<&str> = text.split_whitespace().collect();
     let target = |text: &str| match text.parse::<u16>() {
         Ok(number) => serde_json::Value::from(number),

@@ -246,7 +246,8 @@ impl Recording {
             .expect("the same scenario ran before")
     }
 
-    /// Returns the last record up to a time, or 0 if there is none. Runs the scenario again if that record is not kept.
+    /// Returns the last record up to a time, or 0 if there is none. Runs the scenario again if that record is
+    /// not kept.
     pub(super) fn record_at(&self, at: VirtualTime) -> u64 {
         let dropped = self.kept.past.last();
         let kept = self.lines();
@@ -334,8 +335,8 @@ impl Recording {
         self.events[event].end
     }
 
-    /// Returns the number of records at which the simulator can be inspected after an event. Excludes the records that the last
-    /// event writes when the run is over.
+    /// Returns the number of records at which the simulator can be inspected after an event. Excludes the
+    /// records that the last event writes when the run is over.
     pub(super) fn seen(&self, event: usize) -> u64 {
         self.events[event].seen
     }
@@ -416,8 +417,8 @@ pub(super) fn is_order(record: &Record) -> bool {
     }
 }
 
-/// Groups all records into events. An order belongs to the event that it causes, and the final records belong to the last
-/// event. A program that wakes up and does nothing makes no event.
+/// Groups all records into events. An order belongs to the event that it causes, and the final records belong
+/// to the last event. A program that wakes up and does nothing makes no event.
 fn whole(events: Vec<RecordedEvent>, lines: &[(Stamp, Record)], nodes: u16) -> Vec<RecordedEvent> {
     let mut all: Vec<RecordedEvent> = Vec::with_capacity(events.len());
     let mut begin = 0;

@@ -51,7 +51,8 @@ impl Renderer {
         out
     }
 
-    /// Aligns rows of cells in columns. If they are too wide, the texts of the widest column continue in further lines.
+    /// Aligns rows of cells in columns. If they are too wide, the texts of the widest column continue in
+    /// further lines.
     pub(super) fn wrapped(self, rows: &[Vec<Cell>]) -> String {
         let rows: Vec<Vec<Cell>> = rows.iter().map(|row| self.spelled_cells(row)).collect();
         let widths = widths(&rows);
@@ -156,7 +157,7 @@ fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
     cells
 }
 
-/// Uses the background colour of the role's letter as text colour: a whole word on a background would be too much.
+/// Uses the background colour of the role's letter as text colour: a filled word would be too loud.
 fn plain(mark: Mark) -> Style {
     let style = style_of(mark, false);
     match style.get_bg_color() {

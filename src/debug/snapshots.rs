@@ -1,7 +1,7 @@
 //! The state of the simulator after an event: queues, links, disks and timers, which records do not show.
 //!
-//! A copy of the simulator cannot continue the scenario, because its steps run as nested function calls. So the scenario runs
-//! again up to the event, and copies of the states around that event are kept.
+//! A copy of the simulator cannot continue the scenario, because its steps run as nested function calls. So
+//! the scenario runs again up to the event, and copies of the states around that event are kept.
 
 use super::recording::Recording;
 use crate::adapter::AnyProcess;
@@ -18,7 +18,8 @@ const AROUND: usize = 32;
 /// The memory for all kept states, in bytes (an estimate).
 const BYTES_MAX: u64 = 64 << 20;
 
-/// The size of a small state, and how many copies of each byte on disk a state holds: in files, logs and state machines.
+/// The size of a small state, and how many copies of each byte on disk a state holds: in files, logs and
+/// state machines.
 const BYTES_LEAST: u64 = 64 << 10;
 const TIMES_ON_DISK: u64 = 6;
 

@@ -20,8 +20,8 @@ const RUNS_MAX: usize = 50;
 const KEPT_MAX: usize = 4_000_000;
 
 impl Debugger {
-    /// Returns the message that a record is about. Without a record, returns the message that the current event delivers or
-    /// sends.
+    /// Returns the message that a record is about. Without a record, returns the message that the current
+    /// event delivers or sends.
     pub(super) fn message(&self, rest: &str) -> Result<MessageId, String> {
         let (recording, at) = self.place();
         if !rest.is_empty() {
@@ -69,7 +69,8 @@ impl Debugger {
             return Ok(());
         }
         Err(format!(
-            "{} runs with {kept} records are too many to add another: `save` what you need and start a new session",
+            "{} runs with {kept} records are too many to add another: `save` what you need and start a new \
+             session",
             self.runs.len()
         ))
     }

@@ -53,8 +53,8 @@ pub fn verdict(word: &str, property: Option<Property>) -> String {
     }
 }
 
-/// Returns the point of no return of a failure, as a record and in words. `scenario` must be written step by step, like a
-/// minimal reproduction: for other scenarios this can take long.
+/// Returns the point of no return of a failure, as a record and in words. `scenario` must be written step by
+/// step, like a minimal reproduction: for other scenarios this can take long.
 ///
 /// # Errors
 ///
@@ -68,7 +68,8 @@ pub fn point_of_no_return(
     Ok(found.and_then(|found| since(scenario.nodes, lines, &found)))
 }
 
-/// How likely the failure of a run was over time. It is empty if the run has no violation, or if measuring would take long.
+/// How likely the failure of a run was over time. It is empty if the run has no violation, or if measuring
+/// would take long.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Likelihood {
     /// See [`About::inevitable`].

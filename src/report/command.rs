@@ -39,7 +39,8 @@ impl Replay {
         format!("{} --digest {digest}", self.with_options("replay", words))
     }
 
-    /// Returns another command for the run, such as `explain`. Without a seed, it is for the file or the search as a whole.
+    /// Returns another command for the run, such as `explain`. Without a seed, it is for the file or the
+    /// search as a whole.
     #[must_use]
     pub fn command(&self, verb: &str, seed: Option<u64>) -> String {
         let seed = seed.map(|seed| Seed(seed).to_string());

@@ -17,6 +17,8 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
     let traffic = outcome.stats.traffic(None, None);
     let voided =
         outcome.voided.iter().map(|(property, because)| json!({ "property": property, "because": because }));
+    let lost_entry =
+        outcome.lost_entry.map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged }));
     let refusals = outcome.refusals.iter().map(|(node, error)| json!({ "node": node, "error": error }));
 
     let mut run = json!({
@@ -29,7 +31,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "notes": outcome.notes,
         "voided": voided.collect::<Vec<_>>(),
         "broken_after_waiver": outcome.tolerated,
-        "lost_entry": outcome.lost_entry.map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged })),
+        "lost_entry": lost_entry,
         "never_started_again": refusals.collect::<Vec<_>>(),
         "warnings": Warnings::of_run(outcome),
         "ended_ns": outcome.at,
@@ -50,7 +52,8 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
     run
 }
 
-/// Returns the number of stalls in the run of a program, the stack with which a node ended, and the goroutines at a failure.
+/// Returns the number of stalls in the run of a program, the stack with which a node ended, and the
+/// goroutines at a failure.
 fn program_json(outcome: &Outcome) -> Value {
     let mut stack = None;
     let mut goroutines = Vec::new();

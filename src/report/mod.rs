@@ -1,4 +1,5 @@
-//! Reports of a run: a few lines of text, the commands that repeat it, JSON, and the heading of an HTML report.
+//! Reports of a run: a few lines of text, the commands that repeat it, JSON, and the heading of an HTML
+//! report.
 
 mod about;
 mod command;

@@ -3,7 +3,8 @@
 use crate::scenario::Scenario;
 use serde_json::{Value, json};
 
-/// Returns the timeouts, and the options that differ from their defaults. A minimal reproduction has only those that it needs.
+/// Returns the timeouts, and the options that differ from their defaults. A minimal reproduction has only
+/// those that it needs.
 pub(super) fn options(scenario: &Scenario) -> Vec<String> {
     let own = json!(scenario);
     let usual = json!(Scenario::new("usual", scenario.nodes));

@@ -10,7 +10,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-/// At most this many records are kept for drawing, to bound memory: the last ones, which lead up to a failure.
+/// The most records kept for drawing, to bound memory: the last ones, which lead up to a failure.
 pub(crate) const KEPT_MAX: usize = 1_000_000;
 
 /// A capsule whose run has more events than this gets no report.

@@ -31,8 +31,8 @@ fn gist(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<St
     gist.iter().map(|line| format!("  {}", clipped(line))).collect()
 }
 
-/// Returns the verdict, and below it what is wrong and what a pass does not show. `location` is the file and the line of the
-/// step that failed.
+/// Returns the verdict, and below it what is wrong and what a pass does not show. `location` is the file and
+/// the line of the step that failed.
 pub(crate) fn verdict_lines(scenario: &Scenario, outcome: &Outcome, location: Option<&str>) -> Vec<String> {
     let name = if is_drawn(scenario) {
         on_node("a random scenario", scenario.implementation.as_deref())

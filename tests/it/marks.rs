@@ -97,7 +97,7 @@ fn masked(text: &str) -> String {
 }
 
 impl Example {
-    /// Returns the run with other captions and panic texts, and with the violations that its records then give.
+    /// Returns the run with other captions and panic texts, and the violations that it then has.
     fn reworded(&self, reword: fn(&str) -> String) -> Self {
         let mut copy = self.clone();
         let mut judge = Judge::new(self.nodes);

@@ -1,5 +1,5 @@
-//! Compares every view of some runs with the committed files in `views/`. To regenerate them, set SEAWORTHY_BLESS=1, and look at
-//! the diff.
+//! Compares every view of some runs with the committed files in `views/`. To regenerate them, set
+//! SEAWORTHY_BLESS=1, and look at the diff.
 
 use crate::support::{program, root, text};
 use serde_json::Value;
@@ -12,7 +12,8 @@ const FORMATS: [&str; 10] =
 /// The maximum size of a committed view in bytes. Longer views are cut.
 const BYTES_MAX: usize = 30_000;
 
-/// Returns the part of a view that is committed. For an HTML report this is its structure, without script and style.
+/// Returns the part of a view that is committed. For an HTML report this is its structure, without script and
+/// style.
 fn committed_part(format: &str, drawn: &str) -> String {
     let whole = if format == "html" { structure(drawn) } else { drawn.to_string() };
     match whole.get(..BYTES_MAX) {

@@ -1,4 +1,5 @@
-//! The views of many real runs: the overview fits its screen, and all views use one vocabulary and the user's keys.
+//! The views of many real runs: the overview fits its screen, and all views use one vocabulary and the user's
+//! keys.
 
 use crate::support::{bulk, can_run, example_scenarios, program, scenario, text};
 use seaworthy::debug::{Debugger, Renderer, Reply};

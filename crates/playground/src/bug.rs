@@ -14,9 +14,9 @@ pub(crate) fn all() -> String {
     Value::from(Mutation::ALL.iter().map(row).collect::<Vec<_>>()).to_string()
 }
 
-/// Returns the scenario `text` of a question `{"text", "bug"}` with that injected bug, or with none if `bug` is empty.
-/// Without a bug the scenario no longer expects a violation. The rest of the text stays as written. Text that is not a JSON
-/// object is returned unchanged.
+/// Returns the scenario `text` of a question `{"text", "bug"}` with that injected bug, or with none if `bug`
+/// is empty. Without a bug the scenario no longer expects a violation. The rest of the text stays as written.
+/// Text that is not a JSON object is returned unchanged.
 pub(crate) fn with_bug(question: &str) -> String {
     let question: Value = serde_json::from_str(question).unwrap_or_default();
     let word = |name: &str| question[name].as_str().unwrap_or_default();

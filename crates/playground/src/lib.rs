@@ -1,7 +1,7 @@
 //! The simulator as a wasm module, for the playground and for `tests/wasm/check.mjs`.
 //!
-//! The caller writes a question into the buffer of [`question`] and calls one of the other functions. Each returns a number,
-//! or the length of a text that starts at [`answer`]. The module has no imports.
+//! The caller writes a question into the buffer of [`question`] and calls one of the other functions. Each
+//! returns a number, or the length of a text that starts at [`answer`]. The module has no imports.
 
 mod bug;
 mod panic;
@@ -53,7 +53,7 @@ pub extern "C" fn play() -> usize {
     put_answer(play::play(&question_text()))
 }
 
-/// Returns what [`play`] would have answered if a panic had not ended it. Call it on the instance that panicked.
+/// Returns what [`play`] would have answered without the panic. Call it on the instance that panicked.
 #[unsafe(no_mangle)]
 pub extern "C" fn after_panic() -> usize {
     put_answer(play::after_panic(&question_text(), &panic::message()))
@@ -89,7 +89,8 @@ pub extern "C" fn bugs() -> usize {
     put_answer(bug::all())
 }
 
-/// Returns the scenario of the question `{"text", "bug"}` with that injected bug, or with none. See [`bug::with_bug`].
+/// Returns the scenario of the question `{"text", "bug"}` with that injected bug, or with none. See
+/// [`bug::with_bug`].
 #[unsafe(no_mangle)]
 pub extern "C" fn set_bug() -> usize {
     put_answer(bug::with_bug(&question_text()))
@@ -108,8 +109,8 @@ pub extern "C" fn digest_of_file(seed: u64) -> u64 {
     Run::unchecked(&scenario).seed(seed).limits(Limits::default()).run().map_or(0, |outcome| outcome.digest)
 }
 
-/// Returns whether the failure of the capsule that is the question is reproduced: exactly, or by nearest match if another version
-/// wrote the capsule.
+/// Returns whether the failure of the capsule that is the question is reproduced: exactly, or by nearest
+/// match if another version wrote the capsule.
 #[unsafe(no_mangle)]
 pub extern "C" fn reproduces() -> bool {
     let replayed = Capsule::parse(&question_text()).map(|capsule| capsule.replay());

@@ -34,7 +34,8 @@ impl Observer<MessageFacts, Note> for KeepRecords {
     }
 }
 
-/// A question: `{"text": the scenario, "file": its file name, "seed": a seed, or empty for the scenario's own}`.
+/// A question:
+/// `{"text": the scenario, "file": its file name, "seed": a seed, or empty for the scenario's own}`.
 pub(crate) struct Question {
     text: String,
     file: String,
@@ -62,8 +63,9 @@ impl Question {
     }
 }
 
-/// Runs the scenario of a question. The answer is one line of JSON, followed by the HTML report if there was a run. Errors
-/// are in one of the fields `problems` (errors in the text, each with its position), `seed` and `bug`.
+/// Runs the scenario of a question. The answer is one line of JSON, followed by the HTML report if there was
+/// a run. Errors are in one of the fields `problems` (errors in the text, each with its position), `seed` and
+/// `bug`.
 pub(crate) fn play(question: &str) -> String {
     let input = Question::read(question);
     let (scenario, seed) = match input.scenario() {
@@ -88,9 +90,9 @@ fn run_and_answer(input: &Question, scenario: &Scenario, seed: u64) -> Result<St
     Ok(answer(scenario, &about, outcome.records, &kept))
 }
 
-/// Returns the answer for a run that was ended by a panic in a node, up to that panic. Outside a browser the run would
-/// continue and report the panic as a violation. If there was no panic, the run has run out of memory, which is not a
-/// violation.
+/// Returns the answer for a run that was ended by a panic in a node, up to that panic. Outside a browser the
+/// run would continue and report the panic as a violation. If there was no panic, the run has run out of
+/// memory, which is not a violation.
 pub(crate) fn after_panic(question: &str, message: &str) -> String {
     let input = Question::read(question);
     let found = input.scenario().ok().filter(|_| !message.is_empty());

@@ -1,4 +1,5 @@
-//! Lets the user take over a run: keeps its steps up to a moment, adds the step of a click, and lets the cluster go on.
+//! Lets the user take over a run: keeps its steps up to a moment, adds the step of a click, and lets the
+//! cluster go on.
 //!
 //! The result is an ordinary scenario, so it can be edited, shared, and run on the command line.
 
@@ -37,8 +38,9 @@ impl Observer<MessageFacts, Note> for Actions {
     }
 }
 
-/// Answers a question of [`crate::play::play`] that also has a `step`, and a moment as `record` and `nanos`. Returns the new
-/// `text`, the `record` at which the step is done, and a `remark` unless that is the moment; or `null`.
+/// Answers a question of [`crate::play::play`] that also has a `step`, and a moment as `record` and `nanos`.
+/// Returns the new `text`, the `record` at which the step is done, and a `remark` unless that is the moment;
+/// or `null`.
 pub(crate) fn take_over(question: &str) -> String {
     let asked: Value = serde_json::from_str(question).unwrap_or_default();
     let answer = || {

@@ -68,7 +68,7 @@ impl Words {
         }
     }
 
-    /// Learns all commands of a run in advance: a change of the configuration is in a log before a record says so.
+    /// Learns all commands of a run in advance: a new configuration is in a log before a record says so.
     pub(super) fn learn_commands(&mut self, past: Option<&Past>, lines: &[(Stamp, Record)]) {
         for (hash, command) in past.into_iter().flat_map(Past::commands) {
             self.know(*hash, command);

@@ -64,7 +64,8 @@ impl Document {
         let subject = escaped(subject);
         let class = if failed { "failed" } else { "" };
         let body = format!(
-            "<p id=\"subject\"><span id=\"verdict\" class=\"{class}\">{verdict}</span> <span>{subject}</span></p>\n\
+            "<p id=\"subject\"><span id=\"verdict\" class=\"{class}\">{verdict}</span> \
+             <span>{subject}</span></p>\n\
              <h1 id=\"headline\">{}</h1>\n",
             escaped(headline)
         );
@@ -120,10 +121,12 @@ impl Document {
         format!(
             "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
              <meta name=\"generator\" content=\"seaworthy\">\n\
-             <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
+             <meta http-equiv=\"Content-Security-Policy\" \
+             content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
              <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
              <meta name=\"color-scheme\" content=\"light dark\">\n\
-             <title>{title}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>\n<main>\n{body}</main>\n</body>\n</html>\n"
+             <title>{title}</title>\n<style>\n{STYLE}</style>\n</head>\n\
+             <body>\n<main>\n{body}</main>\n</body>\n</html>\n"
         )
     }
 }

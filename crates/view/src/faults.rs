@@ -124,7 +124,8 @@ impl Words {
     }
 }
 
-/// Returns the words that the caption of its step starts with. Faults from options, and parts of steps, have verbs of their own.
+/// Returns the words that the caption of its step starts with. Faults from options, and parts of steps, have
+/// verbs of their own.
 const fn verb(fault: &Fault) -> &'static str {
     match fault {
         Fault::Cut { .. } => "cut",

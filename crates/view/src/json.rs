@@ -1,11 +1,12 @@
-//! JSON that is safe to print: characters that could change a terminal, or turn text around, are written as numbers.
+//! JSON that is safe to print: characters that could change a terminal, or turn text around, are written as
+//! numbers.
 
 use seaworthy_text::escaped;
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
-/// Replaces characters that are not safe to print by their escapes in a JSON text, which means the same. Outside of its strings,
-/// JSON has no such characters.
+/// Replaces characters that are not safe to print by their escapes in a JSON text, which means the same.
+/// Outside of its strings, JSON has no such characters.
 #[must_use]
 pub fn printable(json: &str) -> Cow<'_, str> {
     if json.is_ascii() {

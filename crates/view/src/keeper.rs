@@ -1,4 +1,5 @@
-//! Keeps the records of a run for views: all of them, or of a long run the last ones and the state before them.
+//! Keeps the records of a run for views: all of them, or of a long run the last ones and the state before
+//! them.
 
 use crate::past::Past;
 use crate::records::Records;
@@ -8,7 +9,7 @@ use seaworthy_checker::record::{MessageFacts, Note, Record};
 use sim_core::{Observer, ProcessId, Stamp};
 use std::collections::VecDeque;
 
-/// The number of records that are kept before a window and after it. Views look there for the fate of messages.
+/// How many records are kept around a window. Views look there for the fate of messages.
 const MARGIN: u64 = 10_000;
 
 /// An observer that keeps at most a fixed number of records: the last ones, or those around a window.
@@ -24,7 +25,8 @@ pub struct Keeper {
 }
 
 impl Keeper {
-    /// Returns a keeper of at most `most` records of a run with `nodes` nodes. `disks` is the initial content of disks.
+    /// Returns a keeper of at most `most` records of a run with `nodes` nodes. `disks` is the initial content
+    /// of disks.
     #[must_use]
     pub fn new(nodes: u16, disks: &[(ProcessId, DiskState)], most: usize) -> Self {
         let past = Past::new(nodes, disks);

@@ -6,7 +6,7 @@ use crate::records::Records;
 use seaworthy_checker::record::{Note, Record};
 use sim_core::VirtualTime;
 
-/// The narrowest text in a node's own lane. With less room most phrases would wrap, so all nodes share one lane.
+/// The narrowest text in a node's own lane. With less, most phrases would wrap, so nodes share a lane.
 const LANE_MIN: usize = 52;
 /// The narrowest text in a shared lane.
 const TEXT_MIN: usize = 5;
@@ -98,7 +98,8 @@ impl Layout {
     }
 }
 
-/// Wraps phrases like [`seaworthy_text::wrap`], but keeps each number in the line of the word before it: "node 1", "term 2".
+/// Wraps phrases like [`seaworthy_text::wrap`], but keeps each number in the line of the word before it:
+/// "node 1", "term 2".
 pub(super) fn wrap(phrases: &[String], width: usize) -> Vec<String> {
     const NO_BREAK: char = '\u{a0}';
     let glued = |phrase: &String| -> String {

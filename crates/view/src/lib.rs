@@ -1,8 +1,8 @@
-//! Views of a Raft run: tables and sentences for a terminal, an HTML report, SVG pictures, timelines of client calls,
-//! comparisons of two runs, and formats of other tools.
+//! Views of a Raft run: tables and sentences for a terminal, an HTML report, SVG pictures, timelines of
+//! client calls, comparisons of two runs, and formats of other tools.
 //!
-//! Every view is a pure function of the records of a run. It gives the same result for a run that just ended and for a trace
-//! from a file, of any Raft implementation.
+//! Every view is a pure function of the records of a run. It gives the same result for a run that just ended
+//! and for a trace from a file, of any Raft implementation.
 //!
 //! ```
 //! use seaworthy_runner::Run;
@@ -103,12 +103,14 @@ pub struct Heading {
 /// How much a table shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Detail {
-    /// A message and what it causes are one entry, quiet heartbeats are counted, and records that change nothing are left out.
+    /// A message and what it causes are one entry, quiet heartbeats are counted, and records that change
+    /// nothing are left out.
     #[default]
     Folded,
     /// Every record is an entry.
     Full,
-    /// The [overview](Records::overview): elections, faults and commits in at most 50 lines, however long the run is.
+    /// The [overview](Records::overview): elections, faults and commits in at most 50 lines, however long the
+    /// run is.
     Essentials,
 }
 

@@ -28,7 +28,8 @@ pub struct PointOfNoReturn {
 }
 
 impl PointOfNoReturn {
-    /// Returns the moments before and after the point of no return, unless their difference may be an accident of the sample.
+    /// Returns the moments before and after the point of no return, unless their difference may be an
+    /// accident of the sample.
     pub(crate) fn clear_step(&self) -> Option<(Moment, Moment)> {
         self.before.zip(self.since).filter(|_| self.doubt().is_empty())
     }

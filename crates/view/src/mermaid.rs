@@ -21,8 +21,8 @@ const BYTES_MAX: usize = 49_000;
 /// The most characters of a single text, such as the name of a step.
 const TEXT_MAX: usize = 300;
 
-/// Returns the records within the window, up to the violation, as a Mermaid sequence diagram of less than 50,000 characters.
-/// Heartbeats without effect are left out. Processes beyond the nodes are clients.
+/// Returns the records within the window, up to the violation, as a Mermaid sequence diagram of less than
+/// 50,000 characters. Heartbeats without effect are left out. Processes beyond the nodes are clients.
 #[must_use]
 pub fn mermaid(
     nodes: u16,

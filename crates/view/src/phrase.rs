@@ -82,7 +82,8 @@ impl Phrase {
     }
 }
 
-/// Returns a colon and the first of some commands. Only a full view names a command of which nothing but the hash is known.
+/// Returns a colon and the first of some commands. Only a full view names a command of which nothing but the
+/// hash is known.
 pub(super) fn spell_commands(commands: &[Hash64], words: &Words) -> String {
     let shown = &commands[..if commands.len() <= COMMANDS_MAX { commands.len() } else { 1 }];
     if !words.full && shown.iter().all(|command| words.known_command(*command).is_none()) {

@@ -9,8 +9,8 @@ use seaworthy_checker::record::{Directive, Note, ProgramNote, Record};
 use seaworthy_checker::violation::{Property, Violation};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
-/// Returns the record at which views mark a violation. Linearizability is checked after the last event, which is not to blame, so
-/// its violation is marked at the end of the run.
+/// Returns the record at which views mark a violation. Linearizability is checked after the last event, which
+/// is not to blame, so its violation is marked at the end of the run.
 #[must_use]
 pub fn record_to_mark(violation: &Violation) -> u64 {
     violation.record.saturating_add((violation.property == Property::Linearizability).into())
@@ -58,13 +58,13 @@ impl<'a> Records<'a> {
         self.past.map_or_else(|| Cluster::new(self.nodes), |past| past.cluster.clone())
     }
 
-    /// Returns the state of the nodes before the first record. `disks` is the content of disks at the start of the run.
+    /// Returns the state of the nodes before the first record. `disks` is the initial content of disks.
     pub(crate) fn state_before(&self, disks: &[(ProcessId, DiskState)]) -> ClusterState {
         self.past.map_or_else(|| Past::new(self.nodes, disks).state, |past| past.state.clone())
     }
 
-    /// Returns the record that shows a violation which was found at `record`. That is the same one, unless a step has failed:
-    /// such a step has no record before it fails, and its failure is the next one.
+    /// Returns the record that shows a violation which was found at `record`. That is the same one, unless a
+    /// step has failed: such a step has no record before it fails, and its failure is the next one.
     pub(crate) fn showing(&self, record: u64) -> u64 {
         // What a program has just done says more than the bookkeeping for it.
         if let [.., (before, _), (stamp, last)] = self.up_to(record)
@@ -73,6 +73,12 @@ impl<'a> Records<'a> {
         {
             return before.number;
         }
+
+        let is_failed_end = |end: &Record| match Directive::of(end) {
+            Some(Directive::End { failure: Some(failure) }) => failure.record == record,
+            _ => false,
+        };
+
         // The goroutines of programs come between the failure and the end.
         let mut last = self
             .lines
@@ -81,8 +87,7 @@ impl<'a> Records<'a> {
             .filter(|(_, it)| !matches!(note_in(it), Some((_, ProgramNote::Threads(_)))));
         match (last.next(), last.next()) {
             (Some((_, end)), Some((mark, Record::Marked { .. } | Record::Captioned { .. })))
-                if mark.number == record.saturating_add(1)
-                    && matches!(Directive::of(end), Some(Directive::End { failure: Some(it) }) if it.record == record) =>
+                if mark.number == record.saturating_add(1) && is_failed_end(end) =>
             {
                 mark.number
             }

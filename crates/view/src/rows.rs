@@ -1,4 +1,5 @@
-//! Turns records into rows: groups what belongs together, counts routine events, and leaves out what changes nothing.
+//! Turns records into rows: groups what belongs together, counts routine events, and leaves out what changes
+//! nothing.
 
 use crate::cluster::{Cluster, Mark};
 use crate::cuts::Cut;
@@ -275,7 +276,7 @@ impl RowWriter<'_> {
         }
     }
 
-    /// Adds an event to the row of its instant, or starts a row. `sender` sent the message that caused it, if any.
+    /// Adds an event to the row of its instant, or starts a row. `sender` sent its cause, if any.
     fn entry(&mut self, place: Place, process: ProcessId, phrases: Vec<String>, sender: Option<ProcessId>) {
         self.flush_stretch();
         if self.words.is_client(process) {

@@ -1,7 +1,7 @@
 //! A log for ShiViz and its default pattern: the event, and below it the host and its vector clock.
 //!
-//! ShiViz (Beschastnikh et al., "Visualizing distributed system executions", TOSEM 2020) draws the happened-before relation,
-//! filters by cause and compares two runs.
+//! ShiViz (Beschastnikh et al., "Visualizing distributed system executions", TOSEM 2020) draws the
+//! happened-before relation, filters by cause and compares two runs.
 
 use crate::records::Records;
 use crate::selection::{Class, is_timer_of_node};
@@ -14,8 +14,9 @@ use std::collections::BTreeMap;
 /// The vector clocks of the processes.
 type Clock = BTreeMap<ProcessId, u64>;
 
-/// Returns the records within the window as a log for ShiViz, with two lines per event. Steps, faults and losses, which no
-/// process does, are left out. Words use records before the window; clocks start in it, because ShiViz requires that.
+/// Returns the records within the window as a log for ShiViz, with two lines per event. Steps, faults and
+/// losses, which no process does, are left out. Words use records before the window; clocks start in it,
+/// because ShiViz requires that.
 #[must_use]
 pub fn shiviz(nodes: u16, lines: &[(Stamp, Record)], window: Option<&RangeInclusive<u64>>) -> String {
     Records::whole(nodes, lines).shiviz(window)
@@ -33,7 +34,8 @@ impl Records<'_> {
         let mut words = self.words(false, true);
         let mut clocks: BTreeMap<ProcessId, Clock> = BTreeMap::new();
         let mut sent: BTreeMap<MessageId, Clock> = BTreeMap::new();
-        // ShiViz takes the first two lines of an uploaded file as its pattern and delimiter. Empty ones mean the defaults.
+        // ShiViz takes the first two lines of an uploaded file as its pattern and delimiter. Empty ones mean
+        // the defaults.
         let mut text = String::from("\n\n");
 
         for (stamp, record) in lines {

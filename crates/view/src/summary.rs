@@ -24,7 +24,8 @@ struct Leadership {
 }
 
 impl Records<'_> {
-    /// Returns a summary of the run in two lines: its leaders, and its numbers of commits, calls, crashes, stalls and messages.
+    /// Returns a summary of the run in two lines: its leaders, and its numbers of commits, calls, crashes,
+    /// stalls and messages.
     #[must_use]
     pub fn summary(self) -> String {
         let counted = match self.dropped() {

@@ -426,8 +426,8 @@ impl Pen {
     }
 }
 
-/// Returns the colour of a mark: of the 256 terminal colours, the one nearest to that in the HTML report. Its letter says the
-/// same without colours.
+/// Returns the colour of a mark: of the 256 terminal colours, the one nearest to that in the HTML report. Its
+/// letter says the same without colours.
 pub fn style_of(mark: Mark, acts: bool) -> Style {
     let white_on = |background: u8| Ansi256Color(231).on(Ansi256Color(background));
     let style = match mark.standing {

@@ -1,8 +1,8 @@
 //! Client calls on a timeline: their start, end, and effect.
 //!
-//! They are ordered by their effect: a command takes effect when the first node applies it, a read that bypasses the log at the
-//! index that answered it. In a linearizable history (Herlihy and Wing 1990), each effect is between the start and the end of
-//! its call.
+//! They are ordered by their effect: a command takes effect when the first node applies it, a read that
+//! bypasses the log at the index that answered it. In a linearizable history (Herlihy and Wing 1990), each
+//! effect is between the start and the end of its call.
 
 use crate::records::Records;
 use core::ops::RangeInclusive;
@@ -21,7 +21,7 @@ struct Call {
     returned: Option<Stamp>,
     asked: String,
     answered: String,
-    /// The index in the log, and when the first node applied it; for a read that bypasses the log, only the index.
+    /// The index in the log, and when the first node applied it; a read outside the log has only an index.
     effect: Option<(u64, Option<VirtualTime>)>,
 }
 

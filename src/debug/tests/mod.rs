@@ -197,7 +197,8 @@ fn the_first_pending_event_happens_next() {
     }
 }
 
-/// A change at any moment leaves everything before it as it was. A change that does nothing leaves everything after it too.
+/// A change at any moment leaves everything before it as it was. A change that does nothing leaves everything
+/// after it too.
 #[test]
 fn splitting_a_step_changes_nothing_else() {
     let mut stream = RandomStream::new(2, "moments", 0);

@@ -1,11 +1,13 @@
-//! Trace events for Chrome and Perfetto: a track per node with its roles as slices, a track for its messages, commit indexes as
-//! counters, and steps of the scenario as instants across all tracks.
+//! Trace events for Chrome and Perfetto: a track per node with its roles as slices, a track for its messages,
+//! commit indexes as counters, and steps of the scenario as instants across all tracks.
 //!
-//! The format is described in "Trace Event Format" (Chromium). An arrow between messages attaches to the slice that encloses its
-//! time on the same track. So the messages of a node have a track of their own, and all that it sends and receives at one instant
-//! is one slice there. Each delivery from one node to another is an arrow with its own two ends. Clients have no track.
+//! The format is described in "Trace Event Format" (Chromium). An arrow between messages attaches to the
+//! slice that encloses its time on the same track. So the messages of a node have a track of their own, and
+//! all that it sends and receives at one instant is one slice there. Each delivery from one node to another
+//! is an arrow with its own two ends. Clients have no track.
 //!
-//! The stalls of a program may overlap, so they are asynchronous slices. What it prints is an instant on the track of its node.
+//! The stalls of a program may overlap, so they are asynchronous slices. What it prints is an instant on the
+//! track of its node.
 
 use crate::cluster::{Cluster, Mark, Reach, Standing};
 use crate::describe::Words;
@@ -20,7 +22,8 @@ use sim_core::{MessageId, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
-/// Returns the records within the window as a JSON document of trace events. Roles and terms are those of the whole run.
+/// Returns the records within the window as a JSON document of trace events. Roles and terms are those of the
+/// whole run.
 #[must_use]
 pub fn chrome(nodes: u16, lines: &[(Stamp, Record)], window: Option<&RangeInclusive<u64>>) -> String {
     Records::whole(nodes, lines).chrome(window)
@@ -194,7 +197,7 @@ impl<W: Write> ChromeWriter<W> {
         )
     }
 
-    /// Ends the slice of every node whose role a record changes: a fault may affect all nodes, other records one.
+    /// Ends the slice of every node whose role a record changes: only a fault can affect several.
     fn marks(&mut self, record: &Record, at: VirtualTime) -> io::Result<()> {
         let about = match (record, record.process()) {
             (Record::Injected { .. }, _) => 0..self.nodes,
@@ -304,7 +307,8 @@ impl<W: Write> ChromeWriter<W> {
         Ok(())
     }
 
-    /// Writes the slice with the last messages of a node, and then its arrows. The slice ends before the next one begins.
+    /// Writes the slice with the last messages of a node, and then its arrows. The slice ends before the next
+    /// one begins.
     fn end_messages(&mut self, node: u16, next: Option<VirtualTime>) -> io::Result<()> {
         let Some(Slice { at, names, records, arrows }) = self.messages[usize::from(node)].take() else {
             return Ok(());
@@ -323,7 +327,8 @@ impl<W: Write> ChromeWriter<W> {
         arrows.into_iter().try_for_each(|arrow| self.arrow(arrow))
     }
 
-    /// Writes an arrow, or lets it wait for the slice of its sender: viewers read events of the same time in order.
+    /// Writes an arrow, or lets it wait for the slice of its sender: viewers read events of the same time in
+    /// order.
     fn arrow(&mut self, arrow: Arrow) -> io::Result<()> {
         let Arrow { id, ends: [(from, sent), (to, delivered)] } = arrow;
         if let Some(slice) = self.messages[from.index()].as_mut().filter(|slice| slice.at == sent) {

@@ -1,7 +1,7 @@
 //! Compares two runs side by side.
 //!
-//! Runs are the same as long as their records and times are equal. After that, records with the same content are aligned, even
-//! at different times; all others appear on their own side.
+//! Runs are the same as long as their records and times are equal. After that, records with the same content
+//! are aligned, even at different times; all others appear on their own side.
 
 mod html;
 mod text;
@@ -38,7 +38,8 @@ pub struct Side<'a> {
     pub about: &'a [(&'static str, String)],
     /// Its records, or those around the divergence.
     pub lines: &'a [(Stamp, Record)],
-    /// The state before the first of these records, if they are not all. Both sides need the same number of earlier records.
+    /// The state before the first of these records, if they are not all. Both sides need the same number of
+    /// earlier records.
     pub past: Option<&'a Past>,
     /// The number of all records, if these are not all.
     pub length: Option<usize>,
@@ -132,8 +133,8 @@ impl Difference {
     }
 }
 
-/// Returns whether two runs are still the same at these records. Directives only say how a run is checked, so runs with
-/// different options do not diverge at their rules.
+/// Returns whether two runs are still the same at these records. Directives only say how a run is checked, so
+/// runs with different options do not diverge at their rules.
 #[must_use]
 pub fn agree(one: &(Stamp, Record), other: &(Stamp, Record)) -> bool {
     if let (Some((_, text)), Some((_, other_text))) = (one.1.mark(), other.1.mark()) {
@@ -145,7 +146,8 @@ pub fn agree(one: &(Stamp, Record), other: &(Stamp, Record)) -> bool {
     one == other || (are_directives && one.0 == other.0)
 }
 
-/// Compares two runs. Shows at most `shown` records of each after the divergence, and never more than [`SHOWN_MAX`].
+/// Compares two runs. Shows at most `shown` records of each after the divergence, and never more than
+/// [`SHOWN_MAX`].
 #[must_use]
 pub fn diff(one: &Side<'_>, other: &Side<'_>, shown: usize) -> Difference {
     let shown = shown.min(SHOWN_MAX);

@@ -7,8 +7,8 @@ use seaworthy_text::{inert, pad, time, width};
 /// The narrowest terminal in which the runs stand side by side. In a narrower one most records would wrap.
 const BESIDE_MIN: usize = 160;
 
-/// Returns the comparison in lines of at most `columns` columns (minimum 40): side by side if there is room, and otherwise
-/// like a unified diff.
+/// Returns the comparison in lines of at most `columns` columns (minimum 40): side by side if there is room,
+/// and otherwise like a unified diff.
 #[must_use]
 pub fn text(difference: &Difference, columns: usize, ascii: bool) -> String {
     let columns = columns.max(40);
@@ -44,7 +44,8 @@ const fn parts(row: &Row) -> (char, [Option<&Described>; 2]) {
     }
 }
 
-/// Returns a record in lines of `columns` columns, with its text in one column. `rows` are all that it is aligned with.
+/// Returns a record in lines of `columns` columns, with its text in one column. `rows` are all that it is
+/// aligned with.
 fn record_lines(rows: &[Row], columns: usize, ascii: bool) -> impl Fn(&Described) -> Vec<String> {
     let stamps = || rows.iter().flat_map(|row| parts(row).1).flatten().map(|record| record.stamp);
     let numbers = stamps().map(|stamp| stamp.number.to_string().len()).max().unwrap_or(0);

@@ -1,4 +1,5 @@
-//! Chooses the calls of a picture and places them, in pixels. Events keep their order, and each text has room.
+//! Chooses the calls of a picture and places them, in pixels. Events keep their order, and each text has
+//! room.
 
 use super::CheckedHistory;
 use seaworthy_checker::linear::{Action, Operation, OperationId, Order, OrderEnd, Outcome, Value, Verdict};
@@ -168,7 +169,8 @@ impl<'a> Layout<'a> {
         layout
     }
 
-    /// Places the bars, the points of `order`, and the faults. `values` has the value before each point, and after the last.
+    /// Places the bars, the points of `order`, and the faults. `values` has the value before each point, and
+    /// after the last.
     fn place(&mut self, order: &[OperationId], values: &[String], faults: &[(u64, String)]) {
         let bar_of: BTreeMap<OperationId, usize> =
             self.bars.iter().enumerate().map(|(index, bar)| (bar.id, index)).collect();

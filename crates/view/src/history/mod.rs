@@ -1,4 +1,5 @@
-//! Pictures of client histories: the calls on a key as bars, their longest valid order, and the call that fits nowhere.
+//! Pictures of client histories: the calls on a key as bars, their longest valid order, and the call that
+//! fits nowhere.
 //!
 //! `layout.rs` places them and `picture.rs` draws them. They need no script.
 
@@ -61,7 +62,7 @@ impl Document {
 }
 
 impl Records<'_> {
-    /// Returns the pictures of the calls of clients, as markup. There are none if the first calls were not kept.
+    /// Returns the pictures of client calls as markup; none if the first calls were not kept.
     pub(crate) fn history(self, violation: Option<&Violation>) -> String {
         if self.dropped().number > 0 {
             return String::new();

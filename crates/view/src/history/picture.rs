@@ -78,7 +78,8 @@ pub(super) fn figure(drawn: &CheckedHistory<'_>, order: &Order) -> String {
     let height = rows.end;
     let body = body(drawn, &layout, &rows, blocked);
     let wrong = if blocked.is_some() {
-        "<span><i class=\"swatch broken\"></i>fits nowhere</span><span>red outline: named in the verdict</span>"
+        "<span><i class=\"swatch broken\"></i>fits nowhere</span><span>red outline: named in the \
+         verdict</span>"
     } else {
         ""
     };
@@ -89,7 +90,8 @@ pub(super) fn figure(drawn: &CheckedHistory<'_>, order: &Order) -> String {
          <div class=\"scrolls{opens}\" tabindex=\"0\" role=\"img\" aria-label=\"{key}: the calls\">\
          <svg width=\"{width}\" height=\"{height}\">\n{body}</svg></div></div>\n\
          <p class=\"legend\"><span><i class=\"swatch client\"></i>a call, until it returns</span>\
-         <span><i class=\"stroke now\"></i>the longest valid order; a dot is where a call takes effect</span>{wrong}\
+         <span><i class=\"stroke now\"></i>the longest valid order; \
+         a dot is where a call takes effect</span>{wrong}\
          <span>? no result</span></p></figure>\n"
     )
 }
@@ -111,7 +113,8 @@ fn misfit(drawn: &CheckedHistory<'_>, layout: &Layout<'_>, bar: &Bar<'_>) -> Str
     };
 
     format!(
-        "The {} #{} of {} {result}, but in this order the key held {} while it ran{part}. No other order gets past it.",
+        "The {} #{} of {} {result}, but in this order the key held {} while it ran{part}. No other order \
+         gets past it.",
         bar.call.action.name(),
         bar.call.call.number,
         (drawn.name)(bar.call.process),

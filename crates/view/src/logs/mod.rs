@@ -1,4 +1,5 @@
-//! The logs of all nodes at a few moments, side by side, as an SVG document in the style of the figures in the Raft paper.
+//! The logs of all nodes at a few moments, side by side, as an SVG document in the style of the figures in
+//! the Raft paper.
 //!
 //! [`moments`] selects the moments, [`panels`] finds what the logs hold at each, and [`picture`] draws that.
 
@@ -15,8 +16,9 @@ use crate::records::Records;
 const PANELS_MAX: usize = 12;
 
 impl Records<'_> {
-    /// Returns the logs of the nodes as an SVG document, with a panel for the end of each chapter (`note`) in the window. Without
-    /// chapters, there is a panel for each new leader and one for the end. The picture ends at the first violation.
+    /// Returns the logs of the nodes as an SVG document, with a panel for the end of each chapter (`note`) in
+    /// the window. Without chapters, there is a panel for each new leader and one for the end. The picture
+    /// ends at the first violation.
     ///
     /// It has at most the last 12 panels, with 15 nodes and 12 log indexes each, and says what it leaves out.
     #[must_use]

@@ -42,7 +42,7 @@ pub(super) enum Cell {
     },
 }
 
-/// Returns the nodes that get a row. Of too many, it prefers the one with the violation and the latest leaders.
+/// Returns the nodes that get a row. Of too many: the one with the violation and the latest leaders.
 pub(super) fn nodes_to_draw(run: Records<'_>, moments: &[Moment<'_>]) -> Vec<ProcessId> {
     let end = moments.last().map_or(0, |moment| moment.end);
     let failing = moments.last().and_then(|moment| moment.violation?.node);
@@ -56,7 +56,8 @@ pub(super) fn nodes_to_draw(run: Records<'_>, moments: &[Moment<'_>]) -> Vec<Pro
     nodes.into_iter().collect()
 }
 
-/// Returns a panel for each moment. The first marks the entries that were overwritten from the place `since` on.
+/// Returns a panel for each moment. The first marks the entries that were overwritten from the place `since`
+/// on.
 pub(super) fn replay<'a>(
     run: Records<'_>,
     about: &About,
@@ -95,7 +96,8 @@ pub(super) fn replay<'a>(
 struct Logs {
     state: ClusterState,
     cluster: Cluster,
-    /// The index and prefix hash of each entry that any node has committed. Commit indexes would not do: a crash resets them.
+    /// The index and prefix hash of each entry that any node has committed. Commit indexes would not do: a
+    /// crash resets them.
     committed: BTreeSet<(u64, Hash64)>,
     /// The first entry that each node has removed at an index since the previous panel.
     removed: BTreeMap<(ProcessId, u64), LogCell>,
@@ -151,8 +153,8 @@ impl Logs {
         }
     }
 
-    /// Selects the indexes where logs end, where entries were overwritten and where the committed ones end, then their
-    /// neighbours.
+    /// Selects the indexes where logs end, where entries were overwritten and where the committed ones end,
+    /// then their neighbours.
     fn columns(&self, nodes: &[ProcessId]) -> Vec<Option<u64>> {
         let logs = || nodes.iter().map(|node| log_of(&self.state.nodes[node.index()]));
         let removed =

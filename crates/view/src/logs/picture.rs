@@ -77,8 +77,8 @@ pub(super) fn draw(about: &About, nodes: &[ProcessId], panels: &[Panel<'_>], lef
     let label = escaped(&lines(&title, across / LETTER).join(" "));
     let Canvas { body } = canvas;
     format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\" \
-         role=\"img\" aria-label=\"{label}\">\n<style>{STYLE}</style>\n\
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" viewBox=\"0 0 \
+         {WIDTH} {height}\" role=\"img\" aria-label=\"{label}\">\n<style>{STYLE}</style>\n\
          <rect class=\"paper\" width=\"{WIDTH}\" height=\"{height}\" rx=\"8\"/>\n{body}</svg>\n"
     )
 }
@@ -162,7 +162,8 @@ impl Canvas {
         );
     }
 
-    /// Writes a text in lines and returns its height. The font is unknown, so a viewport clips lines of very wide letters.
+    /// Writes a text in lines and returns its height. The font is unknown, so a viewport clips lines of very
+    /// wide letters.
     fn paragraph(&mut self, class: &str, x: usize, y: usize, width: usize, text: &str) -> usize {
         let (letter, line) = if class.starts_with("head") { (10, 22) } else { (LETTER, LINE) };
         let lines = lines(text, width / letter);

@@ -76,7 +76,8 @@ impl Account {
                 course(run.nodes, run.lines, point).lines().map(ToString::to_string).collect()
             }
             (None, Some((record, before, since))) => vec![format!(
-                "Point of no return: event {}. From there, {} of {} random continuations fail; before it, {} of {}.",
+                "Point of no return: event {}. From there, {} of {} random continuations fail; before it, {} \
+                 of {}.",
                 up_to(&sentences, record),
                 since.failed,
                 since.of,
@@ -111,8 +112,8 @@ fn up_to(sentences: &[Sentence], record: u64) -> usize {
     sentences.partition_point(|sentence| sentence.number <= record)
 }
 
-/// Returns the last record of an explanation. The notes of a program come before the message from which they are inferred, so
-/// that message is included.
+/// Returns the last record of an explanation. The notes of a program come before the message from which they
+/// are inferred, so that message is included.
 fn last_record(run: Records<'_>, violation: &Violation) -> u64 {
     let later = &run.lines[run.up_to(violation.record).len()..];
     let is_note =

@@ -1,4 +1,5 @@
-//! Shortens the sentences of an explanation: leaves out what follows from other words, and joins a step with its effect.
+//! Shortens the sentences of an explanation: leaves out what follows from other words, and joins a step with
+//! its effect.
 
 use super::sentences::{Cause, Sentence, Shape, add, describe};
 use crate::describe::Words;

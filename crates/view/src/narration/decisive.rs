@@ -23,8 +23,8 @@ struct NamedInFacts {
 }
 
 impl NamedInFacts {
-    /// Goes by the names of the fields, which files store and which thus stay. One name may have two meanings; then a few
-    /// events too many are listed.
+    /// Goes by the names of the fields, which files store and which thus stay. One name may have two
+    /// meanings; then a few events too many are listed.
     fn by(violation: &Violation) -> Self {
         let facts = serde_json::to_value(&violation.facts).unwrap_or(Value::Null);
         let numbers = |fields: &[&str]| fields.iter().filter_map(|field| facts[field].as_u64()).collect();
@@ -192,7 +192,7 @@ pub(super) struct QuorumMessages {
 }
 
 impl QuorumMessages {
-    /// Returns `None` if the violation is not about a quorum, or if the records do not show what the node has received.
+    /// Returns `None` if the violation is not about a quorum, or if no record shows what the node received.
     pub(super) fn of(run: Records<'_>, violation: &Violation) -> Option<Self> {
         let (role, index) = match violation.facts.as_deref()? {
             Facts::TooFewVotes { .. } | Facts::TwoLeaders { .. } => (Role::Candidate, None),

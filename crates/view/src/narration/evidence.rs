@@ -1,5 +1,5 @@
-//! What the failure of a whole program shows besides its events: its last printed lines, the stalls that matter, what
-//! crashes did to its files, the goroutines of a stuck node, and the stack with which it ended.
+//! What the failure of a whole program shows besides its events: its last printed lines, the stalls that
+//! matter, what crashes did to its files, the goroutines of a stuck node, and the stack with which it ended.
 
 use super::decisive::{self, QuorumMessages};
 use super::{ExplainOptions, aligned};
@@ -17,7 +17,8 @@ use seaworthy_text::{escaped, time};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::BTreeSet;
 
-/// The most stalls that are described: of a minimal reproduction, which probably needs each of them, and of another run.
+/// The most stalls that are described: of a minimal reproduction, which probably needs each of them, and of
+/// another run.
 const STALLS_MINIMAL_MAX: usize = 8;
 const STALLS_MAX: usize = 3;
 
@@ -152,8 +153,8 @@ impl<'a> Evidence<'a> {
         (!leaders.is_empty()).then(|| format!("Meanwhile {}.", joined(&leaders)))
     }
 
-    /// Returns the last lines that the node of the violation has printed, or all nodes. Lines that differ only in their numbers
-    /// are counted.
+    /// Returns the last lines that the node of the violation has printed, or all nodes. Lines that differ
+    /// only in their numbers are counted.
     fn printed(&self) -> Vec<String> {
         // A verbose explanation has them among its events, and a history is checked long after its calls.
         if self.is_verbose || self.violation.property == Property::Linearizability {
@@ -186,7 +187,8 @@ impl<'a> Evidence<'a> {
         heading.into_iter().chain(lines).collect()
     }
 
-    /// Returns the nodes with blocked goroutines. If a wait has failed without any: the leader, and a node that lags behind it.
+    /// Returns the nodes with blocked goroutines. If a wait has failed without any: the leader, and a node
+    /// that lags behind it.
     fn stuck_nodes(&self) -> Vec<Goroutines<'a>> {
         let mut nodes = Goroutines::at_end(self.run);
         if self.is_verbose || nodes.is_empty() {

@@ -61,8 +61,8 @@ pub(super) struct Listing<'a> {
 }
 
 impl Listing<'_> {
-    /// Returns lines about what is left out, and the decisive events with as many others as fit into `room` rows. `dropped` is
-    /// the last record before them all.
+    /// Returns lines about what is left out, and the decisive events with as many others as fit into `room`
+    /// rows. `dropped` is the last record before them all.
     pub(super) fn choose(
         &self,
         dropped: Stamp,
@@ -152,7 +152,7 @@ impl Listing<'_> {
     }
 }
 
-/// Returns the rows that a text takes if it starts in column `first`, and its further rows in column `indent`.
+/// Returns the rows of a text that starts in column `first`, and its further rows in column `indent`.
 pub(super) fn rows(text: &str, first: usize, indent: usize) -> usize {
     let mut rows = 1;
     let mut used = first;

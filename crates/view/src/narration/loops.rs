@@ -1,7 +1,8 @@
 //! Finds the loop of a cluster that makes no progress.
 //!
-//! Timeouts and latencies are random, so no two rounds are equal. Events are *alike* if the same process acts for the same cause,
-//! and their records have the same shapes. The loop consists of the events that are frequent in the second half of the wait.
+//! Timeouts and latencies are random, so no two rounds are equal. Events are *alike* if the same process acts
+//! for the same cause, and their records have the same shapes. The loop consists of the events that are
+//! frequent in the second half of the wait.
 
 use super::sentences::{Cause, Sentence};
 use sim_core::VirtualTime;
@@ -61,7 +62,8 @@ impl Loop {
     }
 }
 
-/// Returns the index of the last step before `end` that does not belong to the loop, as the steady writes of a drill do.
+/// Returns the index of the last step before `end` that does not belong to the loop, as the steady writes of
+/// a drill do.
 fn last_step(sentences: &[Sentence], end: VirtualTime) -> Option<usize> {
     let mut steps = (0..sentences.len())
         .rev()

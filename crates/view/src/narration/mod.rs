@@ -1,8 +1,9 @@
 //! A run in sentences: one per event, and the violation at the end.
 //!
-//! `account.rs` collects the parts, for a terminal and for the HTML report. `sentences.rs` words the events and `brief.rs`
-//! shortens them. `decisive.rs` finds those that are always listed, and `listing.rs` fills the rest of a screen. `loops.rs` and
-//! `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only a whole program shows.
+//! `account.rs` collects the parts, for a terminal and for the HTML report. `sentences.rs` words the events
+//! and `brief.rs` shortens them. `decisive.rs` finds those that are always listed, and `listing.rs` fills the
+//! rest of a screen. `loops.rs` and `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only a
+//! whole program shows.
 
 mod account;
 mod brief;
@@ -31,9 +32,11 @@ use std::collections::BTreeMap;
 /// What an explanation holds besides the violation and the events that lead to it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ExplainOptions<'a> {
-    /// Whether the run is a minimal reproduction. It needs all its events, so they are listed even if they overflow a screen.
+    /// Whether the run is a minimal reproduction. It needs all its events, so they are listed even if they
+    /// overflow a screen.
     pub is_minimal: bool,
-    /// Whether to list thousands of events, with all that programs print, and to chart the likelihood of the failure.
+    /// Whether to list thousands of events, with all that programs print, and to chart the likelihood of the
+    /// failure.
     pub is_verbose: bool,
     /// The likelihood of the failure in this run.
     pub point: Option<&'a PointOfNoReturn>,
@@ -49,8 +52,9 @@ pub struct Explanation {
     pub finding: String,
 }
 
-/// Returns the records of a run with `nodes` nodes, up to the first violation, as sentences on one line each; then the
-/// violation, its cause if it is known, and the broken rule. Of a long run it has the events that matter most.
+/// Returns the records of a run with `nodes` nodes, up to the first violation, as sentences on one line each;
+/// then the violation, its cause if it is known, and the broken rule. Of a long run it has the events that
+/// matter most.
 #[must_use]
 pub fn narrative(nodes: u16, lines: &[(Stamp, Record)], violation: Option<&Violation>) -> String {
     Records::whole(nodes, lines).narrative(violation)
@@ -64,7 +68,8 @@ impl Records<'_> {
         events + &finding
     }
 
-    /// Returns at most `count` numbered events that lead to a violation: the decisive ones first, and of those the latest.
+    /// Returns at most `count` numbered events that lead to a violation: the decisive ones first, and of
+    /// those the latest.
     #[must_use]
     pub fn decisive_events(self, violation: &Violation, count: usize) -> Vec<String> {
         let mut events = Account::of(self, Some(violation), ExplainOptions::default()).events;

@@ -1,4 +1,5 @@
-//! Describes a cluster that a check has waited for in vain: the state of its nodes, and what keeps failing between them.
+//! Describes a cluster that a check has waited for in vain: the state of its nodes, and what keeps failing
+//! between them.
 
 use super::votes::Votes;
 use crate::cluster::{Cluster, Reach};
@@ -273,8 +274,8 @@ impl Traffic {
 
         let mut refusals = Vec::new();
         for ((from, to), link) in &self.links {
-            if let (Some(sender), Some(receiver)) =
-                (state.node(*from), state.node(*to).filter(|node| node.up))
+            if let Some(sender) = state.node(*from)
+                && let Some(receiver) = state.node(*to).filter(|node| node.up)
             {
                 if sender.leads() && receiver.term > sender.term && self.leaders == 0 {
                     found.push(format!(
@@ -334,7 +335,8 @@ impl Link {
         let mut found = Vec::new();
         if self.acknowledgements == 0 && rejections > 1 {
             found.push(format!(
-                "node {to} rejects {rejections} AppendEntries of node {from} and accepts none (last at prevLogIndex {rejected})"
+                "node {to} rejects {rejections} AppendEntries of node {from} and accepts none (last at \
+                 prevLogIndex {rejected})"
             ));
         } else if self.acknowledgements + rejections + self.errors + self.unknown == 0 && appends > 1 {
             found.push(format!("node {to} answers none of {appends} AppendEntries of node {from}"));
@@ -351,7 +353,8 @@ impl Link {
         } else if chunks > 1 {
             let complete = many(self.installs, "snapshot");
             found.push(format!(
-                "node {to} gets {chunks} snapshot chunks from node {from}, and reports {complete} as installed"
+                "node {to} gets {chunks} snapshot chunks from node {from}, and reports {complete} as \
+                 installed"
             ));
         } else if lacks_entries && appends > 1 && self.with_entries + chunks == 0 {
             found.push(format!(

@@ -84,7 +84,8 @@ pub(super) struct Sentence {
     pub(super) weight: Weight,
 }
 
-/// Describes all records up to this one briefly, without what programs print and do with files unless `has_output`.
+/// Describes all records up to this one briefly, without what programs print and do with files unless
+/// `has_output`.
 pub(super) fn sentences(run: Records<'_>, last: u64, has_output: bool) -> (Words, Vec<Sentence>) {
     let mut words = run.words(false, false);
     let mut sentences: Vec<Sentence> = Vec::new();

@@ -1,6 +1,7 @@
 //! Says why a node refused a vote, from its state when the request arrived.
 //!
-//! Nodes do not report their reasons. This names the rule of Raft that forbids the vote, or says that none does.
+//! Nodes do not report their reasons. This names the rule of Raft that forbids the vote, or says that none
+//! does.
 
 use crate::describe::milliseconds;
 use crate::records::Records;
@@ -52,7 +53,8 @@ impl Votes {
         }
     }
 
-    /// Reads the next record. If it sends a refusal, returns a clause that starts with "because", "although" or "while".
+    /// Reads the next record. If it sends a refusal, returns a clause that starts with "because", "although"
+    /// or "while".
     pub(super) fn observe(&mut self, stamp: Stamp, record: &Record) -> Option<String> {
         self.state.apply(stamp, record);
         if BEGINNINGS.contains(&record.kind()) {
@@ -104,7 +106,8 @@ impl Votes {
         self.current = Some(poll);
     }
 
-    /// Returns what to say if this request is refused. `last` is the term and index of the candidate's last entry.
+    /// Returns what to say if this request is refused. `last` is the term and index of the candidate's last
+    /// entry.
     fn reason(&self, at: VirtualTime, id: MessageId, term: u64, last: (u64, u64)) -> Option<String> {
         let voter = self.state.node(id.to)?;
         let own = (voter.log.last_term(), voter.log.last_index());

@@ -40,7 +40,8 @@ pub(super) fn add(rows: &mut Vec<Row>, lines: &[(Stamp, Record)], words: &Words)
     rows.push(Row { position, at: stamp.at, what, rank: Rank::Major, count: 1, is_violation: true });
 }
 
-/// Returns the notes of an event that its row names, without the violation. An election and a start have their own rows.
+/// Returns the notes of an event that its row names, without the violation. An election and a start have
+/// their own rows.
 fn notes(event: &DiagramEvent, rows: &[Row], lines: &[(Stamp, Record)]) -> Vec<usize> {
     let note = |at: &usize| if let Record::Noted { note, .. } = &lines[*at].1 { Some(note) } else { None };
     let mut notes: Vec<usize> = event.notes.iter().copied().filter(|at| at + 1 < lines.len()).collect();

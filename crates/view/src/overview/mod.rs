@@ -1,7 +1,8 @@
-//! The overview of a run: a lane for each node, and a sentence for each election, fault and commit. It fits one screen.
+//! The overview of a run: a lane for each node, and a sentence for each election, fault and commit. It fits
+//! one screen.
 //!
-//! `reader.rs` turns records into rows, `row.rs` merges and words them, this module selects those that fit, and `canvas.rs`
-//! draws them.
+//! `reader.rs` turns records into rows, `row.rs` merges and words them, this module selects those that fit,
+//! and `canvas.rs` draws them.
 
 mod canvas;
 mod last_events;
@@ -16,8 +17,9 @@ use canvas::Canvas;
 use row::{Row, merged};
 
 impl Records<'_> {
-    /// Returns the overview of the run in at most `lines_max` lines: its elections, faults and commits, its steps if there is
-    /// room, and the last events before the violation. One row counts what is left out. `options.detail` is not used.
+    /// Returns the overview of the run in at most `lines_max` lines: its elections, faults and commits, its
+    /// steps if there is room, and the last events before the violation. One row counts what is left out.
+    /// `options.detail` is not used.
     #[must_use]
     pub fn overview(self, options: &TableOptions, lines_max: usize) -> String {
         let violation = options.violation.map(|record| self.showing(record));

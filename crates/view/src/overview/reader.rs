@@ -127,7 +127,7 @@ const fn has_sentence(fault: &Fault) -> bool {
     )
 }
 
-/// Returns the text of a mark's row: a label for its kind, and the caption without the words that would repeat it.
+/// Returns the text of a mark's row: a label for its kind, and the caption without such a label.
 fn row_text(kind: MarkKind, caption: &str) -> String {
     let without =
         |start: &str, end: &str| caption.strip_prefix(start).unwrap_or(caption).trim_end_matches(end);

@@ -6,7 +6,8 @@ use crate::describe::Words;
 use seaworthy_checker::record::Record;
 use sim_core::Fault;
 
-/// The bands so far: first record, last record or -1, text, and the sender and receiver of a single link or else -1.
+/// The bands so far: first record, last record or -1, text, and the sender and receiver of a single link or
+/// else -1.
 #[derive(Default)]
 pub(super) struct Bands {
     rows: Vec<i64>,

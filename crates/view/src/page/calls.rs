@@ -5,8 +5,8 @@ use seaworthy_checker::record::{Effect, Hash64, Note, Outcome, Record};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
-/// The calls so far: client, record of the call, record of its return or -1, record in which a node first applied its command or
-/// -1, and 1 if it has a result or else 0.
+/// The calls so far: client, record of the call, record of its return or -1, record in which a node first
+/// applied its command or -1, and 1 if it has a result or else 0.
 #[derive(Default)]
 pub(super) struct Calls {
     pub(super) rows: Vec<i64>,

@@ -6,8 +6,8 @@ use seaworthy_checker::record::Record;
 use seaworthy_text::escaped;
 
 /// The caption of the liveness check in a run with captions.
-const EPILOGUE: &str = "The steps are over. The liveness check heals the cluster: it must elect a leader, commit one more \
-                        entry and become idle.";
+const EPILOGUE: &str = "The steps are over. The liveness check heals the cluster: it must elect a \
+                        leader, commit one more entry and become idle.";
 
 /// The captions so far: record, text.
 pub(super) struct Captions<'a> {

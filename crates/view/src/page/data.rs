@@ -1,4 +1,5 @@
-//! The data of the report's script: the run in flat lists of whole numbers, and texts by their index in one list.
+//! The data of the report's script: the run in flat lists of whole numbers, and texts by their index in one
+//! list.
 //!
 //! `run.js` reads the lists with these widths. A list of numbers costs a browser a tenth of as many objects.
 
@@ -107,7 +108,8 @@ pub(super) struct Data<'a> {
     message_kinds: &'static [&'static str],
     /// The number of the first record.
     first: u64,
-    /// Four per record: nanoseconds since the previous one, kind, process or -1, text or -1 if its message has the words.
+    /// Four per record: nanoseconds since the previous one, kind, process or -1, text or -1 if its message
+    /// has the words.
     records: Vec<i64>,
     /// Eight per message, see `messages.rs`.
     messages: Vec<i64>,
@@ -115,7 +117,8 @@ pub(super) struct Data<'a> {
     changes: Vec<i64>,
     /// Five per call, see `calls.rs`.
     calls: Vec<i64>,
-    /// Two each time an election timer is set or fires: records since the last time, and the nanoseconds until it is due or -1.
+    /// Two each time an election timer is set or fires: records since the last time, and the nanoseconds
+    /// until it is due or -1.
     timers: Vec<i64>,
     /// Five per partition or cut, see `bands.rs`.
     bands: Vec<i64>,

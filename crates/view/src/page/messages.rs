@@ -7,8 +7,8 @@ use seaworthy_checker::record::{MessageFacts, Record};
 use sim_core::{MessageId, ProcessId};
 use std::collections::BTreeMap;
 
-/// The numbers of a message: sender, receiver, kind, the record that sends it or -1, the record that ends it or -1, its fate
-/// ([`UNDER_WAY`] and so on), marks ([`QUIET`] and so on), text.
+/// The numbers of a message: sender, receiver, kind, the record that sends it or -1, the record that ends it
+/// or -1, its fate ([`UNDER_WAY`] and so on), marks ([`QUIET`] and so on), text.
 const WIDTH: usize = 8;
 
 /// In flight when the run ends.
@@ -36,8 +36,8 @@ pub(super) struct Messages {
 }
 
 impl Messages {
-    /// Returns whether a record says no more than its message and the other end: then the script builds the text, and none is
-    /// stored.
+    /// Returns whether a record says no more than its message and the other end: then the script builds the
+    /// text, and none is stored.
     pub(super) fn take(&mut self, at: usize, record: &Record, words: &Words, texts: &mut Texts) -> bool {
         match record {
             Record::Sent { id, facts, .. } => {
@@ -87,8 +87,8 @@ impl Messages {
         row
     }
 
-    /// Returns the row of a message. A duplicate is sent when its original is. `describe` describes a message whose sending is
-    /// not among the records.
+    /// Returns the row of a message. A duplicate is sent when its original is. `describe` describes a message
+    /// whose sending is not among the records.
     fn row(&mut self, id: MessageId, texts: &mut Texts, describe: impl FnOnce() -> String) -> usize {
         if let Some(row) = self.indexes.get(&id) {
             return *row;

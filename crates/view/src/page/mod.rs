@@ -1,9 +1,10 @@
 //! The HTML report: one self-contained page with lanes, arrows, and the state of every node at every moment.
 //!
-//! This module prepares everything as numbers and texts; the script only draws. So the words are the same as in other views, and
-//! the state of nodes comes from the [`ClusterState`](seaworthy_checker::cluster_state::ClusterState) that the oracles used. No
-//! text of a run becomes markup: the texts are in one block of data without any `<`, and the script inserts them as text. Those
-//! of a history are escaped.
+//! This module prepares everything as numbers and texts; the script only draws. So the words are the same as
+//! in other views, and the state of nodes comes from the
+//! [`ClusterState`](seaworthy_checker::cluster_state::ClusterState) that the oracles used. No text of a run
+//! becomes markup: the texts are in one block of data without any `<`, and the script inserts them as text.
+//! Those of a history are escaped.
 //!
 //! The page loads nothing: its Content-Security-Policy is `default-src 'none'`.
 
@@ -62,11 +63,13 @@ pub struct About {
     pub captions: Vec<String>,
     /// The record of the point of no return, and a sentence about it.
     pub inevitable: Option<(u64, String)>,
-    /// The likelihood of the failure, in order: a record (0 for the start), how many branches from it fail, and of how many.
+    /// The likelihood of the failure, in order: a record (0 for the start), how many branches from it fail,
+    /// and of how many.
     pub likelihood: Vec<(u64, u32, u32)>,
     /// The initial content of disks.
     pub disks: Vec<(ProcessId, DiskState)>,
-    /// The records to open with. By default all of a short run, and those around the first violation of a long one.
+    /// The records to open with. By default all of a short run, and those around the first violation of a
+    /// long one.
     pub window: Option<RangeInclusive<u64>>,
     /// The options that matter, each with its value.
     pub options: Vec<String>,
@@ -134,7 +137,8 @@ pub(crate) fn escaped(text: &str) -> String {
         .replace('"', "&quot;")
 }
 
-/// Escapes JSON so that no tag can start or end in it, and that it is safe to print: `<` occurs only in its strings, as a number.
+/// Escapes JSON so that no tag can start or end in it, and that it is safe to print: `<` occurs only in its
+/// strings, as a number.
 struct ScriptSafeFormatter;
 
 impl Formatter for ScriptSafeFormatter {

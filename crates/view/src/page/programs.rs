@@ -13,7 +13,7 @@ use serde::Serialize;
 pub(super) struct Program {
     recognition: Vec<String>,
     shows_disks: bool,
-    /// Five per stall: its first record, its last or -1, 1 if it matters for the violation, its label, its frames.
+    /// Five per stall: its first record, its last or -1, 1 if it explains the violation, label, frames.
     stalls: Vec<i64>,
 }
 

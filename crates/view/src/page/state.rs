@@ -6,8 +6,8 @@ use seaworthy_checker::record::{Record, SnapshotFacts};
 use serde_json::{Value, json};
 use sim_core::{ProcessId, Stamp};
 
-/// Returns the state of all nodes after record `last`, or after the last record: role, term, vote, log, commit index and so on
-/// in memory, and what is durable on disk. `disks` is the initial content.
+/// Returns the state of all nodes after record `last`, or after the last record: role, term, vote, log,
+/// commit index and so on in memory, and what is durable on disk. `disks` is the initial content.
 #[must_use]
 pub fn state(nodes: u16, lines: &[(Stamp, Record)], disks: &[(ProcessId, DiskState)], last: u64) -> Value {
     let mut cluster = Records::whole(nodes, lines).state_before(disks);

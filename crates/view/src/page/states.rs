@@ -38,8 +38,8 @@ struct WrittenLog {
     prefixes: Vec<Hash64>,
 }
 
-/// The changes so far: record, node, field, value; or for a log: record, node, which, base, the number of written entries that
-/// stay, the number of new ones, and the term and text of each of those.
+/// The changes so far: record, node, field, value; or for a log: record, node, which, base, the number of
+/// written entries that stay, the number of new ones, and the term and text of each of those.
 pub(super) struct States {
     current: ClusterState,
     cluster: Cluster,
@@ -183,8 +183,8 @@ fn fields(id: ProcessId, node: &NodeState, reach: Reach, members: i64) -> [i64; 
 }
 
 impl WrittenLog {
-    /// Returns the difference between a log and its last written state, if any. Logs with equal hashes are equal, so the search
-    /// starts at the end, where logs differ.
+    /// Returns the difference between a log and its last written state, if any. Logs with equal hashes are
+    /// equal, so the search starts at the end, where logs differ.
     fn change(&mut self, log: &LogState, words: &Words, texts: &mut Texts) -> Option<Vec<i64>> {
         let written_last = self.base + self.prefixes.len() as u64;
         let same = |index: u64| {

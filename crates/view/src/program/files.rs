@@ -64,7 +64,8 @@ fn with_line(node: ProcessId, operation: &FileOperation) -> String {
     escaped(&format!("node {node} {}{at}", in_words(operation)))
 }
 
-/// Returns a line for each of the last operations that have failed. A program that ignores such an error loses data later.
+/// Returns a line for each of the last operations that have failed. A program that ignores such an error
+/// loses data later.
 pub(crate) fn failures(violation: &Violation, lines: &[(Stamp, Record)]) -> Vec<String> {
     let of = |(stamp, record): &(Stamp, Record)| {
         let (node, ProgramNote::FileFailed(operation)) = note_in(record)? else { return None };
@@ -86,8 +87,8 @@ pub(crate) struct LossyCrash<'a> {
 }
 
 impl<'a> LossyCrash<'a> {
-    /// Returns those that may explain a violation, in order. Every correct program loses writes that it has not come to sync,
-    /// so these are the suspect crashes, or else the last one of the violation's node.
+    /// Returns those that may explain a violation, in order. Every correct program loses writes that it has
+    /// not come to sync, so these are the suspect crashes, or else the last one of the violation's node.
     pub(crate) fn before(violation: &Violation, lines: &'a [(Stamp, Record)]) -> Vec<Self> {
         let of = |(restart, record): &'a (Stamp, Record)| match note_in(record)? {
             (node, ProgramNote::Unsynced(unsynced)) if !unsynced.is_empty() => {
@@ -129,8 +130,8 @@ impl<'a> LossyCrash<'a> {
         format!("{} and crashes: {}", with_line(self.node, &worst.operation), fate(worst))
     }
 
-    /// Returns a heading, and what the node did with the affected files from the first damaged operation to the crash.
-    /// `restart` names a record.
+    /// Returns a heading, and what the node did with the affected files from the first damaged operation to
+    /// the crash. `restart` names a record.
     pub(crate) fn table(&self, lines: &[(Stamp, Record)], restart: impl Fn(u64) -> String) -> Vec<String> {
         let is_affected = |path: &String| {
             let mut operations = self.unsynced.iter().map(|one| &one.operation);

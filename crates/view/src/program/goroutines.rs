@@ -94,7 +94,8 @@ impl<'a> Goroutines<'a> {
         run.lines.iter().filter_map(of_node).collect()
     }
 
-    /// Returns a sentence about the goroutines that wait for a lock, and one about those that wait to send, which may hold it.
+    /// Returns a sentence about the goroutines that wait for a lock, and one about those that wait to send,
+    /// which may hold it.
     pub(crate) fn blocked(&self) -> Vec<String> {
         let sentence = |groups: &[Group<'_>]| {
             let largest = groups
@@ -155,8 +156,8 @@ fn count(groups: &[Group<'_>]) -> u64 {
 }
 
 impl Records<'_> {
-    /// Lists the goroutines that a node has after a record: those with equal stacks together, and those that wait for a lock
-    /// first.
+    /// Lists the goroutines that a node has after a record: those with equal stacks together, and those that
+    /// wait for a lock first.
     #[must_use]
     pub fn goroutines(self, record: u64, node: ProcessId, threads: &[Thread]) -> Vec<String> {
         Goroutines::new(self, record, node, threads).lines(true)

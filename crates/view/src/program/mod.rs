@@ -1,4 +1,5 @@
-//! What only the run of a whole program has: stalls, goroutines, files, printed lines, and what was recognised in it.
+//! What only the run of a whole program has: stalls, goroutines, files, printed lines, and what was
+//! recognised in it.
 //!
 //! Names of functions and files, and all that a program prints, are user text.
 
@@ -30,8 +31,8 @@ pub(crate) fn note_in(record: &Record) -> Option<(ProcessId, &ProgramNote)> {
     }
 }
 
-/// Returns the records in which a program leads a term only in hindsight: a late message shows it, and the next record restores
-/// the role that the node has now.
+/// Returns the records in which a program leads a term only in hindsight: a late message shows it, and the
+/// next record restores the role that the node has now.
 pub(crate) fn past_leaders(lines: &[(Stamp, Record)]) -> BTreeSet<u64> {
     let role = |(_, record): &(Stamp, Record)| match record {
         Record::Noted { process, note: Note::Role { role, .. } } => Some((*process, *role)),
@@ -49,7 +50,7 @@ pub(crate) fn recognition_in(record: &Record) -> Option<&Recognition> {
     nodes.iter().find_map(|rules| rules.program.as_ref())
 }
 
-/// Returns what was recognised in a program in one line, and a line for each reason why properties are not checked.
+/// Returns a line about what was recognised in a program, and one for each reason to skip checks.
 #[must_use]
 pub fn recognition(Recognition { recognised, unchecked }: &Recognition) -> Vec<String> {
     let unchecked = unchecked.iter().map(|(properties, why)| {
@@ -144,7 +145,8 @@ impl<'a> Records<'a> {
         self.recognition().is_some()
     }
 
-    /// Returns whether the records show what the nodes store. Those of a program do only if it says what its writes mean.
+    /// Returns whether the records show what the nodes store. Those of a program do only if it says what its
+    /// writes mean.
     #[must_use]
     pub fn shows_disks(self) -> bool {
         let mut unchecked = self.recognition().into_iter().flat_map(|it| &it.unchecked);
@@ -160,8 +162,9 @@ impl<'a> Records<'a> {
         }
     }
 
-    /// Returns a few lines about the failure of a program: the stack with which it ended, the goroutines that are blocked,
-    /// what crashes did to files, and the stalls, of which the run had `stalls`. Needs only the records of those.
+    /// Returns a few lines about the failure of a program: the stack with which it ended, the goroutines that
+    /// are blocked, what crashes did to files, and the stalls, of which the run had `stalls`. Needs only the
+    /// records of those.
     #[must_use]
     pub fn gist(self, violation: &Violation, stalls: u64) -> Vec<String> {
         let mut lines = stack(self.stack_of(violation).unwrap_or_default(), GIST_MAX, 2);
@@ -177,7 +180,8 @@ impl<'a> Records<'a> {
         lines
     }
 
-    /// Returns a line for each of the `stalls` stalls of a run. Of more than a few, it names those that end at the violation.
+    /// Returns a line for each of the `stalls` stalls of a run. Of more than a few, it names those that end
+    /// at the violation.
     #[must_use]
     pub fn last_stalls(self, violation: &Violation, stalls: u64) -> Vec<String> {
         let mut shown = stalls::all(self.up_to(violation.record));

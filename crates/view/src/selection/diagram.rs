@@ -42,7 +42,8 @@ impl DiagramEvent {
     }
 }
 
-/// Returns the last `most` events that are shown, and the number of earlier ones. Heartbeats without effect are none.
+/// Returns the last `most` events that are shown, and the number of earlier ones. Heartbeats without effect
+/// are none.
 pub(crate) fn last_of(
     lines: &[(Stamp, Record)],
     most: usize,

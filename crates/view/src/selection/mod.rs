@@ -1,8 +1,9 @@
-//! Decides for the views of events what a record is and whether it counts. Reads no caption and no other text.
+//! Decides for the views of events what a record is and whether it counts. Reads no caption and no other
+//! text.
 //!
-//! `class.rs` gives each record a [`Class`], and [`levels`] says how much of each class each view shows. A view
-//! words what it gets, and drops only what its other rows or words already say. `diagram.rs` and `table.rs`
-//! apply the levels that depend on nearby records.
+//! `class.rs` gives each record a [`Class`], and [`levels`] says how much of each class each view shows. A
+//! view words what it gets, and drops only what its other rows or words already say. `diagram.rs` and
+//! `table.rs` apply the levels that depend on nearby records.
 
 mod class;
 pub(crate) mod diagram;
@@ -132,7 +133,7 @@ impl Class {
         )
     }
 
-    /// Returns whether it is no fate of a message, and no order to a timer or a disk. ShiViz shows only these.
+    /// Returns whether ShiViz shows it: what a process does, but not the fate of its messages.
     pub(crate) const fn is_action(self) -> bool {
         !matches!(
             self,

@@ -49,7 +49,8 @@ struct MessageTracker {
     under_way: BTreeMap<MessageId, TrackedMessage>,
     /// The last append on each link: where it starts, how many entries, and its term.
     last: BTreeMap<Link, (u64, u32, u64)>,
-    /// Messages that arrived on each link and have no response yet; for routine messages, the index where they were sent.
+    /// Messages that arrived on each link and have no response yet; for routine messages, the index where
+    /// they were sent.
     unanswered: BTreeMap<Link, VecDeque<Option<usize>>>,
     /// The link of the current delivery.
     handling: Option<Link>,

@@ -1,6 +1,8 @@
-//! A picture of a run as an SVG document: a lane for each node from top to bottom, and a row for each event with its text.
+//! A picture of a run as an SVG document: a lane for each node from top to bottom, and a row for each event
+//! with its text.
 //!
-//! No text can cover another one, because every event has its own row, and all texts are to the right of the lanes.
+//! No text can cover another one, because every event has its own row, and all texts are to the right of the
+//! lanes.
 
 mod rows;
 
@@ -37,8 +39,8 @@ const EVENTS_MAX: usize = 120;
 
 const STYLE: &str = include_str!("svg.css");
 
-/// Returns the records within the window, up to the violation, as an SVG document: at most the last 120 events, without
-/// heartbeats that change nothing. Clients have no lane.
+/// Returns the records within the window, up to the violation, as an SVG document: at most the last 120
+/// events, without heartbeats that change nothing. Clients have no lane.
 #[must_use]
 pub fn svg(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> String {
     Records::whole(nodes, lines).svg(about)
@@ -223,7 +225,7 @@ impl<'a> Picture<'a> {
         }
     }
 
-    /// Draws a stall that ends at a height as a line next to its lane, unless it is over before the first row.
+    /// Draws a stall that ends at a height next to its lane, unless it is over before the first row.
     fn stall(&mut self, stall: &stalls::Stalled, y: u32) {
         let Some(since) = self.stalled.remove(&stall.begin.number).filter(|since| *since < y) else { return };
         let x = self.x(stall.node) + BAR / 2 + 3;
@@ -419,7 +421,8 @@ impl<'a> Picture<'a> {
             self.has_cuts = true;
             let _ = writeln!(
                 self.bars,
-                "<path class=\"cut\" d=\"M{},{since}v{height}\"><title>cut off, or in a partition</title></path>",
+                "<path class=\"cut\" d=\"M{},{since}v{height}\"><title>cut off, or in a \
+                 partition</title></path>",
                 x - 3
             );
         }
@@ -452,7 +455,8 @@ impl<'a> Picture<'a> {
 
         let cuts = if self.has_cuts { " An orange line: cut off." } else { "" };
         let legend = format!(
-            "L leader, C candidate, F follower, with the term.{cuts} Messages that change nothing are left out."
+            "L leader, C candidate, F follower, with the term.{cuts} Messages that change nothing are left \
+             out."
         );
         self.y += GAP;
         self.y += self.text("soft", 8, self.y, 120, &legend);
@@ -464,9 +468,11 @@ impl<'a> Picture<'a> {
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" role=\"img\" \
              aria-label=\"{label}\">\n\
-             <style>{STYLE}</style>\n<defs><marker id=\"head\" viewBox=\"0 0 8 8\" refX=\"7\" refY=\"4\" markerWidth=\"8\" \
+             <style>{STYLE}</style>\n\
+             <defs><marker id=\"head\" viewBox=\"0 0 8 8\" refX=\"7\" refY=\"4\" markerWidth=\"8\" \
              markerHeight=\"8\" orient=\"auto\" markerUnits=\"userSpaceOnUse\"><path d=\"M0,0L8,4L0,8z\" \
-             class=\"soft\"/></marker></defs>\n<rect class=\"paper\" width=\"{width}\" height=\"{height}\"/>\n\
+             class=\"soft\"/></marker></defs>\n\
+             <rect class=\"paper\" width=\"{width}\" height=\"{height}\"/>\n\
              {bars}{arrows}{texts}</svg>\n"
         )
     }

@@ -34,7 +34,8 @@ fn hostile_texts_are_inert() {
             let shown = inert(text, ascii);
             assert!(!shown.chars().any(char::is_control), "{shown:?}");
             assert!(!ascii || shown.is_ascii(), "{shown:?}");
-            let moves = |c: char| matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}');
+            let ranges = ['\u{200b}'..='\u{200f}', '\u{202a}'..='\u{202e}', '\u{2060}'..='\u{2069}'];
+            let moves = |c: char| ranges.iter().any(|range| range.contains(&c));
             assert!(!shown.chars().any(moves), "{shown:?}");
             assert!(!shown.contains(['\u{2028}', '\u{2029}', '\u{ad}', '\u{feff}']), "{shown:?}");
             // Broken anywhere, the parts take the columns that they are reckoned with.

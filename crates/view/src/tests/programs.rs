@@ -57,7 +57,8 @@ impl Trace {
     }
 }
 
-/// Node 1 stalls, node 2 wins term 2 meanwhile, and node 1 then leads that term too. Four other stalls are harmless.
+/// Node 1 stalls, node 2 wins term 2 meanwhile, and node 1 then leads that term too. Four other stalls are
+/// harmless.
 fn late_leader(printed: &str) -> (Trace, Violation) {
     let mut trace = Trace::of_programs();
     for line in 1..=4 {
