@@ -43,21 +43,29 @@ pub mod fingerprint;
 #[doc(hidden)]
 pub mod harm;
 #[cfg(feature = "cli")]
+mod node_check;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod parallel;
 #[doc(hidden)]
 pub mod point_of_no_return;
 pub mod prelude;
+#[cfg(feature = "cli")]
+mod replay;
 #[doc(hidden)]
 pub mod report;
 #[doc(hidden)]
 pub mod score;
+#[cfg(feature = "cli")]
+mod search;
 pub mod shrink;
 #[doc(hidden)]
 pub mod stored;
 #[cfg(feature = "strategy")]
 pub mod strategy;
 pub mod testing;
+#[cfg(feature = "cli")]
+mod words;
 
 #[cfg(feature = "cli")]
 #[doc(inline)]

@@ -1,9 +1,11 @@
 //! The results of a campaign in chunks, so that it can be stopped, continued, sharded and merged.
 //!
 //! Owns the definition of a campaign, the file format and the totals. A chunk depends only on the campaign and its number, not
-//! on the machine that ran it. Results are therefore sets of chunks, and merging them is a union. Must not know files or the
+//! on the machine that ran it. Results are therefore sets of chunks, and merging them is a union. Must not know the
 //! command line.
 
+#[cfg(feature = "cli")]
+pub(crate) mod file;
 mod read;
 #[cfg(test)]
 mod tests;

@@ -199,3 +199,43 @@ impl Capsule {
         Some(story)
     }
 }
+
+#[cfg(feature = "cli")]
+impl Capsule {
+    /// Searches as [`Self::search_nearby`] does, on several threads. `on_progress` gets the number of runs so far.
+    pub(crate) fn search_nearby_in_parallel(
+        &self,
+        runs: u64,
+        threads: usize,
+        mut on_progress: impl FnMut(u64),
+    ) -> Result<NearbySearch, Unavailable> {
+        use crate::parallel::{Flow, in_order};
+
+        let mut search = NearbySearch::default();
+        let mut failure = None;
+        let run = |number| Some(self.run_nearby(number));
+        in_order(runs, threads, run, |_, result| {
+            match result {
+                Ok(run) => search.add(run),
+                Err(error) => failure = Some(error),
+            }
+
+            on_progress(search.runs);
+            if search.found.is_some() || failure.is_some() { Flow::Stop } else { Flow::Continue }
+        });
+
+        failure.map_or(Ok(search), Err)
+    }
+
+    /// Returns the name for the new capsules of this failure. Each replaces the last, so that a suite does not grow with every edit.
+    pub(crate) fn nearby_file_name(&self) -> String {
+        let node = self.scenario.implementation.as_deref().and_then(|label| label.split('@').next());
+        let parts = [Some(self.signature.as_str()), node, self.scenario.mutation.as_deref()];
+
+        let mut digest = sim_core::Digest::new();
+        for part in parts.into_iter().flatten() {
+            digest.text(part);
+        }
+        format!("{}-nearby-{:08x}.json", self.violation.property, digest.value() >> 32)
+    }
+}

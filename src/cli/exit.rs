@@ -1,5 +1,10 @@
-//! Exit codes.
+//! Exit codes, and the errors that end the program.
 
+use crate::execute::Unavailable;
+use crate::replay::ReplayError;
+use crate::text::escaped;
+use crate::words::shown;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 /// The exit codes of the program, for scripts. Each has one meaning.
@@ -44,5 +49,55 @@ Exit codes:
 impl From<Exit> for ExitCode {
     fn from(exit: Exit) -> Self {
         Self::from(exit as u8)
+    }
+}
+
+/// An error that ends the program: its message and exit code.
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub(crate) exit: Exit,
+    pub(crate) message: String,
+    /// The file that is to blame.
+    pub(crate) path: Option<PathBuf>,
+}
+
+impl Failure {
+    pub(crate) fn new(exit: Exit, message: impl Into<String>) -> Self {
+        Self { exit, message: message.into(), path: None }
+    }
+
+    /// Records the file that is to blame. The message names it already.
+    pub(crate) fn about(self, path: &Path) -> Self {
+        Self { path: Some(path.to_path_buf()), ..self }
+    }
+
+    /// An input file that cannot be used, or an output file that cannot be written.
+    pub(crate) fn file(path: &Path, why: impl core::fmt::Display) -> Self {
+        // Further lines are indented, so that a file cannot forge a line of the output.
+        let why: Vec<String> = why.to_string().lines().map(escaped).collect();
+        Self::new(Exit::BadInput, format!("{}: {}", shown(path), why.join("\n  "))).about(path)
+    }
+}
+
+impl From<Unavailable> for Failure {
+    fn from(unknown: Unavailable) -> Self {
+        Self::new(Exit::BadInput, unknown.to_string())
+    }
+}
+
+impl From<std::io::Error> for Failure {
+    fn from(error: std::io::Error) -> Self {
+        Self::new(Exit::BadInput, format!("standard output: {error}"))
+    }
+}
+
+impl From<ReplayError> for Failure {
+    fn from(error: ReplayError) -> Self {
+        match error {
+            ReplayError::Unavailable(unavailable) => unavailable.into(),
+            ReplayError::NotDeterministic(_)
+            | ReplayError::OtherDigest { .. }
+            | ReplayError::OtherRun { .. } => Self::new(Exit::NotReproduced, error.to_string()),
+        }
     }
 }

@@ -1,6 +1,9 @@
 //! The limits of each command, for the page docs/performance.md.
 
-use super::{results, show};
+pub use crate::words::grouped;
+
+use crate::cli::input::trace;
+
 use crate::campaign_results::{CHUNK, CHUNKS_MAX};
 use crate::debug::RECORDS_MAX;
 use crate::execute::Limits;
@@ -41,16 +44,13 @@ pub fn rows() -> Vec<(&'static str, String)> {
         ),
         ("`debug`", format!("{} records at a time; `goto` loads others", count(RECORDS_MAX))),
         ("`replay`, `explain`, `shrink`", format!("a capsule of {}", bytes(CAPSULE_MAX))),
-        (
-            "`show`, `diff`",
-            format!("a line of {}; no limit on the trace", bytes(show::reader::LINE_MAX as u64)),
-        ),
+        ("`show`, `diff`", format!("a line of {}; no limit on the trace", bytes(trace::LINE_MAX as u64))),
         (
             "`fuzz --results`, `merge`",
             format!(
                 "{} runs in a campaign, and a line of {}; no limit on the file",
                 number(CHUNKS_MAX * CHUNK),
-                bytes(results::LINE_MAX)
+                bytes(crate::campaign_results::file::LINE_MAX)
             ),
         ),
         (
@@ -77,18 +77,4 @@ fn bytes(count: u64) -> String {
     let units = [(1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
     let unit = units.into_iter().find(|(size, _)| count.is_multiple_of(*size));
     unit.map_or_else(|| format!("{count} bytes"), |(size, name)| format!("{} {name}", count / size))
-}
-
-/// Writes a number with commas between its thousands.
-#[must_use]
-pub fn grouped(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
 }

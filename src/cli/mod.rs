@@ -1,96 +1,46 @@
 //! The command-line program `seaworthy`.
 //!
 //! Results go to standard output, progress and diagnostics to standard error. [`Exit`] lists the exit codes.
+//!
+//! A module imports only those below it:
+//!
+//! | module | job |
+//! |---|---|
+//! | `commands` | one module for each command |
+//! | [`limits`] | the limits of the commands, for the manual |
+//! | `reports` | what several commands print and write |
+//! | `input` | reads what the arguments name |
+//! | `nodes` | chooses and starts the Raft implementation; the project file |
+//! | `context` | the edition, and the nodes that a command has started |
+//! | `terminal` | output, progress and signals |
+//! | `args` | the options and their help |
+//! | `edition` | `seaworthy` or `seaworthy-go` |
+//! | `exit` | exit codes and errors |
 
 mod args;
-mod campaign;
-mod capsules;
-mod check_history;
-mod check_node;
-mod debug;
-mod diff;
-mod embedded;
+mod commands;
+mod context;
+mod edition;
 mod exit;
-mod explain;
-mod explore;
-mod file_kind;
-mod files;
-mod fuzz;
-mod go;
-mod harm;
-mod help;
-mod import;
-mod init;
-mod interrupt;
-mod judge;
-mod junit;
+mod input;
 pub mod limits;
-mod lists;
-mod man_page;
-mod merge;
-mod nearby;
 mod nodes;
-mod output;
-mod output_paths;
-mod pages;
-mod play;
-mod progress;
-mod project;
-mod regress;
-mod replay;
-mod results;
-mod run;
-mod score;
-mod show;
-mod shrink;
-mod subject;
-mod sweep;
-mod text_file;
-mod wrap;
+mod reports;
+mod terminal;
 
+pub use edition::{Go, GoNode, Lab, Progress};
 pub use exit::Exit;
-pub use go::{Go, GoNode, Lab, Progress};
+pub(crate) use exit::Failure;
 
-use crate::execute::Unavailable;
-use crate::text::escaped;
-use args::{Cli, Command};
+use args::{Cli, help};
 use clap::FromArgMatches;
-use output::{Output, shown};
+use context::Context;
+use edition::Edition;
+use reports::{junit, output_paths};
 use std::io::Write;
-use std::path::Path;
 use std::process::ExitCode;
-
-/// An error that ends the program: its message and exit code.
-#[derive(Debug)]
-pub(crate) struct Failure {
-    pub(crate) exit: Exit,
-    pub(crate) message: String,
-}
-
-impl Failure {
-    pub(crate) fn new(exit: Exit, message: impl Into<String>) -> Self {
-        Self { exit, message: message.into() }
-    }
-
-    /// An input file that cannot be used, or an output file that cannot be written.
-    pub(crate) fn file(path: &Path, why: impl core::fmt::Display) -> Self {
-        // Further lines are indented, so that a file cannot forge a line of the output.
-        let why: Vec<String> = why.to_string().lines().map(escaped).collect();
-        Self::new(Exit::BadInput, format!("{}: {}", shown(path), why.join("\n  ")))
-    }
-}
-
-impl From<Unavailable> for Failure {
-    fn from(unknown: Unavailable) -> Self {
-        Self::new(Exit::BadInput, unknown.to_string())
-    }
-}
-
-impl From<std::io::Error> for Failure {
-    fn from(error: std::io::Error) -> Self {
-        Self::new(Exit::BadInput, format!("standard output: {error}"))
-    }
-}
+use terminal::interrupt;
+use terminal::output::Output;
 
 /// Runs the command line of `seaworthy` with your Raft implementations. The first one is the default; `--node` chooses another.
 ///
@@ -113,14 +63,17 @@ pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implemen
 /// Runs the program `seaworthy-go`.
 #[must_use]
 pub fn main_with_go(go: Go) -> ExitCode {
-    go::GO.get_or_init(|| go);
-    main()
+    run(Edition::Go(go))
 }
 
 /// Runs the program.
 #[must_use]
 pub fn main() -> ExitCode {
-    let parsed = help::command().try_get_matches().and_then(|matches| Cli::from_arg_matches(&matches));
+    run(Edition::Plain)
+}
+
+fn run(edition: Edition) -> ExitCode {
+    let parsed = help::command(edition).try_get_matches().and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,
         Err(error) => {
@@ -130,13 +83,18 @@ pub fn main() -> ExitCode {
     };
     interrupt::survive_size_limit();
     let mut output = Output::new(&cli.common);
-    let result = sim_core::catch(|| dispatch(&cli, &mut output));
-    nodes::disconnect();
+    let context = Context::new(edition);
+    let result = sim_core::catch(|| {
+        output_paths::check(&cli.command, &mut output)?;
+        commands::dispatch(&cli.command, &context, &mut output)
+    });
+    context.disconnect();
+
     let exit = match result.map(|done| done.and_then(|exit| output.take_unwritten().map_or(Ok(exit), Err))) {
         Ok(Ok(exit)) => exit,
         Ok(Err(failure)) => {
-            let failure = file_kind::redirect(&cli.command, failure);
-            output.error(&go::with_program_name(&failure.message));
+            let failure = output_paths::redirect(&cli.command, failure);
+            output.error(&edition.with_name(&failure.message));
             failure.exit
         }
         Err(report) => {
@@ -163,46 +121,5 @@ fn print(error: &clap::Error) -> Exit {
             failure.exit
         }
         _ => Exit::Clean,
-    }
-}
-
-fn dispatch(cli: &Cli, output: &mut Output) -> Result<Exit, Failure> {
-    output_paths::check(&cli.command, output)?;
-    match &cli.command {
-        Command::Init(args) => init::init(args, output),
-        Command::Manual { page } => embedded::manual(page.as_deref(), output),
-        Command::CheckNode(args) => check_node::check_node(args, output),
-        Command::Run(args) => run::run(args, output),
-        Command::Fuzz(args) => fuzz::fuzz(args, output),
-        Command::Explore(args) => explore::explore(args, output),
-        Command::Merge(args) => merge::merge(args, output),
-        Command::Replay(args) => replay::replay(args, output),
-        Command::Score(args) => score::score(args, output),
-        Command::Shrink(args) => shrink::shrink(args, output),
-        Command::Regress(args) => regress::regress(args, output),
-        Command::Explain(args) => explain::explain(args, output),
-        Command::Debug(args) => debug::debug(args, output),
-        Command::Check(args) => files::check(args, output),
-        Command::List(args) => lists::scenarios(args, output),
-        Command::Show(args) => show::show(args, output),
-        Command::Diff(args) => diff::diff(args, output),
-        Command::CheckHistory(args) => check_history::check_history(args, output),
-        Command::Judge(args) => judge::judge(args, output),
-        Command::Import(args) => import::import(args, output),
-        Command::Schema(args) => files::schema(args, output),
-        Command::Mutations(args) => lists::mutations(args, output),
-        Command::Nodes(args) => lists::nodes(args, output),
-        Command::Completions { shell } => {
-            let mut text = Vec::new();
-            clap_complete::generate(*shell, &mut help::command(), go::program_name(), &mut text);
-            output.raw(&text)?;
-            Ok(Exit::Clean)
-        }
-        Command::Man => {
-            let mut text = Vec::new();
-            man_page::render(&mut text)?;
-            output.raw(&text)?;
-            Ok(Exit::Clean)
-        }
     }
 }

@@ -1,8 +1,8 @@
 //! The options of the commands that make many runs: `run`, `fuzz`, `merge` and `regress`.
 
-use super::{Format, Jobs, Overrides, SeedRange, VIEWS, View};
+use super::{Format, Jobs, OverrideArgs, SeedRange, VIEWS, View};
 use crate::capsule::NEARBY_RUNS;
-use crate::cli::nodes::NodeArgs;
+use crate::cli::args::NodeArgs;
 use crate::fuzz::Strategy;
 use crate::scenario::Seed;
 use clap::Args;
@@ -22,7 +22,7 @@ pub(crate) struct Run {
     #[arg(long, value_name = "A..B")]
     pub(crate) seeds: Option<SeedRange>,
     #[command(flatten)]
-    pub(crate) overrides: Overrides,
+    pub(crate) overrides: OverrideArgs,
     #[command(flatten)]
     pub(crate) jobs: Jobs,
     #[arg(long, help = format!("{VIEWS} [default: auto for a single run]"), value_enum)]
@@ -68,7 +68,7 @@ pub(crate) struct Fuzz {
     #[arg(long, value_name = "NAME", default_value_t = Strategy::Portfolio, help = strategy_help())]
     pub(crate) strategy: Strategy,
     #[command(flatten)]
-    pub(crate) overrides: Overrides,
+    pub(crate) overrides: OverrideArgs,
     /// Count the protocol states that are reached; costs time and memory
     #[arg(long, conflicts_with = "results")]
     pub(crate) coverage: bool,

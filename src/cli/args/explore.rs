@@ -1,7 +1,7 @@
 //! The options of `explore`.
 
 use super::{Format, Jobs};
-use crate::cli::subject::SubjectArgs;
+use crate::cli::args::SubjectArgs;
 use crate::execute::explore::Variation;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, value_parser};

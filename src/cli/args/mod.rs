@@ -2,26 +2,29 @@
 
 mod batch;
 mod explore;
+mod external;
+pub(crate) mod help;
+pub(crate) mod node;
+mod score;
+mod setup;
+mod single;
 
 pub(crate) use batch::{Fuzz, Merge, NearbyOptions, Regress, ReportOptions, Run};
 pub(crate) use explore::Explore;
+pub(crate) use external::{CheckEvents, CheckHistory, Import, ModelName};
+pub(crate) use node::NodeArgs;
+pub(crate) use score::ScoreArgs;
+pub(crate) use setup::{CheckNode, Init, Language};
+pub(crate) use single::{Debug, Explain, Replay, SeedOrCapsule, Show, ShowFormat, Shrink, SubjectArgs};
 
-use crate::cli::check_node::CheckNode;
-use crate::cli::init::Init;
-use crate::cli::nodes::NodeArgs;
-use crate::cli::score::ScoreArgs;
-use crate::cli::subject::SubjectArgs;
-use crate::cli::{check_history::CheckHistory, debug::Debug, import::Import, judge::Judge, show::Show};
 use crate::execute::{Unavailable, build};
-use crate::fingerprint::Fingerprint;
-use crate::fuzz::Strategy;
-use crate::scenario::{Scenario, Seed};
+use crate::replay::Overrides;
+use crate::scenario::Seed;
 use crate::view::diff::SHOWN;
-use crate::violation::Property;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use core::ops::Range;
 use core::str::FromStr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// Simulates Raft clusters under faults, checks every property, replays every run
 #[derive(Debug, Parser)]
@@ -110,7 +113,7 @@ pub(crate) enum Command {
     Debug(Debug),
     /// Find the errors in scenario files without running them
     #[command(name = "validate", alias = "check")]
-    Check(Check),
+    Validate(Validate),
     /// List the scenarios in a directory, or the examples
     List(List),
     /// Draw a run, or convert it for other tools
@@ -121,7 +124,7 @@ pub(crate) enum Command {
     CheckHistory(CheckHistory),
     /// Check the events that any Raft implementation has logged
     #[command(name = "check-events", alias = "judge")]
-    Judge(Judge),
+    CheckEvents(CheckEvents),
     /// Convert a log of Go's Raft tests to events
     Import(Import),
     /// Print the scenario format as a JSON schema or a reference
@@ -146,7 +149,7 @@ pub(crate) enum Command {
 
 /// The options that change a scenario.
 #[derive(Args, Debug, Default)]
-pub(crate) struct Overrides {
+pub(crate) struct OverrideArgs {
     /// Inject a bug into every node; `seaworthy mutations` lists them
     #[arg(long, value_name = "NAME", value_parser = injected_bug)]
     pub(crate) mutation: Option<String>,
@@ -158,20 +161,13 @@ pub(crate) struct Overrides {
     pub(crate) strict: bool,
 }
 
-impl Overrides {
+impl OverrideArgs {
     pub(crate) const fn is_used(&self) -> bool {
         self.mutation.is_some() || self.check_anyway || self.strict
     }
 
-    /// Changes a scenario as the options ask.
-    pub(crate) fn apply(&self, scenario: &mut Scenario) {
-        if self.mutation.is_some() {
-            scenario.mutation.clone_from(&self.mutation);
-        }
-        if self.check_anyway {
-            scenario.check_anyway = Property::ALL.to_vec();
-        }
-        scenario.strict |= self.strict;
+    pub(crate) fn to_overrides(&self) -> Overrides {
+        Overrides { mutation: self.mutation.clone(), check_anyway: self.check_anyway, strict: self.strict }
     }
 }
 
@@ -194,122 +190,8 @@ impl Jobs {
     }
 }
 
-const ONE_RUN: &str = "For one seed or capsule";
-const ONE_SEED: &str = "For a seed";
-
 #[derive(Args, Debug)]
-pub(crate) struct Replay {
-    /// Seed of a run; or a capsule; or several capsules or directories of them, as a regression suite: fixed bugs must stay
-    /// fixed, and injected bugs must still fail. Name a suite by its directory: a glob may match only one capsule
-    #[arg(required = true, value_name = "SEED|CAPSULE|DIR")]
-    pub(crate) what: Vec<SeedOrCapsule>,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
-    pub(crate) format: Format,
-    /// Write a JUnit report of a regression suite; one capsule is then a suite too
-    #[arg(long, value_name = "FILE")]
-    pub(crate) junit: Option<PathBuf>,
-    #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto, env = "SEAWORTHY_VIEW", hide_env = true)]
-    #[arg(help_heading = ONE_RUN)]
-    pub(crate) view: View,
-    /// Write a trace for `show` and `diff`, one JSON record per line
-    #[arg(long, value_name = "FILE", help_heading = ONE_RUN)]
-    pub(crate) trace: Option<PathBuf>,
-    /// Write an HTML report: messages, and the state of every node at every moment
-    #[arg(long, value_name = "FILE", help_heading = ONE_RUN)]
-    pub(crate) html: Option<PathBuf>,
-    /// Write the scenario of the run to this file
-    #[arg(long = "output", alias = "save", value_name = "FILE", conflicts_with = "scenario", help_heading = ONE_RUN)]
-    pub(crate) save: Option<PathBuf>,
-    /// Follow a capsule's schedule by nearest match, even if its seed gives the same run
-    #[arg(long, alias = "nearly", help_heading = ONE_RUN)]
-    pub(crate) approximate: bool,
-    /// Scenario of the run [default: drawn from the seed, as by `fuzz`]
-    #[arg(long, value_name = "FILE", help_heading = ONE_SEED)]
-    pub(crate) scenario: Option<PathBuf>,
-    /// Strategy that drew the scenario [default: portfolio]
-    #[arg(long, value_name = "NAME", conflicts_with = "scenario", help_heading = ONE_SEED)]
-    pub(crate) strategy: Option<Strategy>,
-    /// Digest that the run must have, from its replay line
-    #[arg(long, help_heading = ONE_SEED)]
-    pub(crate) digest: Option<Fingerprint>,
-    #[command(flatten, next_help_heading = ONE_SEED)]
-    pub(crate) overrides: Overrides,
-    #[command(flatten)]
-    pub(crate) node: NodeArgs,
-}
-
-impl Replay {
-    /// Returns the capsules and the directories among the arguments.
-    pub(crate) fn paths(&self) -> Vec<PathBuf> {
-        let path = |what: &SeedOrCapsule| match what {
-            SeedOrCapsule::Seed(_) => None,
-            SeedOrCapsule::Capsule(path) => Some(path.clone()),
-        };
-        self.what.iter().filter_map(path).collect()
-    }
-}
-
-/// What `replay` replays.
-#[derive(Clone, Debug)]
-pub(crate) enum SeedOrCapsule {
-    Seed(Seed),
-    /// A capsule, or a directory of them.
-    Capsule(PathBuf),
-}
-
-impl FromStr for SeedOrCapsule {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        match text.parse() {
-            Ok(seed) => Ok(Self::Seed(seed)),
-            // No seed contains these characters.
-            Err(_) if text.contains(['/', '.', '\\', ':']) || Path::new(text).exists() => {
-                Ok(Self::Capsule(text.into()))
-            }
-            Err(error) => Err(format!("{error}; no capsule or directory has this name either")),
-        }
-    }
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Shrink {
-    /// Capsule, to which the reproduction is added; or scenario or seed that fails
-    #[arg(value_name = "CAPSULE|SCENARIO|SEED")]
-    pub(crate) file: PathBuf,
-    /// Write the minimal reproduction to this scenario file instead of printing it
-    #[arg(long, value_name = "FILE")]
-    pub(crate) output: Option<PathBuf>,
-    /// Like --output, but the scenario expects the violation, so that `run` passes
-    #[arg(long, value_name = "FILE", hide = true, conflicts_with = "output")]
-    pub(crate) save: Option<PathBuf>,
-    /// For a capsule: do not search for the harm of its broken rule, such as a lost write
-    #[arg(long)]
-    pub(crate) no_harm: bool,
-    #[command(flatten)]
-    pub(crate) run: SubjectArgs,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Explain {
-    /// Capsule; folder, for its newest capsule; scenario; or seed, which is shrunk first
-    #[arg(value_name = "CAPSULE|FOLDER|SCENARIO|SEED", default_value = Explain::FOLDER)]
-    pub(crate) file: PathBuf,
-    /// Skip the search for the point of no return, which repeats the run many times
-    #[arg(long)]
-    pub(crate) quick: bool,
-    #[command(flatten)]
-    pub(crate) run: SubjectArgs,
-}
-
-impl Explain {
-    /// The folder into which `fuzz` writes capsules by default.
-    pub(crate) const FOLDER: &str = ".seaworthy";
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Check {
+pub(crate) struct Validate {
     /// Scenario files, or directories of them
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
@@ -357,11 +239,8 @@ pub(crate) struct Diff {
     pub(crate) html: Option<PathBuf>,
 }
 
-/// Checks that this build has the injected bug. The bugs of a Go package are known only once it is built.
+/// Checks that this build has the injected bug.
 pub(crate) fn injected_bug(name: &str) -> Result<String, Unavailable> {
-    if super::go::GO.get().is_some() {
-        return Ok(name.to_string());
-    }
     build::injected_bug(name).map(|_| name.to_string())
 }
 

@@ -1,92 +1,50 @@
 //! Chooses the Raft implementation that a command runs.
 
-mod connection;
+pub(crate) mod go;
+pub(crate) mod project;
 
-pub(super) use connection::{Started, muted, start};
-pub(crate) use connection::{connection, disconnect, print_json, run_in_order, warning};
-
-use crate::cli::output::{Output, shown};
-use crate::cli::project::{Accepted, NamedNode, Project, Source};
-use crate::cli::{Exit, Failure, go};
+use crate::cli::args::NodeArgs;
+use crate::cli::context::{Context, Started};
+use crate::cli::edition::Lab;
+use crate::cli::nodes::project::{NamedNode, Project, Source};
+use crate::cli::terminal::output::Output;
+use crate::cli::{Exit, Failure};
 use crate::execute::build;
 use crate::node::{BUILTIN, Declaration, Implementation};
 use crate::report::{argument, quoted};
 use crate::scenario::Scenario;
+use crate::search::Accepted;
 use crate::stored::{self, Fitted};
 use crate::text::diagnostics::did_you_mean;
 use crate::text::escaped;
-use clap::{Args, ValueEnum};
-use connection::{connect, connect_previous, connected, launch};
+use crate::words::shown;
+use clap::ValueEnum;
+use seaworthy_process::Program;
 use sim_core::Span;
+use std::io::Write;
 use std::path::{Path, PathBuf};
-
-/// The options that choose a node.
-#[derive(Args, Debug)]
-pub(crate) struct NodeArgs {
-    /// Raft implementation to run; `nodes` lists them [default: the one that the file names, or this program's]
-    #[arg(long, value_name = "NAME", help_heading = "Raft implementation")]
-    node: Option<String>,
-    /// Shell command that starts a Raft implementation in any language; see `seaworthy manual node-protocol`
-    #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = command)]
-    node_command: Option<String>,
-    /// Directory of a Go package to build and run, with the program seaworthy-go [default there: the current one]
-    #[arg(long, value_name = "DIR", help_heading = "Raft implementation", conflicts_with = "node_command")]
-    go: Option<PathBuf>,
-    /// Last part to test of a solution of the Raft lab; see `seaworthy manual labs` [default: the last one that has code]
-    #[arg(long, value_name = "PART", help_heading = "Raft implementation", conflicts_with_all = ["node", "node_command"])]
-    #[arg(value_enum, ignore_case = true)]
-    lab: Option<go::Lab>,
-    /// Previous version of the node, for rolling upgrades: a command, a directory or a name, like the node itself
-    #[arg(long, value_name = "NODE", help_heading = "Raft implementation", value_parser = command)]
-    pub(crate) previous: Option<String>,
-    /// Time limit for each answer of a node's command [default: 1s]
-    #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
-    #[arg(value_parser = timeout)]
-    node_timeout: Option<Span>,
-    #[arg(long, value_name = "FILE", help = PROJECT, help_heading = "Raft implementation", overrides_with = "project")]
-    pub(crate) project: Option<PathBuf>,
-}
+use std::time::Duration;
 
 impl NodeArgs {
-    pub(crate) const fn is_used(&self) -> bool {
-        self.node.is_some() || self.node_command.is_some() || self.go.is_some() || self.lab.is_some()
-    }
-
     /// Returns the directory of the Go package that the options mean, if any.
-    fn package(&self, output: &mut Output) -> Option<PathBuf> {
+    fn package(&self, context: &Context, output: &mut Output) -> Option<PathBuf> {
         if self.is_used() {
             self.go.clone().or_else(|| self.lab.map(|_| ".".into()))
         } else {
-            go::implied(output)
+            go::implied(context.edition, output)
         }
     }
-}
-
-/// The help of `--project`.
-pub(super) const PROJECT: &str =
-    "Project file with names for --node and accepted failures [default: the nearest seaworthy.toml]";
-
-pub(super) fn command(text: &str) -> Result<String, &'static str> {
-    if text.trim().is_empty() {
-        Err("expected a command, such as \"python3 raft.py\"")
-    } else {
-        Ok(text.into())
-    }
-}
-
-pub(super) fn timeout(text: &str) -> Result<Span, String> {
-    let span = text.parse::<Span>().map_err(|error| error.to_string())?;
-    if span < Span::from_millis(1) { Err("expected at least 1ms".into()) } else { Ok(span) }
 }
 
 /// Builds the package of `--go`.
 pub(super) fn start_go(
     directory: &Path,
-    lab: Option<go::Lab>,
+    lab: Option<Lab>,
+    context: &Context,
     output: &mut Output,
 ) -> Result<Started, Failure> {
     let what = format!("--go {}", quoted(&argument(directory)));
-    Ok(Started { node: go::load(&what, directory, lab, output)?, program: None })
+    go::load(&what, directory, lab, context.edition, output)
 }
 
 /// Starts the node that the project file has for `--node`, unless this program has a node of that name.
@@ -94,6 +52,7 @@ pub(super) fn start_named(
     project: &Project,
     label: &str,
     timeout: Option<Span>,
+    context: &Context,
     output: &mut Output,
 ) -> Result<Option<Started>, Failure> {
     let named = project.node(label).filter(|_| crate::node::find(label).is_none());
@@ -106,7 +65,7 @@ pub(super) fn start_named(
         }
         Source::Go(package) => {
             let directory = project.directory().map_or_else(|| package.into(), |own| own.join(package));
-            Started { node: go::load(&what(package), &directory, None, output)?, program: None }
+            go::load(&what(package), &directory, None, context.edition, output)?
         }
     };
     Ok(Some(started))
@@ -151,7 +110,8 @@ fn advice(project: &Project, label: &str) -> String {
 }
 
 /// The choice of a node for one command.
-pub(crate) struct Nodes {
+pub(crate) struct Nodes<'a> {
+    pub(crate) context: &'a Context,
     /// The node that the command line names.
     chosen: Option<Implementation>,
     /// The node for scenarios that name none.
@@ -165,15 +125,16 @@ pub(crate) struct Nodes {
     go_name: Option<String>,
 }
 
-impl Nodes {
+impl<'a> Nodes<'a> {
     /// Looks up the node of the command line.
-    pub(crate) fn new(args: &NodeArgs, output: &mut Output) -> Result<Self, Failure> {
+    pub(crate) fn new(args: &NodeArgs, context: &'a Context, output: &mut Output) -> Result<Self, Failure> {
         // The first node that the program registered comes after the built-in one.
         let usual =
             crate::node::registered().into_iter().take(2).next_back().expect("there is a built-in node");
         let project = Project::open(args.project.as_deref(), output)?;
         let file = args.project.iter().flat_map(|path| ["--project".to_string(), argument(path)]);
         let mut nodes = Self {
+            context,
             chosen: None,
             usual,
             project,
@@ -184,8 +145,8 @@ impl Nodes {
         let timeout = args.node_timeout;
         let started = if let Some(command) = &args.node_command {
             Some((start(command, timeout)?, "--node-command", command.clone()))
-        } else if let Some(directory) = args.package(output) {
-            let started = start_go(&directory, args.lab, output).map_err(|failure| {
+        } else if let Some(directory) = args.package(context, output) {
+            let started = start_go(&directory, args.lab, context, output).map_err(|failure| {
                 let others = if args.is_used() { String::new() } else { advice(&nodes.project, "") };
                 Failure::new(failure.exit, failure.message + &others)
             })?;
@@ -197,8 +158,11 @@ impl Nodes {
         if let Some((started, option, value)) = started {
             let lab = args.lab.and_then(|lab| lab.to_possible_value());
             let lab = lab.iter().flat_map(|part| ["--lab", part.get_name()].map(String::from));
-            let node =
-                connect(started, [option.to_string(), value].into_iter().chain(lab).collect(), timeout);
+            let node = context.connect(
+                started,
+                [option.to_string(), value].into_iter().chain(lab).collect(),
+                timeout,
+            );
             let own = node.declaration().name();
             if let Some(label) = args.node.as_deref().filter(|label| name(label) != own) {
                 let message = format!("--node {}: {option} starts the node {own}", escaped(label));
@@ -212,7 +176,7 @@ impl Nodes {
         if let Some(previous) = &args.previous {
             nodes.add_previous(args, previous, output)?;
         }
-        if timeout.is_some() && connected().is_none() {
+        if timeout.is_some() && context.node_program().is_none() {
             let message =
                 "--node-timeout needs --node-command, or a --node that has a command in the project file";
             return Err(Failure::new(Exit::Usage, message));
@@ -234,27 +198,34 @@ impl Nodes {
         let previous = if args.node_command.is_some() {
             launch(None, value, args.node_timeout).map_err(|why| refuse(Exit::BadInput, &why))?
         } else if self.go_name.is_some() {
-            Started { node: go::load(&what, Path::new(value), args.lab, output)?, program: None }
-        } else if let Some(started) = start_named(&self.project, value, args.node_timeout, output)? {
+            go::load(&what, Path::new(value), args.lab, self.context.edition, output)?
+        } else if let Some(started) =
+            start_named(&self.project, value, args.node_timeout, self.context, output)?
+        {
             started
         } else {
-            Started { node: named(&self.project, value, output)?, program: None }
+            Started { node: named(&self.project, value, output)?, program: None, package_digest: None }
         };
-        self.chosen = Some(
-            connect_previous(node, previous, value.to_string()).map_err(|why| refuse(Exit::Usage, &why))?,
-        );
+
+        let node = node
+            .with_previous(previous.node.clone())
+            .map_err(|error| refuse(Exit::Usage, &error.to_string()))?;
+        self.context.connect_previous(previous, value);
+        crate::node::register(node.clone());
+        self.chosen = Some(node);
         Ok(())
     }
 
     /// Chooses the node of `--node`. Nothing else starts a node of the project file.
     fn choose(&mut self, label: &str, timeout: Option<Span>, output: &mut Output) -> Result<(), Failure> {
-        let Some(started) = start_named(&self.project, label, timeout, output)? else {
+        let Some(started) = start_named(&self.project, label, timeout, self.context, output)? else {
             self.chosen = Some(named(&self.project, label, output)?);
             return Ok(());
         };
         let own = started.node.declaration().label();
         let arguments = vec!["--node".to_string(), own.replacen(name(&own), name(label), 1)];
-        let node = connect(started, [arguments, self.project_arguments.clone()].concat(), timeout);
+        let node =
+            self.context.connect(started, [arguments, self.project_arguments.clone()].concat(), timeout);
         warn_of_version(label, &node, output);
         (self.chosen, self.short_name) = (Some(node), Some(name(label).to_string()));
         Ok(())
@@ -288,8 +259,12 @@ impl Nodes {
     }
 
     /// Does the same for a command whose files may have different nodes: `--node-command` and `--go` then only add a node.
-    pub(crate) fn for_any_file(args: &NodeArgs, output: &mut Output) -> Result<Self, Failure> {
-        let nodes = Self::new(args, output)?;
+    pub(crate) fn for_any_file(
+        args: &NodeArgs,
+        context: &'a Context,
+        output: &mut Output,
+    ) -> Result<Self, Failure> {
+        let nodes = Self::new(args, context, output)?;
         Ok(Self { chosen: nodes.chosen.filter(|_| args.node.is_some()), ..nodes })
     }
 
@@ -353,11 +328,11 @@ impl Nodes {
     /// Returns the arguments that make `replay` run an implementation; `None` is the built-in one.
     pub(crate) fn arguments(&self, implementation: Option<&str>) -> Vec<String> {
         if self.short_name.is_some() {
-            return connection();
+            return self.context.node_arguments();
         }
         if let Some(own) = &self.go_name {
             let other = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
-            let node = if name(&other[1]) == own { connection() } else { other.to_vec() };
+            let node = if name(&other[1]) == own { self.context.node_arguments() } else { other.to_vec() };
             return [node, self.project_arguments.clone()].concat();
         }
         let is_plain = self.chosen.is_none() && self.usual.declaration().name() == BUILTIN;
@@ -365,6 +340,25 @@ impl Nodes {
             return self.project_arguments.clone();
         }
         let named = ["--node", implementation.unwrap_or(BUILTIN)].map(String::from);
-        [&named[..], &connection(), &self.project_arguments].concat()
+        [&named[..], &self.context.node_arguments(), &self.project_arguments].concat()
     }
+}
+
+const TIMEOUT_DEFAULT: Span = Span::from_secs(1);
+
+fn print_errors(text: &str) {
+    let _ = writeln!(std::io::stderr().lock(), "{text}");
+}
+
+fn launch(directory: Option<&Path>, command: &str, timeout: Option<Span>) -> Result<Started, String> {
+    let limit = Duration::from_nanos(timeout.unwrap_or(TIMEOUT_DEFAULT).nanos());
+    let program =
+        Program::connect_in(directory, command, limit, print_errors).map_err(|error| error.to_string())?;
+    Ok(Started { node: program.implementation(), program: Some(program), package_digest: None })
+}
+
+/// Starts the program of `--node-command`.
+pub(super) fn start(command: &str, timeout: Option<Span>) -> Result<Started, Failure> {
+    launch(None, command, timeout)
+        .map_err(|why| Failure::new(Exit::BadInput, format!("--node-command {}: {why}", quoted(command))))
 }

@@ -1,0 +1,126 @@
+//! `seaworthy check-node`: prints the steps that a node passes, and the first mistake in its adapter.
+
+use crate::cli::args::{CheckNode, Format};
+use crate::cli::context::Context;
+use crate::cli::edition::program;
+use crate::cli::nodes::Nodes;
+use crate::cli::terminal::output::{Output, print_result};
+use crate::cli::{Exit, Failure};
+use crate::execute::build::named_implementation;
+use crate::node::BUILTIN;
+use crate::node_check::{self, Report, Step, Verdict};
+use crate::report::{self, Replay};
+use crate::text::escaped;
+use crate::words::counted;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+impl Verdict {
+    const fn word(&self) -> &'static str {
+        match self {
+            Self::Passed(_) => "PASS",
+            Self::Skipped(_) => "SKIP",
+            Self::Failed(_) => "FAIL",
+        }
+    }
+
+    fn json(&self, step: &Step) -> Value {
+        let mut row = json!({ "name": step.name, "shows": step.shows, "verdict": self.word() });
+        match self {
+            Self::Passed(notes) => row["notes"] = json!(notes),
+            Self::Skipped(reason) => row["reason"] = json!(reason),
+            Self::Failed(Report { mistake, what, advice, command }) => {
+                row["mistake"] =
+                    json!({ "id": mistake.id(), "what": what, "advice": advice, "command": command });
+            }
+        }
+        row
+    }
+
+    fn print(&self, step: &Step, width: usize, output: &mut Output) -> std::io::Result<()> {
+        let line = |text: &str| format!("{} {:<width$}  {text}", self.word(), step.name);
+        match self {
+            Self::Failed(Report { mistake, what, advice, command }) => {
+                let advice: String = advice.iter().map(|text| format!("  {text}\n")).collect();
+                let text =
+                    format!("{}\n  {}\nmistake: {}\n{advice}", line(step.shows), escaped(what), mistake.id());
+                print_result(&text, true, output)?;
+                output.line(&format!("see the run: {command}"))
+            }
+            _ if output.quiet => Ok(()),
+            Self::Passed(notes) => {
+                output.line(&line(step.shows))?;
+                notes
+                    .iter()
+                    .try_for_each(|note| output.line(&format!("  note: {}", escaped(&note.first_line()))))
+            }
+            Self::Skipped(reason) => output.line(&line(reason)),
+        }
+    }
+}
+
+pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    let nodes = Nodes::new(&args.node, context, output)?;
+    let node = nodes.declaration();
+    let implementation = named_implementation(&node.label())?;
+    let arguments = nodes.arguments(node.label_in_files().as_deref());
+    let replay = Replay { program: program(), node: arguments, ..Replay::default() };
+    if node.program().is_some() {
+        let message = format!(
+            "check-node checks what an adapter reports, and {} is a whole program, which reports nothing\n\
+             see what is recognised in it: {}\nthen search for failures: {}",
+            node.label(),
+            replay.command("nodes", None),
+            replay.command("fuzz", None)
+        );
+        return Err(Failure::new(Exit::NothingSelected, message));
+    }
+    let steps: Vec<&Step> = node_check::steps().filter(|step| step.applies_to(node)).collect();
+    let width = steps.iter().map(|step| step.name.len()).max().unwrap_or(0);
+    let programs: Vec<_> = context.programs().collect();
+    let mut rows = Vec::new();
+    let mut passed = 0;
+    let mut has_failed = false;
+    let mut noted = BTreeSet::new();
+    for step in steps {
+        let is_skipped = args.skip.iter().any(|name| name == step.name);
+        let mut verdict = if is_skipped {
+            Verdict::Skipped("left out by --skip".into())
+        } else {
+            node_check::take(step, &implementation, &replay, &programs)?
+        };
+        if let Verdict::Passed(notes) = &mut verdict {
+            notes.retain(|note| noted.insert(note.rule_id()));
+        }
+        if args.format == Format::Text {
+            verdict.print(step, width, output)?;
+        }
+        rows.push(verdict.json(step));
+        passed += usize::from(matches!(verdict, Verdict::Passed(_)));
+        has_failed = matches!(verdict, Verdict::Failed(_));
+        if has_failed {
+            break;
+        }
+    }
+    if args.format == Format::Json {
+        let verdict = if has_failed { "FAIL" } else { "PASS" };
+        let fields = json!({ "implementation": node.label(), "verdict": verdict, "steps": rows });
+        context.print_json(report::document(Vec::new(), fields), output)?;
+    } else if !has_failed {
+        context.loss_warning().into_iter().for_each(|warning| output.warn(&warning));
+        if !output.quiet {
+            let skipped = Some(rows.len() - passed).filter(|count| *count > 0);
+            let skipped = skipped.map(|count| format!("; {count} skipped")).unwrap_or_default();
+            output.line(&format!("\n{} passed {}{skipped}", node.label(), counted(passed, "step")))?;
+        }
+        if node.name() == BUILTIN && !args.node.is_used() {
+            output.warn("warning: this is Seaworthy's own node; choose yours with --node or --node-command");
+        }
+        output.next(&replay.command("fuzz", None))?;
+    }
+    Ok(match (has_failed, passed) {
+        (true, _) => Exit::Violation,
+        (false, 0) => Exit::NothingSelected,
+        (false, _) => Exit::Clean,
+    })
+}

@@ -1,0 +1,168 @@
+//! `seaworthy explain`: one failing run in words, with the finding last.
+
+use crate::capsule::Capsule;
+use crate::cli::args::Explain;
+use crate::cli::context::Context;
+use crate::cli::input::files::{self, is_reproduced};
+use crate::cli::input::subject::{no_violation, seed_in};
+use crate::cli::reports::capsules::shrink_with_spinner;
+use crate::cli::reports::harm;
+use crate::cli::terminal::output::{Output, print_result};
+use crate::cli::{Exit, Failure};
+use crate::execute::{Outcome, Unavailable};
+use crate::fuzz::some_names;
+use crate::point_of_no_return::{
+    PointOfNoReturn, is_by_hand, point_of_no_return, point_of_no_return_by_hand, quick_point_of_no_return,
+};
+use crate::replay::Subject;
+use crate::report::page::record;
+use crate::report::{Replay, title};
+use crate::scenario::{Scenario, Seed};
+use crate::text::escaped;
+use crate::view::ExplainOptions;
+use crate::words::{counted, shown};
+use std::path::{Path, PathBuf};
+
+pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    let is_folder = args.file.is_dir() || args.file == Path::new(Explain::FOLDER);
+    let path = &if is_folder { newest(&args.file)? } else { args.file.clone() };
+    let unknown = |error: Unavailable| Failure::file(path, error);
+    let subject = args.run.open(path, context, output)?;
+    if let Some(capsule) = &subject.capsule {
+        is_reproduced(path, capsule)?;
+    }
+    let shrunk = if seed_in(path).is_some() && !args.run.whole {
+        shrunk(&subject, output).map_err(unknown)?
+    } else {
+        None
+    };
+    let has_reproduction = subject.capsule.as_ref().is_some_and(|capsule| capsule.story.is_some());
+    let is_minimal = shrunk.is_some() || has_reproduction && !args.run.whole;
+    let scenario =
+        shrunk.unwrap_or_else(|| Scenario { seed: Seed(subject.seed), ..subject.scenario.clone() });
+    let (outcome, kept) = record(&scenario, scenario.seed.0, subject.limits).map_err(unknown)?;
+    let violation = match (outcome.violation(), &subject.capsule) {
+        (found, Some(capsule)) if found.is_none_or(|found| !capsule.is_same_failure(found)) => {
+            return Err(other_failure(path, capsule, &subject));
+        }
+        (None, _) if !outcome.tolerated.is_empty() => {
+            let strict = Replay { check_anyway: true, ..subject.replay.clone() }
+                .command("explain", Some(subject.seed));
+            let broken = some_names(outcome.tolerated.iter().map(|found| found.property));
+            return Err(Failure::file(
+                path,
+                format!("the run passes, and breaks only what is waived: {broken}\ntry: {strict}"),
+            ));
+        }
+        (None, _) => {
+            return Err(Failure::file(
+                path,
+                format!("nothing to explain: {}", no_violation(path, subject.seed)),
+            ));
+        }
+        (Some(violation), _) => violation,
+    };
+    let point =
+        if args.quick { None } else { point(&scenario, &outcome, &subject, output).map_err(unknown)? };
+    let options = ExplainOptions { is_minimal, is_verbose: output.verbose, point: point.as_ref() };
+    let explanation = kept.records().explanation(Some(violation), options);
+
+    if is_folder {
+        output.line(&format!("capsule: {} (the newest)", shown(path)))?;
+    }
+    let nodes = counted(scenario.nodes, "node");
+    output.line(&if is_minimal {
+        let node =
+            scenario.implementation.as_ref().map(|node| format!(" of {}", escaped(node))).unwrap_or_default();
+        format!("The minimal reproduction, on {nodes}{node} (--whole shows the original run):")
+    } else {
+        format!("The run of {} with seed {}, on {nodes}:", escaped(&title(&scenario)), scenario.seed)
+    })?;
+    output.line(&explanation.events)?;
+    print_result(&explanation.finding, true, output)?;
+    let step = subject.replay.scenario.as_ref().filter(|_| !is_minimal);
+    if let Some(location) = step.and_then(|file| files::location(file, &scenario, violation)) {
+        output.line(&format!("The step is at {location}."))?;
+    }
+    let before = harm::broken_rule(&scenario, &outcome);
+    let after = subject.capsule.as_ref().and_then(|capsule| harm::saved(path, capsule));
+    for line in before.into_iter().chain(after) {
+        output.line(&line)?;
+    }
+    let is_own_seed = subject.replay.scenario.is_some() && subject.seed == subject.scenario.seed.0;
+    let command = |verb| subject.replay.command(verb, (!is_own_seed).then_some(subject.seed));
+    // The debugger must show the run that was explained, and the reproduction of a seed has no file yet.
+    output.next(&match &subject.capsule {
+        None if is_minimal => command("shrink") + " --output reproduction.json",
+        Some(_) if !has_reproduction => command("shrink"),
+        Some(_) if args.run.whole => command("debug") + " --whole",
+        _ => command("debug"),
+    })?;
+    Ok(Exit::Clean)
+}
+
+/// Returns the capsule of a folder that was written last.
+fn newest(folder: &Path) -> Result<PathBuf, Failure> {
+    let entries = match std::fs::read_dir(folder) {
+        Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
+        Err(error) => return Err(Failure::file(folder, error)),
+    };
+    let dated = |path: PathBuf| {
+        let file = path
+            .metadata()
+            .ok()
+            .filter(|file| file.is_file() && path.extension().is_some_and(|it| it == "json"))?;
+        Some((file.modified().ok()?, path))
+    };
+    let mut files: Vec<_> = entries.into_iter().filter_map(dated).collect();
+    files.sort();
+    let is_capsule = |path: &PathBuf| files::read_text(path).is_ok_and(|text| Capsule::is_meant_by(&text));
+    let none = "there is no capsule in this folder\n`fuzz` writes capsules; `explain` also takes a scenario or a seed";
+    files.into_iter().rev().map(|(_, path)| path).find(is_capsule).ok_or_else(|| Failure::file(folder, none))
+}
+
+/// Returns the minimal reproduction of a run, if it fails and can be shrunk.
+fn shrunk(subject: &Subject, output: &mut Output) -> Result<Option<Scenario>, Unavailable> {
+    let Some(mut capsule) = Capsule::of(&subject.scenario, &subject.run()?, subject.limits)? else {
+        return Ok(None);
+    };
+    shrink_with_spinner(&mut capsule, output)?;
+    Ok(capsule.story.map(|reproduction| reproduction.scenario))
+}
+
+fn other_failure(path: &Path, capsule: &Capsule, subject: &Subject) -> Failure {
+    let why = capsule.version_note().map(|note| format!(": {note}")).unwrap_or_default();
+    let is_program = crate::execute::build::is_program(&capsule.scenario);
+    let why = if is_program && why.is_empty() { ": the code has changed".to_string() } else { why };
+    let replay = subject.replay.command(if is_program { "regress" } else { "replay" }, None);
+    let message = format!("this is no longer the failure of the capsule{why}\n  try: {replay}");
+    Failure { exit: Exit::NotReproduced, ..Failure::file(path, message) }
+}
+
+/// Finds the point of no return of the run that is explained. Only `--verbose` waits for a long search.
+fn point(
+    scenario: &Scenario,
+    outcome: &Outcome,
+    Subject { limits, .. }: &Subject,
+    output: &mut Output,
+) -> Result<Option<PointOfNoReturn>, Unavailable> {
+    if let Some(found) = point_of_no_return_by_hand(scenario, *limits)? {
+        return Ok(Some(found));
+    }
+    if !output.verbose {
+        // For a cluster that is stuck, the obstacles say more.
+        let is_stuck = outcome.violation().is_some_and(|violation| violation.property.needs_live_end());
+        return if is_stuck || is_by_hand(scenario) {
+            Ok(None)
+        } else {
+            quick_point_of_no_return(scenario, outcome, *limits)
+        };
+    }
+    output.info("searching for the point of no return; this may take some seconds");
+    let found = point_of_no_return(scenario, scenario.seed.0, *limits)?;
+    if found.is_none() {
+        output.info("no point of no return: the run is too long to search");
+    }
+    Ok(found)
+}

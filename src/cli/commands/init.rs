@@ -1,0 +1,170 @@
+//! `seaworthy init`: writes a first scenario, adapter or property test. It never replaces a file that people write.
+
+use crate::cli::args::{Init, Language};
+use crate::cli::edition::{Edition, program};
+use crate::cli::input::embedded;
+use crate::cli::nodes::go;
+use crate::cli::terminal::output::Output;
+use crate::cli::{Exit, Failure};
+use crate::report::{Replay, argument, quoted};
+use crate::words::shown;
+use std::path::{Path, PathBuf};
+
+/// Returns the text of a file in `templates/`.
+macro_rules! template {
+    ($path:literal) => {
+        include_str!(concat!("../../../templates/", $path)).to_string()
+    };
+}
+
+/// The name of the node in the templates.
+const NODE: &str = "my-raft";
+
+/// Returns the names and the texts of the files of an adapter. The project file, if any, is the first.
+fn adapter(
+    language: Language,
+    folder: &Path,
+    edition: Edition,
+) -> Result<Vec<(&'static str, String)>, Failure> {
+    let accept = template!("accept.toml");
+    Ok(match language {
+        Language::Rust => {
+            let package = package(NODE, "[dependencies]", r#"["cli", "mutations"]"#);
+            vec![
+                ("seaworthy.toml", accept),
+                ("Cargo.toml", format!("{package}\n{}", template!("rust/profile.toml"))),
+                ("src/main.rs", template!("rust/main.rs")),
+                ("src/adapter.rs", template!("rust/adapter.rs")),
+                ("src/raft.rs", template!("rust/raft.rs")),
+            ]
+        }
+        Language::Python => vec![
+            ("seaworthy.toml", format!("[node.{NODE}]\ncommand = \"python3 adapter.py\"\n\n{accept}")),
+            ("adapter.py", template!("python/adapter.py")),
+            ("raft.py", template!("python/raft.py")),
+            ("seaworthy_node.py", template!("python/seaworthy_node.py")),
+        ],
+        Language::Go => {
+            let text = (edition.go("--adapter go")?.adapter)(folder);
+            vec![("seaworthy.go", text.map_err(|why| go::failure(&shown(folder), &why))?)]
+        }
+    })
+}
+
+/// The file of the JSON schema, next to the scenarios. It is generated, so a newer program replaces it.
+const SCHEMA: &str = "scenario.schema.json";
+
+/// Returns the beginning of a manifest. It names the sources of this program if they are still there, or else its version.
+fn package(name: &str, section: &str, features: &str) -> String {
+    let sources = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let source = if sources.join("Cargo.toml").is_file() {
+        format!("path = {}", serde_json::Value::from(env!("CARGO_MANIFEST_DIR")))
+    } else {
+        format!("version = \"{}\"", env!("CARGO_PKG_VERSION"))
+    };
+    format!(
+        r#"[package]
+name = "{name}"
+edition = "2024"
+
+# A workspace of its own, so that it builds inside another one.
+[workspace]
+
+{section}
+# To share this package, name a version or a git repository here that others can reach too.
+seaworthy = {{ {source}, default-features = false, features = {features} }}
+"#
+    )
+}
+
+/// Returns the names and the texts of the files of a property test. The manifest is the first.
+fn property_test() -> Vec<(&'static str, String)> {
+    let package = package("raft-tests", "[dev-dependencies]", r#"["strategy", "mutations"]"#);
+    let profile = template!("test_profile.toml");
+    vec![("Cargo.toml", format!("{package}\n{profile}")), ("tests/first.rs", template!("first_test.rs"))]
+}
+
+pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result<Exit, Failure> {
+    if args.go_module {
+        return go_module(
+            args.folder.as_deref().unwrap_or_else(|| Path::new(".seaworthy-go")),
+            edition,
+            output,
+        );
+    }
+    let copy = args.from.as_deref().map(copy_of).transpose()?;
+    let package = args.folder.as_deref().unwrap_or_else(|| Path::new("."));
+    let is_go = copy.is_none() && !args.proptest && edition.has_go() && go::is_package(package);
+    let language = args.adapter.or_else(|| is_go.then_some(Language::Go));
+    let (default, files) = match (language, &copy) {
+        (Some(language), _) => {
+            (if language == Language::Go { "." } else { NODE }, adapter(language, package, edition)?)
+        }
+        _ if args.proptest => ("raft-tests", property_test()),
+        (_, Some((name, text))) => ("scenarios", vec![(name.as_str(), text.clone())]),
+        (_, None) => ("scenarios", vec![("first.jsonc", template!("first.jsonc"))]),
+    };
+    let folder = args.folder.as_deref().unwrap_or_else(|| Path::new(default));
+    let mut files: Vec<(PathBuf, String)> =
+        files.into_iter().map(|(name, text)| (folder.join(name), text)).collect();
+    if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
+        return Err(Failure::file(path, "this file exists already; remove it, or name another directory"));
+    }
+    if !args.proptest && language.is_none() {
+        files.push((folder.join(SCHEMA), format!("{:#}\n", crate::scenario::schema())));
+    }
+    for (path, text) in &files {
+        write(path, text)?;
+        if !output.quiet {
+            output.line(&format!("wrote {}", shown(path)))?;
+        }
+    }
+    let first = files.swap_remove(0).0;
+    let word = |path: &Path| quoted(&path.to_string_lossy());
+    output.next(&match language {
+        Some(Language::Rust) => format!("cd {} && cargo run --release -- check-node", word(folder)),
+        Some(Language::Python) => {
+            format!("{} check-node --node {NODE} --project {}", quoted(&program()), word(&first))
+        }
+        Some(Language::Go) => format!("{} nodes --go {}", quoted(&program()), quoted(&argument(folder))),
+        None if args.proptest => format!("cargo test --manifest-path {}", word(&first)),
+        None => {
+            Replay { program: program(), scenario: Some(first), ..Replay::default() }.command("run", None)
+        }
+    })?;
+    Ok(Exit::Clean)
+}
+
+fn write(path: &Path, text: &str) -> Result<(), Failure> {
+    let created = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    created.and_then(|()| std::fs::write(path, text)).map_err(|error| Failure::file(path, error))
+}
+
+/// Writes the Go module into a directory that is empty, or holds an earlier copy.
+fn go_module(folder: &Path, edition: Edition, output: &mut Output) -> Result<Exit, Failure> {
+    let files = edition.go("--go-module")?.module;
+    let is_empty = folder.read_dir().map_or(true, |mut entries| entries.next().is_none());
+    let manifest = std::fs::read_to_string(folder.join("go.mod")).unwrap_or_default();
+    if !is_empty && manifest.lines().next() != Some("module seaworthy") {
+        return Err(Failure::file(folder, "this directory has other files; name an empty one"));
+    }
+    for (name, text) in files {
+        write(&folder.join(name), text)?;
+    }
+    if !output.quiet {
+        output.line(&format!("wrote the Go module seaworthy to {}", shown(folder)))?;
+        output.line("let your editor build with -tags=seaworthy, and add the module to a go.work")?;
+    }
+    output.next(&format!("go work init . {}", quoted(&argument(folder))))?;
+    Ok(Exit::Clean)
+}
+
+/// Returns the file name and the text for a copy of an example.
+fn copy_of(example: &str) -> Result<(String, String), Failure> {
+    let path = PathBuf::from(format!("example:{}", example.trim_start_matches("example:")));
+    let text =
+        embedded::example(&path).unwrap_or_else(|| Err("this is a file, expected an example".to_string()));
+    let text = text.map_err(|why| Failure::file(&path, why))?;
+    let name = example.trim_end_matches(".json").rsplit([':', '/']).next().unwrap_or(example);
+    Ok((format!("{name}.jsonc"), text.replace(&format!("\"../{SCHEMA}\""), &format!("\"{SCHEMA}\""))))
+}

@@ -1,0 +1,68 @@
+//! `seaworthy nodes`: lists the Raft implementations, and what they declare.
+
+use crate::cli::args::NodeArgs;
+use crate::cli::context::Context;
+use crate::cli::nodes::Nodes;
+use crate::cli::nodes::project::{NamedNode, Source};
+use crate::cli::terminal::output::Output;
+use crate::cli::{Exit, Failure};
+use crate::node::{Declaration, Difference, Feature};
+use crate::text::{escaped, wrap};
+
+/// Returns what `nodes` says about a whole program besides its features, each text with its label.
+fn rows_of_program(node: &Declaration) -> Vec<(&'static str, String)> {
+    let Some(program) = node.program() else { return Vec::new() };
+    let mut rows = Vec::new();
+    for setting in &program.settings {
+        let values = setting.values.iter().enumerate();
+        let values =
+            values.map(|(at, value)| if at == 0 { format!("{value} (default)") } else { value.clone() });
+        rows.push(("setting", format!("{}: {}", setting.name, values.collect::<Vec<_>>().join(", "))));
+    }
+    rows.push(("bugs", program.bugs.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ")));
+    rows.extend(program.recognition.recognised.iter().map(|what| ("recognised", what.clone())));
+    for (properties, why) in &program.recognition.unchecked {
+        let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
+        rows.push(("unchecked", format!("{}: {why}", names.join(", "))));
+    }
+    rows.into_iter().map(|(label, text)| (label, escaped(&text))).collect()
+}
+
+pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    const LABEL: usize = 12;
+    let nodes = Nodes::new(args, context, output)?;
+    for (node, is_default) in nodes.listed() {
+        let node = node.declaration();
+        output.line(&format!("{}{}", node.label(), if is_default { "  (default)" } else { "" }))?;
+        let features = |has: bool| {
+            let features = Feature::ALL.iter().filter(|feature| node.has(**feature) == has);
+            features.map(|feature| feature.name()).collect::<Vec<_>>().join(", ")
+        };
+        let differences = Difference::ALL.iter().filter(|difference| node.differs(**difference));
+        let differences =
+            differences.map(|difference| ("differs", format!("{}: {difference}", difference.name())));
+        let rows = [("supports", features(true)), ("lacks", features(false))].into_iter().chain(differences);
+        let rows: Vec<_> = rows.chain(rows_of_program(node)).filter(|(_, text)| !text.is_empty()).collect();
+        let indent = rows.iter().map(|(label, _)| label.len() + 4).fold(LABEL, usize::max);
+        for (mut label, text) in rows {
+            for line in wrap(&[text], output.width.min(80) - indent) {
+                output.line(&format!(
+                    "{:<indent$}{}",
+                    format!("  {}", core::mem::take(&mut label)),
+                    line.trim()
+                ))?;
+            }
+        }
+    }
+    for NamedNode { name, source } in nodes.project.nodes.iter().filter(|_| !args.is_used()) {
+        let (label, text) = match source {
+            Source::Command { command, .. } => ("  command", command),
+            Source::Go(package) => ("  go", package),
+        };
+        output.line(&format!("{name}  (in {})", nodes.project.name()))?;
+        output.line(&format!("{label:<LABEL$}{}", escaped(text)))?;
+    }
+    let page = if nodes.declaration().program().is_some() { "go" } else { "node-protocol" };
+    output.next(&format!("{} manual {page}", crate::report::quoted(&crate::cli::edition::program())))?;
+    Ok(Exit::Clean)
+}

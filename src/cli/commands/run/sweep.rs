@@ -1,0 +1,119 @@
+//! The sums of the runs of one scenario, as text and JSON.
+
+use crate::cli::context::Context;
+use crate::cli::reports::play::{all_as, look_at_warning, next_command, verdict};
+use crate::cli::terminal::output::{Output, print_result};
+use crate::execute::Outcome;
+use crate::fingerprint::Fingerprint;
+use crate::replay::Subject;
+use crate::report;
+use crate::scenario::{Expect, Seed};
+use crate::search::Sweep;
+use crate::text::escaped;
+use crate::violation::Property;
+use crate::words::counted;
+use core::ops::Range;
+use indexmap::IndexMap;
+use serde_json::{Value, json};
+
+/// What a failed run without a violation violated, in JSON.
+const NOTHING: &str = "nothing";
+
+/// Returns the first failed runs, and then the sums.
+pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
+    let Subject { scenario, replay, .. } = sweep.subject;
+    let run =
+        |outcome| report::run_json(scenario, outcome, &replay.line(outcome.seed, &Fingerprint::of(outcome)));
+    let broken: IndexMap<&str, u64> = sweep
+        .broken
+        .iter()
+        .map(|(property, runs)| (property.map_or(NOTHING, Property::name), *runs))
+        .collect();
+    let sums = json!({
+        "name": scenario.name,
+        "implementation": scenario.implementation,
+        "seeds": [Seed(seeds.start).to_string(), Seed(seeds.end).to_string()],
+        "as_expected": sweep.passed,
+        "failed": sweep.failed(),
+        "accepted_runs": sweep.known.runs,
+        "broken": broken,
+        "caveats": sweep.caveats,
+        "warnings": sweep.warnings.lines(),
+        "warning_counts": sweep.warnings,
+        "digest": format!("{:016x}", sweep.digest.value()),
+    });
+    sweep.failures.iter().map(run).chain([sums]).collect()
+}
+
+/// Returns the verdict on all runs, without the warnings.
+fn summary(sweep: &Sweep<'_>) -> String {
+    let scenario = &sweep.subject.scenario;
+    let runs = sweep.runs();
+    let name = escaped(&report::title(scenario));
+    let failure = |(property, count): (&Option<Property>, &u64)| {
+        let what = property.map_or("without the demanded violation", Property::name);
+        if runs == 1 { what.to_string() } else { format!("{count} {what}") }
+    };
+    let failures = sweep.broken.iter().map(failure).collect::<Vec<_>>().join(", ");
+    match (sweep.has_passed(), runs, scenario.expect) {
+        (true, 1, _) if sweep.known.runs > 0 => format!("KNOWN {name}  {}", sweep.known.reasons()),
+        (true, ..) if sweep.known.runs > 0 => {
+            format!("KNOWN {name}  {} of {runs} seeds fail: {}", sweep.known.runs, sweep.known.reasons())
+        }
+        (true, 1, Expect::Pass) => format!("PASS {name}"),
+        (true, 1, Expect::Violation(property)) => format!("PASS {name}  demands {property}"),
+        (true, _, expect) => {
+            format!("PASS {name}  {}, {}", counted(runs, "seed"), all_as(expect, &sweep.warnings))
+        }
+        (false, 1, _) => format!("FAIL {name}  {failures}"),
+        (false, ..) => format!("FAIL {name}  {} of {runs} seeds failed: {failures}", sweep.failed()),
+    }
+}
+
+/// Returns the result in one line.
+pub(super) fn row(sweep: &Sweep<'_>) -> String {
+    [summary(sweep)]
+        .into_iter()
+        .chain(sweep.warnings.brief())
+        .chain(sweep.warnings.brief_notes())
+        .collect::<Vec<_>>()
+        .join("  ")
+}
+
+/// Prints the first failure, or with `--verbose` the first few, and the sums. `is_last` adds what concerns the whole command.
+pub(super) fn print(
+    sweep: &Sweep<'_>,
+    is_last: bool,
+    context: &Context,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    let Subject { scenario, replay, .. } = sweep.subject;
+    let lost = context.loss_warning().filter(|_| is_last);
+    if output.quiet && sweep.has_passed() && !sweep.warnings.is_urgent() && lost.is_none() {
+        return Ok(());
+    }
+    // One run for each property is enough to begin with.
+    let property = |outcome: &Outcome| outcome.violation().map(|violation| violation.property);
+    for (index, outcome) in sweep.failures.iter().enumerate() {
+        if output.verbose || sweep.failures[..index].iter().all(|other| property(other) != property(outcome))
+        {
+            print_result(&verdict(scenario, replay, outcome, &[], output), true, output)?;
+        }
+    }
+    let of = if sweep.passed == sweep.runs() {
+        counted(sweep.passed, "run")
+    } else {
+        format!("the {} that passed", sweep.passed)
+    };
+    let caveats = sweep.caveats.iter().map(|(caveat, runs)| format!("{} ({runs} of {of})", escaped(caveat)));
+    let digest = output.verbose.then(|| format!("digest of all runs: {:016x}", sweep.digest.value()));
+    let recognition = report::recognition(sweep.recognition.as_ref().filter(|_| is_last && !output.quiet));
+    let accepted = sweep.known.occurred().into_iter().map(|(_, line)| line);
+    let notes =
+        accepted.chain(sweep.warnings.lines()).chain(lost).chain(caveats).chain(recognition).chain(digest);
+    let text = notes.fold(summary(sweep), |text, note| format!("{text}\n  {note}"));
+    print_result(&text, !sweep.has_passed(), output)?;
+    let of_failure = sweep.failures.first().and_then(|outcome| next_command(sweep.subject, outcome));
+    let next = of_failure.or_else(|| look_at_warning(&sweep.warnings, replay));
+    next.filter(|_| is_last).map_or(Ok(()), |command| output.next(&command))
+}

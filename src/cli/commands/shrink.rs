@@ -1,0 +1,115 @@
+//! `seaworthy shrink`: finds the minimal reproduction of a failure.
+
+use crate::capsule::{self, Answer, Capsule, MinimalReproduction};
+use crate::cli::args::Shrink;
+use crate::cli::context::Context;
+use crate::cli::edition::program;
+use crate::cli::input::subject::no_violation;
+use crate::cli::reports::capsules::{length, shrink_with_spinner, write_page};
+use crate::cli::reports::harm;
+use crate::cli::terminal::output::Output;
+use crate::cli::{Exit, Failure};
+use crate::execute::{self, Unavailable};
+use crate::replay::Subject;
+use crate::report::Replay;
+use crate::scenario::{Expect, Scenario};
+use crate::view::printable;
+use crate::words::{counted, shown};
+use std::path::Path;
+
+pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    let path = &args.file;
+    let Subject { scenario, seed, limits, capsule, .. } = args.run.open(path, context, output)?;
+    if let Some(mut capsule) = capsule {
+        if let Some(note) = capsule.version_note() {
+            output.info(&format!(
+                "{note}; the reproduction comes from this program, and keeps the capsule's label"
+            ));
+        }
+        match capsule.replay().map_err(|error| Failure::file(path, error))?.answer {
+            // Shrinking replaces a reproduction that does not match.
+            Answer::Edited { field } if !field.starts_with("story.") => {
+                let message = format!("{}: {}", shown(path), Answer::Edited { field }.describe(&capsule));
+                return Err(Failure::new(Exit::NotReproduced, message));
+            }
+            Answer::Differs { .. } => {
+                output.info(
+                    "the run differs from the one in the capsule (see `replay`); shrinking the new run",
+                );
+            }
+            _ => {}
+        }
+        let why = "the run does not fail in this build (see `replay`), ";
+        find_reproduction(&mut capsule, why, args, output)?;
+        // If the capsule came from a pipe, there is no file to update.
+        let written = if path.is_file() { replace(path, &capsule.to_json()) } else { Ok(()) };
+        if path.is_file() && written.is_ok() {
+            write_page(path, &capsule, context, output);
+        }
+        print_reproduction(&capsule, Expect::Pass, args, context, output)?;
+        if path.is_file() && written.is_ok() && !args.no_harm {
+            let found =
+                harm::search(path, &capsule, context, output).map_err(|error| Failure::file(path, error))?;
+            found.iter().flat_map(harm::Report::lines).for_each(|line| output.info(&line));
+        }
+        return written.map(|()| Exit::Clean);
+    }
+    let unknown = |error: Unavailable| Failure::file(path, error);
+    let outcome = execute::Run::unchecked(&scenario).seed(seed).limits(limits).run().map_err(unknown)?;
+    let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
+        return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
+    };
+    find_reproduction(&mut capsule, "", args, output)?;
+    let expected = Some(scenario.expect).filter(|it| *it == Expect::Violation(capsule.violation.property));
+    print_reproduction(&capsule, expected.unwrap_or(Expect::Pass), args, context, output)?;
+    Ok(Exit::Clean)
+}
+
+/// Shrinks a capsule. `why` is a further reason for a failure to shrink.
+fn find_reproduction(
+    capsule: &mut Capsule,
+    why: &str,
+    args: &Shrink,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let found = shrink_with_spinner(capsule, output).map_err(|error| Failure::file(&args.file, error))?;
+    let Some(reproduction) = capsule.story.as_ref().filter(|_| found) else {
+        let message = format!(
+            "could not shrink: {why}no shorter scenario reproduces the failure, or the budget ran out"
+        );
+        return Err(Failure::new(Exit::NotReproduced, format!("{}: {message}", shown(&args.file))));
+    };
+    output.info(&format!("{}: {}", capsule.violation.property, length(capsule, reproduction)));
+    output.info(&format!("shrunk in {}", counted(reproduction.replays, "run")));
+    Ok(())
+}
+
+/// Writes the minimal reproduction to its file, or prints it if there is none or it cannot be written. With `expect`, it has
+/// the verdict of the run that was shrunk. Only `--save` makes it expect the violation in any case, as earlier versions did.
+fn print_reproduction(
+    capsule: &Capsule,
+    expect: Expect,
+    args: &Shrink,
+    context: &Context,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let Some(MinimalReproduction { scenario, .. }) = &capsule.story else { return Ok(()) };
+    let expect = if args.save.is_some() { scenario.expect } else { expect };
+    let text = Scenario { expect, ..scenario.clone() }.to_text();
+    let Some(path) = args.output.as_ref().or(args.save.as_ref()) else {
+        return Ok(output.raw(printable(&text).as_bytes())?);
+    };
+    if let Err(failure) = replace(path, &text) {
+        output.raw(printable(&text).as_bytes())?;
+        return Err(failure);
+    }
+    output.info(&format!("minimal reproduction written to {}", shown(path)));
+    let node = context.node_arguments();
+    let saved = Replay { program: program(), scenario: Some(path.clone()), node, ..Replay::default() };
+    output.info(&format!("next: {}", saved.command("explain", None)));
+    Ok(())
+}
+
+fn replace(path: &Path, text: &str) -> Result<(), Failure> {
+    capsule::replace(path, text).map_err(|error| Failure::file(path, error))
+}

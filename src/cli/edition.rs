@@ -1,0 +1,88 @@
+//! Which of the two programs runs. Only `seaworthy-go` can build a Go package, and passes a [`Go`] for that.
+
+use crate::cli::{Exit, Failure};
+use crate::node::Implementation;
+use std::path::Path;
+
+/// What `seaworthy-go` adds to the command line. An error may have several lines, which the command line escapes.
+#[derive(Clone, Copy, Debug)]
+pub struct Go {
+    /// Builds the package in a directory.
+    pub load: fn(&Path, Option<Lab>, Progress<'_>) -> Result<GoNode, String>,
+    /// Returns the text of a first adapter for the package in a directory.
+    pub adapter: fn(&Path) -> Result<String, String>,
+    /// The path and the text of each file of the Go module `seaworthy`.
+    pub module: &'static [(&'static str, &'static str)],
+}
+
+/// What to test of a solution of the Raft lab of MIT 6.5840. Each includes the earlier ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
+pub enum Lab {
+    /// Part A
+    #[value(alias = "A", alias = "2A", alias = "3A")]
+    Elections,
+    /// Part B
+    #[value(alias = "B", alias = "2B", alias = "3B")]
+    Log,
+    /// Part C
+    #[value(alias = "C", alias = "2C", alias = "3C")]
+    Persistence,
+    /// Part D
+    #[value(alias = "D", alias = "2D", alias = "3D")]
+    Snapshots,
+    /// All parts, with more faults than the course assumes
+    AllFaults,
+}
+
+/// A package that was built.
+#[derive(Debug)]
+pub struct GoNode {
+    /// Its node.
+    pub node: Implementation,
+    /// A hash of its program, which is the same on every machine that builds it.
+    pub digest: String,
+}
+
+/// Prints a line for the user who waits.
+pub type Progress<'a> = &'a mut dyn FnMut(&str);
+
+/// One of the two programs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Edition {
+    /// `seaworthy`, or a user's program with its command line.
+    Plain,
+    /// `seaworthy-go`.
+    Go(Go),
+}
+
+impl Edition {
+    pub(crate) const fn has_go(self) -> bool {
+        matches!(self, Self::Go(_))
+    }
+
+    /// Returns the name under which this program is installed.
+    pub(crate) const fn name(self) -> &'static str {
+        if self.has_go() { "seaworthy-go" } else { "seaworthy" }
+    }
+
+    /// Makes the commands that one of our texts suggests begin with the name of this program.
+    pub(crate) fn with_name(self, text: &str) -> String {
+        text.replace("`seaworthy ", &format!("`{} ", self.name()))
+    }
+
+    /// Returns the support for Go, or says that `what` needs another program.
+    pub(crate) fn go(self, what: &str) -> Result<Go, Failure> {
+        if let Self::Go(go) = self {
+            return Ok(go);
+        }
+
+        let advice = "it is in each release; to build it, see `seaworthy manual install`";
+        let message = format!("{what}: Go packages need the program `seaworthy-go`\n{advice}");
+        Err(Failure::new(Exit::Usage, message))
+    }
+}
+
+/// Returns the name of this program for a replay line.
+pub(crate) fn program() -> String {
+    std::env::args().next().filter(|name| !name.is_empty()).unwrap_or_else(|| "seaworthy".to_string())
+}

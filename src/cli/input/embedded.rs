@@ -1,0 +1,62 @@
+//! The example scenarios and the manual, which are inside the program.
+
+use crate::cli::edition::program;
+use crate::node_check;
+use crate::report::quoted;
+use crate::text::diagnostics::did_you_mean;
+use std::path::{Path, PathBuf};
+
+/// The name and the text of each file. A name is a path without its first directory and its extension.
+type Files = &'static [(&'static str, &'static str)];
+
+const EXAMPLES: Files = include!(concat!(env!("OUT_DIR"), "/scenarios.rs"));
+pub(crate) const PAGES: Files = include!(concat!(env!("OUT_DIR"), "/docs.rs"));
+
+/// What an argument begins with to name an example, or a group of them.
+const PREFIX: &str = "example:";
+
+/// The argument for all examples.
+pub(crate) const ALL: &str = "example:all";
+
+/// Returns the name after [`PREFIX`], unless a file has that path.
+fn name_in(path: &Path) -> Option<&str> {
+    let name = path.to_str()?.strip_prefix(PREFIX).filter(|_| path.symlink_metadata().is_err())?;
+    Some(name.trim_end_matches('/').trim_end_matches(".json"))
+}
+
+/// Returns whether an argument is meant to name an example.
+pub(crate) fn is_example(path: &Path) -> bool {
+    name_in(path).is_some()
+}
+
+/// Returns the examples of the group that an argument names, such as `example:mit`; none if it names no group.
+pub(crate) fn group(path: &Path) -> Vec<PathBuf> {
+    let Some(group) = name_in(path) else { return Vec::new() };
+    let is_in =
+        |name: &str| group == "all" || name.strip_prefix(group).is_some_and(|rest| rest.starts_with('/'));
+    EXAMPLES
+        .iter()
+        .filter(|(name, _)| is_in(name))
+        .map(|(name, _)| format!("{PREFIX}{name}").into())
+        .collect()
+}
+
+/// Returns the text of the example that an argument names, or `None` if it names a file.
+pub(crate) fn example(path: &Path) -> Option<Result<String, String>> {
+    let wanted = name_in(path)?;
+    if let Some(step) = node_check::example(wanted) {
+        return Some(Ok(step));
+    }
+    let is_it = |name: &str| name == wanted || name.rsplit('/').next() == Some(wanted);
+    let found = EXAMPLES
+        .iter()
+        .find(|(name, _)| *name == wanted)
+        .or_else(|| EXAMPLES.iter().find(|(name, _)| is_it(name)));
+    Some(found.map(|(_, text)| text.to_string()).ok_or_else(|| {
+        if !group(path).is_empty() {
+            return "this is a group of examples, expected one scenario".to_string();
+        }
+        let similar = did_you_mean(wanted, EXAMPLES.iter().map(|(name, _)| *name));
+        format!("there is no such example{similar}\ntry: {} list {ALL}", quoted(&program()))
+    }))
+}

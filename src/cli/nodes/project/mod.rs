@@ -1,0 +1,97 @@
+//! The project file, `seaworthy.toml`: short names for commands and Go packages, and the failures that the user accepts.
+//!
+//! Finding and reading the file starts and builds no program. Only [`Nodes`](crate::cli::nodes::Nodes) does, for `--node NAME`.
+
+mod read;
+#[cfg(test)]
+mod tests;
+
+use crate::cli::terminal::output::Output;
+use crate::cli::{Exit, Failure};
+use crate::node::BUILTIN;
+use crate::search::accepted::{Accepted, Finding};
+use crate::text::file;
+use crate::words::shown;
+use sim_core::Span;
+use std::path::{Path, PathBuf};
+
+/// The name of the file.
+const NAME: &str = "seaworthy.toml";
+
+/// The maximum size of the file in bytes.
+const SIZE_MAX: u64 = 1 << 20;
+
+/// A directory with one of these entries is the root of a repository.
+const ROOT_MARKS: [&str; 3] = [".git", ".hg", ".jj"];
+
+/// The contents of a project file. Without a file, it is empty.
+#[derive(Debug, Default)]
+pub(crate) struct Project {
+    path: Option<PathBuf>,
+    pub(crate) nodes: Vec<NamedNode>,
+    findings: Vec<Finding>,
+}
+
+/// A `[node.NAME]` table.
+#[derive(Debug)]
+pub(crate) struct NamedNode {
+    pub(crate) name: String,
+    pub(crate) source: Source,
+}
+
+/// Where the node of a `[node.NAME]` table comes from.
+#[derive(Debug)]
+pub(crate) enum Source {
+    Command {
+        command: String,
+        timeout: Option<Span>,
+    },
+    /// The directory of a Go package, from that of the file.
+    Go(String),
+}
+
+/// Returns the file of `--project`, or else the nearest one up to the root of the repository.
+///
+/// Outside a repository only the current directory counts: other users can write to some of those above it, such as `/tmp`.
+pub(crate) fn locate(named: Option<&Path>) -> Option<PathBuf> {
+    if let Some(path) = named {
+        return Some(path.to_path_buf());
+    }
+    let exists = |path: &PathBuf| path.symlink_metadata().is_ok();
+    let is_root = |directory: &Path| ROOT_MARKS.iter().any(|mark| exists(&directory.join(mark)));
+    let depth = std::env::current_dir().ok()?.ancestors().position(is_root).unwrap_or(0);
+    (0..=depth).map(|up| core::iter::repeat_n("..", up).chain([NAME]).collect()).find(exists)
+}
+
+impl Project {
+    /// Reads the file that [`locate`] finds.
+    pub(crate) fn open(named: Option<&Path>, output: &Output) -> Result<Self, Failure> {
+        let Some(path) = locate(named) else { return Ok(Self::default()) };
+        let text = file::read_text(&path, SIZE_MAX).map_err(|error| Failure::file(&path, error))?;
+        read::project(&path, &text).map_err(|error| {
+            let rendered = error.render(output.error_color, output.width);
+            Failure::new(Exit::BadInput, format!("{}\n{}", shown(&path), rendered.trim_end())).about(&path)
+        })
+    }
+
+    /// Returns the path of the file for messages, or its usual name if there is none.
+    pub(crate) fn name(&self) -> String {
+        self.path.as_deref().map_or_else(|| NAME.to_string(), shown)
+    }
+
+    /// Returns the directory in which commands run; none for the current one.
+    pub(crate) fn directory(&self) -> Option<&Path> {
+        self.path.as_deref()?.parent().filter(|parent| !parent.as_os_str().is_empty())
+    }
+
+    /// Returns what the file accepts for a node with these names, the declared one first.
+    pub(crate) fn accepted(&self, names: &[&str], scenario: Option<&str>, has_bug: bool) -> Accepted {
+        let node = names.first().copied().filter(|name| *name != BUILTIN || self.path.is_some());
+        Accepted::new(self.name(), &self.findings, names, node, scenario, has_bug)
+    }
+
+    /// Returns the node for `name` or `name@version`.
+    pub(crate) fn node(&self, label: &str) -> Option<&NamedNode> {
+        self.nodes.iter().find(|node| label.split('@').next() == Some(&node.name))
+    }
+}

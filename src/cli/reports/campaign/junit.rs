@@ -1,0 +1,82 @@
+//! The report of a campaign for build servers: JUnit, and GitHub annotations.
+//!
+//! It must not depend on the wall clock: a resumed or merged campaign has the same report as an undisturbed one.
+
+use crate::campaign_results::CampaignResults;
+use crate::cli::reports::campaign::{Kind, ReportInput, mostly_accepted, ranges};
+use crate::cli::reports::junit::{Finding, Package, Properties, Report, plain};
+use crate::cli::terminal::output::Output;
+use crate::search::Known;
+use crate::violation::Property;
+use crate::words::shown;
+use core::time::Duration;
+use std::path::Path;
+
+/// Writes the JUnit report of a campaign, with every kind of failure.
+pub(crate) fn write_campaign<'a>(
+    path: &Path,
+    results: &CampaignResults,
+    failures: impl Iterator<Item = &'a Kind<'a>>,
+    input: &ReportInput<'_>,
+    known: &Known<'_>,
+    output: &mut Output,
+) {
+    let campaign = results.campaign();
+    let tally = results.tally();
+    let scenario = campaign.scenario.as_deref();
+    let mut properties = Properties::new(scenario);
+    properties.add_passes(&tally);
+    properties.add_known(known, results.runs());
+    properties.notes.extend(mostly_accepted(results, known));
+    for kind in failures {
+        if kind.violations().is_empty() {
+            let property = kind.group.shortest.property.or_else(|| properties.expected());
+            let finding = with_reproduction(Finding::new(kind.what()), kind);
+            properties.add_failure(property.unwrap_or(Property::Expectation), finding);
+        }
+        for violation in kind.violations() {
+            properties.add_failure(violation.property, with_reproduction(Finding::of(violation), kind));
+        }
+    }
+    let name = scenario.map_or(&campaign.strategy, |scenario| &scenario.name);
+    // Results have no count of events for a failed run, so its records stand in.
+    let work = results.failed().fold(tally.events, |sum, run| sum.saturating_add(run.record));
+    let mut report = Report::new(Package::Fuzz);
+    let suite = report.add_properties(name, None, properties, Duration::from_micros(work));
+    let holes = results.holes();
+    for (name, value) in [
+        ("runs", Some(results.runs().to_string())),
+        // A shard does not speak for the others.
+        ("missing_runs", (!holes.is_empty()).then(|| ranges(&holes))),
+        ("accepted_runs", (known.runs > 0).then(|| known.runs.to_string())),
+        ("seed", Some(campaign.seeds.clone())),
+        ("strategy", Some(campaign.strategy.clone())),
+        ("implementation", campaign.implementation.clone()),
+        ("mutation", campaign.mutation.clone()),
+    ] {
+        if let Some(value) = value {
+            suite.add_property((name, plain(&value).as_str()));
+        }
+    }
+    report.write(Some(path), input.extent.reason(), input.nodes.context, output);
+}
+
+fn with_reproduction(finding: Finding, kind: &Kind<'_>) -> Finding {
+    let finding = finding.with("failing runs of this kind", kind.group.all.len()).with("replay", &kind.line);
+    match kind.saved.as_ref().map(|saved| (&saved.path, &saved.capsule.story)) {
+        Some((Some(path), _)) => finding.with("capsule", shown(path)),
+        Some((None, Some(minimal))) => finding.with("minimal reproduction", minimal.scenario.to_text()),
+        Some((None, None)) | None => finding,
+    }
+}
+
+/// Returns the line that makes GitHub annotate the commit.
+pub(crate) fn annotation(one: &Kind<'_>) -> String {
+    let escaped = |text: &str| plain(text).replace('%', "%25").replace('\n', "%0A");
+    let property = one.violations().first().map(|violation| violation.property);
+    let property = property.or(one.group.shortest.property).map_or("no violation", Property::name);
+    format!(
+        "::error title=seaworthy: {property}::{}",
+        escaped(&format!("{}\nreplay: {}", one.what(), one.line))
+    )
+}

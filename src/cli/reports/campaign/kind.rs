@@ -1,0 +1,272 @@
+//! One kind of failure of a campaign: replays its shortest run, shrinks and saves it, and describes it as text and JSON.
+
+use super::{ReportInput, SEEDS_SHOWN, replay_command};
+use crate::campaign_results::{Campaign, FailedRun, Group};
+use crate::cli::Failure;
+use crate::cli::args::ReportOptions;
+use crate::cli::context::Context;
+use crate::cli::reports::capsules::{self, Saved};
+use crate::cli::reports::harm;
+use crate::cli::reports::play::verdict;
+use crate::cli::terminal::output::Output;
+use crate::execute::{self, Limits};
+use crate::fingerprint::Fingerprint;
+use crate::report::{self, Replay};
+use crate::scenario::{Expect, Scenario};
+use crate::search::{Accepted, ReplayedFailure};
+use crate::text::escaped;
+use crate::view::Records;
+use crate::violation::{Signature, Violation};
+use crate::words::shown;
+use serde_json::{Value, json};
+
+/// A kind of failure with its shortest run.
+pub(crate) struct Kind<'a> {
+    pub(crate) group: &'a Group<'a>,
+    accepted: &'a Accepted,
+    /// The run; none for results of another `sim_version`, where the seed gives another run.
+    replayed: Option<ReplayedFailure>,
+    replay: Replay,
+    /// The command that replays it.
+    pub(crate) line: String,
+    pub(crate) saved: Option<Saved>,
+    /// The result of the search for its harm, if there was one.
+    pub(super) harm: Option<harm::Report>,
+}
+
+impl<'a> Kind<'a> {
+    /// Returns a kind of failure as the results describe it, without a replay.
+    pub(super) fn recorded(group: &'a Group<'a>, replay: &Replay, accepted: &'a Accepted) -> Self {
+        let line = replay.line(group.shortest.seed.0, &group.shortest.digest);
+        Self { group, accepted, replayed: None, replay: replay.clone(), line, saved: None, harm: None }
+    }
+
+    /// Returns the violations of the run that are not accepted, if it was replayed.
+    pub(crate) fn violations(&self) -> Vec<&Violation> {
+        let all = self.replayed.iter().flat_map(|run| &run.outcome.violations);
+        all.filter(|violation| !self.accepted.covers(self.group.shortest, Some(&violation.signature())))
+            .collect()
+    }
+
+    /// Returns whether the first violation is accepted, and only a later one is new.
+    fn begins_accepted(&self) -> bool {
+        self.accepted.covers(self.group.shortest, self.group.shortest.signature.as_ref())
+    }
+
+    /// Returns the lines about the new violations of a run whose verdict describes an accepted one.
+    fn later_violations(&self) -> Vec<String> {
+        let line = |violation: &Violation| {
+            let what = escaped(&violation.first_line());
+            format!("the first violation is accepted, but this one is new: {}: {what}", violation.property)
+        };
+        self.violations().into_iter().filter(|_| self.begins_accepted()).map(line).collect()
+    }
+
+    /// Returns what is wrong in the run, in one line.
+    pub(crate) fn what(&self) -> String {
+        match self.violations().first() {
+            Some(violation) => format!("{}: {}", violation.property, violation.details()),
+            None => {
+                self.signature().unwrap_or("the scenario demands a violation, but there was none").to_string()
+            }
+        }
+    }
+
+    /// Returns the first new signature; none if an expected violation is missing.
+    fn signature(&self) -> Option<&str> {
+        self.accepted.new_signatures(self.group.shortest).first().copied().map(Signature::as_str)
+    }
+
+    /// Returns the failure as text.
+    pub(super) fn text(&self, version: u32, output: &Output) -> String {
+        match &self.replayed {
+            Some(run) => verdict(&run.scenario, &self.replay, &run.outcome, &self.later_violations(), output),
+            None => {
+                let FailedRun { seed, record, .. } = self.group.shortest;
+                let note = format!(
+                    "this command needs the program that found the failure, with sim_version {version}"
+                );
+                format!(
+                    "FAIL {}\n  seed {seed}, record {record}\n  {note}\nreplay: {}",
+                    self.what(),
+                    self.line
+                )
+            }
+        }
+    }
+
+    /// Returns the command that explains the failure, if this program can replay it.
+    pub(super) fn explain(&self, context: &Context) -> Option<String> {
+        let run = self.replayed.as_ref().filter(|run| run.outcome.violation().is_some())?;
+        let capsule = self.saved.as_ref().and_then(|saved| saved.path.as_deref());
+        Some(
+            capsule
+                .map_or_else(|| self.replay.clone(), |path| context.replay_of(path))
+                .command("explain", Some(run.outcome.seed)),
+        )
+    }
+
+    /// Returns the failure as JSON. What only a replay could show is null.
+    pub(super) fn json(&self, campaign: &Campaign) -> Value {
+        let mut run = match &self.replayed {
+            Some(run) => report::run_json(&run.scenario, &run.outcome, &self.line),
+            None => {
+                let found = self.group.shortest;
+                let scenario = campaign.scenario.as_ref();
+                let violation = found.property.map(|property| {
+                    let what = self.signature().and_then(|signature| signature.split_once(": "));
+                    json!({
+                        "property": property,
+                        "record": found.record,
+                        "at": null,
+                        "node": null,
+                        "what": what.map(|(_, what)| what),
+                        "cause": null,
+                    })
+                });
+                json!({
+                    "name": scenario.map_or_else(|| format!("fuzz_{}", campaign.strategy), |scenario| scenario.name.clone()),
+                    "implementation": campaign.implementation,
+                    "seed": found.seed,
+                    "verdict": "FAIL",
+                    "expected": scenario.map_or(Expect::Pass, |scenario| scenario.expect),
+                    "violations": violation.into_iter().collect::<Vec<_>>(),
+                    "voided": [],
+                    "ended_ns": null,
+                    "liveness_excused": null,
+                    "records": found.digest.checkpoints.as_ref().map(|(records, _)| records),
+                    "digest": format!("{:016x}", found.digest.digest),
+                    "events": null,
+                    "messages_sent": null,
+                    "messages_delivered": null,
+                    "replay": self.line,
+                })
+            }
+        };
+        let saved = self.saved.as_ref();
+        let capsule = saved.map(|Saved { capsule, path, .. }| capsules::about(path.as_deref(), capsule));
+        run["capsule"] = capsule.unwrap_or_default();
+        run["harm"] = self.harm.as_ref().map(harm::Report::json).unwrap_or_default();
+        run
+    }
+}
+
+/// Replays the shortest run of a kind of failure, which must be the same as before.
+pub(super) fn replay<'a>(
+    campaign: &Campaign,
+    input: &ReportInput<'a>,
+    group: &'a Group<'a>,
+    output: &mut Output,
+) -> Result<Kind<'a>, Failure> {
+    let found = group.shortest;
+    let mut replay = replay_command(campaign, input);
+    let Some(mut run) = ReplayedFailure::of(found, campaign, input.strategy, input.stop)? else {
+        return Ok(Kind::recorded(group, &replay, input.accepted));
+    };
+
+    if campaign.scenario.as_ref().is_none_or(|file| file.mutation.is_none()) && run.drop_needless_bug() {
+        output.warn(
+            "warning: this run fails in the same way without the injected bug: the failure is the node's own",
+        );
+        replay.mutation = None;
+    }
+    let line = replay.line(found.seed.0, &Fingerprint::of(&run.outcome));
+    Ok(Kind { group, accepted: input.accepted, replayed: Some(run), replay, line, saved: None, harm: None })
+}
+
+/// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that can take minutes.
+pub(super) fn save(
+    args: &ReportOptions,
+    input: &ReportInput<'_>,
+    one: &Kind<'_>,
+    output: &mut Output,
+) -> Result<Option<Saved>, Failure> {
+    let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(None) };
+    Ok(capsules::save(
+        &args.capsules,
+        &run.scenario,
+        &run.outcome,
+        run.limits,
+        shrinks(args, input, one),
+        input.nodes.context,
+        output,
+    )?)
+}
+
+fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &Kind<'_>) -> bool {
+    // Shrinking keeps only the first violation.
+    !args.no_shrink && !input.stop.is_set() && !one.begins_accepted()
+}
+
+/// Searches for the harm of a failure that was shrunk and saved, unless `--no-harm` is set.
+pub(super) fn find_harm(
+    args: &ReportOptions,
+    input: &ReportInput<'_>,
+    one: &Kind<'_>,
+    output: &mut Output,
+) -> Result<Option<harm::Report>, Failure> {
+    match &one.saved {
+        Some(Saved { capsule, path: Some(path), .. }) if !args.no_harm && shrinks(args, input, one) => {
+            Ok(input
+                .stop
+                .unless_abandoned(harm::search(path, capsule, input.nodes.context, output))?
+                .flatten())
+        }
+        _ => Ok(None),
+    }
+}
+
+/// Prints the stalls that a minimal reproduction needs.
+fn print_stalls(scenario: &Scenario, limits: Limits, output: &mut Output) -> Result<(), Failure> {
+    let outcome = execute::Run::unchecked(scenario).limits(limits).run()?;
+    let Some(violation) = outcome.violation() else { return Ok(()) };
+    let records = Records::whole(scenario.nodes, &outcome.happened.evidence);
+    for line in records.last_stalls(violation, outcome.happened.stalls) {
+        output.line(&format!("  {line}"))?;
+    }
+    Ok(())
+}
+
+/// Prints the other seeds of a kind of failure, and its files.
+pub(super) fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
+    let all = &one.group.all;
+    if all.len() > 1 {
+        let seeds: Vec<String> = all.iter().take(SEEDS_SHOWN).map(|found| found.seed.to_string()).collect();
+        let more = if all.len() > SEEDS_SHOWN { ", …" } else { "" };
+        output.line(&format!("{} runs fail in this way: seeds {}{more}", all.len(), seeds.join(", ")))?;
+    }
+    if let Some(Saved { capsule, path, page }) = &one.saved {
+        if let Some(path) = path {
+            output.line(&format!("capsule: {}", shown(path)))?;
+        }
+        if let Some(page) = page {
+            output.line(&format!("HTML report: {}", shown(page)))?;
+        }
+        if let Some(reproduction) = &capsule.story {
+            output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
+            if one.replayed.as_ref().is_some_and(|run| run.outcome.happened.stalls > 0) {
+                print_stalls(&reproduction.scenario, capsule.limits(), output)?;
+            }
+            if path.is_none() {
+                output.raw(reproduction.scenario.to_text().as_bytes())?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Prints the harm of a kind of failure, and the entry that would accept the failure.
+pub(super) fn print_harm_and_entry(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
+    for line in one.harm.iter().flat_map(harm::Report::lines) {
+        output.line(&line)?;
+    }
+    if let Some(entry) = one.accepted.entry_for(one.group.shortest).filter(|_| !output.quiet) {
+        output.line(&format!(
+            "to accept this failure, add these lines and a reason to {}:",
+            one.accepted.file()
+        ))?;
+        // Not wrapped: they are for copying.
+        output.raw(format!("  {}\n", entry.replace('\n', "\n  ")).as_bytes())?;
+    }
+    Ok(())
+}

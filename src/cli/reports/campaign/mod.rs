@@ -1,0 +1,385 @@
+//! The report of a campaign as text and JSON. `page.rs` writes it as a page, and [`junit`] writes the reports for build servers.
+
+mod junit;
+mod kind;
+mod page;
+
+use crate::SIM_VERSION;
+use crate::campaign_results::{Campaign, CampaignResults, Group};
+use crate::cli::args::{Format, ReportOptions};
+use crate::cli::edition::program;
+use crate::cli::nodes::Nodes;
+use crate::cli::reports::play::{all_as, look_at_warning};
+use crate::cli::terminal::output::{Output, print_result};
+use crate::cli::{Exit, Failure};
+use crate::fuzz::{CANARY, CANARY_RUNS, States, Strategy, Tally, canary, has_canary, some_names};
+use crate::record::Recognition;
+use crate::report::{self, Replay};
+use crate::scenario::{Expect, Seed};
+use crate::search::{Accepted, Known, StopFlag};
+use crate::text::escaped;
+use crate::words::counted;
+use kind::{Kind, find_harm, print_harm_and_entry, print_saved, replay, save};
+use serde_json::{Value, json};
+use std::path::Path;
+
+/// At most this many kinds of failure are shown, each by its shortest run, shrunk and saved.
+const GROUPS_SHOWN: usize = 20;
+
+/// At most this many seeds are listed for a kind of failure.
+const SEEDS_SHOWN: usize = 10;
+
+/// Returns the failures that the project file accepts in a campaign.
+pub(crate) fn accepted(campaign: &Campaign, nodes: &Nodes<'_>, args: &ReportOptions) -> Accepted {
+    if args.no_accept {
+        return Accepted::default();
+    }
+    let scenario = campaign.scenario.as_ref().map(|scenario| scenario.name.as_str());
+    nodes.accepted(campaign.implementation.as_deref(), scenario, campaign.mutation.is_some())
+}
+
+/// How far a campaign came. Without a failure, this decides the verdict.
+pub(crate) enum Extent {
+    /// Every run that was asked for is done.
+    Complete,
+    /// There was nothing to run, for this reason.
+    Nothing(String),
+    /// A signal ended the campaign before its last run.
+    Interrupted,
+    /// Runs are missing, for this reason.
+    Incomplete(String),
+}
+
+impl Extent {
+    /// Returns the verdict on runs without a failure.
+    pub(crate) const fn verdict(&self) -> &'static str {
+        match self {
+            Self::Complete => "PASS",
+            Self::Nothing(_) => "NOTHING RUN, done earlier:",
+            Self::Interrupted => "INTERRUPTED after",
+            Self::Incomplete(_) => "INCOMPLETE:",
+        }
+    }
+
+    /// Returns why the campaign did not pass, although no run failed.
+    pub(crate) fn reason(&self) -> Option<&str> {
+        match self {
+            Self::Complete => None,
+            Self::Interrupted => Some("the campaign was interrupted before its last run"),
+            Self::Nothing(why) | Self::Incomplete(why) => Some(why),
+        }
+    }
+
+    const fn exit(&self) -> Exit {
+        match self {
+            Self::Complete => Exit::Clean,
+            Self::Nothing(_) => Exit::NothingSelected,
+            Self::Interrupted => Exit::Interrupted,
+            Self::Incomplete(_) => Exit::Undecided,
+        }
+    }
+}
+
+/// What a report needs to know, in addition to the results.
+#[derive(Clone, Copy)]
+pub(crate) struct ReportInput<'a> {
+    pub(crate) strategy: Strategy,
+    /// The scenario file that the campaign runs; none if it draws scenarios.
+    pub(crate) scenario: Option<&'a Path>,
+    /// The run that found the canary; none if there was none.
+    pub(crate) canary: Option<u64>,
+    /// The protocol states that were reached, if they were counted.
+    pub(crate) states: Option<&'a States>,
+    pub(crate) extent: &'a Extent,
+    pub(crate) nodes: &'a Nodes<'a>,
+    pub(crate) stop: &'a StopFlag,
+    pub(crate) accepted: &'a Accepted,
+}
+
+/// Reports the results of a campaign.
+pub(crate) fn print_report(
+    results: &CampaignResults,
+    input: &ReportInput<'_>,
+    args: &ReportOptions,
+    output: &mut Output,
+) -> Result<Exit, Failure> {
+    let version = results.campaign().sim_version;
+    let mut known = Known::new(input.accepted);
+    let groups = results.groups_where(|run| !known.add(run));
+    let all_accepted = Extent::Incomplete(
+        "every run ended in an accepted failure, so none was checked to its end".to_string(),
+    );
+    let is_vacuous =
+        known.runs == results.runs() && known.runs > 0 && matches!(input.extent, Extent::Complete);
+    let input = &ReportInput { extent: if is_vacuous { &all_accepted } else { input.extent }, ..*input };
+    if version != SIM_VERSION && !groups.is_empty() && args.format == Format::Json {
+        output.info(&format!(
+            "these results have sim_version {version}, this program has {SIM_VERSION}: replay failures with the program that \
+             found them"
+        ));
+    }
+    if args.format == Format::Text
+        && let Some(first) = groups.iter().map(|group| group.all[0]).min_by_key(|found| found.run)
+    {
+        // Before the failures, which are the last lines on the screen.
+        let tally = results.tally();
+        if tally.runs > 0 {
+            output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
+        }
+        let accepted = known.occurred().into_iter().map(|(_, line)| line).filter(|_| !output.quiet);
+        let notes: Vec<String> =
+            accepted.chain(tally.warnings.lines()).chain(input.nodes.context.loss_warning()).collect();
+        let recognition = report::recognition(recognition(results).as_ref().filter(|_| !output.quiet));
+        for note in recognition.into_iter().chain(notes) {
+            output.line(&note)?;
+        }
+        // A search that stops at a failure leaves out the later runs on purpose.
+        if !matches!(results.holes()[..], [(start, _)] if start == first.run + 1) {
+            print_missing(results, output);
+        }
+        output.info(&format!("first failure in run {}", first.run + 1));
+    }
+    let mut failures = Vec::new();
+    for group in groups.iter().take(GROUPS_SHOWN) {
+        let mut one = replay(results.campaign(), input, group, output)?;
+        if args.format == Format::Text {
+            // Printed first, since shrinking and writing files can fail.
+            print_result(&one.text(version, output), true, output)?;
+        }
+        one.saved = save(args, input, &one, output)?;
+        if args.format == Format::Text {
+            print_saved(&one, output)?;
+        }
+        one.harm = find_harm(args, input, &one, output)?;
+        if args.format == Format::Text {
+            print_harm_and_entry(&one, output)?;
+        }
+        failures.push(one);
+    }
+    if args.format == Format::Json {
+        let runs = failures.iter().map(|one| one.json(results.campaign())).collect();
+        let about =
+            report::with_recognition(about(results, input, &groups, &known), recognition(results).as_ref());
+        let document = report::document(runs, about);
+        input.nodes.context.print_json(document, output)?;
+    } else if groups.is_empty() {
+        print_pass(results, input, &known, output)?;
+    } else {
+        print_totals(results, &groups, output)?;
+        failures
+            .iter()
+            .find_map(|kind| kind.explain(input.nodes.context))
+            .map_or(Ok(()), |command| output.next(&command))?;
+    }
+    let replay = replay_command(results.campaign(), input);
+    let rest: Vec<_> = groups
+        .iter()
+        .skip(GROUPS_SHOWN)
+        .map(|group| Kind::recorded(group, &replay, input.accepted))
+        .collect();
+    let all: Vec<&Kind<'_>> = failures.iter().chain(&rest).collect();
+    if let Some(path) = &args.junit {
+        junit::write_campaign(path, results, all.iter().copied(), input, &known, output);
+    }
+    if let Some(path) = &args.html
+        && let Err(error) = page::write(path, results, &all, input, &known)
+    {
+        output.not_written(Failure::file(path, error));
+    }
+    if args.github {
+        failures.iter().for_each(|one| output.warn(&junit::annotation(one)));
+    }
+    let reason = input.extent.reason();
+    if !groups.is_empty() {
+        reason.iter().for_each(|reason| output.info(reason));
+        return Ok(Exit::Violation);
+    }
+    if let (Extent::Nothing(_) | Extent::Incomplete(_), Some(reason)) = (input.extent, reason) {
+        output.error(reason);
+    }
+    Ok(input.extent.exit())
+}
+
+/// Returns what was recognised in the nodes, if they are programs. The results have it unless every run has failed.
+fn recognition(results: &CampaignResults) -> Option<Recognition> {
+    results.tally().recognition.or_else(|| {
+        let node = crate::node::find(results.campaign().implementation.as_deref()?)?;
+        Some(node.declaration().program()?.recognition.clone())
+    })
+}
+
+fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {
+    Replay {
+        capsule: None,
+        program: program(),
+        scenario: input.scenario.map(Path::to_path_buf),
+        strategy: input.strategy,
+        mutation: campaign.mutation.clone(),
+        check_anyway: campaign.check_anyway,
+        strict: campaign.strict,
+        node: input.nodes.arguments(campaign.implementation.as_deref()),
+    }
+}
+
+/// Returns missing runs as "5 to 9, 12".
+pub(crate) fn ranges(holes: &[(u64, u64)]) -> String {
+    let one = |(first, last): &(u64, u64)| {
+        if first == last { format!("{}", first + 1) } else { format!("{} to {}", first + 1, last + 1) }
+    };
+    holes.iter().map(one).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns a warning if most runs end in an accepted failure: they check nothing after it.
+pub(crate) fn mostly_accepted(results: &CampaignResults, known: &Known<'_>) -> Option<String> {
+    (known.runs > results.runs() / 2).then(|| {
+        "warning: most runs end in an accepted failure, and check nothing after it: fix or avoid the most frequent".to_string()
+    })
+}
+
+/// Prints the verdict on runs without a new failure, and what it does not show.
+fn print_pass(
+    results: &CampaignResults,
+    input: &ReportInput<'_>,
+    known: &Known<'_>,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    let campaign = results.campaign();
+    let tally = results.tally();
+    let lost = input.nodes.context.loss_warning();
+    print_missing(results, output);
+    if results.runs() == 0 {
+        let is_interrupted = matches!(input.extent, Extent::Interrupted);
+        return if is_interrupted { output.line("INTERRUPTED before a run had ended") } else { Ok(()) };
+    }
+    // Random scenarios damage disks on purpose, so a node that stays down is no news.
+    let is_urgent =
+        tally.warnings.worst().is_some() || (campaign.scenario.is_some() && tally.warnings.is_urgent());
+    let mostly = mostly_accepted(results, known);
+    if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() {
+        return Ok(());
+    }
+    if output.verbose {
+        let which = if known.runs > 0 { " that passed" } else { "" };
+        output.line(&format!("in the {}{which}:\n{}", counted(tally.runs, "run"), tally.text()))?;
+    }
+    let what =
+        all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect), &tally.warnings);
+    let runs = escaped(&report::on_node(&counted(results.runs(), "run"), campaign.implementation.as_deref()));
+    let what = match known.runs {
+        0 => format!("{} events, {what}", tally.events),
+        runs => format!("{runs} with an accepted failure, none with a new one"),
+    };
+    output.line(&format!("{} {runs}, {what}", input.extent.verdict()))?;
+    let occurred = known.occurred().into_iter().map(|(_, line)| line);
+    for note in occurred.chain(known.not_occurred(results.runs())).chain(mostly) {
+        output.line(&format!("  {note}"))?;
+    }
+    let unchecked = Some(some_names(tally.never_checked())).filter(|names| !names.is_empty());
+    let unchecked = unchecked.map(|names| format!("no run had anything to check for {names}"));
+    let excused = campaign.scenario.as_ref().filter(|_| tally.excused > 0);
+    let excused = excused.map(|_| {
+        format!("liveness was not checked in {}: no quorum was left", counted(tally.excused, "run"))
+    });
+    let states = input.states.map(|States { reached, dangerous }| {
+        format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
+    });
+    let recognition = report::recognition(recognition(results).as_ref());
+    let warnings = tally.warnings.lines().into_iter().chain(lost).chain(excused);
+    for note in warnings.chain(recognition).chain(unchecked).chain(states) {
+        output.line(&format!("  {note}"))?;
+    }
+    let replay = replay_command(campaign, input);
+    let next = look_at_warning(&tally.warnings, &replay);
+    let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
+    let can_run = campaign.scenario.is_some() == input.scenario.is_some();
+    if can_run && matches!(input.extent, Extent::Complete) { output.next(&next) } else { Ok(()) }
+}
+
+/// Prints how many runs failed, and in how many ways.
+fn print_totals(results: &CampaignResults, groups: &[Group<'_>], output: &mut Output) -> std::io::Result<()> {
+    if groups.len() > GROUPS_SHOWN {
+        output
+            .line(&format!("{} of failure not shown", counted(groups.len() - GROUPS_SHOWN, "more kind")))?;
+    }
+    let failed: usize = groups.iter().map(|group| group.all.len()).sum();
+    let kinds = if groups.len() == 1 {
+        "with one kind of failure".to_string()
+    } else {
+        format!("with {} kinds of failure", groups.len())
+    };
+    if failed > 1 {
+        output.line(&format!("{failed} of {} runs failed, {kinds}", results.runs()))
+    } else {
+        Ok(())
+    }
+}
+
+/// Prints which runs have no result, if any.
+fn print_missing(results: &CampaignResults, output: &mut Output) {
+    let holes = results.holes();
+    if !holes.is_empty() {
+        output.info(&format!("missing runs: {}", ranges(&holes)));
+    }
+}
+
+fn about(
+    results: &CampaignResults,
+    input: &ReportInput<'_>,
+    groups: &[Group<'_>],
+    known: &Known<'_>,
+) -> Value {
+    let campaign = results.campaign();
+    let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
+    let kinds = groups.iter().map(|group| {
+        json!({
+            "property": group.shortest.property,
+            "signature": group.shortest.signature,
+            "new_signatures": input.accepted.new_signatures(group.shortest),
+            "entry": input.accepted.entry_for(group.shortest),
+            "count": group.all.len(),
+            "seeds": group.all.iter().take(SEEDS_SHOWN).map(|found| found.seed).collect::<Vec<Seed>>(),
+        })
+    });
+    json!({
+        "sim_version": campaign.sim_version,
+        key: campaign.seeds,
+        "strategy": campaign.strategy,
+        "implementation": campaign.implementation,
+        "runs_done": results.runs(),
+        "failed": results.failed().count() as u64 - known.runs,
+        "accepted_runs": known.runs,
+        "accepted": known.json(),
+        "failures": kinds.collect::<Vec<_>>(),
+        "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
+        "canary": input.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
+        "warnings": results.tally().warnings.lines().into_iter().chain(mostly_accepted(results, known)).collect::<Vec<_>>(),
+        "tally": Tally { recognition: None, ..results.tally() },
+        "situations": results.tally().estimate(),
+        "coverage": input.states.map(|states| json!({
+            "reached": states.reached.len(),
+            "dangerous": states.dangerous.len(),
+        })),
+    })
+}
+
+/// Searches for an injected bug that every search must find, and returns the run that found it. Skipped with `--mutation`.
+pub(crate) fn find_canary(
+    strategy: Strategy,
+    campaign: &Campaign,
+    output: &mut Output,
+) -> Result<Option<u64>, Failure> {
+    if campaign.mutation.is_some() {
+        return Ok(None);
+    }
+    if !has_canary() {
+        output.detail("the search is not tested first: this build has no injected bugs");
+        return Ok(None);
+    }
+    let Some(run) = canary(strategy) else {
+        let what = format!("{CANARY_RUNS} runs did not find the injected bug {CANARY}");
+        return Err(Failure::new(Exit::Internal, format!("the search does not work: {what}")));
+    };
+    let of_node = if campaign.implementation.is_some() { " of the built-in node" } else { "" };
+    output.detail(&format!("test of the search: it finds the injected bug {CANARY}{of_node} in run {run}"));
+    Ok(Some(run))
+}

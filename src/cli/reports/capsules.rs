@@ -1,0 +1,138 @@
+//! Shrinks and writes capsules, and describes the result of their replay.
+
+use crate::capsule::{self, Answer, Capsule, KeepError, MinimalReproduction, Standing};
+use crate::cli::context::Context;
+use crate::cli::reports::pages;
+use crate::cli::terminal::output::Output;
+use crate::cli::{Exit, Failure};
+use crate::execute::{Limits, Outcome, Unavailable};
+use crate::scenario::Scenario;
+use crate::shrink::Progress;
+use crate::words::counted;
+use indicatif::ProgressBar;
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// A capsule and the files that were written for it.
+pub(crate) struct Saved {
+    pub(crate) capsule: Capsule,
+    /// The file of the capsule; none if it could not be written.
+    pub(crate) path: Option<PathBuf>,
+    /// The HTML report next to it.
+    pub(crate) page: Option<PathBuf>,
+}
+
+/// Writes the HTML report of a capsule. If that fails, the program continues and reports the error at the end.
+pub(crate) fn write_page(
+    path: &Path,
+    capsule: &Capsule,
+    context: &Context,
+    output: &mut Output,
+) -> Option<PathBuf> {
+    pages::next_to(path, capsule, context).unwrap_or_else(|failure| {
+        output.not_written(failure);
+        None
+    })
+}
+
+/// Makes a capsule of a failed run, shrinks it if `shrinks` is set, and writes it into a directory. A capsule that cannot be
+/// written is returned too, because shrinking took long; the program reports the error at the end.
+pub(crate) fn save(
+    folder: &Path,
+    scenario: &Scenario,
+    outcome: &Outcome,
+    limits: Limits,
+    shrinks: bool,
+    context: &Context,
+    output: &mut Output,
+) -> Result<Option<Saved>, Unavailable> {
+    let Some(mut capsule) = Capsule::of(scenario, outcome, limits)? else { return Ok(None) };
+    if shrinks {
+        shrink_with_spinner(&mut capsule, output)?;
+    }
+    let path = match capsule::keep(folder, &capsule) {
+        Ok(path) => Some(path),
+        Err(KeepError { path, error }) => {
+            output.not_written(Failure::file(&path, error));
+            None
+        }
+    };
+    let page = path.as_deref().and_then(|path| write_page(path, &capsule, context, output));
+    Ok(Some(Saved { capsule, path, page }))
+}
+
+/// Returns the size of a minimal reproduction as its scenario file has it, and that of the original run.
+pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> String {
+    let Scenario { nodes, steps, .. } = &reproduction.scenario;
+    let doubt = if reproduction.one_minimal { "" } else { "; a shorter one may exist" };
+    let nodes = counted(*nodes, "node");
+    let steps = counted(steps.len(), "step");
+    format!("{steps} on {nodes}, shrunk from a run of {}{doubt}", counted(capsule.violation.record, "record"))
+}
+
+/// Returns a capsule as JSON, with its whole reproduction if it has no file.
+pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
+    let reproduction = capsule.story.as_ref().map(|reproduction| {
+        let mut about =
+            json!({ "size": reproduction.size, "replays": reproduction.replays, "one_minimal": reproduction.one_minimal });
+        if path.is_none() {
+            about["scenario"] = json!(reproduction.scenario);
+        }
+        about
+    });
+    let file = path.map(Path::to_string_lossy);
+    json!({
+        "file": file,
+        "implementation": capsule.scenario.implementation,
+        "signature": capsule.signature,
+        "size": capsule.size,
+        "story": reproduction,
+    })
+}
+
+/// Returns the result of a replay in words, and its exit code.
+pub(crate) fn explained(answer: &Answer, capsule: &Capsule) -> (String, Exit) {
+    (answer.describe(capsule), exit_of(Standing::of(answer, false)))
+}
+
+/// Returns the exit code for the result of a replay.
+pub(crate) const fn exit_of(standing: Standing) -> Exit {
+    match standing {
+        Standing::AsExpected => Exit::Clean,
+        Standing::Unexpected => Exit::Violation,
+        Standing::NotReproduced => Exit::NotReproduced,
+    }
+}
+
+/// Returns the result of a replay as JSON has it.
+pub(crate) const fn word(answer: &Answer) -> &'static str {
+    match answer {
+        Answer::Reproduced => "reproduced",
+        Answer::StillFails => "still_fails",
+        Answer::FailsOtherwise { .. } => "fails_otherwise",
+        Answer::Fixed => "fixed",
+        Answer::NotPossible { .. } => "not_possible",
+        Answer::Differs { .. } => "differs",
+        Answer::StoryDiffers { .. } => "story_differs",
+        Answer::OtherViolation => "other_violation",
+        Answer::Edited { .. } => "edited",
+    }
+}
+
+/// Shrinks a capsule with a spinner on a terminal, and elsewhere with one line at the start. Returns whether it has shrunk.
+pub(crate) fn shrink_with_spinner(capsule: &mut Capsule, output: &mut Output) -> Result<bool, Unavailable> {
+    if !output.draws_progress() {
+        output.info("shrinking the failure; this may take some seconds");
+        return capsule.shrink();
+    }
+    let spinner = ProgressBar::new_spinner().with_message("shrinking the failure");
+    spinner.tick();
+    let shown = spinner.clone();
+    let found = capsule.shrink_with_progress(move |Progress { candidates, steps, .. }| {
+        let size = steps.map(|steps| format!("{} left, ", counted(steps, "step"))).unwrap_or_default();
+        shown.set_message(format!("shrinking the failure: {size}{} tried", counted(candidates, "run")));
+        shown.tick();
+    });
+    spinner.finish_and_clear();
+    found
+}

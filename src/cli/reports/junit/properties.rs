@@ -1,0 +1,184 @@
+//! One test for each property of a scenario. It passes only if a run that passed has checked the property, and not every such run
+//! waived it.
+
+use super::{Finding, failed, passed, skipped};
+use crate::execute::{Outcome, Verdict};
+use crate::fingerprint::Fingerprint;
+use crate::fuzz::{Tally, Warnings};
+use crate::report::Replay;
+use crate::scenario::{End, Expect, Scenario, Step};
+use crate::search::Known;
+use crate::violation::Property;
+use crate::words::counted;
+use quick_junit::TestCase;
+use std::collections::BTreeMap;
+
+/// A test describes at most this many failures.
+const FINDINGS_MAX: usize = 20;
+
+/// What the runs have shown about one property.
+#[derive(Default)]
+struct Evidence {
+    checks: u64,
+    /// Why a run waived or skipped it.
+    why_not: Option<String>,
+    /// Why it is not checked in a whole program.
+    why_unchecked: Option<String>,
+    findings: Vec<Finding>,
+    /// A line for each accepted kind of failure.
+    accepted: Vec<String>,
+    /// The number of failures beyond [`FINDINGS_MAX`].
+    omitted: u64,
+}
+
+/// What the runs of a scenario have shown about each property.
+pub(crate) struct Properties<'a> {
+    /// None for random scenarios.
+    scenario: Option<&'a Scenario>,
+    /// The number of runs that were as expected.
+    passes: u64,
+    /// The warnings about them.
+    pub(super) warnings: Warnings,
+    /// The warnings about accepted failures.
+    pub(crate) notes: Vec<String>,
+    evidence: BTreeMap<Property, Evidence>,
+}
+
+impl<'a> Properties<'a> {
+    pub(crate) fn new(scenario: Option<&'a Scenario>) -> Self {
+        Self {
+            scenario,
+            passes: 0,
+            warnings: Warnings::default(),
+            notes: Vec::new(),
+            evidence: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the tests of a scenario that was not run.
+    pub(crate) fn all_skipped(why: &str) -> Vec<TestCase> {
+        Property::ALL.iter().map(|property| skipped(property.name(), why)).collect()
+    }
+
+    /// Adds one run.
+    pub(crate) fn add_run(&mut self, outcome: &Outcome, replay: &Replay) {
+        let line = || replay.line(outcome.seed, &Fingerprint::of(outcome));
+        match outcome.verdict {
+            Verdict::Passed | Verdict::FailedAsExpected(_) => {
+                let mut tally = Tally::default();
+                tally
+                    .add(outcome, self.scenario.is_some_and(|scenario| matches!(scenario.end, End::Live(_))));
+                let excused = outcome.excused.clone().map(|why| (Property::Convergence, why));
+                for (property, why) in outcome.voided.iter().cloned().chain(excused) {
+                    self.evidence.entry(property).or_default().why_not.get_or_insert(why);
+                }
+                self.add_passes(&tally);
+            }
+            Verdict::FailedToFail(property) => {
+                let finding = Finding::new(format!("Expected a violation of {property}, but found none"));
+                self.add_failure(property, finding.with("replay", line()));
+            }
+            Verdict::Failed => {
+                for violation in &outcome.violations {
+                    self.add_failure(violation.property, Finding::of(violation).with("replay", line()));
+                }
+            }
+        }
+    }
+
+    /// Adds runs that were as expected.
+    pub(crate) fn add_passes(&mut self, tally: &Tally) {
+        self.warnings.merge(&tally.warnings);
+        self.passes += tally.runs;
+        // A step fails if it cannot be executed, so it is an expectation even if it asserts nothing.
+        let can_fail = |step: &Step| !matches!(step, Step::Sleep(_));
+        let has_expectations = self.scenario.is_some_and(|scenario| scenario.steps.iter().any(can_fail));
+        for property in Property::ALL {
+            let evidence = self.evidence.entry(*property).or_default();
+            if let Some(why) = tally.why_unchecked(*property) {
+                evidence.why_unchecked = Some(why.to_string());
+            }
+            if *property == Property::Expectation && has_expectations {
+                evidence.checks += tally.runs;
+            } else {
+                evidence.checks += tally.judged.get(property.name()).unwrap_or(&0);
+            }
+        }
+    }
+
+    /// Adds the accepted failures among `runs` runs.
+    pub(crate) fn add_known(&mut self, known: &Known<'_>, runs: u64) {
+        for (property, line) in known.occurred() {
+            let property = property.or_else(|| self.expected()).unwrap_or(Property::Expectation);
+            self.evidence.entry(property).or_default().accepted.push(line);
+        }
+        self.notes.extend(known.not_occurred(runs));
+    }
+
+    pub(crate) fn add_failure(&mut self, property: Property, finding: Finding) {
+        let evidence = self.evidence.entry(property).or_default();
+        if evidence.findings.len() < FINDINGS_MAX {
+            evidence.findings.push(finding);
+        } else {
+            evidence.omitted += 1;
+        }
+    }
+
+    /// Returns the property that the scenario expects to be violated.
+    pub(crate) fn expected(&self) -> Option<Property> {
+        match self.scenario?.expect {
+            Expect::Pass => None,
+            Expect::Violation(property) => Some(property),
+        }
+    }
+
+    /// Returns a test for every property.
+    pub(super) fn tests(mut self) -> Vec<TestCase> {
+        Property::ALL.iter().map(|property| self.test(*property)).collect()
+    }
+
+    fn test(&mut self, property: Property) -> TestCase {
+        let Evidence { checks, why_not, why_unchecked, mut findings, accepted, omitted } =
+            self.evidence.remove(&property).unwrap_or_default();
+        let name = property.name();
+        let runs = counted(self.passes, "run");
+        if omitted > 0 {
+            findings.push(Finding::new(format!("{} not shown", counted(omitted, "more failure"))));
+        }
+        let count = |counts: &BTreeMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
+        let waived = count(&self.warnings.waived);
+        let broken = count(&self.warnings.broken);
+        let breach = if broken > 0 {
+            format!("; broken after that in {}", counted(broken, "run"))
+        } else {
+            String::new()
+        };
+        let waiver = if waived > 0 {
+            format!("; waived in {}{breach}", counted(waived, "run"))
+        } else {
+            String::new()
+        };
+        let causes: Vec<&str> = self.warnings.causes.keys().map(|cause| cause.phrase()).collect();
+        match (self.expected(), why_not.or_else(|| (waived > 0).then(|| causes.join(", ")))) {
+            _ if !findings.is_empty() => failed(name, &findings),
+            // An expected failure is no pass.
+            _ if !accepted.is_empty() => skipped(name, &accepted.join("\n")),
+            _ if self.passes == 0 => skipped(name, "not checked to the end: no run passed"),
+            (Some(expected), _) if expected == property => {
+                passed(name, &format!("violated in {runs}, as the scenario demands"))
+            }
+            (Some(expected), _) => skipped(
+                name,
+                &format!("not checked to the end: the scenario expects a violation of {expected}"),
+            ),
+            (None, _) if why_unchecked.is_some() => {
+                skipped(name, &format!("not checked: {}", why_unchecked.unwrap_or_default()))
+            }
+            (None, _) if checks > 0 && waived < self.passes => {
+                passed(name, &format!("{} in {runs}{waiver}", counted(checks, "check")))
+            }
+            (None, Some(why)) => skipped(name, &format!("waived: {why}{breach}")),
+            (None, None) => skipped(name, &format!("nothing to check in {runs}")),
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! What several commands print and write about runs, campaigns and capsules. Must not know commands.
+
+pub(crate) mod campaign;
+pub(crate) mod capsules;
+pub(crate) mod harm;
+pub(crate) mod junit;
+mod nearby;
+pub(crate) mod output_paths;
+pub(crate) mod pages;
+pub(crate) mod play;
+pub(crate) mod suite;

@@ -1,0 +1,71 @@
+//! Answers "did my fix work?" for a whole program, whose runs change with every edit.
+
+use crate::capsule::{Capsule, KeepError, NearbySearch, write};
+use crate::cli::Failure;
+use crate::cli::args::NearbyOptions;
+use crate::cli::context::Context;
+use crate::cli::reports::capsules::{self, shrink_with_spinner};
+use crate::cli::terminal::output::Output;
+use crate::cli::terminal::progress::Progress;
+use crate::execute::Unavailable;
+use crate::search::Watch;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+/// Makes runs near a capsule until one has its failure, and writes a capsule of that one, unless
+/// this command has `written` one for the same failure.
+pub(crate) fn search(
+    capsule: &Capsule,
+    options: &NearbyOptions,
+    written: &mut BTreeSet<PathBuf>,
+    context: &Context,
+    output: &mut Output,
+) -> Result<NearbySearch, Unavailable> {
+    let mut search = search_in_parallel(capsule, options, output)?;
+    let Some(outcome) = &search.found else { return Ok(search) };
+
+    let name = capsule.nearby_file_name();
+    let path = options.capsules.join(&name);
+    if !written.contains(&path)
+        && let Some(scenario) = &search.scenario
+        && let Some(mut new) = Capsule::of(scenario, outcome, capsule.limits())?
+    {
+        shrink_with_spinner(&mut new, output)?;
+        match write(&options.capsules, &name, &new.to_json()) {
+            Ok(path) => {
+                capsules::write_page(&path, &new, context, output);
+                written.insert(path);
+            }
+            Err(KeepError { path, error }) => output.not_written(Failure::file(&path, error)),
+        }
+    }
+
+    search.capsule = written.get(&path).cloned();
+    Ok(search)
+}
+
+/// Makes the runs on several threads, and shows the progress.
+fn search_in_parallel(
+    capsule: &Capsule,
+    options: &NearbyOptions,
+    output: &mut Output,
+) -> Result<NearbySearch, Unavailable> {
+    let mut progress = Progress::new(Some(options.nearby), output);
+    let watch = Watch::start();
+
+    let show = |runs| progress.at(runs, 0, &watch);
+    let search = capsule.search_nearby_in_parallel(options.nearby, options.jobs.count(), show);
+    progress.finish();
+    search
+}
+
+/// Returns the result of a search as JSON has it.
+pub(crate) fn json(search: &NearbySearch) -> Value {
+    json!({
+        "runs": search.runs,
+        "is_found": search.found.is_some(),
+        "capsule": search.capsule.as_ref().map(|path| path.to_string_lossy()),
+        "other_failures": search.other_failures,
+    })
+}

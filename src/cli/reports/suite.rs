@@ -1,0 +1,167 @@
+//! Replays capsules as a regression suite: fixed bugs must stay fixed, and injected bugs must still fail.
+
+use crate::capsule::{Answer, Capsule, Regression, Replayed};
+use crate::cli::args::{Format, NearbyOptions, NodeArgs};
+use crate::cli::context::Context;
+use crate::cli::input::files;
+use crate::cli::nodes::Nodes;
+use crate::cli::reports::capsules::{about, exit_of, word};
+use crate::cli::reports::junit::{self, Finding, Package};
+use crate::cli::reports::nearby;
+use crate::cli::terminal::output::Output;
+use crate::cli::{Exit, Failure};
+use crate::report::Replay;
+use crate::search::Watch;
+use crate::words::{counted, shown};
+use quick_junit::TestCase;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// The capsules of a regression suite, and how to report on them.
+pub(crate) struct Suite<'a> {
+    pub(crate) files: &'a [PathBuf],
+    pub(crate) junit: Option<&'a Path>,
+    pub(crate) format: Format,
+    pub(crate) node: &'a NodeArgs,
+    pub(crate) nearby: &'a NearbyOptions,
+}
+
+impl Suite<'_> {
+    pub(crate) fn run(&self, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+        junit::reporting(self.junit, Package::Regress, context, output, |junit, output| {
+            check_all(self, junit, context, output)
+        })
+    }
+}
+
+fn check_all(
+    args: &Suite<'_>,
+    junit: &mut junit::Report,
+    context: &Context,
+    output: &mut Output,
+) -> Result<Exit, Failure> {
+    let paths = files::find_capsules(args.files)?;
+    let nodes = Nodes::for_any_file(args.node, context, output)?;
+    let mut of_other_versions = 0usize;
+    let mut next = None;
+    let mut exits = Vec::new();
+    let mut rows = Vec::new();
+    let mut written = BTreeSet::new();
+    for path in &paths {
+        let watch = Watch::start();
+        // An invalid capsule does not stop the others.
+        let (exit, what, row, test) = match check(path, &nodes, (args.nearby, &mut written), context, output)
+        {
+            Ok(checked) => {
+                of_other_versions += usize::from(checked.is_of_other_version);
+                next = next.or(checked.next);
+                (checked.exit, format!("{}  {}", shown(path), checked.result), checked.row, checked.test)
+            }
+            Err(failure) => {
+                let row = json!({ "capsule": { "file": path.to_string_lossy() }, "error": failure.message });
+                let test = junit::error("capsule", &failure.message);
+                (failure.exit, failure.message, row, test)
+            }
+        };
+        junit.add(
+            &path.file_stem().unwrap_or_default().to_string_lossy(),
+            Some(path),
+            vec![test],
+            watch.elapsed(),
+        );
+        exits.push(exit);
+        rows.push(row);
+        let verdict = if exit == Exit::Clean { "ok  " } else { "FAIL" };
+        if args.format == Format::Text && (exit != Exit::Clean || !output.quiet) {
+            output.line(&format!("{verdict} {what}"))?;
+        }
+    }
+    let failed = exits.iter().filter(|exit| **exit != Exit::Clean).count();
+    let broken = exits.iter().filter(|exit| **exit == Exit::BadInput).count();
+    if args.format == Format::Json {
+        let document = json!({ "schema_version": 1, "failed": failed, "broken": broken, "capsules": rows });
+        context.print_json(document, output)?;
+    } else {
+        let all = counted(paths.len(), "capsule");
+        let mut lines =
+            vec![if failed == 0 { format!("{all} passed") } else { format!("{failed} of {all} failed") }];
+        lines.extend((broken > 0).then(|| format!("  {broken} could not be read or run")));
+        if of_other_versions > 0 {
+            lines.push(format!(
+                "  {of_other_versions} recorded by another version, and so replayed by nearest match"
+            ));
+        }
+        lines.extend(context.loss_warning().map(|warning| format!("  {warning}")));
+        if failed > 0 || !output.quiet {
+            output.line(&lines.join("\n"))?;
+        }
+        next.iter().try_for_each(|command| output.next(command))?;
+    }
+    let worst = [Exit::Violation, Exit::BadInput, Exit::NotReproduced];
+    Ok(worst.into_iter().find(|exit| exits.contains(exit)).unwrap_or(Exit::Clean))
+}
+
+/// The result of one capsule in a regression suite.
+struct Checked {
+    exit: Exit,
+    result: String,
+    row: Value,
+    test: TestCase,
+    is_of_other_version: bool,
+    /// The command to try if the capsule failed.
+    next: Option<String>,
+}
+
+fn check(
+    path: &Path,
+    nodes: &Nodes<'_>,
+    (options, written): (&NearbyOptions, &mut BTreeSet<PathBuf>),
+    context: &Context,
+    output: &mut Output,
+) -> Result<Checked, Failure> {
+    let capsule = files::read_capsule(path, nodes)?;
+    let regression = capsule.regress_with(|| nearby::search(&capsule, options, written, context, output));
+    let Regression { standing, reason: result, replayed, search } =
+        regression.map_err(|error| Failure::file(path, error))?;
+    let exit = exit_of(standing);
+
+    let node = nodes.arguments(capsule.scenario.implementation.as_deref());
+    let newest = search.as_ref().and_then(|search| search.capsule.as_deref()).unwrap_or(path);
+    let replay = Replay { node, ..context.replay_of(newest) };
+    let mut row = json!({
+        "capsule": about(Some(path), &capsule),
+        "answer": word(&replayed.answer),
+        "as_it_should": exit == Exit::Clean,
+    });
+    search.iter().for_each(|search| row["nearby"] = nearby::json(search));
+    let name = capsule.violation.property.name();
+    let test = if exit == Exit::Clean {
+        junit::passed(name, &result)
+    } else {
+        let finding = finding(&capsule, &replayed, &result).with("replay", replay.command("replay", None));
+        junit::failed(name, &[finding.with("capsule", shown(path))])
+    };
+    let next = (exit == Exit::Violation && replayed.answer != Answer::Fixed)
+        .then(|| replay.command("explain", None));
+    Ok(Checked { exit, result, row, test, is_of_other_version: capsule.version_note().is_some(), next })
+}
+
+/// Describes an unexpected result for the JUnit report.
+fn finding(capsule: &Capsule, replayed: &Replayed, result: &str) -> Finding {
+    let recorded = &capsule.violation;
+    match &replayed.answer {
+        Answer::Reproduced | Answer::StillFails => {
+            let found = replayed.outcome.violations.iter().find(|found| found.property == recorded.property);
+            Finding::of(found.unwrap_or(recorded)).with("result", result)
+        }
+        Answer::FailsOtherwise { violation } => Finding::of(violation).with("result", result),
+        Answer::Fixed => Finding::new("The injected bug is no longer found".to_string())
+            .with("recorded", recorded.details()),
+        Answer::Differs { .. }
+        | Answer::StoryDiffers { .. }
+        | Answer::OtherViolation
+        | Answer::Edited { .. }
+        | Answer::NotPossible { .. } => Finding::new(result.to_string()).with("recorded", recorded.details()),
+    }
+}

@@ -1,0 +1,59 @@
+//! The progress of a campaign: a bar on a terminal, elsewhere a line every 20 seconds.
+
+use crate::cli::terminal::output::Output;
+use crate::search::Watch;
+use crate::words::counted;
+use core::time::Duration;
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+
+/// Returns the duration and the speed of a campaign, such as "12.3 s, 1500 runs per second".
+pub(crate) fn rate(runs: u64, elapsed: Duration) -> String {
+    let millis = elapsed.as_millis().max(1);
+    let speed = counted(u128::from(runs) * 1_000 / millis, "run");
+    format!("{}.{} s, {speed} per second", millis / 1_000, millis % 1_000 / 100)
+}
+
+/// The progress of a campaign.
+pub(crate) struct Progress {
+    bar: Option<ProgressBar>,
+    quiet: bool,
+    printed: Duration,
+}
+
+const PRINT_EVERY: Duration = Duration::from_secs(20);
+
+impl Progress {
+    /// Starts the progress of a campaign of `count` runs; none if the number is unknown.
+    pub(crate) fn new(count: Option<u64>, output: &Output) -> Self {
+        let bar = output.draws_progress().then(|| {
+            let bar = ProgressBar::with_draw_target(count, ProgressDrawTarget::stderr());
+            let template = if count.is_some() {
+                "{bar:30} {pos}/{len} runs {msg} {eta}"
+            } else {
+                "{spinner} {pos} runs {msg} {elapsed}"
+            };
+            ProgressStyle::with_template(template).map(|style| bar.set_style(style)).unwrap_or_default();
+            bar
+        });
+        Self { bar, quiet: output.quiet, printed: Duration::ZERO }
+    }
+
+    pub(crate) fn at(&mut self, runs: u64, failed: u64, watch: &Watch) {
+        let result = if failed == 0 { "none failed".to_string() } else { format!("{failed} failed") };
+        if let Some(bar) = &self.bar {
+            bar.set_position(runs);
+            bar.set_message(result);
+        } else if !self.quiet && watch.elapsed() >= self.printed + PRINT_EVERY {
+            self.printed = watch.elapsed();
+            let line = format!("{}, {result}\n", counted(runs, "run"));
+            // An error here could only be reported to the same stream.
+            let _ = std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes());
+        }
+    }
+
+    pub(crate) fn finish(&mut self) {
+        if let Some(bar) = &self.bar {
+            bar.finish_and_clear();
+        }
+    }
+}

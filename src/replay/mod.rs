@@ -1,0 +1,86 @@
+//! A single run: makes it again, compares it with a digest, and records it.
+//!
+//! Must not know the command line. [`crate::capsule`] replays the schedule of a capsule.
+
+mod error;
+mod record;
+
+pub(crate) use error::{Nondeterminism, ReplayError};
+pub(crate) use record::RecordedRun;
+
+use crate::capsule::Capsule;
+use crate::execute::{self, Limits, Outcome, Unavailable};
+use crate::fingerprint::Fingerprint;
+use crate::fuzz::{self, Strategy};
+use crate::report::Replay;
+use crate::scenario::Scenario;
+use crate::violation::Property;
+
+/// Changes to a scenario, which its replay line repeats.
+pub(crate) struct Overrides {
+    pub(crate) mutation: Option<String>,
+    pub(crate) check_anyway: bool,
+    pub(crate) strict: bool,
+}
+
+impl Overrides {
+    /// Changes a scenario as the options ask.
+    pub(crate) fn apply(&self, scenario: &mut Scenario) {
+        if self.mutation.is_some() {
+            scenario.mutation.clone_from(&self.mutation);
+        }
+        if self.check_anyway {
+            scenario.check_anyway = Property::ALL.to_vec();
+        }
+        scenario.strict |= self.strict;
+    }
+
+    /// Returns the changed scenario that a search draws from a seed, given the `drawn` one.
+    pub(crate) fn complete(&self, mut drawn: Scenario, strategy: Strategy, seed: u64) -> Scenario {
+        // First, so that a strategy that explores the scenario meets the injected bug.
+        self.apply(&mut drawn);
+        fuzz::explored(strategy, seed, drawn)
+    }
+}
+
+/// A run that has not been made yet.
+pub(crate) struct Subject {
+    pub(crate) scenario: Scenario,
+    pub(crate) seed: u64,
+    pub(crate) limits: Limits,
+    pub(crate) replay: Replay,
+    /// The capsule that holds the run, if any.
+    pub(crate) capsule: Option<Capsule>,
+}
+
+impl Subject {
+    /// Returns the minimal reproduction of a capsule; its original run if it has none, or if `whole` is set.
+    pub(crate) fn of_capsule(capsule: Capsule, replay: Replay, whole: bool) -> Self {
+        let scenario = match &capsule.story {
+            Some(reproduction) if !whole => reproduction.scenario.clone(),
+            _ => Scenario { seed: capsule.seed, ..capsule.scenario.clone() },
+        };
+
+        Self { seed: scenario.seed.0, limits: capsule.limits(), scenario, replay, capsule: Some(capsule) }
+    }
+
+    /// Makes the run.
+    pub(crate) fn run(&self) -> Result<Outcome, Unavailable> {
+        execute::Run::unchecked(&self.scenario).seed(self.seed).limits(self.limits).run()
+    }
+
+    /// Returns the command that replays the run.
+    pub(crate) fn replay_line(&self, outcome: &Outcome) -> String {
+        self.replay.line(outcome.seed, &Fingerprint::of(outcome))
+    }
+
+    /// Fails if the run does not have the expected digest. A second run then shows whether the node is to blame.
+    pub(crate) fn compare(&self, outcome: &Outcome, expected: &Fingerprint) -> Result<(), ReplayError> {
+        let Err(divergence) = expected.check(outcome) else { return Ok(()) };
+
+        let again = self.run()?;
+        let node = self.scenario.implementation.as_deref();
+        let cause = node.and_then(|node| Nondeterminism::between(node, outcome, &again));
+        Err(ReplayError::OtherDigest { found: outcome.digest, expected: expected.digest, divergence, cause })
+    }
+}

@@ -1,0 +1,93 @@
+//! A failed run of a search: describes it for the results, and makes it again from them.
+
+use crate::SIM_VERSION;
+use crate::campaign_results::{Campaign, FailedRun};
+use crate::execute::{Limits, Outcome, Run, Unavailable};
+use crate::fingerprint::Fingerprint;
+use crate::fuzz::Strategy;
+use crate::replay::ReplayError;
+use crate::scenario::{Scenario, Seed};
+use crate::search::{StopFlag, scenario_of};
+use crate::violation::Violation;
+
+/// Describes a failed run. With `has_bug`, it makes the run again without the injected bug.
+pub(crate) fn failed_run(
+    run: u64,
+    scenario: &Scenario,
+    limits: Limits,
+    outcome: &Outcome,
+    has_bug: bool,
+) -> Result<FailedRun, Unavailable> {
+    let signatures =
+        |outcome: &Outcome| outcome.violations.iter().map(Violation::signature).collect::<Vec<_>>();
+    let fails_without_bug = has_bug && {
+        let plain = Scenario { mutation: None, ..scenario.clone() };
+        let plain = Run::unchecked(&plain).seed(outcome.seed).limits(limits).run()?;
+        plain.verdict == outcome.verdict && signatures(&plain) == signatures(outcome)
+    };
+    let violation = outcome.violation();
+    let mut signatures = signatures(outcome).into_iter();
+    Ok(FailedRun {
+        run,
+        seed: Seed(outcome.seed),
+        property: violation.map(|violation| violation.property),
+        signature: signatures.next(),
+        other_signatures: signatures.collect(),
+        fails_without_bug,
+        record: violation.map_or(outcome.records, |violation| violation.record),
+        digest: Fingerprint::of(outcome),
+    })
+}
+
+/// A failure of a campaign that was made again.
+pub(crate) struct ReplayedFailure {
+    pub(crate) scenario: Scenario,
+    pub(crate) limits: Limits,
+    pub(crate) outcome: Outcome,
+}
+
+impl ReplayedFailure {
+    /// Makes a failed run again, which must be the same as before.
+    ///
+    /// Returns `None` if the run was abandoned, or if its seed had another meaning in the campaign's version.
+    pub(crate) fn of(
+        found: &FailedRun,
+        campaign: &Campaign,
+        strategy: Strategy,
+        stop: &StopFlag,
+    ) -> Result<Option<Self>, ReplayError> {
+        if campaign.sim_version != SIM_VERSION {
+            return Ok(None);
+        }
+
+        let (scenario, limits) = scenario_of(campaign, strategy, found.seed.0);
+        let outcome = Run::unchecked(&scenario).seed(found.seed.0).limits(limits).run();
+        let Some(outcome) = stop.unless_abandoned(outcome)? else { return Ok(None) };
+
+        if let Err(divergence) = found.digest.check(&outcome) {
+            let node = scenario.implementation;
+            return Err(ReplayError::OtherRun { run: found.run, seed: found.seed, node, divergence });
+        }
+        Ok(Some(Self { scenario, limits, outcome }))
+    }
+
+    /// Removes the injected bug if another node fails in the same way without it, and returns whether it did. A regression suite
+    /// expects a capsule with an injected bug to fail, so that capsule would hide a real bug.
+    pub(crate) fn drop_needless_bug(&mut self) -> bool {
+        let signature = |outcome: &Outcome| outcome.violation().map(Violation::signature);
+        if self.scenario.implementation.is_none()
+            || self.scenario.mutation.is_none()
+            || self.outcome.violation().is_none()
+        {
+            return false;
+        }
+        let plain = Scenario { mutation: None, ..self.scenario.clone() };
+        match Run::unchecked(&plain).seed(self.outcome.seed).limits(self.limits).run() {
+            Ok(outcome) if signature(&outcome) == signature(&self.outcome) => {
+                (self.scenario, self.outcome) = (plain, outcome);
+                true
+            }
+            _ => false,
+        }
+    }
+}

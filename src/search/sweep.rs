@@ -1,0 +1,121 @@
+//! The runs of one scenario with one seed or a range of them, and their sums.
+
+use crate::execute::{self, Outcome, Unavailable, Verdict};
+use crate::fuzz::Warnings;
+use crate::parallel::{Flow, in_order};
+use crate::record::Recognition;
+use crate::replay::Subject;
+use crate::search::failure::failed_run;
+use crate::search::{Accepted, Known};
+use crate::violation::Property;
+use core::ops::Range;
+use indexmap::IndexMap;
+use sim_core::Digest;
+
+/// At most this many failed runs are reported in full.
+pub(crate) const SHOWN_MAX: usize = 5;
+
+/// The runs of one scenario so far.
+pub(crate) struct Sweep<'a> {
+    pub(crate) subject: &'a Subject,
+
+    /// The first failed runs.
+    pub(crate) failures: Vec<Outcome>,
+    /// The warnings about the runs that passed.
+    pub(crate) warnings: Warnings,
+    /// What was recognised in the nodes, if they are programs.
+    pub(crate) recognition: Option<Recognition>,
+    /// The runs that failed in an accepted way.
+    pub(crate) known: Known<'a>,
+    pub(crate) passed: u64,
+    /// The failed runs by their first violated property, in order of appearance.
+    pub(crate) broken: IndexMap<Option<Property>, u64>,
+    /// What the passes do not show, with the number of runs.
+    pub(crate) caveats: IndexMap<String, u64>,
+    pub(crate) digest: Digest,
+}
+
+impl<'a> Sweep<'a> {
+    pub(crate) fn new(subject: &'a Subject, accepted: &'a Accepted) -> Self {
+        Self {
+            subject,
+            failures: Vec::new(),
+            warnings: Warnings::default(),
+            recognition: None,
+            known: Known::new(accepted),
+            passed: 0,
+            broken: IndexMap::new(),
+            caveats: IndexMap::new(),
+            digest: Digest::new(),
+        }
+    }
+
+    pub(crate) fn failed(&self) -> u64 {
+        self.broken.values().sum()
+    }
+
+    pub(crate) fn runs(&self) -> u64 {
+        self.passed + self.known.runs + self.failed()
+    }
+
+    /// Returns whether no run has a new failure.
+    pub(crate) fn has_passed(&self) -> bool {
+        self.broken.is_empty()
+    }
+
+    /// Adds the next run. `observe` sees it too, unless it fails in an accepted way.
+    pub(crate) fn add(
+        &mut self,
+        outcome: Outcome,
+        observe: impl FnOnce(&Outcome),
+    ) -> Result<(), Unavailable> {
+        self.digest.word(outcome.digest);
+        self.recognition.clone_from(&outcome.recognition);
+        if !outcome.verdict.as_expected() {
+            let Subject { scenario, limits, .. } = self.subject;
+            let run =
+                failed_run(self.runs(), scenario, *limits, &outcome, self.known.accepted.needs_plain_run())?;
+            if self.known.add(&run) {
+                return Ok(());
+            }
+        }
+
+        observe(&outcome);
+        if !outcome.verdict.as_expected() {
+            let property = outcome.violation().map(|violation| violation.property);
+            *self.broken.entry(property).or_default() += 1;
+            self.failures.extend((self.failures.len() < SHOWN_MAX).then_some(outcome));
+            return Ok(());
+        }
+        self.passed += 1;
+        self.warnings.add(&outcome);
+        if outcome.verdict == Verdict::Passed {
+            let excuse = outcome
+                .excused
+                .as_ref()
+                .map(|_| "liveness was not checked: the disks left no quorum".to_string());
+            for caveat in excuse.into_iter().chain(outcome.caveats(&self.subject.scenario)) {
+                *self.caveats.entry(caveat).or_default() += 1;
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes and adds the runs of these seeds.
+    pub(crate) fn run(
+        &mut self,
+        seeds: Range<u64>,
+        jobs: usize,
+        mut observe: impl FnMut(&Outcome),
+    ) -> Result<(), Unavailable> {
+        let scenario = &self.subject.scenario;
+
+        let work = |index: u64| Some(execute::Run::unchecked(scenario).seed(seeds.start + index).run());
+        let mut result = Ok(());
+        in_order(seeds.end - seeds.start, jobs, work, |_, run| {
+            result = run.and_then(|outcome| self.add(outcome, &mut observe));
+            if result.is_ok() { Flow::Continue } else { Flow::Stop }
+        });
+        result
+    }
+}
