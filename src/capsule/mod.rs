@@ -28,7 +28,7 @@ pub use replay::{Answer, Replayed};
 pub use schedule::Schedule;
 
 use crate::SIM_VERSION;
-use crate::execute::build::is_program;
+use crate::execute::build::abilities;
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::fingerprint::Fingerprint;
 use crate::scenario::{Scenario, Seed};
@@ -131,7 +131,7 @@ impl Capsule {
             digest: Fingerprint::of(outcome),
             size,
             schedule,
-            functions: if is_program(&scenario) {
+            functions: if abilities(&scenario).can_stall {
                 stalling_functions(&scenario, limits)?
             } else {
                 BTreeMap::new()

@@ -4,7 +4,7 @@
 //! runs here are those of the capsule, with each stall in the same function instead of the same line. The others vary them.
 
 use super::Capsule;
-use crate::execute::build::is_program;
+use crate::execute::build::abilities;
 use crate::execute::{Manner, Nearest, Outcome, Run, Unavailable};
 use crate::scenario::{DeliverOne, End, Expect, Scenario, Seed, Sleep, Step};
 use crate::shrink::as_it_ran;
@@ -158,8 +158,7 @@ impl Capsule {
     /// Changes some times and stalls of a short run, and gives it more time at the end.
     fn vary(&self, scenario: &mut Scenario, draws: &mut RandomStream) {
         let node = crate::execute::build::node_of(scenario);
-        let keeps_timers =
-            node.is_some_and(|node| node.declaration().program().is_some_and(|it| it.has_course_faults));
+        let keeps_timers = node.is_some_and(|node| node.declaration().has_course_faults());
         let rarity = *draws.pick(&[2, 6, 100]);
         let forces_elections = draws.coin() && !keeps_timers;
         let scaled = |span: Span, draws: &mut RandomStream, least| {
@@ -189,11 +188,13 @@ impl Capsule {
         }
     }
 
-    /// Returns the minimal reproduction. That of a program gets its original time limit back: shrinking may have set one that
+    /// Returns the minimal reproduction. That of a node with its own timers gets its original time limit back: shrinking may have set one that
     /// a correct cluster misses with other timeouts.
     pub(super) fn patient_story(&self) -> Option<Scenario> {
         let mut story = self.story.as_ref()?.scenario.clone();
-        if is_program(&story) && matches!((&story.end, &self.scenario.end), (End::Live(_), End::Live(_))) {
+        if abilities(&story).owns_timers
+            && matches!((&story.end, &self.scenario.end), (End::Live(_), End::Live(_)))
+        {
             story.end = self.scenario.end.clone();
         }
         Some(story)

@@ -2,7 +2,7 @@
 
 use super::{Answer, Capsule, NEARBY_RUNS, NearbySearch, Replayed};
 use crate::execute::Unavailable;
-use crate::execute::build::is_program;
+use crate::execute::build::abilities;
 use crate::text::escaped;
 use crate::violation::Property;
 use core::fmt;
@@ -98,7 +98,7 @@ impl Capsule {
 
         let mut replayed = self.replay_after_changes()?;
         let is_same_run = matches!(replayed.answer, Answer::Reproduced | Answer::OtherViolation);
-        let needs_search = is_program(&self.scenario) && !is_same_run;
+        let needs_search = abilities(&self.scenario).is_sensitive_to_edits && !is_same_run;
         let search = needs_search.then(search).transpose()?;
 
         match search.as_ref().map(|search| &search.found) {
@@ -128,18 +128,17 @@ impl Capsule {
     /// Returns whether the violated property is checked for the node as it is now.
     fn is_still_checked(&self) -> bool {
         let node = self.scenario.implementation.as_deref().and_then(crate::node::find);
-        let program = node.as_ref().and_then(|node| node.declaration().program());
-        program.is_none_or(|program| program.checks(self.violation.property))
+        node.is_none_or(|node| node.declaration().checks(self.violation.property))
     }
 
     /// Replays the seed, and then the recorded schedule if a fix may have given the seed another run.
     fn replay_after_changes(&self) -> Result<Replayed, Unavailable> {
         let exact = self.replay()?;
-        let is_program = is_program(&self.scenario);
+        let is_sensitive_to_edits = abilities(&self.scenario).is_sensitive_to_edits;
         let may_be_fixed = match exact.answer {
             // An edit of a program also moves the lines in its capsule.
-            Answer::StoryDiffers { .. } | Answer::Edited { .. } => is_program,
-            Answer::Differs { .. } => is_program || !self.is_injected(),
+            Answer::StoryDiffers { .. } | Answer::Edited { .. } => is_sensitive_to_edits,
+            Answer::Differs { .. } => is_sensitive_to_edits || !self.is_injected(),
             _ => false,
         };
         if !may_be_fixed {
@@ -148,7 +147,7 @@ impl Capsule {
 
         let approximate = self.replay_approximately()?;
         let is_possible = !matches!(approximate.answer, Answer::NotPossible { .. });
-        Ok(if is_program || is_possible { approximate } else { exact })
+        Ok(if is_sensitive_to_edits || is_possible { approximate } else { exact })
     }
 
     /// Puts the results of the replay and of the search into words.
@@ -165,7 +164,9 @@ impl Capsule {
             (Some(search), Answer::StillFails) if search.found.is_none() => format!("still there: {result}"),
             (Some(search), _) if self.is_injected() => format!("{result}: {search}"),
             (Some(search), _) => search.to_string(),
-            (None, Answer::Reproduced) if is_program(&self.scenario) => format!("still there; {result}"),
+            (None, Answer::Reproduced) if abilities(&self.scenario).is_sensitive_to_edits => {
+                format!("still there; {result}")
+            }
             (None, _) => result,
         }
     }

@@ -65,7 +65,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
     let implementation = named_implementation(&node.label())?;
     let arguments = nodes.arguments(node.label_in_files().as_deref());
     let replay = Replay { program: program(), node: arguments, ..Replay::default() };
-    if node.program().is_some() {
+    if node.abilities().has_inferred_records {
         let message = format!(
             "check-node checks what an adapter reports, and {} is a whole program, which reports nothing\n\
              see what is recognised in it: {}\nthen search for failures: {}",

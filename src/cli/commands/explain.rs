@@ -133,9 +133,10 @@ fn shrunk(subject: &Subject, output: &mut Output) -> Result<Option<Scenario>, Un
 
 fn other_failure(path: &Path, capsule: &Capsule, subject: &Subject) -> Failure {
     let why = capsule.version_note().map(|note| format!(": {note}")).unwrap_or_default();
-    let is_program = crate::execute::build::is_program(&capsule.scenario);
-    let why = if is_program && why.is_empty() { ": the code has changed".to_string() } else { why };
-    let replay = subject.replay.command(if is_program { "regress" } else { "replay" }, None);
+    let is_sensitive_to_edits = crate::execute::build::abilities(&capsule.scenario).is_sensitive_to_edits;
+    let why =
+        if is_sensitive_to_edits && why.is_empty() { ": the code has changed".to_string() } else { why };
+    let replay = subject.replay.command(if is_sensitive_to_edits { "regress" } else { "replay" }, None);
     let message = format!("this is no longer the failure of the capsule{why}\n  try: {replay}");
     Failure { exit: Exit::NotReproduced, ..Failure::file(path, message) }
 }

@@ -14,12 +14,13 @@ use indexmap::IndexMap;
 pub(crate) fn mutations(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     use crate::adapter::Mutation;
     let nodes = Nodes::new(args, context, output)?;
-    if let Some(program) = nodes.declaration().program() {
-        output.line(&format!("In {} ({}):", nodes.declaration().label(), program.bugs.len()))?;
-        for (name, what) in &program.bugs {
+    if nodes.declaration().abilities().owns_bugs {
+        let bugs = nodes.declaration().bugs();
+        output.line(&format!("In {} ({}):", nodes.declaration().label(), bugs.len()))?;
+        for (name, what) in bugs {
             output.line(&escaped(&format!("  {name:<42} {what}")))?;
         }
-        output.line(&format!("{} for --mutation", counted(program.bugs.len(), "bug")))?;
+        output.line(&format!("{} for --mutation", counted(bugs.len(), "bug")))?;
         return Ok(Exit::Clean);
     }
     let mut scenario = Scenario::new("any", 1);

@@ -9,22 +9,25 @@ use crate::cli::{Exit, Failure};
 use crate::node::{Declaration, Difference, Feature};
 use crate::text::{escaped, wrap};
 
-/// Returns what `nodes` says about a whole program besides its features, each text with its label.
-fn rows_of_program(node: &Declaration) -> Vec<(&'static str, String)> {
-    let Some(program) = node.program() else { return Vec::new() };
+/// Returns what `nodes` says about a node besides its features, each text with its label.
+fn declared_rows(node: &Declaration) -> Vec<(&'static str, String)> {
     let mut rows = Vec::new();
-    for setting in &program.settings {
+    for setting in node.settings() {
         let values = setting.values.iter().enumerate();
         let values =
             values.map(|(at, value)| if at == 0 { format!("{value} (default)") } else { value.clone() });
         rows.push(("setting", format!("{}: {}", setting.name, values.collect::<Vec<_>>().join(", "))));
     }
-    rows.push(("bugs", program.bugs.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ")));
-    rows.extend(program.recognition.recognised.iter().map(|what| ("recognised", what.clone())));
-    for (properties, why) in &program.recognition.unchecked {
-        let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
-        rows.push(("unchecked", format!("{}: {why}", names.join(", "))));
+    rows.push(("bugs", node.bugs().iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ")));
+
+    if let Some(recognition) = node.recognition() {
+        rows.extend(recognition.recognised.iter().map(|what| ("recognised", what.clone())));
+        for (properties, why) in &recognition.unchecked {
+            let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
+            rows.push(("unchecked", format!("{}: {why}", names.join(", "))));
+        }
     }
+
     rows.into_iter().map(|(label, text)| (label, escaped(&text))).collect()
 }
 
@@ -42,7 +45,7 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
         let differences =
             differences.map(|difference| ("differs", format!("{}: {difference}", difference.name())));
         let rows = [("supports", features(true)), ("lacks", features(false))].into_iter().chain(differences);
-        let rows: Vec<_> = rows.chain(rows_of_program(node)).filter(|(_, text)| !text.is_empty()).collect();
+        let rows: Vec<_> = rows.chain(declared_rows(node)).filter(|(_, text)| !text.is_empty()).collect();
         let indent = rows.iter().map(|(label, _)| label.len() + 4).fold(LABEL, usize::max);
         for (mut label, text) in rows {
             for line in wrap(&[text], output.width.min(80) - indent) {
@@ -62,7 +65,7 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
         output.line(&format!("{name}  (in {})", nodes.project.name()))?;
         output.line(&format!("{label:<LABEL$}{}", escaped(text)))?;
     }
-    let page = if nodes.declaration().program().is_some() { "go" } else { "node-protocol" };
+    let page = if nodes.declaration().abilities().has_inferred_records { "go" } else { "node-protocol" };
     output.next(&format!("{} manual {page}", crate::report::quoted(&crate::cli::edition::program())))?;
     Ok(Exit::Clean)
 }

@@ -10,7 +10,7 @@ use crate::cli::reports::play::{Play, next_command};
 use crate::cli::reports::suite::Suite;
 use crate::cli::terminal::output::{Output, print_result};
 use crate::cli::{Exit, Failure};
-use crate::execute::build::is_program;
+use crate::execute::build::abilities;
 use crate::replay::Subject;
 use crate::report;
 use crate::scenario::{Expect, Scenario, Seed};
@@ -128,7 +128,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     let next = match exit {
         Exit::Violation => Some("explain"),
         // The program may have been edited.
-        _ => is_program(&capsule.scenario).then_some("regress"),
+        _ => abilities(&capsule.scenario).is_sensitive_to_edits.then_some("regress"),
     };
     let next = next.map(|command| subject.replay.command(command, None));
     if args.format == Format::Json {

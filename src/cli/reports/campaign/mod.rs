@@ -204,7 +204,7 @@ pub(crate) fn print_report(
 fn recognition(results: &CampaignResults) -> Option<Recognition> {
     results.tally().recognition.or_else(|| {
         let node = crate::node::find(results.campaign().implementation.as_deref()?)?;
-        Some(node.declaration().program()?.recognition.clone())
+        node.declaration().recognition().cloned()
     })
 }
 
