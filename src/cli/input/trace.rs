@@ -5,9 +5,8 @@ use crate::cli::args::processors;
 use crate::cli::input::text_file::{Lines, Text, open_lines};
 use crate::parallel::{Flow, in_order};
 use crate::record::{MessageFacts, Note, Record, parse_line};
-use crate::scenario::Scenario;
-use crate::view::upgrade_old_mark;
 use serde::Deserialize;
+use sim_core::old_marks::OldMarks;
 use sim_core::trace::{End, Header, Line, Trace, TraceError};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::fs::File;
@@ -44,8 +43,8 @@ pub(crate) struct TraceReader {
     last: Stamp,
     /// Whether the last line is incomplete.
     pub(crate) is_torn: bool,
-    /// The notes of the scenario, if the trace is so old that its marks have no kinds.
-    old_notes: Option<Vec<String>>,
+    /// Finds the kinds of the marks, if the trace is too old to have them.
+    old_marks: Option<OldMarks>,
 }
 
 impl TraceReader {
@@ -70,8 +69,8 @@ impl TraceReader {
         rest.drain(..first);
         let last = Stamp { number: 0, at: VirtualTime::ZERO };
         let path = path.to_path_buf();
-        let old_notes = (!header.has_mark_kinds()).then(|| notes_of(&header));
-        Ok(Self { path, header, end: None, input, rest, is_over, lines: 1, last, is_torn: false, old_notes })
+        let old_marks = OldMarks::of(&header);
+        Ok(Self { path, header, end: None, input, rest, is_over, lines: 1, last, is_torn: false, old_marks })
     }
 
     /// Returns the last record so far; number 0 before the first.
@@ -82,9 +81,9 @@ impl TraceReader {
     /// Returns the next records, with kinds for the marks of an old trace; none at the end of the trace.
     pub(crate) fn next(&mut self) -> Result<Option<Vec<(Stamp, Record)>>, Failure> {
         let mut records = self.next_as_written()?;
-        if let Some(notes) = &self.old_notes {
+        if let Some(old_marks) = &self.old_marks {
             for (_, record) in records.iter_mut().flatten() {
-                upgrade_old_mark(record, notes);
+                old_marks.upgrade(record);
             }
         }
         Ok(records)
@@ -166,11 +165,6 @@ impl TraceReader {
         }
         Err(TraceError { line: before + line, column, message })
     }
-}
-
-/// Returns the notes of the scenario in a header, if it has one.
-fn notes_of(header: &Header) -> Vec<String> {
-    scenario(header).map(|scenario| scenario.captions()).unwrap_or_default()
 }
 
 /// Adds about `size` bytes of a file. Returns whether it is at its end.
@@ -284,9 +278,4 @@ pub(crate) fn end_of(path: &Path) -> Option<End> {
     file.take(END_MAX).read_to_end(&mut bytes).ok()?;
     let line = bytes.trim_ascii_end().rsplit(|byte| *byte == b'\n').next()?;
     serde_json::from_slice(line).ok().map(|EndLine { end }| end)
-}
-
-/// Returns the scenario of a trace, if the trace holds one.
-pub(crate) fn scenario(header: &Header) -> Option<Scenario> {
-    Scenario::parse("the trace", &header.about["scenario"].to_string()).ok()
 }

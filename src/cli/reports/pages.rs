@@ -3,7 +3,6 @@
 use crate::capsule::{Capsule, KeepError};
 use crate::cli::Failure;
 use crate::cli::context::Context;
-use crate::cli::input::trace;
 use crate::cluster_state::DiskState;
 use crate::execute::build::disks::beginnings;
 use crate::report;
@@ -24,7 +23,7 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
     let of_end = |field: &str| end.map(|end| &end.about[field]).unwrap_or(&Value::Null);
     let violations: Vec<Violation> =
         of_end("violations").as_array().into_iter().flatten().filter_map(violation).collect();
-    let scenario = trace::scenario(header);
+    let scenario = scenario(header);
     let property = violations.first().map(|violation| violation.property);
     let said = end.map_or_else(|| "CUT OFF".to_string(), |_| word(of_end("verdict")));
     About {
@@ -58,7 +57,7 @@ fn violation(value: &Value) -> Option<Violation> {
 
 /// Returns the initial disks of a traced run, if the trace holds its scenario.
 pub(crate) fn disks(header: &Header) -> Vec<(ProcessId, DiskState)> {
-    trace::scenario(header).map(|scenario| disks_of(&scenario, header)).unwrap_or_default()
+    scenario(header).map(|scenario| disks_of(&scenario, header)).unwrap_or_default()
 }
 
 fn disks_of(scenario: &Scenario, header: &Header) -> Vec<(ProcessId, DiskState)> {
@@ -81,4 +80,9 @@ pub(crate) fn next_to(path: &Path, capsule: &Capsule, context: &Context) -> Resu
         context.loss_warning(),
     );
     written.map_err(|KeepError { path, error }| Failure::file(&path, error))
+}
+
+/// Returns the scenario of a trace, if the trace holds one.
+fn scenario(header: &Header) -> Option<Scenario> {
+    Scenario::parse("the trace", &header.about["scenario"].to_string()).ok()
 }
