@@ -1,7 +1,7 @@
 //! The fingerprint of a run: a digest with checkpoints, which shows where another run differs.
 //!
-//! `1f2e3d4c5b6a7988@341:0c1d2e3f…` is the digest after 341 records, followed by 16 bits of the digest at each checkpoint. The
-//! number of records determines the checkpoints (see [`Checkpoints::places`]).
+//! `1f2e3d4c5b6a7988@341:0c1d2e3f…` is the digest after 341 records, followed by 16 bits of the digest at
+//! each checkpoint. The number of records determines the checkpoints (see [`Checkpoints::places`]).
 
 #[doc(hidden)]
 pub use crate::compat::in_fingerprint::*;
@@ -17,7 +17,7 @@ use sim_core::{Checkpoints, VirtualTime};
 pub struct Fingerprint {
     /// The digest at the end.
     pub digest: u64,
-    /// The number of records, and 16 bits of the digest at each checkpoint. `None` if only the digest is known.
+    /// The number of records, and 16 bits of the digest at each checkpoint. `None` if they are unknown.
     pub checkpoints: Option<(u64, Vec<u16>)>,
 }
 
@@ -124,27 +124,32 @@ impl FromStr for Fingerprint {
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong = || {
             format!(
-                "`{text}` is not a digest: expected 16 hexadecimal digits, or everything that a run prints after --digest"
+                "`{text}` is not a digest: expected 16 hexadecimal digits, or everything that a run prints \
+                 after --digest"
             )
         };
         let hex = |digits: &str, length: usize| {
             let plain = digits.len() == length && digits.bytes().all(|b| b.is_ascii_hexdigit());
             if plain { u64::from_str_radix(digits, 16).ok() } else { None }
         };
+
         let Some((digest, rest)) = text.split_once('@') else {
             let digest = hex(text, 16).ok_or_else(wrong)?;
             return Ok(Self { digest, checkpoints: None });
         };
+
         let (records, shorts) = rest.split_once(':').ok_or_else(wrong)?;
         let digest = hex(digest, 16).ok_or_else(wrong)?;
         if records.is_empty() || !records.bytes().all(|b| b.is_ascii_digit()) || !shorts.is_ascii() {
             return Err(wrong());
         }
+
         let records: u64 = records.parse().map_err(|_| wrong())?;
         let expected = Checkpoints::places(records).len();
         if shorts.len() != expected * 4 {
             return Err(wrong());
         }
+
         let parts = (0..expected)
             .map(|k| hex(&shorts[k * 4..k * 4 + 4], 4).and_then(|bits| u16::try_from(bits).ok()));
         let shorts = parts.collect::<Option<Vec<u16>>>().ok_or_else(wrong)?;

@@ -1,8 +1,8 @@
 //! A deterministic simulator for Raft clusters.
 //!
-//! Seaworthy runs a whole cluster and its clients in one thread, on a virtual clock. It injects network, disk, clock and process
-//! faults from a seed, and checks every safety property of Raft after every event. The same scenario and seed always give the
-//! same run.
+//! Seaworthy runs a whole cluster and its clients in one thread, on a virtual clock. It injects network,
+//! disk, clock and process faults from a seed, and checks every safety property of Raft after every event.
+//! The same scenario and seed always give the same run.
 //!
 //! ```
 //! use seaworthy::prelude::*;
@@ -26,7 +26,8 @@
 //! | check what another Raft implementation did | [`external`] |
 //! | simulate a protocol without Raft | the crate [`sim-core`](sim_core) |
 //!
-//! The command `seaworthy` does all of this without a program; `cargo run --release -- --help` lists its commands.
+//! The command `seaworthy` does all of this without a program; `cargo run --release -- --help` lists its
+//! commands.
 
 #[doc(hidden)]
 pub mod campaign_results;
@@ -91,6 +92,6 @@ pub use seaworthy_view as view;
 #[doc(hidden)]
 pub use compat::*;
 
-/// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and digests of other versions
-/// are recognized.
+/// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and
+/// digests of other versions are recognized.
 pub const SIM_VERSION: u32 = 19;

@@ -16,8 +16,8 @@ pub enum Flow {
 
 /// Calls `work` for each index below `count` on `jobs` threads, and passes the results to `take` in order.
 ///
-/// Starts no more work once `take` returns [`Flow::Stop`], or `work` returns `None` because its time is up. `take` always sees
-/// the first results without a gap.
+/// Starts no more work once `take` returns [`Flow::Stop`], or `work` returns `None` because its time is up.
+/// `take` always sees the first results without a gap.
 pub fn in_order<R: Send>(
     count: u64,
     jobs: usize,
@@ -33,6 +33,7 @@ pub fn in_order<R: Send>(
         }
         return;
     }
+
     let queue =
         Queue { count, ahead_max: 64 * jobs as u64, state: Mutex::default(), changed: Condvar::new() };
     let (sender, receiver) = mpsc::channel();
@@ -52,6 +53,7 @@ pub fn in_order<R: Send>(
             });
         }
         drop(sender);
+
         let mut waiting = BTreeMap::new();
         let mut due = 0;
         for (index, result) in receiver {
@@ -72,12 +74,12 @@ struct Queue {
     count: u64,
     /// How far threads may run ahead, so that few results wait for their turn.
     ahead_max: u64,
-    state: Mutex<State>,
+    state: Mutex<QueueState>,
     changed: Condvar,
 }
 
 #[derive(Default)]
-struct State {
+struct QueueState {
     next: u64,
     /// The number of results that the caller has taken.
     taken: u64,
@@ -87,22 +89,26 @@ struct State {
 impl Queue {
     /// Returns the next index, or `None` if there is no more work. Blocks while that index is too far ahead.
     fn next(&self) -> Option<u64> {
-        let is_over = |state: &State| state.is_stopped || state.next >= self.count;
-        let must_wait = |state: &mut State| !is_over(state) && state.next - state.taken >= self.ahead_max;
+        let is_over = |state: &QueueState| state.is_stopped || state.next >= self.count;
+        let must_wait =
+            |state: &mut QueueState| !is_over(state) && state.next - state.taken >= self.ahead_max;
         let mut state =
             self.changed.wait_while(self.lock(), must_wait).unwrap_or_else(PoisonError::into_inner);
-        (!is_over(&state)).then(|| {
-            state.next += 1;
-            state.next - 1
-        })
+        if is_over(&state) {
+            return None;
+        }
+
+        let index = state.next;
+        state.next += 1;
+        Some(index)
     }
 
-    fn change(&self, change: impl FnOnce(&mut State)) {
+    fn change(&self, change: impl FnOnce(&mut QueueState)) {
         change(&mut self.lock());
         self.changed.notify_all();
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, QueueState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -3,7 +3,8 @@
 use core::fmt::Display;
 use std::path::Path;
 
-/// Returns a path that is safe to print: control characters and those that change the direction of text are escaped.
+/// Returns a path that is safe to print: control characters and those that change the direction of text are
+/// escaped.
 pub(crate) fn shown(path: &Path) -> String {
     let turns =
         |c: char| matches!(c, '\u{200e}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');

@@ -1,5 +1,5 @@
-//! The results file of a campaign: chunks, appended in order. If the program is killed, it loses the chunks in progress and the
-//! finished ones that wait for them.
+//! The results file of a campaign: chunks, appended in order. If the program is killed, it loses the chunks
+//! in progress and the finished ones that wait for them.
 
 use crate::campaign_results::{Campaign, CampaignResults, Chunk, Reader, ResultsError};
 use core::fmt;
@@ -10,7 +10,8 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 
-/// The maximum length of a line in bytes. No chunk and no scenario comes near it; a damaged file may have no line ends.
+/// The maximum length of a line in bytes. No chunk and no scenario comes near it; a damaged file may have no
+/// line ends.
 pub(crate) const LINE_MAX: u64 = 1 << 30;
 
 /// The first bytes of every results file.
@@ -27,13 +28,14 @@ pub(crate) fn build_digest(package_digest: Option<&str>) -> Option<String> {
     Some(format!("{:016x}", digest.value()))
 }
 
-/// Reads the complete lines of a results file. Returns their length in bytes too. Some editors remove the last line break: with
-/// `is_edited`, the last line counts without it if it is whole.
+/// Reads the complete lines of a results file. Returns their length in bytes too. Some editors remove the
+/// last line break: with `is_edited`, the last line counts without it if it is whole.
 pub(crate) fn read_lines(mut source: impl BufRead, is_edited: bool) -> Result<(Reader, u64), ReadError> {
     let mut reader = Reader::default();
     let mut whole = 0;
     let mut line = Vec::new();
     let mut is_known = false;
+
     loop {
         line.clear();
         match source.by_ref().take(LINE_MAX).read_until(b'\n', &mut line) {
@@ -42,12 +44,14 @@ pub(crate) fn read_lines(mut source: impl BufRead, is_edited: bool) -> Result<(R
             Err(error) => return Err(ReadError::Io(error)),
             Ok(_) => {}
         }
+
         if !is_known && !line.trim_ascii().is_empty() {
             is_known = BEGIN.starts_with(&line[..line.len().min(BEGIN.len())]);
             if !is_known {
                 return Err(ReadError::NotResults);
             }
         }
+
         if !line.ends_with(b"\n") {
             if line.len() as u64 == LINE_MAX {
                 return Err(ReadError::LineTooLong);
@@ -56,6 +60,7 @@ pub(crate) fn read_lines(mut source: impl BufRead, is_edited: bool) -> Result<(R
                 return Ok((reader, whole));
             }
         }
+
         let text = str::from_utf8(&line).map_err(ReadError::NotUtf8)?;
         reader.line(text).map_err(ReadError::Invalid)?;
         whole += line.len() as u64;
@@ -91,7 +96,8 @@ impl ResultsFile {
         Ok((Self { path: path.to_path_buf(), file, is_stream, whole }, begun))
     }
 
-    /// Continues the results of an earlier command, or begins those of `campaign`. Results of another build are kept under another name, which is passed to `on_set_aside`.
+    /// Continues the results of an earlier command, or begins those of `campaign`. Results of another build
+    /// are kept under another name, which is passed to `on_set_aside`.
     pub(crate) fn begin(
         &mut self,
         begun: Option<CampaignResults>,

@@ -1,8 +1,8 @@
 //! The results of a campaign in chunks, so that it can be stopped, continued, sharded and merged.
 //!
-//! Owns the definition of a campaign, the file format and the totals. A chunk depends only on the campaign and its number, not
-//! on the machine that ran it. Results are therefore sets of chunks, and merging them is a union. Must not know the
-//! command line.
+//! Owns the definition of a campaign, the file format and the totals. A chunk depends only on the campaign
+//! and its number, not on the machine that ran it. Results are therefore sets of chunks, and merging them is
+//! a union. Must not know the command line.
 
 #[cfg(feature = "cli")]
 pub(crate) mod file;
@@ -23,8 +23,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The number of runs in a chunk. When a campaign is killed, it loses the chunks in progress and those that were waiting to be
-/// written in order.
+/// The number of runs in a chunk. When a campaign is killed, it loses the chunks in progress and those that
+/// were waiting to be written in order.
 pub const CHUNK: u64 = 256;
 
 /// The most chunks in a campaign.
@@ -38,7 +38,8 @@ pub struct Campaign {
     pub sim_version: u32,
     /// The version of the program that began it.
     pub tool_version: String,
-    /// A hash of the program that ran it. `None` for results of the first release, and for merged results of several builds.
+    /// A hash of the program that ran it. `None` for results of the first release, and for merged results of
+    /// several builds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub build: Option<String>,
     /// The campaign's seed, or its range of seeds.
@@ -96,7 +97,8 @@ impl Campaign {
             || builds.is_some_and(|(one, other)| one != other)
     }
 
-    /// Lists the differences from another campaign, such as `seed 0x1 there, 0x2 here`. The build is not one of them.
+    /// Lists the differences from another campaign, such as `seed 0x1 there, 0x2 here`. The build is not one
+    /// of them.
     #[must_use]
     pub fn differences(&self, there: &Self) -> Vec<String> {
         let none = || "none".to_string();
@@ -105,6 +107,7 @@ impl Campaign {
         };
         let node =
             |campaign: &Self| campaign.implementation.as_deref().unwrap_or(crate::node::BUILTIN).to_string();
+
         let pairs = [
             ("sim_version", there.sim_version.to_string(), self.sim_version.to_string()),
             ("tool_version", there.tool_version.clone(), self.tool_version.clone()),
@@ -120,6 +123,7 @@ impl Campaign {
                 self.mutation.clone().unwrap_or_else(none),
             ),
         ];
+
         let differing = pairs.into_iter().filter(|(_, there, here)| there != here);
         let mut differences: Vec<String> =
             differing.map(|(name, there, here)| format!("{name} {there} there, {here} here")).collect();
@@ -175,8 +179,8 @@ pub struct FailedRun {
 pub struct Chunk {
     /// Its number, from 0. The number of its first run is this times [`CHUNK`].
     pub number: u64,
-    /// How many runs of the chunk are done, from the first one on. The last chunk can be shorter, and so can one in which the
-    /// campaign reached its maximum number of failures.
+    /// How many runs of the chunk are done, from the first one on. The last chunk can be shorter, and so can
+    /// one in which the campaign reached its maximum number of failures.
     pub runs: u64,
     /// The statistics of the runs that passed.
     pub tally: Tally,
@@ -279,7 +283,8 @@ impl CampaignResults {
     ///
     /// # Errors
     ///
-    /// If the two versions have different results for the same runs: the builds differ, or a build is not deterministic.
+    /// If the two versions have different results for the same runs: the builds differ, or a build is not
+    /// deterministic.
     pub fn add(&mut self, chunk: Chunk) -> Result<(), ResultsError> {
         match self.chunks.get(&chunk.number) {
             Some(there) if !there.agrees_with(&chunk) => return Err(ResultsError::conflict(&chunk)),
@@ -291,7 +296,7 @@ impl CampaignResults {
         Ok(())
     }
 
-    /// Merges other results into these. The order of merges does not matter, and merging twice changes nothing.
+    /// Merges other results into these. Their order does not matter, nor does a repeated merge.
     ///
     /// # Errors
     ///
@@ -305,7 +310,10 @@ impl CampaignResults {
             self.campaign.build = None;
         }
         self.extend(other.bound);
-        other.chunks.into_values().try_for_each(|chunk| self.add(chunk))
+        for chunk in other.chunks.into_values() {
+            self.add(chunk)?;
+        }
+        Ok(())
     }
 
     /// Returns the number of runs that are done.
@@ -318,7 +326,9 @@ impl CampaignResults {
     #[must_use]
     pub fn tally(&self) -> Tally {
         let mut tally = Tally::default();
-        self.chunks().for_each(|chunk| tally.merge(&chunk.tally));
+        for chunk in self.chunks() {
+            tally.merge(&chunk.tally);
+        }
         tally
     }
 
@@ -351,8 +361,8 @@ impl CampaignResults {
         groups
     }
 
-    /// Returns the missing runs as pairs of first and last. Without a planned number of runs, only gaps before the last run
-    /// count.
+    /// Returns the missing runs as pairs of first and last. Without a planned number of runs, only gaps
+    /// before the last run count.
     #[must_use]
     pub fn holes(&self) -> Vec<(u64, u64)> {
         let last = self.chunks().next_back().map_or(0, |chunk| chunk.number * CHUNK + chunk.runs);

@@ -22,7 +22,8 @@ impl ResultsError {
         let begin = chunk.number * CHUNK;
         let last = begin + chunk.runs.max(1) - 1;
         Self(format!(
-            "runs {begin} to {last} have two different results: the builds differ, or one is not deterministic"
+            "runs {begin} to {last} have two different results: the builds differ, or one is not \
+             deterministic"
         ))
     }
 
@@ -87,7 +88,7 @@ impl CampaignResults {
         self.chunks().fold(self.head(), |text, chunk| text + &chunk.line())
     }
 
-    /// Reads results. Ignores an incomplete last line, which remains when a campaign is killed while it writes.
+    /// Reads results. Ignores an incomplete last line, which a killed campaign can leave.
     ///
     /// # Errors
     ///
@@ -95,7 +96,9 @@ impl CampaignResults {
     pub fn parse(text: &str) -> Result<Self, ResultsError> {
         let whole = text.rfind('\n').map_or("", |end| &text[..=end]);
         let mut reader = Reader::default();
-        whole.lines().try_for_each(|line| reader.line(line))?;
+        for line in whole.lines() {
+            reader.line(line)?;
+        }
         reader.finish()
     }
 }
@@ -115,23 +118,26 @@ impl Reader {
     ///
     /// # Errors
     ///
-    /// If the line is invalid, the first line is not the campaign, another campaign begins, or two versions of a chunk
-    /// differ. The error names the line.
+    /// If the line is invalid, the first line is not the campaign, another campaign begins, or two versions
+    /// of a chunk differ. The error names the line.
     pub fn line(&mut self, line: &str) -> Result<(), ResultsError> {
         self.lines += 1;
         if line.trim().is_empty() {
             return Ok(());
         }
+
         let number = self.lines;
         let wrong = |why: String| ResultsError(format!("invalid campaign results: line {number}: {why}"));
         // The first lines cannot be repeated.
         let advice =
             if self.results.is_some() { ". Delete the line, and `fuzz` runs its chunk again" } else { "" };
+
         // Much faster than `document`, which finds the position of an error.
         let line: Line = serde_json::from_str(line)
             .or_else(|_| document(line))
             // The position is that within the line.
             .map_err(|why: String| wrong(why.replace("(line 1, column", "(column") + advice))?;
+
         match (line, &mut self.results) {
             (Line::Campaign(campaign), None) => {
                 self.results = Some(CampaignResults::new(campaign, Some(0)));

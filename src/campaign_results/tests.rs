@@ -34,7 +34,9 @@ fn chunk(number: u64, runs: u64) -> Chunk {
 
 fn results(chunks: impl IntoIterator<Item = (u64, u64)>) -> CampaignResults {
     let mut results = CampaignResults::new(campaign("0x1"), Some(10 * CHUNK));
-    chunks.into_iter().for_each(|(number, runs)| results.add(chunk(number, runs)).expect("they agree"));
+    for (number, runs) in chunks {
+        results.add(chunk(number, runs)).expect("they agree");
+    }
     results
 }
 
@@ -56,7 +58,11 @@ fn many_results() -> impl Strategy<Value = CampaignResults> {
 
 proptest! {
     #[test]
-    fn merging_is_commutative_associative_and_idempotent(a in many_results(), b in many_results(), c in many_results()) {
+    fn merging_is_commutative_associative_and_idempotent(
+        a in many_results(),
+        b in many_results(),
+        c in many_results()
+    ) {
         prop_assert_eq!(merged(&a, &b), merged(&b, &a));
         prop_assert_eq!(merged(&merged(&a, &b), &c), merged(&a, &merged(&b, &c)));
         prop_assert_eq!(merged(&a, &a), a.clone());
@@ -129,12 +135,14 @@ fn an_incomplete_last_line_is_ignored_and_other_invalid_lines_are_errors() {
     let text = all.text();
     let cut = &text[..text.len() - 5];
     assert_eq!(CampaignResults::parse(cut), Ok(results([(0, CHUNK), (1, CHUNK)])));
+
     let lines: Vec<&str> = text.lines().collect();
     // A campaign that was killed after its first line gets the planned number of runs later.
     let without_bound = format!("{}\n{}\n", lines[0], lines[2]);
     let mut begun = CampaignResults::parse(&without_bound).expect("it is the beginning of one");
     begun.extend(Some(10 * CHUNK));
     assert_eq!(begun, results([(0, CHUNK)]));
+
     for (bad, expected) in [
         (String::new(), "the file is empty"),
         ("{}\n".to_string(), "line 1"),

@@ -53,6 +53,7 @@ pub(crate) fn replace(path: &Path, text: &str) -> io::Result<()> {
     if there.as_ref().is_some_and(|there| there.permissions().readonly()) {
         return Err(io::Error::new(io::ErrorKind::PermissionDenied, "the file is read-only"));
     }
+
     let (temporary, mut file) = match create_temporary(&path) {
         // The directory is protected, but the file is not.
         Err(error) if there.is_some() && error.kind() == io::ErrorKind::PermissionDenied => {
@@ -60,6 +61,7 @@ pub(crate) fn replace(path: &Path, text: &str) -> io::Result<()> {
         }
         created => created?,
     };
+
     let write = || {
         file.write_all(text.as_bytes())?;
         if let Some(there) = there {
@@ -68,7 +70,12 @@ pub(crate) fn replace(path: &Path, text: &str) -> io::Result<()> {
         file.sync_all()?;
         std::fs::rename(&temporary, &path)
     };
-    write().inspect_err(|_| drop(std::fs::remove_file(&temporary)))
+    let written = write();
+    if written.is_err() {
+        // The error of the write is the one to report.
+        let _ = std::fs::remove_file(&temporary);
+    }
+    written
 }
 
 /// Returns the file that `path` leads to, which may not exist yet.
@@ -98,6 +105,7 @@ fn create_temporary(path: &Path) -> io::Result<(PathBuf, std::fs::File)> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     // The name may have the maximum length already, so shorten it before appending the suffix.
     let name: String = name.chars().take(NAME_MAX).collect();
+
     let mut number = 0;
     loop {
         let end = if number == 0 { ".tmp".to_string() } else { format!(".{number}.tmp") };

@@ -1,9 +1,9 @@
-//! Capsules: JSON files that preserve a failure. A capsule has the scenario, every event up to the violation, and a minimal
-//! reproduction.
+//! Capsules: JSON files that preserve a failure. A capsule has the scenario, every event up to the violation,
+//! and a minimal reproduction.
 //!
-//! Owns the document and how it is replayed. Must not know the command line. When the meaning of seeds changes, a seed no
-//! longer gives the same run. A capsule still works, because it has the drawn events: each delivery is named by sender,
-//! receiver, kind, term and number.
+//! Owns the document and how it is replayed. Must not know the command line. When the meaning of seeds
+//! changes, a seed no longer gives the same run. A capsule still works, because it has the drawn events: each
+//! delivery is named by sender, receiver, kind, term and number.
 
 mod describe;
 mod keep;
@@ -56,8 +56,8 @@ pub struct Capsule {
     pub events_max: u64,
     /// The scenario, with all options and steps.
     pub scenario: Scenario,
-    /// Whether the run was checked with notes. Without this field, [`Capsule::parse`] makes the scenarios of another Raft strict,
-    /// as they were in versions without notes.
+    /// Whether the run was checked with notes. Without this field, [`Capsule::parse`] makes the scenarios of
+    /// another Raft strict, as they were in versions without notes.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub lenient: bool,
     /// The first violation.
@@ -108,7 +108,7 @@ impl MinimalReproduction {
 }
 
 impl Capsule {
-    /// Creates the capsule of a failed run, without a minimal reproduction. Returns `None` if there is no violation.
+    /// Creates the capsule of a failed run, without a minimal reproduction; `None` without a violation.
     ///
     /// # Errors
     ///
@@ -119,6 +119,7 @@ impl Capsule {
         let mut scenario = scenario.clone();
         scenario.seed = Seed(seed);
         let (schedule, size) = Schedule::of(&scenario, seed, limits)?;
+
         Ok(Some(Self {
             capsule_version: CAPSULE_VERSION,
             tool_version: env!("CARGO_PKG_VERSION").to_string(),

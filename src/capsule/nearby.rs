@@ -1,7 +1,8 @@
 //! Searches for the failure of a capsule near its run, after the program was edited.
 //!
-//! A program draws its own timeouts, so an edit can change its whole run, and a schedule that passes proves little. The first
-//! runs here are those of the capsule, with each stall in the same function instead of the same line. The others vary them.
+//! A program draws its own timeouts, so an edit can change its whole run, and a schedule that passes proves
+//! little. The first runs here are those of the capsule, with each stall in the same function instead of the
+//! same line. The others vary them.
 
 use super::Capsule;
 use crate::execute::build::abilities;
@@ -23,7 +24,8 @@ pub const NEARBY_RUNS: u64 = 1_000;
 pub enum Nearby {
     /// No property is violated.
     Passes,
-    /// The run has the failure of the capsule: its outcome, and its scenario if that also fails when it runs to the letter.
+    /// The run has the failure of the capsule: its outcome, and its scenario if that also fails when it runs
+    /// to the letter.
     StillFails(Box<(Outcome, Option<Scenario>)>),
     /// Something else violates this property.
     FailsOtherwise(Property),
@@ -97,7 +99,8 @@ impl Capsule {
         Ok(search)
     }
 
-    /// Makes the run with this number near the capsule. The result depends only on the capsule, the program and the number.
+    /// Makes the run with this number near the capsule. The result depends only on the capsule, the program
+    /// and the number.
     ///
     /// # Errors
     ///
@@ -113,6 +116,7 @@ impl Capsule {
                 outcome.violation().map(|found| found.property).filter(|it| *it != Property::Expectation);
             return Ok(other.map_or(Nearby::Passes, Nearby::FailsOtherwise));
         }
+
         // A capsule needs a scenario that fails when it runs to the letter.
         for scenario in [Some(scenario.clone()), as_it_ran(&scenario, limits)?].into_iter().flatten() {
             let outcome = Run::unchecked(&scenario).limits(limits).run()?;
@@ -126,6 +130,7 @@ impl Capsule {
     fn nearby(&self, number: u64) -> Scenario {
         let scheduled = || self.schedule.scenario(&self.scenario, &self.violation);
         let shortest = || self.patient_story().unwrap_or_else(scheduled);
+
         // What a file expects may depend on its times.
         let is_fixed = self.violation.is_failed_step();
         let draws = &mut RandomStream::new(self.seed.0, "nearby", number);
@@ -136,14 +141,18 @@ impl Capsule {
             1 => scheduled(),
             _ => shortest(),
         };
+
         scenario.expect = Expect::Pass;
         scenario.implementation = self.running_label().or(scenario.implementation);
         for step in &mut scenario.steps {
             let Step::Stall(stall) = step else { continue };
             for name in &mut stall.at.0 {
-                self.functions.get(name).into_iter().for_each(|function| name.clone_from(function));
+                if let Some(function) = self.functions.get(name) {
+                    name.clone_from(function);
+                }
             }
         }
+
         if number > 2 {
             if is_whole || draws.below(8) > 0 {
                 scenario.seed = Seed(draws.bits());
@@ -164,6 +173,7 @@ impl Capsule {
         let scaled = |span: Span, draws: &mut RandomStream, least| {
             Span::from_nanos(span.nanos() / 100 * draws.between(least, 200) + 1)
         };
+
         for mut step in core::mem::take(&mut scenario.steps) {
             match &mut step {
                 // The message exists only if its sender's timeout comes as early as it did.
@@ -183,13 +193,14 @@ impl Capsule {
             }
             scenario.steps.push(step);
         }
+
         if let End::Stop(_) = scenario.end {
             scenario.steps.push(Step::Sleep(Sleep::For(scenario.raft.election_timeout.1.times(2))));
         }
     }
 
-    /// Returns the minimal reproduction. That of a node with its own timers gets its original time limit back: shrinking may have set one that
-    /// a correct cluster misses with other timeouts.
+    /// Returns the minimal reproduction. That of a node with its own timers gets its original time limit
+    /// back: shrinking may have set one that a correct cluster misses with other timeouts.
     pub(super) fn patient_story(&self) -> Option<Scenario> {
         let mut story = self.story.as_ref()?.scenario.clone();
         if abilities(&story).owns_timers
@@ -203,7 +214,7 @@ impl Capsule {
 
 #[cfg(feature = "cli")]
 impl Capsule {
-    /// Searches as [`Self::search_nearby`] does, on several threads. `on_progress` gets the number of runs so far.
+    /// Searches as [`Self::search_nearby`] does, on several threads. `on_progress` gets the count of runs.
     pub(crate) fn search_nearby_in_parallel(
         &self,
         runs: u64,
@@ -228,7 +239,8 @@ impl Capsule {
         failure.map_or(Ok(search), Err)
     }
 
-    /// Returns the name for the new capsules of this failure. Each replaces the last, so that a suite does not grow with every edit.
+    /// Returns the name for the new capsules of this failure. Each replaces the last, so that a suite does
+    /// not grow with every edit.
     pub(crate) fn nearby_file_name(&self) -> String {
         let node = self.scenario.implementation.as_deref().and_then(|label| label.split('@').next());
         let parts = [Some(self.signature.as_str()), node, self.scenario.mutation.as_deref()];

@@ -40,8 +40,8 @@ impl Capsule {
     ///
     /// # Errors
     ///
-    /// If the text is not JSON or not a capsule of this version, or if its scenario, schedule or minimal reproduction is
-    /// invalid. The error names the line and column, or the field.
+    /// If the text is not JSON or not a capsule of this version, or if its scenario, schedule or minimal
+    /// reproduction is invalid. The error names the line and column, or the field.
     pub fn parse(text: &str) -> Result<Self, CapsuleError> {
         let wrong = |why: String| Err(CapsuleError(format!("invalid capsule: {why}")));
         let text = without_mark(text);
@@ -59,6 +59,7 @@ impl Capsule {
             }
             Err(error) => return wrong(error.to_string()),
         }
+
         let mut capsule: Self = match document(text) {
             Ok(capsule) => capsule,
             Err(error) => return wrong(error),
@@ -70,6 +71,7 @@ impl Capsule {
         if let Some(rule) = facts.as_deref().map(Facts::rule_id).filter(|rule| rule.property() != *property) {
             return wrong(format!("its `violation` has the rule {rule}, which is no rule of {property}"));
         }
+
         let signature = capsule.violation.signature();
         if signature != capsule.signature {
             if capsule.sim_version == SIM_VERSION {
@@ -81,10 +83,14 @@ impl Capsule {
             // The rules for signatures have changed since.
             capsule.signature = signature;
         }
+
         if capsule.scenario.implementation.is_some() && !capsule.lenient {
             capsule.scenario.strict = true;
-            capsule.story.iter_mut().for_each(|reproduction| reproduction.scenario.strict = true);
+            if let Some(reproduction) = &mut capsule.story {
+                reproduction.scenario.strict = true;
+            }
         }
+
         capsule.check_scenario("scenario", &capsule.scenario)?;
         let scheduled = capsule.schedule.scenario(&capsule.scenario, &capsule.violation);
         capsule.check_scenario("schedule", &scheduled)?;
@@ -106,6 +112,7 @@ impl Capsule {
         let own = &self.scenario.mutation;
         let other = &reproduction.scenario.mutation;
         let property = self.violation.property;
+
         if own != other {
             Err(format!("has {}, expected {} as in its `scenario`", named(other), named(own)))
         } else if reproduction.scenario.implementation != self.scenario.implementation {

@@ -16,8 +16,8 @@ use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
 pub struct Replayed {
     /// What became of the failure.
     pub answer: Answer,
-    /// The run that shows it. If the digest was compared, this is the original scenario. Otherwise it is the schedule, the
-    /// minimal reproduction or the original scenario.
+    /// The run that shows it. If the digest was compared, this is the original scenario. Otherwise it is the
+    /// schedule, the minimal reproduction or the original scenario.
     pub outcome: Outcome,
 }
 
@@ -30,8 +30,8 @@ pub enum Answer {
     Differs {
         /// Where the digests differ.
         divergence: Divergence,
-        /// The first different event: its number, the event in the capsule, and the event in this run. `None` if all events up
-        /// to the violation are equal, or if the run was too long to keep its schedule.
+        /// The first different event: its number, the event in the capsule, and the event in this run. `None`
+        /// if all events up to the violation are equal, or if the run was too long to keep its schedule.
         event: Option<(usize, String, String)>,
     },
     /// The run was reproduced, but its minimal reproduction gives a different run.
@@ -39,7 +39,7 @@ pub enum Answer {
         /// Where the digests differ.
         divergence: Divergence,
     },
-    /// The run was reproduced, but the violation in it or in its minimal reproduction is not the one in the capsule.
+    /// The run was reproduced, but it or its minimal reproduction has another violation than the capsule.
     OtherViolation,
     /// The run was reproduced, but another field of the capsule does not match it.
     Edited {
@@ -53,8 +53,8 @@ pub enum Answer {
         /// The new violation.
         violation: Box<Violation>,
     },
-    /// By nearest match: all events were possible, and no property is violated. Expectations of the file do not count, because
-    /// they depend on the original run.
+    /// By nearest match: all events were possible, and no property is violated. Expectations of the file do
+    /// not count, because they depend on the original run.
     Fixed,
     /// By nearest match: the schedule is no longer possible from this event on, counted from 1.
     NotPossible {
@@ -84,15 +84,15 @@ impl Observer<MessageFacts, Note> for Stalls {
 }
 
 impl Stalls {
-    /// Returns whether a step has asked for a stall that did not happen, for example because its line has moved.
+    /// Returns whether a step has asked for a stall that did not happen, perhaps because its line has moved.
     fn lack(&self, step: &Step) -> bool {
         matches!(step, Step::Stall(stall) if !self.0.contains(&(stall.nodes.clone(), stall.span)))
     }
 }
 
 impl Capsule {
-    /// Replays the failure. If this build has the capsule's [`SIM_VERSION`] and version of the node, compares digests. Otherwise
-    /// replays by nearest match, as [`Capsule::replay_approximately`] does.
+    /// Replays the failure. If this build has the capsule's [`SIM_VERSION`] and version of the node, compares
+    /// digests. Otherwise replays by nearest match, as [`Capsule::replay_approximately`] does.
     ///
     /// # Errors
     ///
@@ -101,6 +101,7 @@ impl Capsule {
         if self.version_note().is_some() {
             return self.replay_approximately();
         }
+
         let rerun = Rerun::of(&self.scenario, self.seed.0, self.limits())?;
         let answer = match self.digest.check(&rerun.outcome) {
             // The violation in the file was edited.
@@ -145,8 +146,8 @@ impl Capsule {
         })
     }
 
-    /// Replays by nearest match: runs the schedule, the minimal reproduction and the original scenario as closely as possible,
-    /// and returns the first that still fails.
+    /// Replays by nearest match: runs the schedule, the minimal reproduction and the original scenario as
+    /// closely as possible, and returns the first that still fails.
     ///
     /// # Errors
     ///
@@ -157,6 +158,7 @@ impl Capsule {
         if self.breaks(&first) {
             return Ok(Replayed { answer: Answer::StillFails, outcome: first });
         }
+
         // Keep the limit of each run: the result of a run that exceeds it is unknown.
         let bound = |scenario: &Scenario| self.limits().within(scenario).events_max;
         let mut others = vec![(first, bound(&scheduled))];
@@ -167,6 +169,7 @@ impl Capsule {
             }
             others.push((outcome, bound(&reproduction)));
         }
+
         // Liveness violations and failed expectations may depend on more than the schedule.
         let scenario = self.expecting_nothing(&self.scenario);
         let whole = Run::unchecked(&scenario).seed(self.seed.0).limits(self.limits()).run()?;
@@ -176,7 +179,9 @@ impl Capsule {
         let events = whole.stats.events;
         let events_max = bound(&self.scenario);
         others.push((whole, events_max));
-        // Expectations of a file depend on the run that it was written for, so they count only if one of them was the failure.
+
+        // Expectations of a file depend on the run that it was written for, so they count only if one of them
+        // was the failure.
         let demands = self.violation.is_failed_step();
         let fails_otherwise = |(outcome, events_max): &(Outcome, u64)| {
             let counts = |found: &Violation| demands || !found.is_failed_step();
@@ -187,6 +192,7 @@ impl Capsule {
             let violation = Box::new(outcome.violation().expect("it fails otherwise").clone());
             return Ok(Replayed { answer: Answer::FailsOtherwise { violation }, outcome });
         }
+
         let (outcome, _) = others.swap_remove(0);
         let answer = match impossible {
             Some(event) => {
@@ -206,7 +212,7 @@ impl Capsule {
         Ok(Replayed { answer, outcome })
     }
 
-    /// Runs a scenario as closely as possible. Also returns the number of the first event that was not possible.
+    /// Runs a scenario as closely as possible. Also returns the number of the first impossible event.
     fn follow(&self, scenario: &Scenario) -> Result<(Outcome, Option<usize>), Unavailable> {
         let scenario = self.expecting_nothing(scenario);
         let manner = Manner::AsNear(Nearest::Oldest);
@@ -224,8 +230,9 @@ impl Capsule {
         Ok((outcome, impossible.map(|(index, _)| index + 1)))
     }
 
-    /// Returns whether a violation is the failure of this capsule: its signature is equal. Another [`SIM_VERSION`] may have other
-    /// rules. Then the same property is enough, and for expectations the same step.
+    /// Returns whether a violation is the failure of this capsule: its signature is equal. Another
+    /// [`SIM_VERSION`] may have other rules. Then the same property is enough, and for expectations the same
+    /// step.
     #[must_use]
     pub fn is_same_failure(&self, found: &Violation) -> bool {
         if found.signature() == self.signature {
@@ -235,7 +242,8 @@ impl Capsule {
         is_older && (found.property != Property::Expectation || found.has_same_step(&self.violation))
     }
 
-    /// Returns why the capsule is replayed by nearest match, if it has another [`SIM_VERSION`] or version of the node.
+    /// Returns why the capsule is replayed by nearest match, if it has another [`SIM_VERSION`] or version of
+    /// the node.
     #[must_use]
     pub fn version_note(&self) -> Option<String> {
         let own = self.sim_version;

@@ -1,4 +1,5 @@
-//! The events of a run as a list. Deliveries and timers have a short text form, other steps are JSON as in a scenario.
+//! The events of a run as a list. Deliveries and timers have a short text form, other steps are JSON as in a
+//! scenario.
 
 use crate::execute::{Limits, Outcome, Unavailable};
 use crate::scenario::{DeliverOne, MessageKind, Scenario, Step, Target, Tick, TimerKind, document};
@@ -15,8 +16,8 @@ use sim_core::Span;
 #[serde(transparent)]
 pub struct Schedule(Vec<Entry>);
 
-/// The most events in a schedule: a scenario with a sleep before each event is then still valid. Longer runs, such as endless
-/// ones, have no schedule.
+/// The most events in a schedule: a scenario with a sleep before each event is then still valid. Longer runs,
+/// such as endless ones, have no schedule.
 const EVENTS_MAX: usize = 40_000;
 
 /// An event and its time.
@@ -117,8 +118,8 @@ impl fmt::Display for Entry {
     }
 }
 
-const EXPECTED: &str = "expected `1500ns deliver 0>1 AppendEntries term 2 number 0`, `1500ns tick 0 election` or a time and \
-                        a step";
+const EXPECTED: &str = "expected `1500ns deliver 0>1 AppendEntries term 2 number 0`, \
+                        `1500ns tick 0 election` or a time and a step";
 
 impl FromStr for Entry {
     type Err = String;

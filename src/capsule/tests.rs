@@ -33,7 +33,9 @@ fn other_facts() -> Option<Box<Facts>> {
 
 /// Makes a violation look like one of an earlier version, which stored only a text.
 fn set_text(violation: &mut Violation, what: &str) {
-    (violation.what, violation.facts, violation.step) = (what.to_string(), None, None);
+    violation.what = what.to_string();
+    violation.facts = None;
+    violation.step = None;
 }
 
 /// Returns the capsule as JSON with one part replaced.
@@ -115,7 +117,8 @@ fn a_capsule_is_reproduced_whatever_its_sentences_say() {
 fn a_capsule_that_has_only_texts_is_reproduced() {
     let mut json: serde_json::Value = serde_json::from_str(&capsule().to_json()).expect("it is JSON");
     json["violation"].as_object_mut().expect("an object").remove("facts").expect("it has facts");
-    let old = "durable_vote: # gave its vote in term # to # before it was durable (its disk held no vote in that term)";
+    let old = "durable_vote: # gave its vote in term # to # before it was durable (its disk held no vote in \
+               that term)";
     json["signature"] = old.into();
     json["violation"]["what"] =
         "1 gave its vote in term 1 to 0 before it was durable (its disk held no vote in that term)".into();
@@ -213,6 +216,7 @@ fn a_different_minimal_reproduction_is_reported_even_if_the_run_is_reproduced() 
 fn a_minimal_reproduction_of_another_failure_is_rejected() {
     let mut capsule = capsule();
     assert_eq!(capsule.shrink(), Ok(true));
+
     let refused = |change: fn(&mut MinimalReproduction), expected: &str| {
         let mut other = capsule.clone();
         change(other.story.as_mut().expect("the search found it"));
@@ -220,6 +224,7 @@ fn a_minimal_reproduction_of_another_failure_is_rejected() {
             Capsule::parse(&other.to_json()).expect_err("the reproduction does not match").to_string();
         assert!(error.contains(expected), "{expected}: {error}");
     };
+
     refused(
         |reproduction| reproduction.scenario.mutation = None,
         "has no injected bug, expected the injected bug vote_not_persisted",
@@ -232,6 +237,7 @@ fn a_minimal_reproduction_of_another_failure_is_rejected() {
         |reproduction| reproduction.violation.facts = other_facts(),
         "has another violation (durable_vote: ",
     );
+
     // The scenario expects the violation, but does nothing that causes it.
     let mut other = capsule.clone();
     let reproduction = other.story.as_mut().expect("the search found it");

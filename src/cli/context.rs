@@ -28,7 +28,8 @@ struct Connection {
     arguments: Vec<String>,
 }
 
-/// The surroundings of one command. They outlive it, because the report of an error also names lost processes.
+/// The surroundings of one command. They outlive it: the report of an error also names lost
+/// processes.
 pub(crate) struct Context {
     pub(crate) edition: Edition,
     node: OnceLock<Connection>,

@@ -4,7 +4,7 @@ use crate::cli::{Exit, Failure};
 use crate::node::Implementation;
 use std::path::Path;
 
-/// What `seaworthy-go` adds to the command line. An error may have several lines, which the command line escapes.
+/// What `seaworthy-go` adds to the command line. An error may have several lines, and need not be escaped.
 #[derive(Clone, Copy, Debug)]
 pub struct Go {
     /// Builds the package in a directory.

@@ -23,7 +23,8 @@ pub enum Exit {
     NothingSelected = 4,
     /// A replay gave another digest than expected, or the schedule of a capsule can no longer be followed.
     NotReproduced = 5,
-    /// Neither a pass nor a violation: a history or events could not be checked, or merged results or a search are incomplete.
+    /// Neither a pass nor a violation: a history or events could not be checked, or merged results or a
+    /// search are incomplete.
     Undecided = 6,
     /// A campaign was interrupted before it found a failure.
     Interrupted = 130,

@@ -24,7 +24,8 @@ pub fn rows() -> Vec<(&'static str, String)> {
         (
             "`run`, `fuzz`, `validate`, `debug`, `list`",
             format!(
-                "a scenario file of {}, {} nodes, {} clients in a workload, {} steps after `repeat` is unrolled",
+                "a scenario file of {}, {} nodes, {} clients in a workload, {} steps after `repeat` is \
+                 unrolled",
                 bytes(SIZE_MAX as u64),
                 number(NODES_MAX.into()),
                 number(Workload::CLIENTS_MAX.into()),
@@ -34,7 +35,8 @@ pub fn rows() -> Vec<(&'static str, String)> {
         (
             "`run`, `replay`",
             format!(
-                "{} events in a run; `events_max` in the scenario changes that. A longer run counts as a livelock",
+                "{} events in a run; `events_max` in the scenario changes that. A longer run counts as a \
+                 livelock",
                 number(Limits::default().events_max)
             ),
         ),

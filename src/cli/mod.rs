@@ -42,7 +42,8 @@ use std::process::ExitCode;
 use terminal::interrupt;
 use terminal::output::Output;
 
-/// Runs the command line of `seaworthy` with your Raft implementations. The first one is the default; `--node` chooses another.
+/// Runs the command line of `seaworthy` with your Raft implementations. The first one is the default;
+/// `--node` chooses another.
 ///
 /// `docs/your-raft.md` has a complete program.
 ///
@@ -81,6 +82,7 @@ fn run(edition: Edition) -> ExitCode {
             return print(&error).into();
         }
     };
+
     interrupt::survive_size_limit();
     let mut output = Output::new(&cli.common);
     let context = Context::new(edition);

@@ -1,4 +1,5 @@
-//! The steps for the conventions and features that a node declares. `steps.rs` has their rules and abbreviations.
+//! The steps for the conventions and features that a node declares. `steps.rs` has their rules and
+//! abbreviations.
 
 use super::advice::Mistake;
 use super::inspections;
@@ -69,7 +70,9 @@ pub(super) const STEPS: &[Step] = &[
             { "crash": "all" }, { "hold_timers": [0, 2] }, { "restart": "all" }, { "until": { "that": { "leader_is": 1 } } },
             { "until": { "that": { "index": { "of": "all", "which": "applied", "equals": 1 } } } }"#,
         ),
-    feature(Feature::PreVote, "an isolated follower keeps its term").with(r#""raft": { "pre_vote": true },"#).run(
+    feature(Feature::PreVote, "an isolated follower keeps its term")
+        .with(r#""raft": { "pre_vote": true },"#)
+        .run(
         r#"LEADER, { "isolate": "f" }, { "always": { "that": { "term": { "of": "f", "equals": "l" } }, "during": "2s" } }"#,
     ),
     feature(Feature::CheckQuorum, "an isolated leader steps down or refuses commands")
@@ -110,11 +113,14 @@ pub(super) const STEPS: &[Step] = &[
             { "read": { "at": "l", "kind": "lease", "within": "10ms" } },
             { "assert": { "reads": { "outcome": "served", "at_most": 0 } } }"#,
         ),
-    feature(Feature::ConfigurationChanges, "a voter joins, and another one leaves").nodes(4).with(THREE_VOTERS).run(
-        r#"LEADER, COMMIT_X, { "change": "+3" }, { "until": { "that": { "members": { "of": "all", "voters": "all" } } } },
+    feature(Feature::ConfigurationChanges, "a voter joins, and another one leaves")
+        .nodes(4)
+        .with(THREE_VOTERS)
+        .run(
+            r#"LEADER, COMMIT_X, { "change": "+3" }, { "until": { "that": { "members": { "of": "all", "voters": "all" } } } },
         SYNCED, { "change": "-f" }, { "until": { "that": { "members": { "of": "l", "voters": "all but f", "outgoing": [] } } } },
-        { "sleep": "100ms" }, { "crash": ["f", "g"] }, { "reboot": "l" }, SUCCESSOR, COMMIT_Y"#,
-    ),
+            { "sleep": "100ms" }, { "crash": ["f", "g"] }, { "reboot": "l" }, SUCCESSOR, COMMIT_Y"#,
+        ),
     feature(Feature::JointConsensus, "two voters join at once").nodes(5).with(THREE_VOTERS).run(
         r#"LEADER, COMMIT_X, { "change": { "changes": ["+3", "+4"], "transition": "implicit" } },
         { "until": { "that": { "members": { "of": "all", "voters": "all", "outgoing": [] } } } }, COMMIT_Y, SYNCED"#,
@@ -138,7 +144,8 @@ pub(super) const STEPS: &[Step] = &[
             r#"LEADER, COMMIT_X, { "change": "-l" }, { "until": { "that": { "not_in_config": { "nodes": "l", "of": "l" } } } },
             { "always": { "that": { "role": { "of": "l", "is": "leader" } }, "during": "500ms" } }"#,
         ),
-    feature(Feature::Snapshots, "a follower catches up from a snapshot, and all nodes restart from theirs").run(NEEDS_SNAPSHOT),
+    feature(Feature::Snapshots, "a follower catches up from a snapshot, and all nodes restart from theirs")
+        .run(NEEDS_SNAPSHOT),
     feature(Feature::SendSnapshot, "the leader sends its snapshot on request").run(
         r#"LEADER, COMMIT_X, { "snapshot": "l" }, { "sleep": "100ms" }, { "send_snapshot": "f" },
         { "until": { "that": { "messages": { "kind": "InstallSnapshot", "at_least": 1 } }, "within": "1s" } }"#,

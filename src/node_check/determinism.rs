@@ -35,6 +35,7 @@ pub(super) fn check(evidence: &Evidence) -> Option<Finding> {
         let alone = replay(life);
         Some((life, first_difference(&life.exchanges, &alone)?, alone))
     })?;
+
     let sorted = |exchange: &Exchange| {
         let mut lines = lines(exchange);
         lines.sort();

@@ -48,6 +48,7 @@ fn stall(step: &Step, evidence: &Evidence) -> Option<Finding> {
         }
         return Some(mistake.because(format!("node {} {what}", first.node)));
     }
+
     let leads_silently = |life: &&Life| {
         let names_itself =
             |exchange: &Exchange| exchange.answer.as_ref().is_some_and(|it| it.leader == Some(life.start.id));
@@ -171,6 +172,7 @@ impl Suspect<'_> {
         let Some(answer) = self.life.exchanges.last().and_then(|exchange| exchange.answer.as_ref()) else {
             return Mistake::Panic;
         };
+
         let first = u16::from(self.evidence.follows(Convention::IdsFromOne));
         let is_unknown = |node: NodeId| !(first..first + self.evidence.nodes).contains(&node.0);
         let any = |wanted: &dyn Fn(&Action<Envelope>) -> bool| answer.actions.iter().any(wanted);
@@ -179,6 +181,7 @@ impl Suspect<'_> {
             Action::Persist(write) => write.hard.and_then(|hard| hard.vote).is_some_and(is_unknown),
             _ => false,
         });
+
         let mut last = self.life.start.durable.last_index().0;
         let has_gap = self.writes().any(|Write { log, snapshot, .. }| {
             last = last.max(snapshot.as_ref().map_or(0, |snapshot| snapshot.index.0));
@@ -187,6 +190,7 @@ impl Suspect<'_> {
             last = log.first.0.saturating_add(log.entries.len() as u64).saturating_sub(1);
             is_gap
         });
+
         if names_unknown || answer.leader.is_some_and(is_unknown) {
             Mistake::Ids
         } else if any(&|action| matches!(action, Action::Send(to, _) if *to == self.life.start.id)) {

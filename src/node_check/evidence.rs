@@ -1,4 +1,5 @@
-//! The run of a step, seen from both sides: the records of the simulator, and what each node got and answered.
+//! The run of a step, seen from both sides: the records of the simulator, and what each node got and
+//! answered.
 
 use super::advice::Mistake;
 use crate::execute::{Outcome, Run, Unavailable};

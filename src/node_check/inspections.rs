@@ -21,6 +21,7 @@ fn timers_have_the_unit(evidence: &Evidence) -> Option<Finding> {
     let life = evidence.lives.first()?;
     let usual =
         [(Timer::Election, life.start.election_timeout()), (Timer::Heartbeat, life.start.heartbeat())];
+
     usual.into_iter().find_map(|(timer, usual)| {
         let delays = || {
             evidence.lives.iter().flat_map(Life::actions).filter_map(|action| match action {
@@ -132,6 +133,7 @@ pub(super) fn messages_match_logs(evidence: &Evidence) -> Option<Finding> {
         }
     }
     let last = terms.len() as u64 - 1;
+
     let mut carried = Vec::new();
     let mut matched = None;
     for record in evidence.records() {
@@ -150,6 +152,7 @@ pub(super) fn messages_match_logs(evidence: &Evidence) -> Option<Finding> {
             _ => {}
         }
     }
+
     let term_at = |index: u64| terms.get(usize::try_from(index).ok()?).copied();
     let what = if let Some(index) =
         (1..=last).find(|index| carried.iter().all(|(prev, _, end)| index <= prev || index > end))
@@ -157,7 +160,8 @@ pub(super) fn messages_match_logs(evidence: &Evidence) -> Option<Finding> {
         format!("node {follower} stored index {index}, but no AppendEntries says that it carries that entry")
     } else if let Some((.., end)) = carried.iter().find(|(.., end)| *end > last) {
         format!(
-            "an AppendEntries says that it carries entries up to index {end}, but the log ends at index {last}"
+            "an AppendEntries says that it carries entries up to index {end}, but the log ends at index \
+             {last}"
         )
     } else if let Some((prev, term, _)) = carried.iter().find(|(prev, term, _)| term_at(*prev) != Some(*term))
     {
@@ -172,7 +176,8 @@ pub(super) fn messages_match_logs(evidence: &Evidence) -> Option<Finding> {
     Some(Mistake::Described.because(what))
 }
 
-/// Replays a follower with a higher term in its last AppendEntries, and checks that it persists or reports that term.
+/// Replays a follower with a higher term in its last AppendEntries, and checks that it persists or reports
+/// that term.
 pub(super) fn term_can_be_set(evidence: &Evidence) -> Option<Finding> {
     let heartbeat = |exchange: &Exchange| match &exchange.event {
         Some(Event::Message {
@@ -185,10 +190,12 @@ pub(super) fn term_can_be_set(evidence: &Evidence) -> Option<Finding> {
         let at = life.exchanges.iter().rposition(|exchange| heartbeat(exchange).is_some())?;
         Some((life, at, Term(heartbeat(&life.exchanges[at])? + 5)))
     })?;
+
     let mut changed = life.clone();
     if let Err(panic) = sim_core::catch(|| changed.exchanges[at].set_term(term, &evidence.implementation)) {
         return Some(Mistake::SetTerm.because(panic.message));
     }
+
     let has_term = |action: &Action<Envelope>| match action {
         Action::Persist(Write { hard: Some(hard), .. }) => hard.term == term,
         Action::Report(Report::Term(reported) | Report::Role { term: reported, .. }) => *reported == term,
@@ -213,7 +220,8 @@ fn oversized(evidence: &Evidence, excess: fn(&MessageFacts) -> Option<String>) -
     })
 }
 
-/// The limits are two entries, or two and a half; the entry that crosses a limit, and an empty one, may still count.
+/// The limits are two entries, or two and a half; the entry that crosses a limit, and an empty one, may still
+/// count.
 pub(super) fn appends_are_small(evidence: &Evidence) -> Option<Finding> {
     oversized(evidence, |facts| match facts {
         MessageFacts::AppendEntries { entries: entries @ 5.., .. } => {
@@ -236,6 +244,7 @@ pub(super) fn applies_keep_window(evidence: &Evidence) -> Option<Finding> {
     evidence.lives.iter().find_map(|life| {
         let window = u64::from(life.start.options.apply_window);
         let mut applied = None;
+
         for exchange in &life.exchanges {
             if let Some(Event::Applied(index)) = exchange.event {
                 applied = Some(index.0);

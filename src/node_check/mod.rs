@@ -66,11 +66,13 @@ pub(crate) fn take(
     if let Some(reason) = skip_reason(&step.scenario(), node) {
         return Ok(Verdict::Skipped(reason));
     }
+
     let evidence = Evidence::gather(&step.fitted(node), implementation)?;
     let finding = diagnosis::diagnose(step, &evidence);
     if finding.is_none() && step.name != DETERMINISM {
         return Ok(Verdict::Passed(evidence.outcome.notes));
     }
+
     // Further runs would each wait for the same hang, or the same livelock.
     let rule = evidence.outcome.violation().and_then(|violation| violation.rule_id());
     let has_lost_process = programs.iter().any(|program| !program.lost_processes().is_empty());
@@ -81,11 +83,13 @@ pub(crate) fn take(
     let Some(Finding { mistake, what }) = unsteady.or(finding) else {
         return Ok(Verdict::Passed(evidence.outcome.notes));
     };
+
     let remedy = muted(programs, || may_have_remedy.then(|| Remedy::find(step, implementation))).flatten();
     let mistakes = remedy.as_ref().map_or_else(|| vec![mistake], |remedy| remedy.mistakes(mistake));
     let interface = if implementation.is_in_child_process() { Interface::Protocol } else { Interface::Trait };
     let advice = mistakes.iter().map(|mistake| mistake.advice(interface));
     let advice = remedy.map(|remedy| remedy.sentence(interface)).into_iter().chain(advice).collect();
+
     let run = Replay { scenario: Some(format!("example:{GROUP}{}", step.name).into()), ..replay.clone() };
     let view = if evidence.outcome.records <= RECORDS_IN_FULL { "full" } else { "table" };
     let command = format!("{} --view {view}", run.command("run", None));

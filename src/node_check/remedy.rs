@@ -7,8 +7,8 @@ use super::steps::{self, START, Step, Subject};
 use crate::node::{Convention, Declaration, Difference, Feature, Implementation};
 use crate::scenario::{Scenario, Seed};
 
-/// The conventions that can make a step pass, each with the mistake of not declaring it. Links keep their order in every step,
-/// so `OrderedTransport` cannot.
+/// The conventions that can make a step pass, each with the mistake of not declaring it. Links keep their
+/// order in every step, so `OrderedTransport` cannot.
 const CONVENTIONS: [(Convention, Mistake); 5] = [
     (Convention::IdsFromOne, Mistake::Ids),
     (Convention::Ticks, Mistake::Ticks),
@@ -44,6 +44,7 @@ impl Remedy {
         let differences =
             Difference::ALL.iter().filter(|one| !node.differs(**one)).map(|one| Self::Differ(*one));
         let dropped = Convention::ALL.iter().filter(|one| node.follows(**one)).map(|one| Self::Drop(*one));
+
         let passes = |remedy: &Self| {
             let changed = implementation.clone().with_declaration(remedy.applied_to(node));
             let passes = |step: &Step, seed| {
@@ -56,6 +57,7 @@ impl Remedy {
                 steps::all().take_while(|one| one.name != step.name && one.subject == Subject::All);
             (0..SEEDS).all(|seed| passes(step, seed)) && earlier.all(|step| passes(step, 0))
         };
+
         sets.into_iter().skip(1).map(Self::Follow).chain(differences).chain(dropped).find(passes)
     }
 

@@ -1,7 +1,8 @@
 //! The steps of the check. Each is a small scenario that every correct Raft passes.
 //!
-//! So no step counts on an empty entry after an election, on a vote while there is a leader, or on a new leader that accepts
-//! proposals at once. Links keep their order: the search for bugs in the Raft itself is left to `fuzz`.
+//! So no step counts on an empty entry after an election, on a vote while there is a leader, or on a new
+//! leader that accepts proposals at once. Links keep their order: the search for bugs in the Raft itself is
+//! left to `fuzz`.
 
 use super::advice::Mistake;
 use super::evidence::{Evidence, Finding};
@@ -165,14 +166,30 @@ const BASIC: &[Step] = &[
         { "slow_disk": { "nodes": "f", "write": { "constant": "20ms" } } },
         { "repeat": { "times": 3, "steps": [{ "propose": "z{round}" }, { "sleep": "7ms" }] } }, COMMIT_Y"#,
     ),
-    Step::new("failover", "a new leader replaces the uncommitted entries of the old one", Mistake::NoFailover).run(
+    Step::new(
+        "failover",
+        "a new leader replaces the uncommitted entries of the old one",
+        Mistake::NoFailover,
+    )
+    .run(
         r#"LEADER, COMMIT_X, { "isolate": "l" }, { "propose": { "to": "l", "command": "z", "count": 3 } },
         SUCCESSOR, COMMIT_Y, "heal", SYNCED"#,
     ),
-    Step::new("restart", "restarted nodes keep their term and log, and apply the log again", Mistake::NotRestored).run(
+    Step::new(
+        "restart",
+        "restarted nodes keep their term and log, and apply the log again",
+        Mistake::NotRestored,
+    )
+    .run(
         r#"LEADER, { "reboot": "l" }, SUCCESSOR, COMMIT_X, SYNCED, { "reboot": "all" }, SUCCESSOR, COMMIT_Y, SYNCED"#,
     ),
-    Step::new("campaign", "a follower starts an election on request", Mistake::CampaignIgnored).with(LONG_TIMEOUTS).run(
+    Step::new(
+        "campaign",
+        "a follower starts an election on request",
+        Mistake::CampaignIgnored,
+    )
+    .with(LONG_TIMEOUTS)
+    .run(
         r#"{ "hold": "all" }, { "sleep": "100ms" }, { "campaign": 0 },
         { "until": { "that": { "messages": { "from": 0, "at_least": 2 } }, "within": "1s" } }"#,
     ),
@@ -180,7 +197,13 @@ const BASIC: &[Step] = &[
         r#"{ "isolate": 2 }, { "cut": { "from": 1, "to": 0 } }, { "campaign": 0 }, { "sleep": "200ms" },
         { "crash": 0 }, { "reboot": 1 }, "heal", { "sleep": "50ms" }, { "campaign": 2 }, { "sleep": "200ms" }"#,
     ),
-    Step::new("own_vote", "a restarted leader keeps its vote for itself", Mistake::NotRestored).with(LONG_TIMEOUTS).run(
+    Step::new(
+        "own_vote",
+        "a restarted leader keeps its vote for itself",
+        Mistake::NotRestored,
+    )
+    .with(LONG_TIMEOUTS)
+    .run(
         r#"{ "isolate": 2 }, { "campaign": 0 }, { "sleep": "200ms" },
         { "crash": 1 }, { "reboot": 0 }, "heal", { "sleep": "50ms" }, { "campaign": 2 }, { "sleep": "200ms" }"#,
     ),
@@ -193,7 +216,11 @@ const BASIC: &[Step] = &[
     Step::new("single", "a cluster of one node commits alone", Mistake::NotAlone)
         .nodes(1)
         .run(r#"SUCCESSOR, { "propose": "x" }, { "until": { "that": { "committed": { "command": "x" } } } }"#),
-    Step::new(DETERMINISM, "five nodes serve clients through a crash, the same way each time", Mistake::NoFailover)
+    Step::new(
+        DETERMINISM,
+        "five nodes serve clients through a crash, the same way each time",
+        Mistake::NoFailover,
+    )
         .nodes(5)
         .with(r#""workload": { "clients": 2, "operations": 10, "start": "500ms" },"#)
         .run(

@@ -8,15 +8,17 @@ use crate::node::{
     Options, Refusal, Start, register,
 };
 
-/// The built-in node, without the options and events of any feature. With the setting `true`, it also misses its timers.
-struct Deaf(Builtin, bool);
+/// The built-in node, without the options and events of any feature. With the setting `true`, it also misses
+/// its timers.
+struct Featureless(Builtin, bool);
 
-impl Node for Deaf {
+impl Node for Featureless {
     type Message = <Builtin as Node>::Message;
     type Settings = bool;
 
     fn start(misses_timers: &bool, start: &Start, host: &mut impl Host<Self::Message>) -> Self {
-        let (Options { heartbeat_ns, election_timeout_ns, .. }, mut start) = (&start.options, start.clone());
+        let Options { heartbeat_ns, election_timeout_ns, .. } = &start.options;
+        let mut start = start.clone();
         start.options = Options {
             heartbeat_ns: *heartbeat_ns,
             election_timeout_ns: *election_timeout_ns,
@@ -50,9 +52,9 @@ impl Node for Deaf {
 }
 
 /// Returns a node that declares every feature, and has none.
-fn deaf(name: &str, misses_timers: bool) -> Implementation {
+fn featureless(name: &str, misses_timers: bool) -> Implementation {
     let declaration = Declaration::new(name, "1").with_features(Feature::ALL.iter().copied());
-    let implementation = Implementation::new::<Deaf>(declaration, misses_timers);
+    let implementation = Implementation::new::<Featureless>(declaration, misses_timers);
     register(implementation.clone());
     implementation
 }
@@ -77,21 +79,21 @@ fn no_step_depends_on_its_seed() {
 
 #[test]
 fn a_node_fails_the_steps_of_the_features_that_it_ignores() {
-    let node = deaf("deaf", false);
+    let node = featureless("deaf", false);
     let passes = |step: &&Step| {
         diagnosis::diagnose(step, &Evidence::gather(&step.fitted(node.declaration()), &node).unwrap())
             .is_none()
     };
     let features = steps::all().filter(|step| matches!(step.subject, Subject::Feature(_)));
     let passed: Vec<&str> = features.filter(passes).map(|step| step.name).collect();
-    // A hint may be ignored, a node without a lease cannot misuse it, flow control needs no option, and the server around a
-    // node does the operations.
+    // A hint may be ignored, a node without a lease cannot misuse it, flow control needs no option, and the
+    // server around a node does the operations.
     assert_eq!(passed, ["report_unreachable", "clock_goes_back", "flow_control", "operations"]);
 }
 
 #[test]
 fn a_rust_node_gets_advice_in_the_words_of_the_trait() {
-    let node = deaf("idle", true);
+    let node = featureless("idle", true);
     let failure = steps::all().find_map(|step| match take(step, &node, &Replay::default(), &[]).unwrap() {
         Verdict::Failed(report) => Some((step.name, report)),
         _ => None,

@@ -74,7 +74,7 @@ impl Subject {
         self.replay.line(outcome.seed, &Fingerprint::of(outcome))
     }
 
-    /// Fails if the run does not have the expected digest. A second run then shows whether the node is to blame.
+    /// Fails if the run does not have the expected digest. A second run shows whether the node is to blame.
     pub(crate) fn compare(&self, outcome: &Outcome, expected: &Fingerprint) -> Result<(), ReplayError> {
         let Err(divergence) = expected.check(outcome) else { return Ok(()) };
 

@@ -1,7 +1,7 @@
 //! Decides whether the project file accepts a failed run.
 //!
-//! The decision needs only a [`FailedRun`]. Results files therefore hold every failure, and stay valid when the project file
-//! changes.
+//! The decision needs only a [`FailedRun`]. Results files therefore hold every failure, and stay valid when
+//! the project file changes.
 
 use crate::campaign_results::FailedRun;
 use crate::text::escaped;
@@ -55,7 +55,8 @@ pub(crate) struct Accepted {
     others: Vec<Finding>,
     /// None for random scenarios.
     pub(crate) scenario: Option<String>,
-    /// The node for new entries. None for the built-in node without a project file: its failures are for us to fix.
+    /// The node for new entries. None for the built-in node without a project file: its failures are for us
+    /// to fix.
     node: Option<String>,
     /// Whether the command line injects a bug.
     has_bug: bool,
@@ -99,7 +100,8 @@ impl Accepted {
         self.has_bug && !self.findings.is_empty()
     }
 
-    /// Returns whether a failure may come from the injected bug. No entry accepts it then, even if its signature is known.
+    /// Returns whether a failure may come from the injected bug. No entry accepts it then, even if its
+    /// signature is known.
     const fn blames_bug(&self, run: &FailedRun) -> bool {
         self.has_bug && !run.fails_without_bug
     }
@@ -119,7 +121,8 @@ impl Accepted {
         signatures(run).flatten().filter(|signature| !self.covers(run, Some(signature))).collect()
     }
 
-    /// Returns the entry that would accept a run. Its reason is empty, which the file does not allow: the user must write one.
+    /// Returns the entry that would accept a run. Its reason is empty, which the file does not allow: the
+    /// user must write one.
     pub(crate) fn entry_for(&self, run: &FailedRun) -> Option<String> {
         let node = self.node.as_ref().filter(|_| !self.blames_bug(run))?;
         let mut lines = vec!["[[accept]]".to_string(), format!("node = {}", toml_string(node))];

@@ -117,6 +117,7 @@ impl Plan<'_> {
         if failed >= self.failures_max {
             return Ok(summary);
         }
+
         let (wanted, pending) = self.pending(results);
         let work = |position: u64| {
             let chunk = pending.chunk(position);
@@ -124,13 +125,13 @@ impl Plan<'_> {
         };
 
         let mut runs = results.runs();
-        let mut unknown = None;
+        let mut unavailable = None;
         let mut was_cut = false;
         in_order(pending.count, self.threads, work, |_, result| {
             let (chunk, reached) = match result {
                 Ok(done) => done,
                 Err(error) => {
-                    unknown = Some(error);
+                    unavailable = Some(error);
                     return Flow::Stop;
                 }
             };
@@ -152,13 +153,16 @@ impl Plan<'_> {
             runs = runs - runs_before + chunk.runs.max(runs_before);
             failed = failed - failed_before + self.count_new(&chunk.failed).max(failed_before);
             on_progress(runs, failed);
+
             was_cut |= chunk.runs < wanted.length(chunk.number);
             // Cannot fail: the results do not have this chunk, or another part of it.
             let _ = results.add(chunk.clone());
             if let Some(file) = file {
                 summary.write_error = file.add(&chunk, results).err();
             }
-            // An interrupted campaign is no pass, and a failure after the gap would end it too early when it is resumed.
+
+            // An interrupted campaign is no pass, and a failure after the gap would end it too early when it
+            // is resumed.
             let is_interrupted = was_cut && self.stop.is_set();
             if failed >= self.failures_max || is_interrupted || summary.write_error.is_some() {
                 clock.finish();
@@ -167,7 +171,7 @@ impl Plan<'_> {
             Flow::Continue
         });
 
-        unknown.map_or(Ok(summary), Err)
+        unavailable.map_or(Ok(summary), Err)
     }
 
     fn seed_of(&self, run: u64) -> u64 {
@@ -182,7 +186,8 @@ impl Plan<'_> {
         failed.into_iter().filter(|run| !self.accepted.accepts(run)).count() as u64
     }
 
-    /// Returns the results with the planned number of runs of this command, and the chunks that are missing there.
+    /// Returns the results with the planned number of runs of this command, and the chunks that are missing
+    /// there.
     fn pending(&self, results: &CampaignResults) -> (CampaignResults, PendingChunks) {
         // An earlier command may have had another bound.
         let wanted = results.with_bound(self.bound);
@@ -190,8 +195,9 @@ impl Plan<'_> {
         (wanted, pending)
     }
 
-    /// Makes `count` independent runs, and passes their results to `take` as [`in_order`] does. A program that declares `pipelining`
-    /// serves several at once. If it fails there, the remaining ones are made one by one.
+    /// Makes `count` independent runs, and passes their results to `take` as [`in_order`] does. A program
+    /// that declares `pipelining` serves several at once. If it fails there, the remaining ones are made one
+    /// by one.
     fn run_in_order<R: Send>(
         &self,
         count: u64,
@@ -204,7 +210,8 @@ impl Plan<'_> {
         if let Some(pipeline) = self.program.and_then(|program| program.pipeline()) {
             let shared = |index| pipeline.run(|| run(index)).flatten();
             in_order(count, Pipeline::RUNS, shared, |_, result| {
-                (taken, flow) = (taken + 1, take(result));
+                taken += 1;
+                flow = take(result);
                 flow
             });
         }
@@ -236,11 +243,13 @@ impl Plan<'_> {
     /// Makes the first runs on another node twice. If they differ, no failure could be replayed or shrunk.
     pub(crate) fn check_determinism(&self) -> Result<(), ReplayError> {
         let Some(node) = &self.campaign.implementation else { return Ok(()) };
+
         for seed in (0..self.bound.unwrap_or(u64::MAX).min(RUNS_TWICE)).map(|run| self.seed_of(run)) {
             let (scenario, limits) = scenario_of(self.campaign, self.strategy, seed);
             let run = || {
                 self.stop.unless_abandoned(execute::Run::unchecked(&scenario).seed(seed).limits(limits).run())
             };
+
             let Some(first) = run()? else { break };
             // A new failure is replayed anyway, before it is reported.
             let is_new = !first.verdict.as_expected()
@@ -248,6 +257,7 @@ impl Plan<'_> {
             if is_new || self.stop.is_set() {
                 break;
             }
+
             let Some(second) = run()? else { break };
             if let Some(cause) = Nondeterminism::between(node, &first, &second) {
                 return Err(ReplayError::NotDeterministic(cause));
@@ -262,16 +272,25 @@ impl Plan<'_> {
         let mut states = States::default();
         let mut new = 0;
         let mut error = None;
+
         let run = |offset| {
             let finished =
                 (offset == 0 || !clock.is_urgent()).then(|| self.run_one(number * CHUNK + offset))?;
             self.stop.unless_abandoned(finished).transpose()
         };
+
         self.run_in_order(length, run, |finished| {
-            let Ok(finished) = finished.map_err(|unavailable| error = Some(unavailable)) else {
-                return Flow::Stop;
+            let finished = match finished {
+                Ok(finished) => finished,
+                Err(unavailable) => {
+                    error = Some(unavailable);
+                    return Flow::Stop;
+                }
             };
-            finished.states.iter().for_each(|reached| states.add(reached));
+
+            if let Some(reached) = &finished.states {
+                states.add(reached);
+            }
             match finished.failed {
                 None => chunk.tally.add(&finished.outcome, finished.ends_live),
                 Some(found) => {
@@ -282,6 +301,7 @@ impl Plan<'_> {
             chunk.runs += 1;
             if new < self.failures_max { Flow::Continue } else { Flow::Stop }
         });
+
         error.map_or(Ok((chunk, states)), Err)
     }
 

@@ -38,7 +38,7 @@ impl StopFlag {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Returns the result of a run, or `None` if its node was given up because it did not answer after the request.
+    /// Returns the result of a run, or `None` if its node stayed silent after the request and was given up.
     pub(crate) fn unless_abandoned<T>(
         &self,
         result: Result<T, Unavailable>,
@@ -47,8 +47,8 @@ impl StopFlag {
     }
 }
 
-/// How long the chunks in progress may take after a signal or the time limit. Service managers wait for ten seconds or more
-/// before they kill.
+/// How long the chunks in progress may take after a signal or the time limit. Service managers wait for ten
+/// seconds or more before they kill.
 const GRACE: Duration = Duration::from_secs(5);
 
 /// Says when to end a campaign.
@@ -82,7 +82,8 @@ impl<'a> Clock<'a> {
         self.is_done.store(true, Ordering::Relaxed);
     }
 
-    /// Returns whether the chunk at `position` may begin. It must if a later one has: results after a gap are never read.
+    /// Returns whether the chunk at `position` may begin. It must if a later one has: results after a gap are
+    /// never read.
     pub(super) fn may_begin(&self, position: u64) -> bool {
         let mut begun = self.begun.lock().expect("no thread panics with this lock");
         if !self.stop.is_set() && self.bound.is_none_or(|bound| self.watch.elapsed() < bound) {

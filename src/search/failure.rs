@@ -25,6 +25,7 @@ pub(crate) fn failed_run(
         let plain = Run::unchecked(&plain).seed(outcome.seed).limits(limits).run()?;
         plain.verdict == outcome.verdict && signatures(&plain) == signatures(outcome)
     };
+
     let violation = outcome.violation();
     let mut signatures = signatures(outcome).into_iter();
     Ok(FailedRun {
@@ -71,8 +72,9 @@ impl ReplayedFailure {
         Ok(Some(Self { scenario, limits, outcome }))
     }
 
-    /// Removes the injected bug if another node fails in the same way without it, and returns whether it did. A regression suite
-    /// expects a capsule with an injected bug to fail, so that capsule would hide a real bug.
+    /// Removes the injected bug if another node fails in the same way without it, and returns whether it did.
+    /// A regression suite expects a capsule with an injected bug to fail, so that capsule would hide a real
+    /// bug.
     pub(crate) fn drop_needless_bug(&mut self) -> bool {
         let signature = |outcome: &Outcome| outcome.violation().map(Violation::signature);
         if self.scenario.implementation.is_none()
@@ -84,7 +86,8 @@ impl ReplayedFailure {
         let plain = Scenario { mutation: None, ..self.scenario.clone() };
         match Run::unchecked(&plain).seed(self.outcome.seed).limits(self.limits).run() {
             Ok(outcome) if signature(&outcome) == signature(&self.outcome) => {
-                (self.scenario, self.outcome) = (plain, outcome);
+                self.scenario = plain;
+                self.outcome = outcome;
                 true
             }
             _ => false,

@@ -10,11 +10,11 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The accepted failures among some runs.
-pub(crate) struct Known<'a> {
+pub(crate) struct AcceptedRuns<'a> {
     pub(crate) accepted: &'a Accepted,
     /// The number of accepted runs.
     pub(crate) runs: u64,
-    /// Their signatures, each with its number of runs and the first seed. A rule thus shows all that it accepts.
+    /// Their signatures, each with its number of runs and the first seed. A rule may accept several.
     kinds: BTreeMap<Option<Signature>, (u64, Seed)>,
     /// For each finding, whether it occurred, also next to a new violation.
     has_occurred: Vec<bool>,
@@ -23,7 +23,7 @@ pub(crate) struct Known<'a> {
 /// What a run without a violation has in place of a signature.
 const NO_VIOLATION: &str = "the demanded violation does not occur";
 
-impl<'a> Known<'a> {
+impl<'a> AcceptedRuns<'a> {
     pub(crate) fn new(accepted: &'a Accepted) -> Self {
         Self { accepted, runs: 0, kinds: BTreeMap::new(), has_occurred: vec![false; accepted.findings.len()] }
     }
@@ -68,7 +68,8 @@ impl<'a> Known<'a> {
         escaped(&reasons.into_iter().collect::<Vec<_>>().join("; "))
     }
 
-    /// Returns a line for each kind that occurred, with its property; none for a demanded violation that did not occur.
+    /// Returns a line for each kind that occurred, with its property; none for a demanded violation that did
+    /// not occur.
     pub(crate) fn occurred(&self) -> Vec<(Option<Property>, String)> {
         let line = |(signature, runs, seed, finding): (Option<&Signature>, u64, Seed, &Finding)| {
             let name = signature.map_or(NO_VIOLATION, Signature::as_str);
@@ -99,6 +100,7 @@ impl<'a> Known<'a> {
                 self.accepted.file, finding.line
             ))
         };
+
         self.absent().map(line).collect()
     }
 
@@ -120,6 +122,7 @@ impl<'a> Known<'a> {
                 "seed": seed,
             })
         };
+
         let kinds = self.kinds().into_iter();
         let occurred =
             kinds.map(|(signature, runs, seed, finding)| one(finding, signature, runs, Some(seed)));

@@ -1,6 +1,7 @@
 //! Searches for failures with many runs: a campaign in chunks, or one scenario with a range of seeds.
 //!
-//! Owns which runs are made, when a search ends, and which failures are accepted. [`crate::fuzz`] draws the scenarios, and [`crate::campaign_results`] holds the results. Must not know the command line.
+//! Owns which runs are made, when a search ends, and which failures are accepted. [`crate::fuzz`] draws the
+//! scenarios, and [`crate::campaign_results`] holds the results. Must not know the command line.
 
 pub(crate) mod accepted;
 mod campaign;
@@ -14,6 +15,6 @@ pub(crate) use accepted::Accepted;
 pub(crate) use campaign::{Ending, Plan, Seeds, scenario_of};
 pub(crate) use clock::{StopFlag, Watch};
 pub(crate) use failure::ReplayedFailure;
-pub(crate) use known::Known;
+pub(crate) use known::AcceptedRuns;
 pub(crate) use shard::Shard;
 pub(crate) use sweep::{SHOWN_MAX, Sweep};

@@ -6,7 +6,7 @@ use crate::parallel::{Flow, in_order};
 use crate::record::Recognition;
 use crate::replay::Subject;
 use crate::search::failure::failed_run;
-use crate::search::{Accepted, Known};
+use crate::search::{Accepted, AcceptedRuns};
 use crate::violation::Property;
 use core::ops::Range;
 use indexmap::IndexMap;
@@ -26,7 +26,7 @@ pub(crate) struct Sweep<'a> {
     /// What was recognised in the nodes, if they are programs.
     pub(crate) recognition: Option<Recognition>,
     /// The runs that failed in an accepted way.
-    pub(crate) known: Known<'a>,
+    pub(crate) known: AcceptedRuns<'a>,
     pub(crate) passed: u64,
     /// The failed runs by their first violated property, in order of appearance.
     pub(crate) broken: IndexMap<Option<Property>, u64>,
@@ -42,7 +42,7 @@ impl<'a> Sweep<'a> {
             failures: Vec::new(),
             warnings: Warnings::default(),
             recognition: None,
-            known: Known::new(accepted),
+            known: AcceptedRuns::new(accepted),
             passed: 0,
             broken: IndexMap::new(),
             caveats: IndexMap::new(),
@@ -84,9 +84,12 @@ impl<'a> Sweep<'a> {
         if !outcome.verdict.as_expected() {
             let property = outcome.violation().map(|violation| violation.property);
             *self.broken.entry(property).or_default() += 1;
-            self.failures.extend((self.failures.len() < SHOWN_MAX).then_some(outcome));
+            if self.failures.len() < SHOWN_MAX {
+                self.failures.push(outcome);
+            }
             return Ok(());
         }
+
         self.passed += 1;
         self.warnings.add(&outcome);
         if outcome.verdict == Verdict::Passed {

@@ -14,7 +14,8 @@ pub enum Fitted {
     Skipped(String),
 }
 
-/// Fits the scenario of a file to a node: the `chosen` one, or else the one that it names, or else the `usual` one.
+/// Fits the scenario of a file to a node: the `chosen` one, or else the one that it names, or else the
+/// `usual` one.
 ///
 /// A `mutation` replaces its injected bug.
 ///

@@ -1,6 +1,7 @@
 //! The program `seaworthy-go`: Seaworthy's command line, with the ability to run a Go package as a node.
 //!
-//! `guest` builds the package for WebAssembly with the user's Go, `engine` compiles and runs the result, and `cache` keeps both.
+//! `guest` builds the package for WebAssembly with the user's Go, `engine` compiles and runs the result, and
+//! `cache` keeps both.
 
 mod cache;
 mod engine;
@@ -25,7 +26,8 @@ pub fn main() -> ExitCode {
     seaworthy::cli::main_with_go(Go { load, adapter, module: guest::MODULE })
 }
 
-/// Builds the Go package in a directory, and returns its node. `part` is what to test of a solution of the Raft lab.
+/// Builds the Go package in a directory, and returns its node. `part` is what to test of a solution of the
+/// Raft lab.
 ///
 /// # Errors
 ///

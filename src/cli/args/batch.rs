@@ -54,7 +54,8 @@ pub(crate) struct Fuzz {
     #[arg(long, value_name = "DURATION", conflicts_with_all = ["runs", "seeds"])]
     pub(crate) time: Option<sim_core::Span>,
     /// Stop after N runs
-    #[arg(long, value_name = "N", conflicts_with = "seeds", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N")]
+    #[arg(conflicts_with = "seeds", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) runs: Option<u64>,
     /// Run each seed from A to B, excluding B
     #[arg(long, value_name = "A..B", conflicts_with = "seed")]
@@ -168,7 +169,8 @@ const CAPSULES: &str = ".seaworthy";
 #[derive(Args, Debug)]
 pub(crate) struct NearbyOptions {
     /// Number of similar runs in which to look for a failure after a Go package was edited
-    #[arg(long, value_name = "N", default_value_t = NEARBY_RUNS, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N", default_value_t = NEARBY_RUNS)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) nearby: u64,
     /// Directory for the new capsule if a failure is still there
     #[arg(long, value_name = "DIR", default_value = CAPSULES)]

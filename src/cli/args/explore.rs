@@ -21,11 +21,13 @@ pub(crate) struct Explore {
     /// Most timeouts, crashes, waits, proposals, reads and duplicates among these events
     #[arg(long, value_name = "N", default_value_t = 2, value_parser = value_parser!(u8).range(..=100))]
     pub(crate) interventions: u8,
-    /// What to vary besides the order and loss of messages [default: writes,timeouts,crashes; with check_quorum also waits]
+    /// What to vary besides the order and loss of messages [default: writes,timeouts,crashes; with
+    /// check_quorum also waits]
     #[arg(long, value_name = "LIST", value_delimiter = ',', value_parser = variation())]
     pub(crate) vary: Vec<Variation>,
     /// Most states to visit; each takes about 50 bytes
-    #[arg(long, value_name = "STATES", default_value_t = 200_000, value_parser = value_parser!(u32).range(1..=1_000_000_000))]
+    #[arg(long, value_name = "STATES", default_value_t = 200_000)]
+    #[arg(value_parser = value_parser!(u32).range(1..=1_000_000_000))]
     pub(crate) budget: u32,
     /// Write the scenario of a violation to this file [default: NAME-DIGEST.json]
     #[arg(long = "output", alias = "save", value_name = "FILE")]

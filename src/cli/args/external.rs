@@ -28,8 +28,8 @@ pub(crate) struct CheckHistory {
     /// Check reads of null in histories of Jepsen's registers too: the register had no value
     #[arg(long)]
     pub(crate) null_is_absent: bool,
-    /// Steps after which a search stops undecided; a step looks at one event, or at 32 bytes of an appended value
-    /// [default: 500 for each operation, at least 5000000 and at most 100000000]
+    /// Steps after which a search stops undecided; a step looks at one event, or at 32 bytes of an appended
+    /// value [default: 500 for each operation, at least 5000000 and at most 100000000]
     #[arg(long, value_name = "STEPS", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) budget: Option<u64>,
     /// Write a page that draws the calls, their longest valid order, and the call that fits nowhere
@@ -51,7 +51,8 @@ pub(crate) struct CheckEvents {
     /// Also fail on what is legal but unusual, and otherwise a note
     #[arg(long)]
     pub(crate) strict: bool,
-    #[arg(long, help = VIEWS, value_enum, default_value_t = View::None, env = "SEAWORTHY_VIEW", hide_env = true)]
+    #[arg(long, help = VIEWS, value_enum, default_value_t = View::None)]
+    #[arg(env = "SEAWORTHY_VIEW", hide_env = true)]
     pub(crate) view: View,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]

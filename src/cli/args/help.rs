@@ -90,6 +90,7 @@ pub(crate) fn command(edition: Edition) -> Command {
     let styles = command.get_styles().clone();
     let header = styles.get_header();
     let literal = styles.get_literal();
+
     let mut template = "{about-with-newline}{usage-heading} {usage}\n".to_string();
     for (heading, names) in GROUPS {
         template += &format!("\n{header}{heading}:{header:#}\n");
@@ -107,6 +108,7 @@ pub(crate) fn command(edition: Edition) -> Command {
             });
         }
     }
+
     // Every command lists the global options.
     template = format!("{}{{after-help}}", template.trim_end());
     let more = "`seaworthy COMMAND --help` lists options; `--version` prints the version.";

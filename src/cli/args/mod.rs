@@ -70,7 +70,8 @@ pub(crate) const VIEWS: &str =
     "What to draw: an overview, all messages but heartbeats, every record, or nothing";
 
 /// What a table shows: see [`VIEWS`].
-// The variants have no doc comments: clap would print each on a line of its own, in the help of five commands.
+// The variants have no doc comments: clap would print a line for each, in the help of five
+// commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum View {
     Auto,
@@ -232,7 +233,8 @@ pub(crate) struct Diff {
     #[arg(value_name = "B")]
     pub(crate) other: PathBuf,
     /// Number of records to show of each trace, from where they diverge
-    #[arg(long, value_name = "N", default_value_t = SHOWN, value_parser = clap::value_parser!(u64).range(1..=2_000))]
+    #[arg(long, value_name = "N", default_value_t = SHOWN)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=2_000))]
     pub(crate) records: u64,
     /// Also write the comparison to this file as HTML
     #[arg(long, value_name = "FILE")]

@@ -8,27 +8,33 @@ use std::path::PathBuf;
 /// The options that choose a node.
 #[derive(Args, Debug)]
 pub(crate) struct NodeArgs {
-    /// Raft implementation to run; `nodes` lists them [default: the one that the file names, or this program's]
+    /// Raft implementation to run; `nodes` lists them [default: the one that the file names, or this
+    /// program's]
     #[arg(long, value_name = "NAME", help_heading = "Raft implementation")]
     pub(crate) node: Option<String>,
     /// Shell command that starts a Raft implementation in any language; see `seaworthy manual node-protocol`
     #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = command)]
     pub(crate) node_command: Option<String>,
-    /// Directory of a Go package to build and run, with the program seaworthy-go [default there: the current one]
+    /// Directory of a Go package to build and run, with the program seaworthy-go [default there: the current
+    /// one]
     #[arg(long, value_name = "DIR", help_heading = "Raft implementation", conflicts_with = "node_command")]
     pub(crate) go: Option<PathBuf>,
-    /// Last part to test of a solution of the Raft lab; see `seaworthy manual labs` [default: the last one that has code]
-    #[arg(long, value_name = "PART", help_heading = "Raft implementation", conflicts_with_all = ["node", "node_command"])]
+    /// Last part to test of a solution of the Raft lab; see `seaworthy manual labs` [default: the last one
+    /// that has code]
+    #[arg(long, value_name = "PART", help_heading = "Raft implementation")]
+    #[arg(conflicts_with_all = ["node", "node_command"])]
     #[arg(value_enum, ignore_case = true)]
     pub(crate) lab: Option<Lab>,
-    /// Previous version of the node, for rolling upgrades: a command, a directory or a name, like the node itself
+    /// Previous version of the node, for rolling upgrades: a command, a directory or a name, like the node
+    /// itself
     #[arg(long, value_name = "NODE", help_heading = "Raft implementation", value_parser = command)]
     pub(crate) previous: Option<String>,
     /// Time limit for each answer of a node's command [default: 1s]
     #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
     #[arg(value_parser = timeout)]
     pub(crate) node_timeout: Option<Span>,
-    #[arg(long, value_name = "FILE", help = PROJECT, help_heading = "Raft implementation", overrides_with = "project")]
+    #[arg(long, value_name = "FILE", help = PROJECT, help_heading = "Raft implementation")]
+    #[arg(overrides_with = "project")]
     pub(crate) project: Option<PathBuf>,
 }
 

@@ -19,7 +19,8 @@ pub(crate) struct ScoreArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) load: Vec<PathBuf>,
     /// Show only the scorecards of --load
-    #[arg(long, requires = "load", conflicts_with_all = ["files", "with", "label", "seeds", "node", "node_command", "go"])]
+    #[arg(long, requires = "load")]
+    #[arg(conflicts_with_all = ["files", "with", "label", "seeds", "node", "node_command", "go"])]
     pub(crate) no_run: bool,
     /// Name of the first node in the scorecard [default: its own]
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
@@ -38,8 +39,10 @@ pub(crate) struct ScoreArgs {
     /// Raft implementation to score; repeatable; `nodes` lists them [default: this program's]
     #[arg(long, value_name = "NAME", help_heading = "Raft implementation")]
     pub(crate) node: Vec<String>,
-    /// Shell command that starts a Raft implementation to score; repeatable; see `seaworthy manual node-protocol`
-    #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation", value_parser = super::node::command)]
+    /// Shell command that starts a Raft implementation to score; repeatable; see
+    /// `seaworthy manual node-protocol`
+    #[arg(long, value_name = "COMMAND", help_heading = "Raft implementation")]
+    #[arg(value_parser = super::node::command)]
     pub(crate) node_command: Vec<String>,
     /// Directory of a Go package to score, with the program seaworthy-go; repeatable
     #[arg(long, value_name = "DIR", help_heading = "Raft implementation")]

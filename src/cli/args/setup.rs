@@ -8,8 +8,8 @@ use std::path::PathBuf;
 
 #[derive(Args, Debug)]
 pub(crate) struct Init {
-    /// Directory for the files [default: scenarios; with --adapter, my-raft, or . for Go; with --proptest, raft-tests;
-    /// with --go-module, .seaworthy-go]
+    /// Directory for the files [default: scenarios; with --adapter, my-raft, or . for Go; with --proptest,
+    /// raft-tests; with --go-module, .seaworthy-go]
     #[arg(value_name = "DIR")]
     pub(crate) folder: Option<PathBuf>,
     /// Copy this example in place of the first scenario, such as example:figure_8
@@ -18,8 +18,8 @@ pub(crate) struct Init {
     /// Write a Cargo package with a property test in place of a scenario
     #[arg(long)]
     pub(crate) proptest: bool,
-    /// Write an adapter for your Raft in place of a scenario, around a small Raft for you to replace. For Go, write one file
-    /// into your package; seaworthy-go does that by default in a Go package
+    /// Write an adapter for your Raft in place of a scenario, around a small Raft for you to replace. For Go,
+    /// write one file into your package; seaworthy-go does that by default in a Go package
     #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
     pub(crate) adapter: Option<Language>,
     /// Write or update the Go module that adapters import, for your editor; a build does not need it

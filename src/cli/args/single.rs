@@ -8,7 +8,8 @@ use clap::{Args, ValueEnum};
 use core::str::FromStr;
 use std::path::{Path, PathBuf};
 
-/// The options that select a run. With them, every replay line also works with another command in place of `replay`.
+/// The options that select a run. With them, every replay line also works with another command in place of
+/// `replay`.
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Which run")]
 pub(crate) struct SubjectArgs {
@@ -48,8 +49,9 @@ const ONE_SEED: &str = "For a seed";
 
 #[derive(Args, Debug)]
 pub(crate) struct Replay {
-    /// Seed of a run; or a capsule; or several capsules or directories of them, as a regression suite: fixed bugs must stay
-    /// fixed, and injected bugs must still fail. Name a suite by its directory: a glob may match only one capsule
+    /// Seed of a run; or a capsule; or several capsules or directories of them, as a regression suite: fixed
+    /// bugs must stay fixed, and injected bugs must still fail. Name a suite by its directory: a glob may
+    /// match only one capsule
     #[arg(required = true, value_name = "SEED|CAPSULE|DIR")]
     pub(crate) what: Vec<SeedOrCapsule>,
     /// Output format
@@ -58,7 +60,8 @@ pub(crate) struct Replay {
     /// Write a JUnit report of a regression suite; one capsule is then a suite too
     #[arg(long, value_name = "FILE")]
     pub(crate) junit: Option<PathBuf>,
-    #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto, env = "SEAWORTHY_VIEW", hide_env = true)]
+    #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto)]
+    #[arg(env = "SEAWORTHY_VIEW", hide_env = true)]
     #[arg(help_heading = ONE_RUN)]
     pub(crate) view: View,
     /// Write a trace for `show` and `diff`, one JSON record per line
@@ -68,7 +71,8 @@ pub(crate) struct Replay {
     #[arg(long, value_name = "FILE", help_heading = ONE_RUN)]
     pub(crate) html: Option<PathBuf>,
     /// Write the scenario of the run to this file
-    #[arg(long = "output", alias = "save", value_name = "FILE", conflicts_with = "scenario", help_heading = ONE_RUN)]
+    #[arg(long = "output", alias = "save", value_name = "FILE")]
+    #[arg(conflicts_with = "scenario", help_heading = ONE_RUN)]
     pub(crate) save: Option<PathBuf>,
     /// Follow a capsule's schedule by nearest match, even if its seed gives the same run
     #[arg(long, alias = "nearly", help_heading = ONE_RUN)]
@@ -160,8 +164,8 @@ impl Explain {
 /// The arguments of `debug`.
 #[derive(Args, Debug)]
 #[command(after_help = "\
-Type `help` for the commands (see `seaworthy manual debugger`), or pipe them in, one per line. The exit code is 0; \
-2 if a piped command failed; 3 if a file could not be read or written.")]
+Type `help` for the commands (see `seaworthy manual debugger`), or pipe them in, one per line. \
+The exit code is 0; 2 if a piped command failed; 3 if a file could not be read or written.")]
 pub(crate) struct Debug {
     /// Scenario, seed, or capsule: its minimal reproduction if it has one
     #[arg(value_name = "SCENARIO|CAPSULE|SEED")]
@@ -219,7 +223,8 @@ pub(crate) struct Show {
     /// Output format, see below
     #[arg(long, value_enum, default_value_t = ShowFormat::Table, hide_possible_values = true)]
     pub(crate) format: ShowFormat,
-    #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto, env = "SEAWORTHY_VIEW", hide_env = true)]
+    #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto)]
+    #[arg(env = "SEAWORTHY_VIEW", hide_env = true)]
     pub(crate) view: View,
     /// First record to show
     #[arg(long, value_name = "RECORD")]

@@ -40,7 +40,9 @@ impl Observer<MessageFacts, Note> for Recorder<'_> {
         let Some(kept) = &mut self.kept else { return };
         match self.violation.get() {
             Some(violation) if stamp.number > violation + AROUND => return,
-            None if kept.len() == KEPT_MAX => drop(kept.pop_front()),
+            None if kept.len() == KEPT_MAX => {
+                kept.pop_front();
+            }
             Some(_) | None => {}
         }
         kept.push_back((stamp, record.clone()));
@@ -57,6 +59,7 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
     if args.strict {
         reader.be_strict();
     }
+
     let header = reader.header().clone();
     let file = |error: std::io::Error| {
         Failure::file(args.trace.as_deref().unwrap_or_else(|| Path::new("the trace")), error)
@@ -70,6 +73,7 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
         }
         None => None,
     };
+
     let draws = args.view != View::None && args.format == Format::Text && !output.quiet;
     let violation = Cell::new(None);
     let mut recorder = Recorder { kept: draws.then(VecDeque::new), violation: &violation, trace };
@@ -81,6 +85,7 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
         (true, false) => Exit::Undecided,
         (true, true) => Exit::Clean,
     };
+
     if let Some(trace) = recorder.trace.take() {
         let about = json!({ "verdict": word(exit), "violations": judged.violations });
         let end = End { records: judged.records, digest: format!("{:016x}", judged.digest), about };
@@ -88,6 +93,7 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
             output.not_written(failure);
         }
     }
+
     if let Some(mut kept) = recorder.kept {
         if kept.front().is_some_and(|(stamp, _)| stamp.number > 1) {
             output.info(&format!("the table begins late: only the last {KEPT_MAX} records are kept"));
@@ -95,6 +101,7 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
         let drawn = drawn(args, &name, exit, &judged, header.count(), kept.make_contiguous(), output);
         output.raw(drawn.as_bytes())?;
     }
+
     if reader.is_cut_off() {
         output.info(&format!("{path}: the last line is cut off, and was not checked"));
     }
@@ -139,6 +146,7 @@ fn drawn(
         digest: format!("{:016x}", judged.digest),
         ended: judged.ended,
     };
+
     let window = violation.map(|at| at.saturating_sub(AROUND)..=at.saturating_add(AROUND));
     table(nodes, kept, &heading, &output.table_options(args.view, window, violation))
 }
@@ -156,6 +164,7 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
     let nodes = counted(header.nodes.len(), "node");
     let count = counted(judged.events, "event");
     let mut lines = vec![format!("{} {path}  {nodes}, {count}, {}", word(exit), time(judged.ended.nanos()))];
+
     for (violation, cause) in judged.violations.iter().zip(&judged.causes) {
         let Violation { property, at, what, cause: why, .. } = violation;
         let position = position(header, *cause);
@@ -168,7 +177,8 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
         lines.push(format!("    {}", violation.rule()));
         if violation.rule_id() == Some(RuleId::RemovedCommitted) {
             lines.push(
-                "    If the log was compacted here, give the event its `to`, too: see `seaworthy manual judge`."
+                "    If the log was compacted here, give the event its `to`, too: see \
+                 `seaworthy manual judge`."
                     .to_string(),
             );
         }
@@ -176,6 +186,7 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
     for (note, cause) in &judged.notes {
         lines.push(format!("  {}, at {}", escaped(&crate::report::note(note)), position(header, *cause)));
     }
+
     if exit == Exit::Undecided {
         lines.push("  no event that can be checked: neither a pass nor a violation".to_string());
     }
@@ -185,6 +196,7 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
         lines.push(format!("  nodes: {}", names.collect::<Vec<_>>().join(", ")));
     }
     lines.push(format!("  leaders: {}", judged.reigns.summary(header)));
+
     let mut checked = vec![];
     let mut in_part = vec![];
     let mut idle = vec![];
@@ -199,11 +211,13 @@ fn text(path: &str, exit: Exit, header: &Header, judged: &Judged, shows_numbers:
             How::Untold { why } => unchecked.push(format!("{property} ({why})")),
         }
     }
+
     for (head, list) in [("checked", checked), ("nothing to check", idle), ("not checked", unchecked)] {
         if !list.is_empty() {
             lines.push(format!("  {head}: {}", list.join(", ")));
         }
     }
+
     let mut reasons: Vec<&String> = Vec::new();
     for (_, but) in &in_part {
         if !reasons.contains(but) {
@@ -226,6 +240,7 @@ fn document(path: &str, exit: Exit, header: &Header, judged: &Judged) -> Value {
         row["node_name"] = json!(name(violation.node));
         row
     };
+
     let property = |Checked { property, how }: &Checked| {
         let (word, times, why) = match how {
             How::Judged { times, but } => ("checked", *times, but.clone()),
@@ -234,9 +249,16 @@ fn document(path: &str, exit: Exit, header: &Header, judged: &Judged) -> Value {
         };
         json!({ "property": property, "status": word, "times": times, "why": why })
     };
+
     let reigns = judged.reigns.list.iter().map(|reign| {
-        json!({ "leader": name(Some(reign.leader)), "term": reign.term, "from_ns": reign.from, "until_ns": reign.until })
+        json!({
+            "leader": name(Some(reign.leader)),
+            "term": reign.term,
+            "from_ns": reign.from,
+            "until_ns": reign.until,
+        })
     });
+
     json!({
         "schema_version": 1,
         "tool_version": env!("CARGO_PKG_VERSION"),

@@ -39,6 +39,7 @@ impl Verdict {
 
     fn print(&self, step: &Step, width: usize, output: &mut Output) -> std::io::Result<()> {
         let line = |text: &str| format!("{} {:<width$}  {text}", self.word(), step.name);
+
         match self {
             Self::Failed(Report { mistake, what, advice, command }) => {
                 let advice: String = advice.iter().map(|text| format!("  {text}\n")).collect();
@@ -50,9 +51,10 @@ impl Verdict {
             _ if output.quiet => Ok(()),
             Self::Passed(notes) => {
                 output.line(&line(step.shows))?;
-                notes
-                    .iter()
-                    .try_for_each(|note| output.line(&format!("  note: {}", escaped(&note.first_line()))))
+                for note in notes {
+                    output.line(&format!("  note: {}", escaped(&note.first_line())))?;
+                }
+                Ok(())
             }
             Self::Skipped(reason) => output.line(&line(reason)),
         }
@@ -65,6 +67,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
     let implementation = named_implementation(&node.label())?;
     let arguments = nodes.arguments(node.label_in_files().as_deref());
     let replay = Replay { program: program(), node: arguments, ..Replay::default() };
+
     if node.abilities().has_inferred_records {
         let message = format!(
             "check-node checks what an adapter reports, and {} is a whole program, which reports nothing\n\
@@ -75,6 +78,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
         );
         return Err(Failure::new(Exit::NothingSelected, message));
     }
+
     let steps: Vec<&Step> = node_check::steps().filter(|step| step.applies_to(node)).collect();
     let width = steps.iter().map(|step| step.name.len()).max().unwrap_or(0);
     let programs: Vec<_> = context.programs().collect();
@@ -82,6 +86,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
     let mut passed = 0;
     let mut has_failed = false;
     let mut noted = BTreeSet::new();
+
     for step in steps {
         let is_skipped = args.skip.iter().any(|name| name == step.name);
         let mut verdict = if is_skipped {
@@ -92,6 +97,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
         if let Verdict::Passed(notes) = &mut verdict {
             notes.retain(|note| noted.insert(note.rule_id()));
         }
+
         if args.format == Format::Text {
             verdict.print(step, width, output)?;
         }
@@ -102,12 +108,15 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
             break;
         }
     }
+
     if args.format == Format::Json {
         let verdict = if has_failed { "FAIL" } else { "PASS" };
         let fields = json!({ "implementation": node.label(), "verdict": verdict, "steps": rows });
         context.print_json(report::document(Vec::new(), fields), output)?;
     } else if !has_failed {
-        context.loss_warning().into_iter().for_each(|warning| output.warn(&warning));
+        if let Some(warning) = context.loss_warning() {
+            output.warn(&warning);
+        }
         if !output.quiet {
             let skipped = Some(rows.len() - passed).filter(|count| *count > 0);
             let skipped = skipped.map(|count| format!("; {count} skipped")).unwrap_or_default();
@@ -118,6 +127,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
         }
         output.next(&replay.command("fuzz", None))?;
     }
+
     Ok(match (has_failed, passed) {
         (true, _) => Exit::Violation,
         (false, 0) => Exit::NothingSelected,

@@ -51,20 +51,20 @@ struct Session<'a> {
 
 /// The result of a line.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Answer {
+enum LineResult {
     Done,
     Refused,
     Quit,
 }
 
 impl Session<'_> {
-    fn execute(&mut self, line: &str) -> Result<Answer, Failure> {
+    fn execute(&mut self, line: &str) -> Result<LineResult, Failure> {
         let why = match self.debugger.execute(line) {
             Reply::Told(text) => {
                 self.output.lines(&text)?;
-                return Ok(Answer::Done);
+                return Ok(LineResult::Done);
             }
-            Reply::Quit => return Ok(Answer::Quit),
+            Reply::Quit => return Ok(LineResult::Quit),
             Reply::Save { path, .. } if output_paths::is_same(Path::new(&path), self.file) => {
                 "this is the file that you are debugging; choose another name".to_string()
             }
@@ -78,15 +78,16 @@ impl Session<'_> {
                             "saved; {}",
                             if is_report { "open it in a browser" } else { &advice }
                         ))?;
-                        return Ok(Answer::Done);
+                        return Ok(LineResult::Done);
                     }
                     Err(error) => format!("{}: {error}", shown(path)),
                 }
             }
             Reply::Refused(why) => why,
         };
+
         self.output.line(&labelled(self.output.color, &why))?;
-        Ok(Answer::Refused)
+        Ok(LineResult::Refused)
     }
 
     /// Echoes each command, so that the output reads like a session.
@@ -102,25 +103,28 @@ impl Session<'_> {
             if !bytes.ends_with(b"\n") {
                 input.skip_until(b'\n').map_err(wrong)?;
             }
+
             let line = String::from_utf8_lossy(&bytes);
             let line = line.trim();
             if line.is_empty() || line.starts_with('#') {
                 continue;
             }
-            let said: String = crate::text::escaped(&line.chars().take(200).collect::<String>());
-            self.output.line(&format!("\n{PROMPT}{said}"))?;
+
+            let echo: String = crate::text::escaped(&line.chars().take(200).collect::<String>());
+            self.output.line(&format!("\n{PROMPT}{echo}"))?;
             match self.execute(line)? {
-                Answer::Done => {}
-                Answer::Refused => exit = Exit::Usage,
-                Answer::Quit => return Ok(exit),
+                LineResult::Done => {}
+                LineResult::Refused => exit = Exit::Usage,
+                LineResult::Quit => return Ok(exit),
             }
         }
     }
 
     fn at_terminal(&mut self) -> Result<Exit, Failure> {
         let wrong = |error: ReadlineError| Failure::new(Exit::BadInput, format!("the terminal: {error}"));
-        let mut editor: Editor<Commands, DefaultHistory> = Editor::new().map_err(wrong)?;
-        editor.set_helper(Some(Commands));
+        let mut editor: Editor<CommandCompleter, DefaultHistory> = Editor::new().map_err(wrong)?;
+        editor.set_helper(Some(CommandCompleter));
+
         let mut last = String::new();
         loop {
             let line = match editor.readline(PROMPT) {
@@ -134,6 +138,7 @@ impl Session<'_> {
                 Err(ReadlineError::Signal(_)) => continue,
                 Err(error) => return Err(wrong(error)),
             };
+
             let line = if line.trim().is_empty() {
                 last.clone()
             } else {
@@ -141,7 +146,7 @@ impl Session<'_> {
                 line
             };
             last = if Debugger::is_move(&line) { line.clone() } else { String::new() };
-            if self.execute(&line)? == Answer::Quit {
+            if self.execute(&line)? == LineResult::Quit {
                 return Ok(Exit::Clean);
             }
         }
@@ -149,9 +154,9 @@ impl Session<'_> {
 }
 
 /// Completes the first word of a line.
-struct Commands;
+struct CommandCompleter;
 
-impl Completer for Commands {
+impl Completer for CommandCompleter {
     type Candidate = String;
 
     fn complete(
@@ -166,12 +171,12 @@ impl Completer for Commands {
     }
 }
 
-impl Hinter for Commands {
+impl Hinter for CommandCompleter {
     type Hint = String;
 }
 
-impl Highlighter for Commands {}
+impl Highlighter for CommandCompleter {}
 
-impl Validator for Commands {}
+impl Validator for CommandCompleter {}
 
-impl Helper for Commands {}
+impl Helper for CommandCompleter {}

@@ -15,14 +15,14 @@ use std::collections::VecDeque;
 use std::path::Path;
 
 /// A trace that is read up to where it diverges, and some records further.
-struct Reading {
+struct ComparedTrace {
     trace: TraceReader,
     /// The common records that are not shown.
     past: Past,
     lines: VecDeque<(Stamp, Record)>,
 }
 
-impl Reading {
+impl ComparedTrace {
     fn open(path: &Path) -> Result<Self, Failure> {
         let trace = TraceReader::open(path)?;
         let past = Past::new(trace.header.processes, &[]);
@@ -62,8 +62,9 @@ impl Reading {
 }
 
 pub(crate) fn diff(args: &Diff, output: &mut Output) -> Result<Exit, Failure> {
-    let mut one = Reading::open(&args.one)?;
-    let mut other = Reading::open(&args.other)?;
+    let mut one = ComparedTrace::open(&args.one)?;
+    let mut other = ComparedTrace::open(&args.other)?;
+
     // Of the common records, only the last ones are kept.
     let mut common = 0;
     loop {
@@ -73,6 +74,7 @@ pub(crate) fn diff(args: &Diff, output: &mut Output) -> Result<Exit, Failure> {
             (Some(left), Some(right)) if crate::view::diff::agree(left, right) => common += 1,
             _ => break,
         }
+
         if common > BEFORE {
             for side in [&mut one, &mut other] {
                 if let Some((stamp, record)) = side.lines.pop_front() {
@@ -82,11 +84,13 @@ pub(crate) fn diff(args: &Diff, output: &mut Output) -> Result<Exit, Failure> {
             common -= 1;
         }
     }
+
     let records = usize::try_from(args.records).unwrap_or(usize::MAX);
     let count = common.saturating_add(records);
     let names = [&args.one, &args.other].map(|path| shown(path));
     let abouts = [one.finish(count)?, other.finish(count)?];
     let difference = compare(&one.side(&names[0], &abouts[0]), &other.side(&names[1], &abouts[1]), records);
+
     output.lines(&text(&difference, output.width, output.ascii))?;
     if let Some(path) = &args.html
         && let Err(error) = capsule::replace(path, &html(&difference))

@@ -31,6 +31,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     if let Some(capsule) = &subject.capsule {
         is_reproduced(path, capsule)?;
     }
+
     let shrunk = if seed_in(path).is_some() && !args.run.whole {
         shrunk(&subject, output).map_err(unknown)?
     } else {
@@ -40,6 +41,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     let is_minimal = shrunk.is_some() || has_reproduction && !args.run.whole;
     let scenario =
         shrunk.unwrap_or_else(|| Scenario { seed: Seed(subject.seed), ..subject.scenario.clone() });
+
     let (outcome, kept) = record(&scenario, scenario.seed.0, subject.limits).map_err(unknown)?;
     let violation = match (outcome.violation(), &subject.capsule) {
         (found, Some(capsule)) if found.is_none_or(|found| !capsule.is_same_failure(found)) => {
@@ -62,6 +64,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
         }
         (Some(violation), _) => violation,
     };
+
     let point =
         if args.quick { None } else { point(&scenario, &outcome, &subject, output).map_err(unknown)? };
     let options = ExplainOptions { is_minimal, is_verbose: output.verbose, point: point.as_ref() };
@@ -80,6 +83,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     })?;
     output.line(&explanation.events)?;
     print_result(&explanation.finding, true, output)?;
+
     let step = subject.replay.scenario.as_ref().filter(|_| !is_minimal);
     if let Some(location) = step.and_then(|file| files::location(file, &scenario, violation)) {
         output.line(&format!("The step is at {location}."))?;
@@ -89,6 +93,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     for line in before.into_iter().chain(after) {
         output.line(&line)?;
     }
+
     let is_own_seed = subject.replay.scenario.is_some() && subject.seed == subject.scenario.seed.0;
     let command = |verb| subject.replay.command(verb, (!is_own_seed).then_some(subject.seed));
     // The debugger must show the run that was explained, and the reproduction of a seed has no file yet.
@@ -108,6 +113,7 @@ fn newest(folder: &Path) -> Result<PathBuf, Failure> {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
         Err(error) => return Err(Failure::file(folder, error)),
     };
+
     let dated = |path: PathBuf| {
         let file = path
             .metadata()
@@ -117,8 +123,10 @@ fn newest(folder: &Path) -> Result<PathBuf, Failure> {
     };
     let mut files: Vec<_> = entries.into_iter().filter_map(dated).collect();
     files.sort();
+
     let is_capsule = |path: &PathBuf| files::read_text(path).is_ok_and(|text| Capsule::is_meant_by(&text));
-    let none = "there is no capsule in this folder\n`fuzz` writes capsules; `explain` also takes a scenario or a seed";
+    let none = "there is no capsule in this folder\n`fuzz` writes capsules; `explain` also takes a scenario \
+                or a seed";
     files.into_iter().rev().map(|(_, path)| path).find(is_capsule).ok_or_else(|| Failure::file(folder, none))
 }
 
@@ -151,6 +159,7 @@ fn point(
     if let Some(found) = point_of_no_return_by_hand(scenario, *limits)? {
         return Ok(Some(found));
     }
+
     if !output.verbose {
         // For a cluster that is stuck, the obstacles say more.
         let is_stuck = outcome.violation().is_some_and(|violation| violation.property.needs_live_end());
@@ -160,6 +169,7 @@ fn point(
             quick_point_of_no_return(scenario, outcome, *limits)
         };
     }
+
     output.info("searching for the point of no return; this may take some seconds");
     let found = point_of_no_return(scenario, scenario.seed.0, *limits)?;
     if found.is_none() {

@@ -34,6 +34,7 @@ pub(crate) fn explore(args: &Explore, context: &Context, output: &mut Output) ->
         let at = time(violation.at.nanos());
         output.warn(&format!("note: the run itself violates {property} at {at}; `explain` shows how"));
     }
+
     let starts = starts(args, &course)?;
     let spread: Spread<'_> = &|count, work, take| {
         let work = |index| usize::try_from(index).ok().map(work);
@@ -46,6 +47,7 @@ pub(crate) fn explore(args: &Explore, context: &Context, output: &mut Output) ->
             output.info(&format!("depth {depth} completed, {} states", grouped(states)));
         }
     })?;
+
     let (exit, saved) = match &found.ending {
         Ending::Diverged => {
             return Err(Failure::new(
@@ -57,7 +59,9 @@ pub(crate) fn explore(args: &Explore, context: &Context, output: &mut Output) ->
         Ending::Budget if args.depth.is_some() || found.depth == 0 => (Exit::Undecided, None),
         Ending::Budget | Ending::Depth | Ending::Exhausted => (Exit::Clean, None),
     };
-    let answer = Answer { subject: &subject, starts: &starts, bounds: &bounds, found: &found, exit, saved };
+
+    let answer =
+        ExplorationReport { subject: &subject, starts: &starts, bounds: &bounds, found: &found, exit, saved };
     match args.format {
         Format::Json => output.json(&answer.json(&course))?,
         Format::Text if output.quiet && exit == Exit::Clean => {}
@@ -76,6 +80,7 @@ fn bounds(args: &Explore, scenario: &Scenario) -> Result<Bounds, Failure> {
             format!("--vary {name} needs a node with the feature `{name}`"),
         ));
     }
+
     let is_varied = |variation: &Variation| {
         asked.contains(variation) && (args.interventions > 0 || *variation == Variation::Writes)
     };
@@ -105,7 +110,7 @@ fn starts(args: &Explore, course: &Course<'_>) -> Result<Vec<Start>, Failure> {
 }
 
 /// A violation with its scenario file.
-struct Saved<'a> {
+struct SavedFinding<'a> {
     finding: &'a Finding,
     /// `None` if the file could not be written.
     path: Option<PathBuf>,
@@ -118,11 +123,12 @@ fn save<'a>(
     subject: &Subject,
     args: &Explore,
     output: &mut Output,
-) -> Result<Saved<'a>, Failure> {
+) -> Result<SavedFinding<'a>, Failure> {
     let Finding { scenario, outcome, violation, .. } = finding;
     let path =
         args.save.clone().unwrap_or_else(|| format!("{}-{:016x}.json", scenario.name, outcome.digest).into());
     let text = scenario.to_text();
+
     let problem = match Scenario::parse("the scenario", &text) {
         Err(error) => Some(format!("is not valid:\n{}", error.render(false, output.width))),
         Ok(read) if crate::Run::unchecked(&read).run()? != *outcome => {
@@ -141,28 +147,30 @@ fn save<'a>(
             format!("the search saw a violation of {property} after {events}, but its scenario {problem}");
         return Err(Failure::new(Exit::NotReproduced, message));
     }
+
     let Replay { program, node, .. } = subject.replay.clone();
     let replay = Replay { program, node, scenario: Some(path.clone()), ..Replay::default() };
-    let written = crate::capsule::replace(&path, &text)
-        .map_err(|error| output.not_written(Failure::file(&path, error)));
-    Ok(Saved {
-        finding,
-        path: written.is_ok().then_some(path),
-        replay: replay.line(outcome.seed, &Fingerprint::of(outcome)),
-    })
+    let path = match crate::capsule::replace(&path, &text) {
+        Ok(()) => Some(path),
+        Err(error) => {
+            output.not_written(Failure::file(&path, error));
+            None
+        }
+    };
+    Ok(SavedFinding { finding, path, replay: replay.line(outcome.seed, &Fingerprint::of(outcome)) })
 }
 
 /// What a search has shown.
-struct Answer<'a> {
+struct ExplorationReport<'a> {
     subject: &'a Subject,
     starts: &'a [Start],
     bounds: &'a Bounds,
     found: &'a Exploration,
     exit: Exit,
-    saved: Option<Saved<'a>>,
+    saved: Option<SavedFinding<'a>>,
 }
 
-impl Answer<'_> {
+impl ExplorationReport<'_> {
     /// Returns the names of what was varied, or of what was not.
     fn variations(&self, is_varied: bool) -> Vec<&'static str> {
         let those =
@@ -176,7 +184,8 @@ impl Answer<'_> {
         let moment = |start: &Start| format!("  {}  {}", time(start.at.nanos()), start.what);
         let counts =
             format!("distinct states: {}, events tried: {}", grouped(found.states), grouped(found.events));
-        if let Some(Saved { finding, path, replay }) = &self.saved {
+
+        if let Some(SavedFinding { finding, path, replay }) = &self.saved {
             let events = counted(finding.events.len(), "event");
             let mut lines = vec![
                 format!("A violation {events} after this state of {run}:"),
@@ -188,6 +197,7 @@ impl Answer<'_> {
             lines.push(report::text(&finding.scenario, &finding.outcome, replay));
             return lines.join("\n");
         }
+
         let mut lines = Vec::new();
         if self.exit == Exit::Undecided {
             lines.push(format!("UNDECIDED: the budget ended after depth {} was completed.", found.depth));
@@ -201,6 +211,7 @@ impl Answer<'_> {
             Ending::Exhausted => "any number of events".to_string(),
             _ => counted(found.depth, "event"),
         };
+
         lines.push(format!("No violation within {events} of {these} of {run}:"));
         lines.extend(starts.iter().map(moment));
         lines.push(counts);
@@ -213,6 +224,7 @@ impl Answer<'_> {
             Ending::Exhausted => lines.push("no new state is left".to_string()),
             _ => {}
         }
+
         lines.extend(self.scope());
         lines.join("\n")
     }
@@ -223,6 +235,7 @@ impl Answer<'_> {
         if self.bounds.varies(Variation::Writes) {
             varied += "; when writes complete";
         }
+
         let mut kinds = self.variations(true);
         kinds.retain(|name| *name != Variation::Writes.name());
         if !kinds.is_empty() {
@@ -232,8 +245,10 @@ impl Answer<'_> {
                 kinds.join(", ")
             );
         }
+
         let fixed = [self.variations(false), vec![NEVER_VARIED]].concat().join(", ");
         let mut lines = vec![varied, format!("not varied: {fixed}"), format!("not checked: {NEVER_CHECKED}")];
+
         let mut reasons: IndexMap<&str, Vec<&str>> = IndexMap::new();
         for (property, because) in &self.found.waived {
             reasons.entry(because).or_default().push(property.name());
@@ -253,9 +268,14 @@ impl Answer<'_> {
             .waived
             .iter()
             .map(|(property, because)| json!({ "property": property, "because": because }));
-        let finding = saved.as_ref().map(|Saved { finding, path, .. }| {
-            json!({ "start": finding.start, "events": finding.events, "file": path.as_ref().map(|path| path.to_string_lossy()) })
+        let finding = saved.as_ref().map(|SavedFinding { finding, path, .. }| {
+            json!({
+                "start": finding.start,
+                "events": finding.events,
+                "file": path.as_ref().map(|path| path.to_string_lossy()),
+            })
         });
+
         let exploration = json!({
             "name": subject.scenario.name,
             "implementation": subject.scenario.implementation,
@@ -280,6 +300,7 @@ impl Answer<'_> {
             "violation_of_the_run": course.violation,
             "finding": finding,
         });
+
         let runs = saved
             .iter()
             .map(|saved| report::run_json(&saved.finding.scenario, &saved.finding.outcome, &saved.replay));

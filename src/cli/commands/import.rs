@@ -17,6 +17,7 @@ pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure
     let name = args.log.file_name().map_or_else(|| path.clone(), |name| name.to_string_lossy().into_owned());
     let imported =
         external::import::read(source, &name, args.test.as_deref()).map_err(|error| bad(&error))?;
+
     let events = &imported.events;
     match &args.out {
         None => {
@@ -30,6 +31,7 @@ pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure
             write(events, &mut sink).and_then(|()| sink.flush()).map_err(file)?;
         }
     }
+
     // Violations are left to `check-events`: here only the leaders are printed.
     let judged = external::judge(events, ()).map_err(|error| bad(&error.message))?;
     let count = counted(events.list.len(), "event");

@@ -1,4 +1,4 @@
-//! `seaworthy init`: writes a first scenario, adapter or property test. It never replaces a file that people write.
+//! `seaworthy init`: writes a first scenario, adapter or property test. It never replaces a user's file.
 
 use crate::cli::args::{Init, Language};
 use crate::cli::edition::{Edition, program};
@@ -27,6 +27,7 @@ fn adapter(
     edition: Edition,
 ) -> Result<Vec<(&'static str, String)>, Failure> {
     let accept = template!("accept.toml");
+
     Ok(match language {
         Language::Rust => {
             let package = package(NODE, "[dependencies]", r#"["cli", "mutations"]"#);
@@ -54,7 +55,8 @@ fn adapter(
 /// The file of the JSON schema, next to the scenarios. It is generated, so a newer program replaces it.
 const SCHEMA: &str = "scenario.schema.json";
 
-/// Returns the beginning of a manifest. It names the sources of this program if they are still there, or else its version.
+/// Returns the beginning of a manifest. It names the sources of this program if they are still there, or else
+/// its version.
 fn package(name: &str, section: &str, features: &str) -> String {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR"));
     let source = if sources.join("Cargo.toml").is_file() {
@@ -92,6 +94,7 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
             output,
         );
     }
+
     let copy = args.from.as_deref().map(copy_of).transpose()?;
     let package = args.folder.as_deref().unwrap_or_else(|| Path::new("."));
     let is_go = copy.is_none() && !args.proptest && edition.has_go() && go::is_package(package);
@@ -104,6 +107,7 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
         (_, Some((name, text))) => ("scenarios", vec![(name.as_str(), text.clone())]),
         (_, None) => ("scenarios", vec![("first.jsonc", template!("first.jsonc"))]),
     };
+
     let folder = args.folder.as_deref().unwrap_or_else(|| Path::new(default));
     let mut files: Vec<(PathBuf, String)> =
         files.into_iter().map(|(name, text)| (folder.join(name), text)).collect();
@@ -113,12 +117,14 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
     if !args.proptest && language.is_none() {
         files.push((folder.join(SCHEMA), format!("{:#}\n", crate::scenario::schema())));
     }
+
     for (path, text) in &files {
         write(path, text)?;
         if !output.quiet {
             output.line(&format!("wrote {}", shown(path)))?;
         }
     }
+
     let first = files.swap_remove(0).0;
     let word = |path: &Path| quoted(&path.to_string_lossy());
     output.next(&match language {

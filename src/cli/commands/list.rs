@@ -25,20 +25,29 @@ pub(crate) fn list(args: &List, output: &mut Output) -> Result<Exit, Failure> {
     for file in files::find(&[args.folder.clone().unwrap_or_else(|| default.into())])? {
         rows.push((files::read(&file, output)?, file));
     }
+
     if args.format == Format::Json {
         let row = |(scenario, file): &(Scenario, PathBuf)| {
             let Scenario { name, nodes, shows, .. } = scenario;
-            json!({ "file": file.to_string_lossy(), "name": name, "nodes": nodes, "shows": shows, "verdict": verdict(scenario) })
+            json!({
+                "file": file.to_string_lossy(),
+                "name": name,
+                "nodes": nodes,
+                "shows": shows,
+                "verdict": verdict(scenario),
+            })
         };
         output
             .json(&json!({ "schema_version": 1, "scenarios": rows.iter().map(row).collect::<Vec<_>>() }))?;
         return Ok(Exit::Clean);
     }
+
     let mut groups: IndexMap<&Path, Vec<_>> = IndexMap::new();
     for (scenario, file) in &rows {
         groups.entry(file.parent().unwrap_or(file)).or_default().push((scenario, file));
     }
     groups.sort_keys();
+
     for (folder, rows) in &groups {
         let name = if folder.as_os_str().is_empty() { "examples".to_string() } else { shown(folder) };
         output.line(&format!("{name}: {}", counted(rows.len(), "scenario")))?;
@@ -56,6 +65,7 @@ pub(crate) fn list(args: &List, output: &mut Output) -> Result<Exit, Failure> {
             }
         }
     }
+
     let more = if output.verbose { "" } else { "; -v says what each one shows" };
     output.line(&format!("{} in all{more}", counted(rows.len(), "scenario")))?;
     Ok(Exit::Clean)

@@ -14,7 +14,8 @@ pub(crate) fn man(edition: Edition, output: &mut Output) -> Result<Exit, Failure
     Ok(Exit::Clean)
 }
 
-/// Writes the page as roff. `Man::render` would only refer to a page for each command, and those are not installed.
+/// Writes the page as roff. `Man::render` would only refer to a page for each command, which is not
+/// installed.
 fn render(edition: Edition, page: &mut dyn Write) -> io::Result<()> {
     let program = help::command(edition);
     let man = Man::new(program.clone());

@@ -21,6 +21,7 @@ pub(crate) fn manual(page: Option<&str>, output: &mut Output) -> Result<Exit, Fa
         output.next(&format!("{} manual tutorial", quoted(&program())))?;
         return Ok(Exit::Clean);
     };
+
     // Pages link to each other by the names of their files.
     let wanted = page.split('#').next().unwrap_or(page).trim_start_matches("docs/").trim_end_matches(".md");
     let Some((_, text)) = PAGES.iter().find(|(name, _)| *name == wanted) else {
@@ -30,6 +31,7 @@ pub(crate) fn manual(page: Option<&str>, output: &mut Output) -> Result<Exit, Fa
             format!("the manual has no page `{}`{similar}", escaped(page)),
         ));
     };
+
     let link = |text: String, (name, _): &(&str, _)| {
         text.replace(&format!("]({name}.md"), &format!("](seaworthy manual {name}"))
     };

@@ -48,6 +48,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     let Some(merged) = merged else {
         return Err(Failure::new(Exit::NothingSelected, "no results to merge"));
     };
+
     let campaign = merged.campaign();
     let strategy: Strategy =
         campaign.strategy.parse().map_err(|why: String| Failure::new(Exit::BadInput, why))?;
@@ -58,6 +59,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     if has_failed && campaign.sim_version == crate::SIM_VERSION {
         nodes.check_started(&args.files[0], campaign.implementation.as_deref())?;
     }
+
     match (&campaign.scenario, &args.scenario) {
         (Some(own), Some(path)) if !is_source(files::read(path, output)?, own)? => {
             return Err(Failure::file(path, "the campaign ran another scenario"));
@@ -72,11 +74,13 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
         }
         _ => {}
     }
+
     if let Some(path) = &args.output
         && let Err(error) = capsule::replace(path, &merged.text())
     {
         output.not_written(Failure::file(path, error));
     }
+
     let holes = merged.holes();
     let extent = if merged.runs() == 0 {
         Extent::Nothing("nothing was run: these results have no runs".to_string())
@@ -85,6 +89,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     } else {
         Extent::Incomplete(format!("missing runs: {}", campaign::ranges(&holes)))
     };
+
     let canary = find_canary(strategy, campaign, output)?;
     let input = ReportInput {
         strategy,

@@ -13,6 +13,7 @@ use indexmap::IndexMap;
 #[cfg(feature = "mutations")]
 pub(crate) fn mutations(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     use crate::adapter::Mutation;
+
     let nodes = Nodes::new(args, context, output)?;
     if nodes.declaration().abilities().owns_bugs {
         let bugs = nodes.declaration().bugs();
@@ -23,6 +24,7 @@ pub(crate) fn mutations(args: &NodeArgs, context: &Context, output: &mut Output)
         output.line(&format!("{} for --mutation", counted(bugs.len(), "bug")))?;
         return Ok(Exit::Clean);
     }
+
     let mut scenario = Scenario::new("any", 1);
     scenario.implementation = nodes.declaration().label_in_files();
     let mut groups: IndexMap<&str, Vec<Mutation>> = IndexMap::new();
@@ -37,6 +39,7 @@ pub(crate) fn mutations(args: &NodeArgs, context: &Context, output: &mut Output)
             groups.entry(heading).or_default().push(bug);
         }
     }
+
     for (heading, bugs) in &groups {
         output.line(&format!("{heading} ({}):", bugs.len()))?;
         for bug in bugs {
@@ -46,6 +49,7 @@ pub(crate) fn mutations(args: &NodeArgs, context: &Context, output: &mut Output)
             }
         }
     }
+
     let more = if output.verbose { "" } else { "; -v describes them" };
     output.line(&format!(
         "{} for --mutation{more}",

@@ -33,10 +33,12 @@ fn declared_rows(node: &Declaration) -> Vec<(&'static str, String)> {
 
 pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     const LABEL: usize = 12;
+
     let nodes = Nodes::new(args, context, output)?;
     for (node, is_default) in nodes.listed() {
         let node = node.declaration();
         output.line(&format!("{}{}", node.label(), if is_default { "  (default)" } else { "" }))?;
+
         let features = |has: bool| {
             let features = Feature::ALL.iter().filter(|feature| node.has(**feature) == has);
             features.map(|feature| feature.name()).collect::<Vec<_>>().join(", ")
@@ -46,6 +48,7 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
             differences.map(|difference| ("differs", format!("{}: {difference}", difference.name())));
         let rows = [("supports", features(true)), ("lacks", features(false))].into_iter().chain(differences);
         let rows: Vec<_> = rows.chain(declared_rows(node)).filter(|(_, text)| !text.is_empty()).collect();
+
         let indent = rows.iter().map(|(label, _)| label.len() + 4).fold(LABEL, usize::max);
         for (mut label, text) in rows {
             for line in wrap(&[text], output.width.min(80) - indent) {
@@ -57,6 +60,7 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
             }
         }
     }
+
     for NamedNode { name, source } in nodes.project.nodes.iter().filter(|_| !args.is_used()) {
         let (label, text) = match source {
             Source::Command { command, .. } => ("  command", command),
@@ -65,6 +69,7 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
         output.line(&format!("{name}  (in {})", nodes.project.name()))?;
         output.line(&format!("{label:<LABEL$}{}", escaped(text)))?;
     }
+
     let page = if nodes.declaration().abilities().has_inferred_records { "go" } else { "node-protocol" };
     output.next(&format!("{} manual {page}", crate::report::quoted(&crate::cli::edition::program())))?;
     Ok(Exit::Clean)

@@ -25,6 +25,7 @@ const AROUND: u64 = 60;
 pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let usage = |message: &str| Err(Failure::new(Exit::Usage, message));
     let paths = args.paths();
+
     match (&args.what[..], &paths[..]) {
         ([SeedOrCapsule::Seed(_)], _) if args.approximate => {
             usage("--approximate needs a capsule: a seed has no recorded schedule")
@@ -42,7 +43,8 @@ pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Res
             || args.overrides.is_used() =>
         {
             usage(
-                "--scenario, --strategy, --digest, --mutation, --check-anyway and --strict need a seed: a capsule has its own",
+                "--scenario, --strategy, --digest, --mutation, --check-anyway and --strict need a seed: a \
+                 capsule has its own",
             )
         }
         (_, [path]) if !path.is_dir() && args.junit.is_none() => replay_capsule(path, args, context, output),
@@ -82,6 +84,7 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     let play = prepare(&subject, args, output)?;
     let played = play.play(context, output)?;
     let outcome = &played.outcome;
+
     let is_same = args.digest.as_ref().map(|fingerprint| fingerprint.check(outcome).is_ok());
     let (note, next) = match is_same {
         Some(true) => {
@@ -101,11 +104,13 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
         }
         None => (None, next_command(&subject, outcome)),
     };
+
     play.print(&played, note.as_slice(), next, context, output)?;
     if args.format == Format::Json {
         let run = report::run_json(&subject.scenario, outcome, &subject.replay_line(outcome));
         context.print_json(report::document(vec![run], json!({ "digest_matches": is_same })), output)?;
     }
+
     if let Some(expected) = &args.digest {
         subject.compare(outcome, expected)?;
     }
@@ -118,19 +123,21 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     let replayed = if args.approximate { capsule.replay_approximately() } else { capsule.replay() };
     let replayed = replayed.map_err(|error| Failure::file(path, error))?;
     let (what, exit) = capsules::explained(&replayed.answer, &capsule);
+
     let mut subject = Subject::of_capsule(capsule.clone(), context.replay_of(path), false);
     subject.scenario.expect = Expect::Pass;
     let play = prepare(&subject, args, output)?;
     let is_drawn = replayed.answer == Answer::Reproduced && args.format == Format::Text;
-    let played = (is_drawn || args.trace.is_some() || args.html.is_some())
-        .then(|| play.play(context, output))
-        .transpose()?;
+    let needs_run = is_drawn || args.trace.is_some() || args.html.is_some();
+    let played = if needs_run { Some(play.play(context, output)?) } else { None };
+
     let next = match exit {
         Exit::Violation => Some("explain"),
         // The program may have been edited.
         _ => abilities(&capsule.scenario).is_sensitive_to_edits.then_some("regress"),
     };
     let next = next.map(|command| subject.replay.command(command, None));
+
     if args.format == Format::Json {
         let document = json!({
             "schema_version": 1,
@@ -152,12 +159,15 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
             time(violation.at.nanos())
         ))?;
         output.line(&report::finding(violation).join("\n"))?;
+
         let notes =
             capsule.version_note().map(|note| escaped(&note)).into_iter().chain(context.loss_warning());
         let word = if exit == Exit::Clean { "PASS" } else { "FAIL" };
         let text = notes.fold(format!("{word} {what}"), |text, note| format!("{text}\n  {note}"));
         print_result(&text, exit != Exit::Clean, output)?;
-        next.iter().try_for_each(|command| output.next(command))?;
+        if let Some(command) = &next {
+            output.next(command)?;
+        }
     }
     Ok(exit)
 }

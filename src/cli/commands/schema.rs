@@ -13,6 +13,7 @@ pub(crate) fn schema(args: &Schema, output: &mut Output) -> Result<Exit, Failure
             "--examples needs --format markdown: a JSON schema has no examples",
         ));
     }
+
     let files = args.examples.as_ref().map_or(Ok(Vec::new()), |folder| find(std::slice::from_ref(folder)))?;
     let mut library = Vec::new();
     for file in files {
@@ -20,6 +21,7 @@ pub(crate) fn schema(args: &Schema, output: &mut Output) -> Result<Exit, Failure
         let scenario = parse(&file, &text, output)?;
         library.push(LibraryFile { path: file.to_string_lossy().replace('\\', "/"), text, scenario });
     }
+
     match args.format {
         SchemaFormat::Json => {
             output.json(&serde_json::to_string_pretty(&scenario::schema()).unwrap_or_default())?;

@@ -26,7 +26,9 @@ struct Programs(Vec<Arc<Program>>);
 
 impl Drop for Programs {
     fn drop(&mut self) {
-        self.0.iter().for_each(|program| program.close());
+        for program in &self.0 {
+            program.close();
+        }
     }
 }
 
@@ -42,6 +44,7 @@ pub(crate) fn score(args: &ScoreArgs, context: &Context, output: &mut Output) ->
             card.merge(saved).map_err(|why| Failure::file(path, why))?;
         }
     }
+
     let loaded = card.contenders.len();
     if !args.no_run {
         add_contenders(args, &situations, &mut card, context, output)?;
@@ -51,6 +54,7 @@ pub(crate) fn score(args: &ScoreArgs, context: &Context, output: &mut Output) ->
     {
         output.not_written(Failure::file(path, error));
     }
+
     let scores = || card.contenders[loaded..].iter().flat_map(|contender| contender.scores.values());
     let exit = if scores().any(|score| matches!(score, Score::Failed { .. })) {
         Exit::Violation
@@ -59,6 +63,7 @@ pub(crate) fn score(args: &ScoreArgs, context: &Context, output: &mut Output) ->
     } else {
         Exit::Clean
     };
+
     match args.format {
         Format::Text if output.quiet && exit == Exit::Clean => {}
         Format::Text => output.line(&table(&card, output.width, output.ascii).join("\n"))?,
@@ -119,17 +124,20 @@ fn nodes(
         crate::node::register(node.clone());
         Ok(node)
     };
+
     let project = Project::open(args.project.as_deref(), output)?;
     let mut started = Vec::new();
     let mut nodes = Vec::new();
     for command in &args.node_command {
         started.push(register(nodes::start(command, args.node_timeout)?)?);
     }
+
     let names_none = args.node.is_empty() && args.node_command.is_empty() && args.go.is_empty();
     let implied = if names_none { go::implied(context.edition, output) } else { None };
     for directory in args.go.iter().chain(&implied) {
         started.push(register(nodes::start_go(directory, None, context, output)?)?);
     }
+
     for label in &args.node {
         let node = match nodes::start_named(&project, label, args.node_timeout, context, output)? {
             Some(named) => register(named)?,
@@ -138,6 +146,7 @@ fn nodes(
         started.retain(|other| other.declaration() != node.declaration());
         nodes.push(node);
     }
+
     nodes.extend(started);
     if nodes.is_empty() {
         // The first node that the program registered comes after the built-in one.
@@ -157,6 +166,7 @@ fn add_contenders(
     let mut programs = Programs(Vec::new());
     let nodes = nodes(args, &mut programs, context, output)?;
     check_count(card.contenders.len() + nodes.len() * (1 + args.with.len()))?;
+
     // All options are checked before the first run.
     let mut planned = Vec::new();
     for (position, node) in nodes.iter().map(Implementation::declaration).enumerate() {
@@ -169,6 +179,7 @@ fn add_contenders(
                 Failure::new(Exit::Usage, format!("--with {}: {}", quoted(&with), escaped(&why)))
             };
             let trials = trials.map_err(invalid)?;
+
             let needs_name =
                 with.is_empty() || nodes.len() > 1 || args.label.is_some() || !args.load.is_empty();
             let contender = Contender {
@@ -182,6 +193,7 @@ fn add_contenders(
             planned.push((contender, trials));
         }
     }
+
     for (mut contender, trials) in planned {
         if output.draws_progress() {
             output.info(&format!("scoring {}", escaped(&contender.label)));

@@ -26,6 +26,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
                 "{note}; the reproduction comes from this program, and keeps the capsule's label"
             ));
         }
+
         match capsule.replay().map_err(|error| Failure::file(path, error))?.answer {
             // Shrinking replaces a reproduction that does not match.
             Answer::Edited { field } if !field.starts_with("story.") => {
@@ -39,6 +40,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
             }
             _ => {}
         }
+
         let why = "the run does not fail in this build (see `replay`), ";
         find_reproduction(&mut capsule, why, args, output)?;
         // If the capsule came from a pipe, there is no file to update.
@@ -46,19 +48,24 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         if path.is_file() && written.is_ok() {
             write_page(path, &capsule, context, output);
         }
+
         print_reproduction(&capsule, Expect::Pass, args, context, output)?;
         if path.is_file() && written.is_ok() && !args.no_harm {
             let found =
                 harm::search(path, &capsule, context, output).map_err(|error| Failure::file(path, error))?;
-            found.iter().flat_map(harm::Report::lines).for_each(|line| output.info(&line));
+            for line in found.iter().flat_map(harm::Report::lines) {
+                output.info(&line);
+            }
         }
         return written.map(|()| Exit::Clean);
     }
+
     let unknown = |error: Unavailable| Failure::file(path, error);
     let outcome = execute::Run::unchecked(&scenario).seed(seed).limits(limits).run().map_err(unknown)?;
     let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
         return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
     };
+
     find_reproduction(&mut capsule, "", args, output)?;
     let expected = Some(scenario.expect).filter(|it| *it == Expect::Violation(capsule.violation.property));
     print_reproduction(&capsule, expected.unwrap_or(Expect::Pass), args, context, output)?;
@@ -84,8 +91,9 @@ fn find_reproduction(
     Ok(())
 }
 
-/// Writes the minimal reproduction to its file, or prints it if there is none or it cannot be written. With `expect`, it has
-/// the verdict of the run that was shrunk. Only `--save` makes it expect the violation in any case, as earlier versions did.
+/// Writes the minimal reproduction to its file, or prints it if there is none or it cannot be written. With
+/// `expect`, it has the verdict of the run that was shrunk. Only `--save` makes it expect the violation in
+/// any case, as earlier versions did.
 fn print_reproduction(
     capsule: &Capsule,
     expect: Expect,
@@ -96,6 +104,7 @@ fn print_reproduction(
     let Some(MinimalReproduction { scenario, .. }) = &capsule.story else { return Ok(()) };
     let expect = if args.save.is_some() { scenario.expect } else { expect };
     let text = Scenario { expect, ..scenario.clone() }.to_text();
+
     let Some(path) = args.output.as_ref().or(args.save.as_ref()) else {
         return Ok(output.raw(printable(&text).as_bytes())?);
     };
@@ -103,6 +112,7 @@ fn print_reproduction(
         output.raw(printable(&text).as_bytes())?;
         return Err(failure);
     }
+
     output.info(&format!("minimal reproduction written to {}", shown(path)));
     let node = context.node_arguments();
     let saved = Replay { program: program(), scenario: Some(path.clone()), node, ..Replay::default() };

@@ -23,6 +23,7 @@ pub(crate) fn validate(args: &Validate, output: &mut Output) -> Result<Exit, Fai
             }
         }
     }
+
     if bad == 0 {
         return Ok(Exit::Clean);
     }

@@ -29,7 +29,7 @@ pub(crate) fn is_example(path: &Path) -> bool {
     name_in(path).is_some()
 }
 
-/// Returns the examples of the group that an argument names, such as `example:mit`; none if it names no group.
+/// Returns the examples of the group that an argument names, such as `example:mit`, if it names one.
 pub(crate) fn group(path: &Path) -> Vec<PathBuf> {
     let Some(group) = name_in(path) else { return Vec::new() };
     let is_in =

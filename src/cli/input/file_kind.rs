@@ -28,11 +28,13 @@ impl FileKind {
         if !path.is_file() || path == Path::new("-") {
             return None;
         }
+
         let mut bytes = Vec::new();
         text_file::open(path).ok()?.replacing().take(START).read_to_end(&mut bytes).ok()?;
         let text = String::from_utf8_lossy(&bytes);
         let lines = text.lines().filter(|line| !line.trim_start().starts_with("//"));
         let text: String = lines.flat_map(str::split_whitespace).collect();
+
         // Most kinds contain a scenario, so that comes last.
         Some(match () {
             () if text.starts_with('<') => {
@@ -66,7 +68,8 @@ impl FileKind {
     }
 }
 
-/// Returns whether JSON without white space has two of the main fields of a scenario. A list of scenarios has them too.
+/// Returns whether JSON without white space has two of the main fields of a scenario. A list of scenarios has
+/// them too.
 fn is_scenario(text: &str) -> bool {
     let counts_nodes =
         text.split(r#""nodes":"#).skip(1).any(|rest| rest.starts_with(|c: char| c.is_ascii_digit()));

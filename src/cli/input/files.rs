@@ -50,6 +50,7 @@ pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
     if let Some(example) = embedded::example(path) {
         return example.map_err(|why| Failure::file(path, why));
     }
+
     stored::read_text(path).map_err(|error| {
         let program = quoted(&program());
         // The manual names the examples by their paths in the repository.
@@ -76,7 +77,8 @@ pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
     })
 }
 
-/// Returns the file and the line of the step that found a violation. The scenario may have been fitted to its node since.
+/// Returns the file and the line of the step that found a violation. The scenario may have been fitted to its
+/// node since.
 pub(crate) fn location(path: &Path, scenario: &Scenario, violation: &Violation) -> Option<String> {
     let step = violation.step.as_deref().filter(|_| path.is_file() || embedded::is_example(path))?;
     let text = read_text(path).ok()?;

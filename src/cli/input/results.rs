@@ -14,8 +14,9 @@ pub(crate) fn read(path: &Path, output: &mut Output) -> Result<CampaignResults, 
     let (reader, _) = read_lines(source, true).map_err(|error| Failure::file(path, error))?;
     if let Some(line) = reader.restart() {
         output.warn(&format!(
-            "{}: the same campaign begins again in line {line}: several commands wrote to this file, or files were concatenated. \
-             Their runs agree and are merged. `merge --output FILE` writes a clean file.",
+            "{}: the same campaign begins again in line {line}: several commands wrote to this file, or \
+             files were concatenated. Their runs agree and are merged. `merge --output FILE` writes a clean \
+             file.",
             shown(path)
         ));
     }

@@ -15,8 +15,8 @@ use crate::report::Replay;
 use crate::scenario::{Expect, Scenario, Seed};
 use std::path::Path;
 
-/// Returns the seed that an argument stands for, unless a file has that name. It needs `0x`: a missing directory
-/// `2024` must not pass as a seed.
+/// Returns the seed that an argument stands for, unless a file has that name. It needs `0x`: a missing
+/// directory `2024` must not pass as a seed.
 pub(crate) fn seed_in(argument: &Path) -> Option<u64> {
     let seed: Seed = argument.to_str().filter(|text| text.starts_with("0x"))?.parse().ok()?;
     argument.symlink_metadata().is_err().then_some(seed.0)
@@ -70,12 +70,14 @@ impl SubjectArgs {
             }
             None => self.read(argument, &nodes, output)?,
         };
+
         if self.whole && subject.capsule.is_none() && seed_in(argument).is_none() {
             return usage("--whole needs a capsule or a seed");
         }
         if self.digest.is_some() && subject.capsule.is_some() {
             return usage("--digest needs a scenario or a seed: a capsule has its own digests");
         }
+
         subject.seed = self.seed.map_or(subject.seed, |seed| seed.0);
         self.overrides.to_overrides().apply(&mut subject.scenario);
         if let Some(expected) = &self.digest {

@@ -1,6 +1,6 @@
 //! Opens files and standard input as streams of text or of lines.
 //!
-//! Owns what terminals and build servers do to a text: colours, and times before each line. [`Text`] decodes it.
+//! Owns what terminals and build servers do to a text: colours, and timestamps. [`Text`] decodes it.
 
 pub(crate) use crate::text::file::{Text, read_text};
 
@@ -21,8 +21,8 @@ pub(crate) fn open_lines(path: &Path) -> io::Result<Lines<Text>> {
     Ok(Lines::new(open(path)?))
 }
 
-/// Lines without colours, carriage returns, and the time that a build server put before each of them. Blank lines stay, so that
-/// line numbers are right.
+/// Lines without colours, carriage returns, and the time that a build server put before each of them. Blank
+/// lines stay, so that line numbers are right.
 pub(crate) struct Lines<R> {
     source: R,
     line: Vec<u8>,
@@ -51,6 +51,7 @@ impl<R: BufRead> Lines<R> {
         if self.line.is_empty() {
             return Ok(false);
         }
+
         let has_end = self.line.pop_if(|last| *last == b'\n').is_some();
         while has_end && self.line.pop_if(|last| *last == b'\r').is_some() {}
         if memchr::memchr(b'\x1b', &self.line).is_some() {
@@ -59,6 +60,7 @@ impl<R: BufRead> Lines<R> {
         if !self.continues {
             self.line.drain(..added(&self.line));
         }
+
         if has_end {
             self.line.push(b'\n');
         }
@@ -96,11 +98,13 @@ fn added(line: &[u8]) -> usize {
     if line.first() == Some(&b'{') {
         return 0;
     }
+
     let mut columns = line.splitn(3, |byte| *byte == b'\t');
     let text = match (columns.next(), columns.next(), columns.next()) {
         (Some(_), Some(_), Some(text)) if time(text).is_some() => text,
         _ => line,
     };
+
     // Joined files have a mark in the middle.
     let text = text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text);
     let text = match time(text) {

@@ -57,6 +57,7 @@ impl TraceReader {
         while !is_over && !rest.contains(&b'\n') {
             is_over = fill(&mut input, &mut rest, PART).map_err(|error| bad(&error))?;
         }
+
         let first = rest.iter().position(|byte| *byte == b'\n').map_or(rest.len(), |end| end + 1);
         let line = String::from_utf8_lossy(&rest[..first]).into_owned();
         let (Trace { header, .. }, _) =
@@ -66,6 +67,7 @@ impl TraceReader {
         if processes == 0 || processes > most {
             return Err(bad(&format!("line 1: {processes} processes, expected 1 to {most}")));
         }
+
         rest.drain(..first);
         let last = Stamp { number: 0, at: VirtualTime::ZERO };
         let path = path.to_path_buf();
@@ -110,9 +112,11 @@ impl TraceReader {
                 .map_err(|error| Failure::file(&self.path, error))?;
             whole = memchr::memrchr(b'\n', &self.rest).map(|end| end + 1);
         }
+
         let end = if self.is_over { self.rest.len() } else { whole.unwrap_or_default() };
         let later = self.rest.split_off(end);
         let block = core::mem::replace(&mut self.rest, later);
+
         let parts = split(&block);
         let read = |index: u64| usize::try_from(index).ok().map(|index| Part::read(parts[index]));
         let mut outcome = Ok(());
@@ -132,6 +136,7 @@ impl TraceReader {
         if let (Some(_), Some((line, _))) = (&self.end, lines.first()) {
             return error(*line, "something follows the end".to_string());
         }
+
         for (line, Line { n, t, record }) in lines {
             let expected = self.last.number + 1;
             if n != expected {
@@ -143,6 +148,7 @@ impl TraceReader {
             self.last = Stamp { number: n, at: t };
             records.push((self.last, record));
         }
+
         if let Some((line, end)) = end {
             let found = self.last.number;
             if self.end.is_some() {
@@ -156,8 +162,9 @@ impl TraceReader {
             }
             self.end = Some(end);
         }
+
         self.lines += length;
-        let Some(Wrong { line, column, message, is_torn }) = wrong else { return Ok(()) };
+        let Some(LineError { line, column, message, is_torn }) = wrong else { return Ok(()) };
         // A program that was killed leaves half a line.
         if is_torn && self.is_over && self.rest.is_empty() {
             self.is_torn = true;
@@ -199,12 +206,12 @@ struct Part {
     lines: Vec<(usize, Line<Record>)>,
     end: Option<(usize, End)>,
     /// The error in the line after these.
-    wrong: Option<Wrong>,
+    wrong: Option<LineError>,
     /// The number of lines.
     length: usize,
 }
 
-struct Wrong {
+struct LineError {
     line: usize,
     column: usize,
     message: String,
@@ -219,16 +226,18 @@ impl Part {
             let (line, rest) = text.split_at(memchr::memchr(b'\n', text).map_or(text.len(), |end| end + 1));
             text = rest;
             part.length += 1;
+
             let is_whole = line.ends_with(b"\n");
             let line = line.trim_ascii();
             if line.is_empty() {
                 continue;
             }
+
             if let Err(error) = part.line(line) {
                 let is_torn = !is_whole && (error.is_eof() || core::str::from_utf8(line).is_err());
                 let column = error.column();
                 let message = without_position(&error);
-                part.wrong = Some(Wrong { line: part.length, column, message, is_torn });
+                part.wrong = Some(LineError { line: part.length, column, message, is_torn });
                 break;
             }
         }
@@ -269,7 +278,8 @@ fn without_position(error: &serde_json::Error) -> String {
 /// How much of the end of a file is searched for the last line, in bytes.
 const END_MAX: u64 = 1 << 20;
 
-/// Returns the last line of a complete trace without reading the rest; `None` for a pipe, or if the trace is cut off.
+/// Returns the last line of a complete trace without reading the rest; `None` for a pipe, or if the trace is
+/// cut off.
 pub(crate) fn end_of(path: &Path) -> Option<End> {
     let mut file = File::open(path).ok().filter(|file| file.metadata().is_ok_and(|there| there.is_file()))?;
     let length = file.metadata().ok()?.len();

@@ -7,7 +7,8 @@ use crate::cli::{Exit, Failure};
 use crate::text::escaped;
 use std::path::{Path, PathBuf};
 
-/// Returns an error about a package. Further lines are indented, so that a compiler cannot forge a line of the output.
+/// Returns an error about a package. Further lines are indented, so that a compiler cannot forge a line of
+/// the output.
 pub(crate) fn failure(what: &str, why: &str) -> Failure {
     let lines: Vec<String> = why.lines().map(|line| escaped(&line.replace('\t', "    "))).collect();
     Failure::new(Exit::BadInput, format!("{what}: {}", lines.join("\n  ")))
@@ -34,8 +35,8 @@ pub(crate) fn is_package(directory: &Path) -> bool {
     entries().any(|entry| is_go(&entry.file_name().to_string_lossy()))
 }
 
-/// Returns the package that a command line without a node means: the current directory, anywhere in a Go module, or above
-/// the module of the Raft lab.
+/// Returns the package that a command line without a node means: the current directory, anywhere in a Go
+/// module, or above the module of the Raft lab.
 pub(crate) fn implied(edition: Edition, output: &mut Output) -> Option<PathBuf> {
     if !edition.has_go() {
         return None;

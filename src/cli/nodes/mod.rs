@@ -57,6 +57,7 @@ pub(super) fn start_named(
 ) -> Result<Option<Started>, Failure> {
     let named = project.node(label).filter(|_| crate::node::find(label).is_none());
     let Some(NamedNode { name, source }) = named else { return Ok(None) };
+
     let what = |text: &str| format!("--node {name}, which is {} in {}", quoted(text), project.name());
     let started = match source {
         Source::Command { command, timeout: own } => {
@@ -142,6 +143,7 @@ impl<'a> Nodes<'a> {
             short_name: None,
             go_name: None,
         };
+
         let timeout = args.node_timeout;
         let started = if let Some(command) = &args.node_command {
             Some((start(command, timeout)?, "--node-command", command.clone()))
@@ -155,6 +157,7 @@ impl<'a> Nodes<'a> {
         } else {
             None
         };
+
         if let Some((started, option, value)) = started {
             let lab = args.lab.and_then(|lab| lab.to_possible_value());
             let lab = lab.iter().flat_map(|part| ["--lab", part.get_name()].map(String::from));
@@ -170,12 +173,14 @@ impl<'a> Nodes<'a> {
             }
             nodes.chosen = Some(node);
         }
+
         if let Some(label) = &args.node {
             nodes.choose(label, timeout, output)?;
         }
         if let Some(previous) = &args.previous {
             nodes.add_previous(args, previous, output)?;
         }
+
         if timeout.is_some() && context.node_program().is_none() {
             let message =
                 "--node-timeout needs --node-command, or a --node that has a command in the project file";
@@ -195,6 +200,7 @@ impl<'a> Nodes<'a> {
                 "the built-in node has one version: add --node, --node-command or --go",
             ));
         }
+
         let previous = if args.node_command.is_some() {
             launch(None, value, args.node_timeout).map_err(|why| refuse(Exit::BadInput, &why))?
         } else if self.go_name.is_some() {
@@ -227,7 +233,9 @@ impl<'a> Nodes<'a> {
         let node =
             self.context.connect(started, [arguments, self.project_arguments.clone()].concat(), timeout);
         warn_of_version(label, &node, output);
-        (self.chosen, self.short_name) = (Some(node), Some(name(label).to_string()));
+
+        self.chosen = Some(node);
+        self.short_name = Some(name(label).to_string());
         Ok(())
     }
 
@@ -249,7 +257,8 @@ impl<'a> Nodes<'a> {
         let Err(error) = build::named_implementation(label) else { return Ok(()) };
         let message = match self.project.node(label) {
             Some(NamedNode { name, source }) => format!(
-                "this needs the node {label}, and a file never starts a program\nadd `--node {name}` to {} in {}",
+                "this needs the node {label}, and a file never starts a program\nadd `--node {name}` to {} \
+                 in {}",
                 if matches!(source, Source::Go(_)) { "build its package" } else { "run its command" },
                 self.project.name()
             ),
@@ -258,7 +267,8 @@ impl<'a> Nodes<'a> {
         Err(Failure::file(path, message))
     }
 
-    /// Does the same for a command whose files may have different nodes: `--node-command` and `--go` then only add a node.
+    /// Does the same for a command whose files may have different nodes: `--node-command` and `--go` then
+    /// only add a node.
     pub(crate) fn for_any_file(
         args: &NodeArgs,
         context: &'a Context,
@@ -280,7 +290,8 @@ impl<'a> Nodes<'a> {
         self.chosen.as_ref().unwrap_or(&self.usual).declaration()
     }
 
-    /// Gives the scenario of a file its node, and the injected bug of the command line. Returns the reason if it must be skipped.
+    /// Gives the scenario of a file its node, and the injected bug of the command line. Returns the reason if
+    /// it must be skipped.
     pub(crate) fn fit_or_skip(
         &self,
         path: &Path,

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// A capsule and the files that were written for it.
-pub(crate) struct Saved {
+pub(crate) struct SavedCapsule {
     pub(crate) capsule: Capsule,
     /// The file of the capsule; none if it could not be written.
     pub(crate) path: Option<PathBuf>,
@@ -22,7 +22,7 @@ pub(crate) struct Saved {
     pub(crate) page: Option<PathBuf>,
 }
 
-/// Writes the HTML report of a capsule. If that fails, the program continues and reports the error at the end.
+/// Writes the HTML report of a capsule. If that fails, the program reports the error at its end.
 pub(crate) fn write_page(
     path: &Path,
     capsule: &Capsule,
@@ -35,8 +35,9 @@ pub(crate) fn write_page(
     })
 }
 
-/// Makes a capsule of a failed run, shrinks it if `shrinks` is set, and writes it into a directory. A capsule that cannot be
-/// written is returned too, because shrinking took long; the program reports the error at the end.
+/// Makes a capsule of a failed run, shrinks it if `shrinks` is set, and writes it into a directory. A capsule
+/// that cannot be written is returned too, because shrinking took long; the program reports the error at the
+/// end.
 pub(crate) fn save(
     folder: &Path,
     scenario: &Scenario,
@@ -45,11 +46,12 @@ pub(crate) fn save(
     shrinks: bool,
     context: &Context,
     output: &mut Output,
-) -> Result<Option<Saved>, Unavailable> {
+) -> Result<Option<SavedCapsule>, Unavailable> {
     let Some(mut capsule) = Capsule::of(scenario, outcome, limits)? else { return Ok(None) };
     if shrinks {
         shrink_with_spinner(&mut capsule, output)?;
     }
+
     let path = match capsule::keep(folder, &capsule) {
         Ok(path) => Some(path),
         Err(KeepError { path, error }) => {
@@ -58,7 +60,7 @@ pub(crate) fn save(
         }
     };
     let page = path.as_deref().and_then(|path| write_page(path, &capsule, context, output));
-    Ok(Some(Saved { capsule, path, page }))
+    Ok(Some(SavedCapsule { capsule, path, page }))
 }
 
 /// Returns the size of a minimal reproduction as its scenario file has it, and that of the original run.
@@ -73,13 +75,17 @@ pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> S
 /// Returns a capsule as JSON, with its whole reproduction if it has no file.
 pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
     let reproduction = capsule.story.as_ref().map(|reproduction| {
-        let mut about =
-            json!({ "size": reproduction.size, "replays": reproduction.replays, "one_minimal": reproduction.one_minimal });
+        let mut about = json!({
+            "size": reproduction.size,
+            "replays": reproduction.replays,
+            "one_minimal": reproduction.one_minimal,
+        });
         if path.is_none() {
             about["scenario"] = json!(reproduction.scenario);
         }
         about
     });
+
     let file = path.map(Path::to_string_lossy);
     json!({
         "file": file,
@@ -119,7 +125,8 @@ pub(crate) const fn word(answer: &Answer) -> &'static str {
     }
 }
 
-/// Shrinks a capsule with a spinner on a terminal, and elsewhere with one line at the start. Returns whether it has shrunk.
+/// Shrinks a capsule with a spinner on a terminal, and elsewhere with one line at the start. Returns whether
+/// it has shrunk.
 pub(crate) fn shrink_with_spinner(capsule: &mut Capsule, output: &mut Output) -> Result<bool, Unavailable> {
     if !output.draws_progress() {
         output.info("shrinking the failure; this may take some seconds");

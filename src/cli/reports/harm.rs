@@ -5,7 +5,7 @@
 use crate::capsule::{self, Capsule, KeepError};
 use crate::cli::context::Context;
 use crate::cli::input::files;
-use crate::cli::reports::capsules::{self, Saved};
+use crate::cli::reports::capsules::{self, SavedCapsule};
 use crate::cli::terminal::output::Output;
 use crate::execute::{Outcome, Unavailable};
 use crate::harm::{self, Harm, Searched};
@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 /// The result of a search for harm, and its files.
 pub(crate) struct Report {
     runs: u32,
-    found: Option<(Harm, Saved)>,
+    found: Option<(Harm, SavedCapsule)>,
 }
 
 /// Returns the folder for the harm of the capsule at `path`.
@@ -36,17 +36,20 @@ pub(crate) fn search(
     if !harm::is_worth_a_search(failure) {
         return Ok(None);
     }
+
     output.detail("searching for the harm of the broken rule; --no-harm skips this");
     let Searched { runs, found } = harm::search(failure, harm::EVENTS_MAX)?;
     let found = found.map(|(harm, capsule)| {
         // Only a warning, so that the search never changes the exit code of a command.
-        let path = capsule::write(&folder(path), &failure.file_name(), &capsule.to_json())
-            .map_err(|KeepError { path, error }| {
+        let path = match capsule::write(&folder(path), &failure.file_name(), &capsule.to_json()) {
+            Ok(path) => Some(path),
+            Err(KeepError { path, error }) => {
                 output.warn(&format!("warning: the harm is not saved: {}: {error}", shown(&path)));
-            })
-            .ok();
+                None
+            }
+        };
         let page = path.as_deref().and_then(|path| capsules::write_page(path, &capsule, context, output));
-        (harm, Saved { capsule, path, page })
+        (harm, SavedCapsule { capsule, path, page })
     });
     Ok(Some(Report { runs, found }))
 }
@@ -54,7 +57,7 @@ pub(crate) fn search(
 impl Report {
     /// Returns the harm in words, or that none was found.
     pub(crate) fn summary(&self) -> String {
-        let Some((harm, Saved { capsule, .. })) = &self.found else {
+        let Some((harm, SavedCapsule { capsule, .. })) = &self.found else {
             return format!("none found in {}", counted(self.runs, "run"));
         };
         let Scenario { nodes, steps, .. } =
@@ -81,12 +84,12 @@ impl Report {
         json!({
             "runs": self.runs,
             "kind": found.map(|(harm, _)| harm.name()),
-            "capsule": found.map(|(_, Saved { capsule, path, .. })| capsules::about(path.as_deref(), capsule)),
+            "capsule": found.map(|(_, saved)| capsules::about(saved.path.as_deref(), &saved.capsule)),
         })
     }
 }
 
-/// Returns a line about the harm of the capsule at `path`, if an earlier search has saved one and it still happens.
+/// Returns a line about the harm of the capsule at `path`, if one was saved and it still happens.
 pub(crate) fn saved(path: &Path, failure: &Capsule) -> Option<String> {
     let path = Some(folder(path).join(failure.file_name())).filter(|path| path.is_file())?;
     let capsule = Capsule::parse(&files::read_text(&path).ok()?).ok()?;

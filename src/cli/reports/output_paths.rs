@@ -1,5 +1,5 @@
-//! Checks the output files of a command before it runs, so that no hour of work is lost because of a path. An output never
-//! replaces an input.
+//! Checks the output files of a command before it runs, so that no hour of work is lost because of a path. An
+//! output never replaces an input.
 
 use crate::capsule;
 use crate::cli::args::{Command, ReportOptions};
@@ -51,9 +51,11 @@ impl<'a> Paths<'a> {
 
     fn of(command: &'a Command) -> Self {
         let paths = Self::default();
+
         match command {
             Command::Run(args) => {
-                // Without an output, there is no need to search directories. The command reports missing files.
+                // Only an output needs a search of directories. The command reports missing
+                // files.
                 let writes = args.trace.is_some() || args.html.is_some() || args.junit.is_some();
                 let inputs = if writes { files::find(&args.files).unwrap_or_default() } else { Vec::new() };
                 let paths = Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Run);
@@ -132,6 +134,7 @@ pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failur
         Command::Replay(args) => args.node.project.as_deref(),
         _ => None,
     }));
+
     // First, so that a refusal of another path leaves no stale report.
     if let Some((path, package)) = junit {
         let others = outputs.iter().filter(|(option, _)| *option != "--junit").map(|(_, other)| *other);
@@ -140,6 +143,7 @@ pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failur
             junit::begin(path, package)?;
         }
     }
+
     for (index, (option, path)) in outputs.iter().enumerate() {
         if let Some(input) = inputs.iter().find(|input| is_same(input, path)) {
             let what = format!("{option} must not name an input of the command: {}", shown(input));
@@ -155,10 +159,12 @@ pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failur
         }
         writable(path).map_err(|error| Failure::file(path, error))?;
     }
+
     let Some(folder) = capsules else { return Ok(()) };
     match writable_directory(folder) {
         Ok(()) => {}
-        // Programs run in read-only directories too. Without a capsule, the report of a failure has its whole scenario.
+        // Programs run in read-only directories too. Without a capsule, the report of a failure has its whole
+        // scenario.
         Err(error) if folder == Path::new(CAPSULES_DEFAULT) => {
             output.info(&format!("no capsules will be written to {CAPSULES_DEFAULT}: {error}"));
         }
@@ -167,7 +173,8 @@ pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failur
     Ok(())
 }
 
-/// Returns the kind of a file that an option must not replace. In `--junit dir/*.json`, the shell makes an input its value.
+/// Returns the kind of a file that an option must not replace. In `--junit dir/*.json`, the shell makes an
+/// input its value.
 fn kept_kind(option: &str, path: &Path) -> Option<FileKind> {
     let is_report = ["--junit", "--trace", "--html", "--svg"].contains(&option);
     let is_input =
@@ -255,7 +262,8 @@ fn accepts_files(folder: &Path) -> io::Result<()> {
     }
 }
 
-/// Returns the kinds of file that a command takes in some place; none if its reader calls [`mismatch`] itself.
+/// Returns the kinds of file that a command takes; none if its reader calls [`mismatch`]
+/// itself.
 const fn taken_by(command: &Command) -> &'static [FileKind] {
     use FileKind::{Capsule, Events, History, Results, Scenario, Trace};
     match command {

@@ -25,15 +25,16 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
         of_end("violations").as_array().into_iter().flatten().filter_map(violation).collect();
     let scenario = scenario(header);
     let property = violations.first().map(|violation| violation.property);
-    let said = end.map_or_else(|| "CUT OFF".to_string(), |_| word(of_end("verdict")));
+    let verdict = end.map_or_else(|| "CUT OFF".to_string(), |_| word(of_end("verdict")));
+
     About {
         name: report::on_node(
             &word(&about["scenario"]["name"]),
             about["scenario"]["implementation"].as_str(),
         ),
         shows: word(&about["scenario"]["shows"]),
-        failed: said != "PASS",
-        verdict: report::verdict(&said, property),
+        failed: verdict != "PASS",
+        verdict: report::verdict(&verdict, property),
         seed: word(&about["seed"]),
         digest: end.map(|end| end.digest.clone()).unwrap_or_default(),
         replay: word(of_end("replay")),
@@ -46,7 +47,8 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
     }
 }
 
-/// Reads a violation at the end of a trace. If its rule is unknown, because a later version wrote it, its text still counts.
+/// Reads a violation at the end of a trace. If its rule is unknown, because a later version wrote it, its
+/// text still counts.
 fn violation(value: &Value) -> Option<Violation> {
     serde_json::from_value(value.clone()).ok().or_else(|| {
         let mut fields = value.as_object()?.clone();

@@ -35,7 +35,8 @@ const DRAWN_MAX: u64 = 20_000;
 /// The number of records to draw before and after the violation of a long run.
 const AROUND: u64 = 100;
 
-/// The overview of a run and its verdict fit a screen of this many rows, with the command above and a prompt below.
+/// The overview of a run and its verdict fit a screen of this many rows, with the command above and a prompt
+/// below.
 const SCREEN_ROWS: usize = 58;
 
 /// The least and the most lines of an overview.
@@ -45,7 +46,9 @@ const OVERVIEW_LINES: RangeInclusive<usize> = 12..=44;
 pub(crate) fn announce(scenario: &Scenario, seeds: &str, output: &mut Output) {
     if output.verbose {
         output.warn(&format!("{}  {seeds}", escaped(&scenario.name)));
-        resolved(scenario).iter().for_each(|line| output.warn(&format!("  {}", escaped(line))));
+        for line in &resolved(scenario) {
+            output.warn(&format!("  {}", escaped(line)));
+        }
     }
 }
 
@@ -61,6 +64,7 @@ pub(crate) fn verdict(
     let location = step.and_then(|(path, violation)| files::location(path, scenario, violation));
     let mut lines = report::verdict_lines(scenario, outcome, location.as_deref());
     lines.extend(notes.iter().map(|note| format!("  {note}")));
+
     if output.verbose {
         let waived: Vec<&str> = outcome.voided.iter().map(|(property, _)| property.name()).collect();
         lines.extend((!waived.is_empty()).then(|| format!("  all waived properties: {}", waived.join(", "))));
@@ -70,6 +74,7 @@ pub(crate) fn verdict(
         );
         lines.push(format!("  {} records, digest {:016x}", outcome.records, outcome.digest));
     }
+
     lines.push(format!("replay: {}", replay.line(outcome.seed, &output.digest(&Fingerprint::of(outcome)))));
     lines.join("\n")
 }
@@ -116,6 +121,7 @@ pub(crate) fn print_table(
             SCREEN_ROWS.saturating_sub(rows_below).clamp(*OVERVIEW_LINES.start(), *OVERVIEW_LINES.end());
         return output.raw(records.overview(&options, lines).as_bytes());
     }
+
     output.raw(records.table(heading, &options).as_bytes())?;
     // With a window, the records after it may not have been kept.
     if options.window.is_none_or(|window| options.violation.is_some_and(|at| window.contains(&at))) {
@@ -177,6 +183,7 @@ impl Play<'_> {
             Some((around, at)) => Some(at.saturating_sub(around)..=at + around),
             None => focus(self.view, outcome.records, violation, output),
         };
+
         let heading = Heading {
             name: report::title(&self.subject.scenario),
             verdict: report::verdict(
@@ -192,7 +199,8 @@ impl Play<'_> {
         Ok(print_table(records, &heading, self.view, options, rows_below, output)?)
     }
 
-    /// Draws the run, and prints its verdict with `notes` below it, its replay line and the command to try `next`.
+    /// Draws the run, and prints its verdict with `notes` below it, its replay line and the command to try
+    /// `next`.
     pub(crate) fn print(
         &self,
         played: &RecordedRun,
@@ -208,6 +216,7 @@ impl Play<'_> {
         if self.format != Format::Text || (output.quiet && !is_wrong && !has_warning) {
             return Ok(());
         }
+
         let Subject { scenario, replay, .. } = self.subject;
         let text = verdict(scenario, replay, outcome, &[lost.as_slice(), notes].concat(), output);
         if self.draws(output) {

@@ -48,11 +48,11 @@ fn check_all(
     let mut exits = Vec::new();
     let mut rows = Vec::new();
     let mut written = BTreeSet::new();
+
     for path in &paths {
         let watch = Watch::start();
         // An invalid capsule does not stop the others.
-        let (exit, what, row, test) = match check(path, &nodes, (args.nearby, &mut written), context, output)
-        {
+        let (exit, what, row, test) = match check(path, &nodes, args.nearby, &mut written, context, output) {
             Ok(checked) => {
                 of_other_versions += usize::from(checked.is_of_other_version);
                 next = next.or(checked.next);
@@ -64,6 +64,7 @@ fn check_all(
                 (failure.exit, failure.message, row, test)
             }
         };
+
         junit.add(
             &path.file_stem().unwrap_or_default().to_string_lossy(),
             Some(path),
@@ -72,11 +73,13 @@ fn check_all(
         );
         exits.push(exit);
         rows.push(row);
+
         let verdict = if exit == Exit::Clean { "ok  " } else { "FAIL" };
         if args.format == Format::Text && (exit != Exit::Clean || !output.quiet) {
             output.line(&format!("{verdict} {what}"))?;
         }
     }
+
     let failed = exits.iter().filter(|exit| **exit != Exit::Clean).count();
     let broken = exits.iter().filter(|exit| **exit == Exit::BadInput).count();
     if args.format == Format::Json {
@@ -93,17 +96,21 @@ fn check_all(
             ));
         }
         lines.extend(context.loss_warning().map(|warning| format!("  {warning}")));
+
         if failed > 0 || !output.quiet {
             output.line(&lines.join("\n"))?;
         }
-        next.iter().try_for_each(|command| output.next(command))?;
+        if let Some(command) = &next {
+            output.next(command)?;
+        }
     }
+
     let worst = [Exit::Violation, Exit::BadInput, Exit::NotReproduced];
     Ok(worst.into_iter().find(|exit| exits.contains(exit)).unwrap_or(Exit::Clean))
 }
 
 /// The result of one capsule in a regression suite.
-struct Checked {
+struct CapsuleResult {
     exit: Exit,
     result: String,
     row: Value,
@@ -116,10 +123,11 @@ struct Checked {
 fn check(
     path: &Path,
     nodes: &Nodes<'_>,
-    (options, written): (&NearbyOptions, &mut BTreeSet<PathBuf>),
+    options: &NearbyOptions,
+    written: &mut BTreeSet<PathBuf>,
     context: &Context,
     output: &mut Output,
-) -> Result<Checked, Failure> {
+) -> Result<CapsuleResult, Failure> {
     let capsule = files::read_capsule(path, nodes)?;
     let regression = capsule.regress_with(|| nearby::search(&capsule, options, written, context, output));
     let Regression { standing, reason: result, replayed, search } =
@@ -134,7 +142,9 @@ fn check(
         "answer": word(&replayed.answer),
         "as_it_should": exit == Exit::Clean,
     });
-    search.iter().for_each(|search| row["nearby"] = nearby::json(search));
+    if let Some(search) = &search {
+        row["nearby"] = nearby::json(search);
+    }
     let name = capsule.violation.property.name();
     let test = if exit == Exit::Clean {
         junit::passed(name, &result)
@@ -144,7 +154,7 @@ fn check(
     };
     let next = (exit == Exit::Violation && replayed.answer != Answer::Fixed)
         .then(|| replay.command("explain", None));
-    Ok(Checked { exit, result, row, test, is_of_other_version: capsule.version_note().is_some(), next })
+    Ok(CapsuleResult { exit, result, row, test, is_of_other_version: capsule.version_note().is_some(), next })
 }
 
 /// Describes an unexpected result for the JUnit report.

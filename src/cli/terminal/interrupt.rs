@@ -31,8 +31,8 @@ pub(crate) fn survive_size_limit() {
     let _ = flag::register(signal::SIGXFSZ, Arc::default());
 }
 
-/// Returns whether the program was started with a signal ignored: `nohup` does this, and shells do it for background jobs. Such a
-/// signal stays ignored.
+/// Returns whether the program was started with a signal ignored: `nohup` does this, and shells do it for
+/// background jobs. Such a signal stays ignored.
 fn is_ignored(number: i32) -> bool {
     let Ok(status) = std::fs::read_to_string("/proc/self/status") else {
         // Other systems have no such file. `nohup` never leaves standard error on a terminal.

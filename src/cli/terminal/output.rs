@@ -27,8 +27,8 @@ pub(crate) struct Output {
     pub(crate) error_color: bool,
     /// The width of tables in columns.
     pub(crate) width: usize,
-    /// Whether text on standard output, and on standard error, is wrapped to that width. Without `--width`, pipes and files get
-    /// whole lines for `grep`.
+    /// Whether text on standard output, and on standard error, is wrapped to that width. Without `--width`,
+    /// pipes and files get whole lines for `grep`.
     wraps: (bool, bool),
     pub(crate) ascii: bool,
 }
@@ -47,6 +47,7 @@ impl Output {
             .map(|(width, _)| usize::from(width.0))
             .filter(|width| *width >= 40);
         let width = common.width.map(usize::from).or(terminal).unwrap_or(WIDTH_DEFAULT);
+
         Self {
             out: BufWriter::new(io::stdout()),
             closed: false,
@@ -63,7 +64,7 @@ impl Output {
         }
     }
 
-    /// Keeps the error of a file besides the result: the program prints its result first, and then fails with it.
+    /// Keeps the error of a file besides the result: the program prints its result, and then fails.
     pub(crate) fn not_written(&mut self, failure: Failure) {
         self.unwritten.get_or_insert(failure);
     }
@@ -93,7 +94,8 @@ impl Output {
         self.fitted(text, self.wraps.0).lines().map(|line| width(line).div_ceil(self.width).max(1)).sum()
     }
 
-    /// Returns the digest for a replay line that people read: its checkpoints are long, and come only with `--verbose`.
+    /// Returns the digest for a replay line that people read: its checkpoints are long, and come only with
+    /// `--verbose`.
     pub(crate) fn digest(&self, whole: &Fingerprint) -> Fingerprint {
         Fingerprint { digest: whole.digest, checkpoints: whole.checkpoints.clone().filter(|_| self.verbose) }
     }
@@ -113,8 +115,9 @@ impl Output {
         self.stream(|out| out.write_all(bytes))
     }
 
-    /// Prints a part of the result while it is made. If standard output cannot be written, the rest is dropped and the program
-    /// continues: it may have files to write, and its terminal may be gone. It then fails, unless a reader closed the output.
+    /// Prints a part of the result while it is made. If standard output cannot be written, the rest is
+    /// dropped and the program continues: it may have files to write, and its terminal may be gone. It then
+    /// fails, unless a reader closed the output.
     pub(crate) fn stream(
         &mut self,
         write: impl FnOnce(&mut BufWriter<io::Stdout>) -> io::Result<()>,

@@ -32,7 +32,9 @@ impl Progress {
             } else {
                 "{spinner} {pos} runs {msg} {elapsed}"
             };
-            ProgressStyle::with_template(template).map(|style| bar.set_style(style)).unwrap_or_default();
+            if let Ok(style) = ProgressStyle::with_template(template) {
+                bar.set_style(style);
+            }
             bar
         });
         Self { bar, quiet: output.quiet, printed: Duration::ZERO }

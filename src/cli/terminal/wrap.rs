@@ -34,8 +34,8 @@ fn is_whole(line: &str) -> bool {
     WHOLE.iter().any(|start| line.starts_with(start))
 }
 
-/// Returns the text with lines of at most `width` columns, except where one word is wider. Further lines are indented, so user
-/// text never starts a line.
+/// Returns the text with lines of at most `width` columns, except where one word is wider. Further lines are
+/// indented, so user text never starts a line.
 pub(crate) fn wrapped(text: &str, width: usize) -> String {
     let wrap = |line: &str| {
         if display_width(line) <= width || is_whole(line) {
@@ -74,7 +74,8 @@ fn fields(line: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
     Box::new(line.split_inclusive("; ").flat_map(|part| part.split_inclusive("  ")).map(Word::from))
 }
 
-/// Returns the indent of further lines. In an indented list with columns, that is the last column on the left.
+/// Returns the indent of further lines. In an indented list with columns, that is the last column on the
+/// left.
 fn hanging(line: &str, width: usize) -> usize {
     let indent = line.len() - line.trim_start_matches(' ').len();
     let left = line.get(indent..width / 3).filter(|_| indent > 0);

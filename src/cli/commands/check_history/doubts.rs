@@ -15,7 +15,8 @@ pub(super) struct Doubts<'a> {
     checked: &'a Checked,
     other: Option<OtherInitial>,
     disorder: Option<Disorder>,
-    /// Whether the history is linearizable in the order of its times, if that order differs and can be checked.
+    /// Whether the history is linearizable when sorted by time, if that order differs and can be
+    /// checked.
     passes_by_time: Option<bool>,
 }
 
@@ -58,10 +59,12 @@ impl<'a> Doubts<'a> {
             }
             return notes;
         }
+
         if self.checked.assumed.nulls > 0 {
             let reads = counted(self.checked.assumed.nulls, "read");
             notes.push(format!(
-                "not checked: {reads} of null, which means \"not known\" for Jepsen's registers; --null-is-absent checks them"
+                "not checked: {reads} of null, which means \"not known\" for Jepsen's registers; \
+                 --null-is-absent checks them"
             ));
         }
         if self.history.had_versions() {
@@ -74,22 +77,26 @@ impl<'a> Doubts<'a> {
         let option = |value: &Value| {
             format!("--initial {}", escaped(&quoted(&short(&String::from_utf8_lossy(value.bytes())))))
         };
+
         if let Some(initial) = &self.checked.assumed.initial {
             let assumed = format!("assumed that keys held {initial} at first, which no call wrote");
             let options = format!("say what they held with {} or --initially-absent", option(initial));
             let depends = if self.is_violation() { String::new() } else { format!("{DEPENDS}: ") };
             return Some(format!("{depends}{assumed}\n  {options}"));
         }
+
         if let Some(OtherInitial { value, passes }) = &self.other {
             let option = option(value);
             return Some(if *passes {
                 format!(
-                    "{DEPENDS}: assumed that keys were absent at first\n  with {option}, no violation is found"
+                    "{DEPENDS}: assumed that keys were absent at first\n  with {option}, no violation is \
+                     found"
                 )
             } else {
                 format!("{value} was read before any call wrote it there; {option} shows another violation")
             });
         }
+
         let Verdict::Violation(explanation) = &self.checked.verdict else { return None };
         let value = unwritten(self.history, explanation)?;
         Some(format!("no call in this file wrote {value} there: if events are missing, this is no violation"))
@@ -120,12 +127,14 @@ impl<'a> Doubts<'a> {
             document["assumed"] =
                 json!({ "initial": value(initial.as_ref()), "unchecked_null_reads": nulls });
         }
+
         let passes_with = self.other.as_ref().filter(|other| other.passes).map(|other| &other.value);
         document["depends_on_initial"] =
             (passes_with.is_some() || (initial.is_some() && !self.is_violation())).into();
         if passes_with.is_some() {
             document["passes_with_initial"] = value(passes_with);
         }
+
         if let Some(Disorder { events, from, to }) = self.disorder {
             document["time_goes_back"] = json!({
                 "events": events,

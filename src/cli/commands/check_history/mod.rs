@@ -21,6 +21,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
     if args.html.is_some() && args.files.len() > 1 {
         return Err(Failure::new(Exit::Usage, "--html draws one history: give one file"));
     }
+
     let model = match args.model {
         ModelName::Register => Model::register(),
         ModelName::Kv => Model::kv(),
@@ -29,6 +30,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
         Some(initial) => model.starting_with(Value::from(initial.as_str())),
         None => model,
     };
+
     // Read all files first, so that an error in the last one is reported at once.
     let mut histories = Vec::new();
     for path in &args.files {
@@ -41,6 +43,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
         }
         histories.push((source_name(path), history));
     }
+
     for (name, history) in &histories {
         let says_little = |operation: &&Operation| {
             operation.outcome == Outcome::Failed && matches!(operation.action, Action::Cas { .. })
@@ -52,6 +55,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
             )),
         }
     }
+
     let mut violated = false;
     let mut undecided = false;
     let mut documents = Vec::new();
@@ -64,6 +68,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
             Verdict::Violation(_) => violated = true,
             Verdict::Undecided { .. } => undecided = true,
         }
+
         if let Some(path) = &args.html
             && let Err(error) = std::fs::write(path, page::page(name, history, &model, &checked, &doubts))
         {
@@ -75,6 +80,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
             output.line(&text(name, history, &checked, &doubts))?;
         }
     }
+
     if args.format == Format::Json {
         let document = json!({
             "schema_version": 1,
@@ -83,6 +89,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
         });
         output.json(&document)?;
     }
+
     Ok(match (violated, undecided) {
         (true, _) => Exit::Violation,
         (false, true) => Exit::Undecided,
@@ -145,6 +152,7 @@ fn text(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_>) -
             )
         }
     };
+
     [verdict].into_iter().chain(doubts.notes()).collect::<Vec<_>>().join("\n  ")
 }
 
@@ -166,6 +174,7 @@ fn document(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_
         "steps": checked.steps,
     });
     doubts.add_to(&mut document);
+
     match &checked.verdict {
         Verdict::Linearizable => {
             document["verdict"] = "linearizable".into();
@@ -193,6 +202,7 @@ fn violation(history: &History, explanation: &Explanation) -> Json {
             "call": moment(operation.call),
             "return": operation.end.map(moment),
         });
+
         let asked = match &operation.action {
             Action::Get | Action::Delete => None,
             Action::Put(written) | Action::Append(written) => Some(value(Some(written))),
@@ -205,11 +215,13 @@ fn violation(history: &History, explanation: &Explanation) -> Json {
             Outcome::Mismatch(seen) => ("mismatch", Some(value(seen.as_ref()))),
             Outcome::Failed => ("failed", None),
         };
+
         document["outcome"] = word.into();
         document["asked"] = asked.into();
         document["answer"] = answer.into();
         document
     };
+
     json!({
         "key": explanation.key.as_ref().map(|key| value(Some(key))),
         "why": explanation.why,

@@ -18,6 +18,7 @@ pub(super) fn page(
         (Verdict::Linearizable, Some(_)) => ("SKIP", "The history has nothing to check"),
         (Verdict::Linearizable, None) => ("PASS", "The history is linearizable"),
     };
+
     let mut page = Document::new(verdict, verdict != "PASS", name, headline);
     page.list(&doubts.notes());
     page.history(history, model, checked);

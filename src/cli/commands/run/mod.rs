@@ -17,7 +17,7 @@ use crate::record::Recognition;
 use crate::replay::Subject;
 use crate::report;
 use crate::scenario::Expect;
-use crate::search::{Accepted, Known, SHOWN_MAX, Sweep, Watch};
+use crate::search::{Accepted, AcceptedRuns, SHOWN_MAX, Sweep, Watch};
 use crate::text::escaped;
 use crate::words::counted;
 use core::time::Duration;
@@ -70,10 +70,12 @@ fn run_files(
             "--view needs a single seed; use `replay` to look at one of a range",
         ));
     }
+
     let nodes = Nodes::new(&args.node, context, output)?;
     // Read all files first, so that an error in the last one is reported at once.
     let subjects: Vec<_> =
         paths.iter().map(|path| open(path, args, &nodes, output)).collect::<Result<_, _>>()?;
+
     let mut totals = Totals::default();
     for (subject, reason) in &subjects {
         let scenario = &subject.scenario;
@@ -89,8 +91,9 @@ fn run_files(
                 args.overrides.mutation.is_some(),
             )
         };
+
         if let Some(reason) = reason {
-            totals.add_known(&Known::new(&accepted), 0);
+            totals.add_known(&AcceptedRuns::new(&accepted), 0);
             junit.add(&scenario.name, file, Properties::all_skipped(reason), Duration::ZERO);
             if args.format == Format::Text && !output.quiet {
                 output.line(&format!("SKIP {}  {reason}", escaped(&scenario.name)))?;
@@ -98,6 +101,7 @@ fn run_files(
             totals.skipped.push(json!({ "name": scenario.name, "reason": reason }));
             continue;
         }
+
         let mut sweep = Sweep::new(subject, &accepted);
         let mut properties = args.junit.is_some().then(|| Properties::new(Some(scenario)));
         let observe = |outcome: &Outcome| {
@@ -106,6 +110,7 @@ fn run_files(
             }
         };
         run_one(args, is_list, &mut sweep, observe, &mut totals, context, output)?;
+
         totals.ran += 1;
         totals.failed += usize::from(!sweep.has_passed());
         totals.known += usize::from(sweep.has_passed() && sweep.known.runs > 0);
@@ -113,6 +118,7 @@ fn run_files(
             usize::from(sweep.has_passed() && sweep.known.runs == 0 && scenario.expect != Expect::Pass);
         totals.with_warning += usize::from(sweep.warnings.brief().is_some());
         totals.recognition = totals.recognition.or_else(|| sweep.recognition.take());
+
         let runs = sweep.runs();
         totals.add_known(&sweep.known, runs);
         if let Some(mut properties) = properties {
@@ -122,6 +128,7 @@ fn run_files(
             junit.add_properties(name, file, properties, watch.elapsed());
         }
     }
+
     if args.format == Format::Json {
         let extra = json!({ "skipped": totals.skipped, "accepted": totals.accepted });
         let extra = report::with_recognition(extra, totals.recognition.as_ref());
@@ -129,8 +136,11 @@ fn run_files(
     } else if is_list && totals.ran > 0 {
         totals.print(context, output)?;
     } else {
-        totals.not_occurred.iter().for_each(|line| output.info(line));
+        for line in &totals.not_occurred {
+            output.info(line);
+        }
     }
+
     if totals.ran == 0 {
         return Err(Failure::new(Exit::NothingSelected, "nothing was run: every scenario was skipped"));
     }
@@ -150,6 +160,7 @@ fn run_one(
     let subject = sweep.subject;
     let view = args.view.unwrap_or(if is_list { View::None } else { View::Auto });
     let is_brief = is_list && view == View::None && !output.verbose;
+
     if let Some(seeds) = &args.seeds {
         announce(&subject.scenario, &format!("seeds {}..{}", seeds.0.start, seeds.0.end), output);
         sweep.run(seeds.0.clone(), args.jobs.count(), observe)?;
@@ -163,6 +174,7 @@ fn run_one(
         let play = Play { subject, trace, html, view, format: args.format, around: None };
         let played = play.play(context, output)?;
         sweep.add(played.outcome.clone(), observe)?;
+
         let is_known = sweep.known.runs > 0;
         if !(is_brief || (is_known && output.quiet)) {
             let next = next_command(subject, &played.outcome).filter(|_| !is_list && !is_known);
@@ -170,13 +182,16 @@ fn run_one(
             let mut notes = report::recognition(sweep.recognition.as_ref().filter(|_| is_wanted));
             if played.outcome.violation().is_some() {
                 // A failure is the last thing on the screen.
-                notes.drain(..).try_for_each(|line| output.line(&line))?;
+                for line in notes.drain(..) {
+                    output.line(&line)?;
+                }
             }
             play.print(&played, &notes, next, context, output)?;
             if is_known && args.format == Format::Text {
                 output.line(&sweep::row(sweep))?;
             }
         }
+
         if args.format == Format::Json {
             let mut run =
                 report::run_json(&subject.scenario, &played.outcome, &subject.replay_line(&played.outcome));
@@ -184,6 +199,7 @@ fn run_one(
             totals.documents.push(run);
         }
     }
+
     if args.format == Format::Text && is_brief {
         if !output.quiet || !sweep.has_passed() || sweep.warnings.is_urgent() {
             print_result(&sweep::row(sweep), !sweep.has_passed(), output)?;
@@ -193,6 +209,7 @@ fn run_one(
             .verdicts
             .extend(first.map(|outcome| verdict(&subject.scenario, &subject.replay, outcome, &[], output)));
     }
+
     if totals.next.is_none() {
         totals.next = sweep.failures.first().and_then(|outcome| next_command(subject, outcome));
     }
@@ -200,7 +217,7 @@ fn run_one(
 }
 
 impl Totals {
-    fn add_known(&mut self, known: &Known<'_>, runs: u64) {
+    fn add_known(&mut self, known: &AcceptedRuns<'_>, runs: u64) {
         self.accepted.extend(known.json());
         self.not_occurred.extend(known.not_occurred(runs));
     }
@@ -211,11 +228,13 @@ impl Totals {
             output.line("")?;
             print_result(verdict, true, output)?;
         }
+
         let all = counted(self.ran, "scenario");
         let lost = context.loss_warning();
         if output.quiet && self.failed == 0 && lost.is_none() {
             return Ok(());
         }
+
         let verdict = if self.failed == 0 {
             format!("{} passed", counted(self.ran - self.known, "scenario"))
         } else {
@@ -229,20 +248,28 @@ impl Totals {
         ];
         let notes =
             notes.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}"));
+
         output.line("")?;
         print_result(
             &[verdict].into_iter().chain(notes).collect::<Vec<_>>().join("; "),
             self.failed > 0,
             output,
         )?;
+
         let recognition = report::recognition(self.recognition.as_ref().filter(|_| !output.quiet));
-        let mut notes = self.not_occurred.iter().chain(&lost).chain(&recognition);
-        notes.try_for_each(|note| output.line(&format!("  {note}")))?;
-        self.next.iter().try_for_each(|command| output.next(command))
+        let notes = self.not_occurred.iter().chain(&lost).chain(&recognition);
+        for note in notes {
+            output.line(&format!("  {note}"))?;
+        }
+        if let Some(command) = &self.next {
+            output.next(command)?;
+        }
+        Ok(())
     }
 }
 
-/// Returns the run of a file, with the reason if it must be skipped. A single argument may also be a capsule or a seed.
+/// Returns the run of a file, with the reason if it must be skipped. A single argument may also be a capsule
+/// or a seed.
 fn open(
     path: &Path,
     args: &Run,
@@ -256,9 +283,11 @@ fn open(
     if (is_capsule || seed.is_some()) && (args.seed.is_some() || args.seeds.is_some()) {
         return Err(Failure::new(Exit::Usage, "--seed and --seeds need a scenario, not a capsule or a seed"));
     }
+
     if let Some(seed) = seed {
         return Ok((subject::of_seed(seed, None, None, overrides, nodes, output)?, None));
     }
+
     if is_capsule && overrides.is_used() {
         let message =
             "--mutation, --check-anyway and --strict need a scenario or a seed: a capsule has its own";
@@ -269,6 +298,7 @@ fn open(
         let subject = Subject::of_capsule(capsule, nodes.context.replay_of(path), false);
         return Ok((subject::failing(subject)?, None));
     }
+
     let mut scenario = files::read(path, output)?;
     let skipped = nodes.fit_or_skip(path, &mut scenario, overrides.mutation.as_ref())?;
     let subject = subject::of_scenario(Some(path), scenario, overrides, nodes);

@@ -24,6 +24,7 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
     let Subject { scenario, replay, .. } = sweep.subject;
     let run =
         |outcome| report::run_json(scenario, outcome, &replay.line(outcome.seed, &Fingerprint::of(outcome)));
+
     let broken: IndexMap<&str, u64> = sweep
         .broken
         .iter()
@@ -55,6 +56,7 @@ fn summary(sweep: &Sweep<'_>) -> String {
         if runs == 1 { what.to_string() } else { format!("{count} {what}") }
     };
     let failures = sweep.broken.iter().map(failure).collect::<Vec<_>>().join(", ");
+
     match (sweep.has_passed(), runs, scenario.expect) {
         (true, 1, _) if sweep.known.runs > 0 => format!("KNOWN {name}  {}", sweep.known.reasons()),
         (true, ..) if sweep.known.runs > 0 => {
@@ -80,7 +82,8 @@ pub(super) fn row(sweep: &Sweep<'_>) -> String {
         .join("  ")
 }
 
-/// Prints the first failure, or with `--verbose` the first few, and the sums. `is_last` adds what concerns the whole command.
+/// Prints the first failure, or with `--verbose` the first few, and the sums. `is_last` adds what concerns
+/// the whole command.
 pub(super) fn print(
     sweep: &Sweep<'_>,
     is_last: bool,
@@ -92,6 +95,7 @@ pub(super) fn print(
     if output.quiet && sweep.has_passed() && !sweep.warnings.is_urgent() && lost.is_none() {
         return Ok(());
     }
+
     // One run for each property is enough to begin with.
     let property = |outcome: &Outcome| outcome.violation().map(|violation| violation.property);
     for (index, outcome) in sweep.failures.iter().enumerate() {
@@ -100,6 +104,7 @@ pub(super) fn print(
             print_result(&verdict(scenario, replay, outcome, &[], output), true, output)?;
         }
     }
+
     let of = if sweep.passed == sweep.runs() {
         counted(sweep.passed, "run")
     } else {
@@ -113,6 +118,7 @@ pub(super) fn print(
         accepted.chain(sweep.warnings.lines()).chain(lost).chain(caveats).chain(recognition).chain(digest);
     let text = notes.fold(summary(sweep), |text, note| format!("{text}\n  {note}"));
     print_result(&text, !sweep.has_passed(), output)?;
+
     let of_failure = sweep.failures.first().and_then(|outcome| next_command(sweep.subject, outcome));
     let next = of_failure.or_else(|| look_at_warning(&sweep.warnings, replay));
     next.filter(|_| is_last).map_or(Ok(()), |command| output.next(&command))

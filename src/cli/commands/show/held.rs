@@ -1,4 +1,4 @@
-//! Holds back the beginning of a JSON document, so that nothing is printed if the input turns out to be invalid.
+//! Holds back the beginning of a JSON document, so that nothing is printed if the input is invalid.
 
 use crate::view::printable;
 use std::io::{self, Write};
@@ -7,12 +7,12 @@ use std::io::{self, Write};
 const HELD_MAX: usize = 32 << 20;
 
 /// A writer that passes nothing on before it holds [`HELD_MAX`] bytes or is released.
-pub(super) struct Held<'a, W: Write> {
+pub(super) struct HeldWriter<'a, W: Write> {
     bytes: Vec<u8>,
     out: &'a mut W,
 }
 
-impl<'a, W: Write> Held<'a, W> {
+impl<'a, W: Write> HeldWriter<'a, W> {
     pub(super) const fn new(out: &'a mut W) -> Self {
         Self { bytes: Vec::new(), out }
     }
@@ -25,7 +25,7 @@ impl<'a, W: Write> Held<'a, W> {
     }
 }
 
-impl<W: Write> Write for Held<'_, W> {
+impl<W: Write> Write for HeldWriter<'_, W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.bytes.len() + bytes.len() > HELD_MAX {
             self.release()?;

@@ -17,7 +17,7 @@ use crate::report::page::KEPT_MAX;
 use crate::text::escaped;
 use crate::view::{About, ChromeWriter, Detail, Heading, Keeper, TableOptions, record_to_mark, state_of};
 use core::ops::RangeInclusive;
-use held::Held;
+use held::HeldWriter;
 use serde_json::json;
 use sim_core::trace::Line;
 use std::io::{self, Write};
@@ -27,18 +27,20 @@ use tempfile::{NamedTempFile, TempPath};
 type Window = RangeInclusive<u64>;
 
 pub(crate) fn show(args: &Show, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    if let (Some(from), Some(to)) = (args.from, args.to)
+    if let Some((from, to)) = args.from.zip(args.to)
         && from > to
     {
         let what = format!("--from {from} --to {to} selects no record: expected --from to be at most --to");
         return Err(Failure::new(Exit::Usage, what));
     }
+
     let traced = run_and_trace(args, context, output)?;
     let mut trace = TraceReader::open(traced.as_deref().unwrap_or(&args.file))?;
     let window = match (args.from, args.to) {
         (None, None) => None,
         (from, to) => Some(from.unwrap_or(1)..=to.unwrap_or(u64::MAX)),
     };
+
     match args.format {
         ShowFormat::Table if args.view == View::None => return Ok(Exit::Clean),
         ShowFormat::Json => json(&mut trace, window, output)?,
@@ -52,6 +54,7 @@ pub(crate) fn show(args: &Show, context: &Context, output: &mut Output) -> Resul
         | ShowFormat::Logs
         | ShowFormat::Timeline => draw(args, &mut trace, window, output)?,
     }
+
     if trace.is_torn {
         let last = trace.last().number;
         output.warn(&format!("the last line is incomplete: the trace is cut off after record {last}"));
@@ -59,11 +62,12 @@ pub(crate) fn show(args: &Show, context: &Context, output: &mut Output) -> Resul
     Ok(Exit::Clean)
 }
 
-/// Runs a scenario, capsule or seed, and returns its trace. That is a file, because a run may be too long for memory.
+/// Runs a scenario, capsule or seed, and returns its trace. That is a file: a run may not fit in memory.
 fn run_and_trace(args: &Show, context: &Context, output: &mut Output) -> Result<Option<TempPath>, Failure> {
     let kind = FileKind::of(&args.file);
     if kind == Some(FileKind::Trace) && args.run.is_used() {
-        let message = "a trace is drawn as it is: options that select a run or a node need a scenario, a capsule or a seed";
+        let message = "a trace is drawn as it is: options that select a run or a node need a scenario, a \
+                       capsule or a seed";
         return Err(Failure::new(Exit::Usage, message));
     }
     if !(matches!(kind, Some(FileKind::Scenario | FileKind::Capsule))
@@ -73,11 +77,13 @@ fn run_and_trace(args: &Show, context: &Context, output: &mut Output) -> Result<
     {
         return Ok(None);
     }
+
     let subject = subject::failing(args.run.open(&args.file, context, output)?)?;
     let no_file = |error| {
         Failure::new(Exit::BadInput, format!("no temporary file for the trace (see TMPDIR): {error}"))
     };
     let path = NamedTempFile::with_prefix("seaworthy-").map_err(no_file)?.into_temp_path();
+
     Play {
         subject: &subject,
         trace: Some(&path),
@@ -92,7 +98,8 @@ fn run_and_trace(args: &Show, context: &Context, output: &mut Output) -> Result<
 
 /// Fails if a window begins after the last record: an empty picture would hide the mistake.
 fn check_window(window: Option<&Window>, trace: &TraceReader) -> Result<(), Failure> {
-    let (Some(window), last) = (window, trace.last().number) else { return Ok(()) };
+    let Some(window) = window else { return Ok(()) };
+    let last = trace.last().number;
     if *window.start() <= last || last == 0 {
         return Ok(());
     }
@@ -117,15 +124,20 @@ fn draw(
     if let Some(window) = window.clone().or_else(violation) {
         keeper = keeper.around(window);
     }
+
     while let Some(records) = trace.next()? {
-        records.into_iter().for_each(|(stamp, record)| keeper.push(stamp, record));
+        for (stamp, record) in records {
+            keeper.push(stamp, record);
+        }
     }
     check_window(window.as_ref(), trace)?;
+
     let kept = keeper.finish();
     let records = kept.records();
     if let Some(left_out) = kept.left_out().filter(|_| window.is_none()) {
         output.info(&format!("{left_out}; --from and --to select others"));
     }
+
     let end = trace.end.as_ref();
     let violation = end.and_then(|end| end.about["violations"][0]["record"].as_u64());
     let about = || About { window: window.clone(), ..pages::of_trace(&trace.header, end) };
@@ -145,6 +157,7 @@ fn draw(
             let window = window.or_else(|| focus(args.view, trace.last().number, violation, output));
             let marked = violations.first().map(record_to_mark).or(violation);
             let options = output.table_options(args.view, window, marked);
+
             if args.view == View::Auto && options.window.is_none() {
                 // No verdict follows, so the overview needs the heading.
                 let options = TableOptions { detail: Detail::Essentials, ..options };
@@ -152,29 +165,30 @@ fn draw(
             } else {
                 print_table(records, &heading, args.view, options, 0, output)?;
             }
-            return Ok(warnings
-                .iter()
-                .try_for_each(|warning| output.line(&format!("  {}", escaped(warning))))?);
+            for warning in &warnings {
+                output.line(&format!("  {}", escaped(warning)))?;
+            }
+            return Ok(());
         }
     };
     Ok(output.raw(drawn.as_bytes())?)
 }
 
 /// Why a document could not be written.
-enum Stop {
+enum StreamError {
     /// Standard output failed.
     Output(io::Error),
     /// The trace is invalid.
     Input(Failure),
 }
 
-impl From<io::Error> for Stop {
+impl From<io::Error> for StreamError {
     fn from(error: io::Error) -> Self {
         Self::Output(error)
     }
 }
 
-impl From<Failure> for Stop {
+impl From<Failure> for StreamError {
     fn from(failure: Failure) -> Self {
         Self::Input(failure)
     }
@@ -183,15 +197,15 @@ impl From<Failure> for Stop {
 /// Writes a document to standard output while the trace is read.
 fn stream(
     output: &mut Output,
-    write: impl FnOnce(&mut dyn Write) -> Result<(), Stop>,
+    write: impl FnOnce(&mut dyn Write) -> Result<(), StreamError>,
 ) -> Result<(), Failure> {
     let mut wrong = None;
     output.stream(|out| {
-        let mut held = Held::new(out);
+        let mut held = HeldWriter::new(out);
         match write(&mut held) {
             Ok(()) => held.release(),
-            Err(Stop::Output(error)) => Err(error),
-            Err(Stop::Input(failure)) => {
+            Err(StreamError::Output(error)) => Err(error),
+            Err(StreamError::Input(failure)) => {
                 wrong = Some(failure);
                 Ok(())
             }
@@ -224,7 +238,9 @@ fn chrome(trace: &mut TraceReader, window: Option<Window>, output: &mut Output) 
     stream(output, |out| {
         let mut writer = ChromeWriter::new(trace.header.processes, window.clone(), out)?;
         while let Some(records) = trace.next()? {
-            records.iter().try_for_each(|(stamp, record)| writer.take(*stamp, record))?;
+            for (stamp, record) in &records {
+                writer.take(*stamp, record)?;
+            }
         }
         check_window(window.as_ref(), trace)?;
         Ok(writer.finish()?)

@@ -1,6 +1,8 @@
-//! The project file, `seaworthy.toml`: short names for commands and Go packages, and the failures that the user accepts.
+//! The project file, `seaworthy.toml`: short names for commands and Go packages, and the failures that the
+//! user accepts.
 //!
-//! Finding and reading the file starts and builds no program. Only [`Nodes`](crate::cli::nodes::Nodes) does, for `--node NAME`.
+//! Finding and reading the file starts and builds no program. Only [`Nodes`](crate::cli::nodes::Nodes) does,
+//! for `--node NAME`.
 
 mod read;
 #[cfg(test)]
@@ -52,7 +54,8 @@ pub(crate) enum Source {
 
 /// Returns the file of `--project`, or else the nearest one up to the root of the repository.
 ///
-/// Outside a repository only the current directory counts: other users can write to some of those above it, such as `/tmp`.
+/// Outside a repository only the current directory counts: other users can write to some of those above it,
+/// such as `/tmp`.
 pub(crate) fn locate(named: Option<&Path>) -> Option<PathBuf> {
     if let Some(path) = named {
         return Some(path.to_path_buf());

@@ -17,7 +17,7 @@ use toml::de::{DeTable, DeValue};
 const FINDINGS_MAX: usize = 10_000;
 
 /// What is wrong, and at which bytes.
-type Wrong = (Range<usize>, String);
+type SpannedError = (Range<usize>, String);
 
 type Value<'a> = Spanned<DeValue<'a>>;
 
@@ -34,7 +34,7 @@ pub(super) fn project(path: &Path, text: &str) -> Result<Project, FileError> {
     })
 }
 
-fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), Wrong> {
+fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), SpannedError> {
     let root = DeTable::parse(text)
         .map_err(|error| (error.span().unwrap_or(0..0), format!("invalid TOML: {}", error.message())))?;
     let [nodes, accepted] = fields(root.get_ref(), ["node", "accept"])?;
@@ -54,11 +54,11 @@ fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), Wrong> {
     Ok((named, findings))
 }
 
-fn expected(value: &Value<'_>, what: &str) -> Wrong {
+fn expected(value: &Value<'_>, what: &str) -> SpannedError {
     (value.span(), format!("expected {what}; this is a TOML {}", value.get_ref().type_str()))
 }
 
-fn table<'a>(value: &'a Value<'a>, what: &str) -> Result<&'a DeTable<'a>, Wrong> {
+fn table<'a>(value: &'a Value<'a>, what: &str) -> Result<&'a DeTable<'a>, SpannedError> {
     value.get_ref().as_table().ok_or_else(|| expected(value, what))
 }
 
@@ -66,7 +66,7 @@ fn table<'a>(value: &'a Value<'a>, what: &str) -> Result<&'a DeTable<'a>, Wrong>
 fn fields<'a, const N: usize>(
     table: &'a DeTable<'a>,
     keys: [&str; N],
-) -> Result<[Option<&'a Value<'a>>; N], Wrong> {
+) -> Result<[Option<&'a Value<'a>>; N], SpannedError> {
     let mut values = [None; N];
     for (key, value) in table {
         let name: &str = key.get_ref();
@@ -81,12 +81,12 @@ fn fields<'a, const N: usize>(
     Ok(values)
 }
 
-fn string<'a>(value: &'a Value<'a>) -> Result<Text<'a>, Wrong> {
+fn string<'a>(value: &'a Value<'a>) -> Result<Text<'a>, SpannedError> {
     Ok((value.span(), value.get_ref().as_str().ok_or_else(|| expected(value, "a string"))?))
 }
 
-/// Reads a string or a list of them. An empty list is an error: it would look like a restriction, and be none.
-fn strings<'a>(value: Option<&'a Value<'a>>) -> Result<Vec<Text<'a>>, Wrong> {
+/// Reads a string or a list of them. An empty list is an error: it would only look like a restriction.
+fn strings<'a>(value: Option<&'a Value<'a>>) -> Result<Vec<Text<'a>>, SpannedError> {
     let Some(value) = value else { return Ok(Vec::new()) };
     match value.get_ref().as_array() {
         Some(list) if list.is_empty() => Err((value.span(), "expected at least one string".to_string())),
@@ -95,7 +95,7 @@ fn strings<'a>(value: Option<&'a Value<'a>>) -> Result<Vec<Text<'a>>, Wrong> {
     }
 }
 
-fn node_name((span, name): Text<'_>) -> Result<String, Wrong> {
+fn node_name((span, name): Text<'_>) -> Result<String, SpannedError> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.+".contains(c);
     if name.is_empty() || name.starts_with('-') || !name.chars().all(is_plain) {
         let what = "expected the name of a node without its version: letters, digits and `-_.+`";
@@ -104,11 +104,12 @@ fn node_name((span, name): Text<'_>) -> Result<String, Wrong> {
     Ok(name.to_string())
 }
 
-fn node(name: Text<'_>, value: &Value<'_>) -> Result<NamedNode, Wrong> {
+fn node(name: Text<'_>, value: &Value<'_>) -> Result<NamedNode, SpannedError> {
     let [command, timeout, go] = fields(table(value, "`[node.NAME]`")?, ["command", "timeout", "go"])?;
     if name.1 == BUILTIN {
         return Err((name.0, format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
     }
+
     let source = match (go.map(string).transpose()?, command.or(timeout)) {
         (Some(_), Some(other)) => {
             return Err((other.span(), "a Go package has no `command` and no `timeout`".to_string()));
@@ -128,14 +129,16 @@ fn node(name: Text<'_>, value: &Value<'_>) -> Result<NamedNode, Wrong> {
 }
 
 /// Reads an `[[accept]]` entry.
-fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> Result<(), Wrong> {
+fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> Result<(), SpannedError> {
     let [nodes, rules, signatures, scenarios, reason] =
         fields(table(entry, "`[[accept]]`")?, ["node", "rule", "signature", "scenario", "reason"])?;
     let lacks = |what: &str| (entry.span(), format!("this entry has no {what}"));
+
     let nodes: Vec<String> = strings(nodes)?.into_iter().map(node_name).collect::<Result<_, _>>()?;
     if nodes.is_empty() {
         return Err(lacks("`node`\n`seaworthy nodes` lists the names"));
     }
+
     let mut scenarios: Vec<Option<&str>> =
         strings(scenarios)?.into_iter().map(|(_, name)| Some(name)).collect();
     let rules = strings(rules)?.into_iter().map(|text| rule(text, !scenarios.is_empty()));
@@ -147,11 +150,13 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
         (false, true) => scenarios.push(None),
         (false, false) => {}
     }
+
     let (span, reason) = string(reason.ok_or_else(|| lacks("`reason`"))?)?;
     let reason: std::sync::Arc<str> = reason.split_whitespace().collect::<Vec<_>>().join(" ").into();
     if reason.is_empty() {
         return Err((span, "the reason is empty: say why this failure is accepted".to_string()));
     }
+
     if nodes.len().saturating_mul(scenarios.len()).saturating_mul(patterns.len())
         > FINDINGS_MAX - findings.len()
     {
@@ -171,7 +176,7 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
     Ok(())
 }
 
-fn rule_id((span, name): Text<'_>) -> Result<RuleId, Wrong> {
+fn rule_id((span, name): Text<'_>) -> Result<RuleId, SpannedError> {
     name.parse().map_err(|_| {
         let Ok(property) = name.parse::<Property>() else {
             let advice = did_you_mean(name, RuleId::ALL.iter().map(|rule| rule.name()));
@@ -184,7 +189,7 @@ fn rule_id((span, name): Text<'_>) -> Result<RuleId, Wrong> {
 }
 
 /// Reads a rule. Some stand for unrelated failures, which only their quoted text tells apart.
-fn rule(text: Text<'_>, has_scenario: bool) -> Result<Pattern, Wrong> {
+fn rule(text: Text<'_>, has_scenario: bool) -> Result<Pattern, SpannedError> {
     let rule = rule_id(text.clone())?;
     let quotes =
         matches!(rule, RuleId::Panicked | RuleId::CannotStart) || rule.property() == Property::Expectation;
@@ -199,7 +204,7 @@ fn rule(text: Text<'_>, has_scenario: bool) -> Result<Pattern, Wrong> {
     }
 }
 
-fn signature((span, text): Text<'_>) -> Result<Pattern, Wrong> {
+fn signature((span, text): Text<'_>) -> Result<Pattern, SpannedError> {
     let signature = Signature::from(text.to_string());
     if signature.rule_id().is_some() || text == Property::Linearizability.name() {
         return Ok(Pattern::Signature(signature));

@@ -4,7 +4,7 @@ use super::{Project, read};
 use crate::campaign_results::FailedRun;
 use crate::scenario::Seed;
 use crate::search::accepted::toml_string;
-use crate::search::{Accepted, Known};
+use crate::search::{Accepted, AcceptedRuns};
 use crate::text::escaped;
 use crate::violation::Signature;
 use proptest::prelude::*;
@@ -46,6 +46,7 @@ fn failure(signatures: &[&str]) -> FailedRun {
 #[test]
 fn an_error_has_its_line_its_column_and_advice() {
     let many = format!("scenario = [{0}]\nrule = [{0}]", "'stale_read',".repeat(101));
+
     for (text, position, message) in [
         ("[node.a]\ncommand = 'x".to_string(), "2:13", "invalid TOML"),
         ("[nodes.a]".to_string(), "1:2", "did you mean `node`?"),
@@ -112,7 +113,7 @@ fn a_scenario_alone_accepts_no_violation_of_safety_or_liveness() {
 #[test]
 fn a_run_with_a_second_violation_is_new_and_its_first_is_not_called_absent() {
     let accepted = accepted("rule = ['stale_read', 'no_progress']", None, false);
-    let mut known = Known::new(&accepted);
+    let mut known = AcceptedRuns::new(&accepted);
     let run = failure(&[STALE, "linearizability"]);
     assert!(!known.add(&run) && known.runs == 0);
     assert!(accepted.entry_for(&run).unwrap().contains("\nsignature = \"linearizability\"\n"));
@@ -133,7 +134,7 @@ fn the_printed_entry_points_to_one_for_another_node() {
 #[test]
 fn a_rule_reports_each_signature_that_it_accepts() {
     let accepted = accepted("rule = 'no_progress'", None, false);
-    let mut known = Known::new(&accepted);
+    let mut known = AcceptedRuns::new(&accepted);
     assert!([NO_COMMIT, NO_LEADER, NO_LEADER].iter().all(|it| known.add(&failure(&[it]))));
     let lines: Vec<String> = known.occurred().into_iter().map(|(_, line)| line).collect();
     let line = |runs, signature| format!("accepted in {runs}, such as seed {}: {signature} (known)", Seed(7));
@@ -149,7 +150,11 @@ fn a_failure_that_needs_the_injected_bug_is_never_accepted() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        rng_seed: RngSeed::Fixed(1),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
     fn the_printed_entry_accepts_its_run(text in prop::collection::vec(any::<char>(), 0..30)) {
@@ -164,7 +169,11 @@ proptest! {
     }
 
     #[test]
-    fn a_damaged_file_is_read_or_refused_with_a_position(at in 0..120usize, cut in 0..9usize, new in any::<char>()) {
+    fn a_damaged_file_is_read_or_refused_with_a_position(
+        at in 0..120usize,
+        cut in 0..9usize,
+        new in any::<char>()
+    ) {
         let entry = entry("scenario = ['s', 't']\nrule = 'stale_read'");
         let mut text = format!("[node.a]\ncommand = 'x'\ntimeout = '2s'\n{entry}");
         text.replace_range(at.min(text.len())..(at + cut).min(text.len()), &new.to_string());

@@ -1,12 +1,12 @@
 //! The report of a campaign for build servers: JUnit, and GitHub annotations.
 //!
-//! It must not depend on the wall clock: a resumed or merged campaign has the same report as an undisturbed one.
+//! It must not depend on the wall clock: resuming or merging a campaign does not change its report.
 
 use crate::campaign_results::CampaignResults;
-use crate::cli::reports::campaign::{Kind, ReportInput, mostly_accepted, ranges};
+use crate::cli::reports::campaign::{FailureKind, ReportInput, mostly_accepted, ranges};
 use crate::cli::reports::junit::{Finding, Package, Properties, Report, plain};
 use crate::cli::terminal::output::Output;
-use crate::search::Known;
+use crate::search::AcceptedRuns;
 use crate::violation::Property;
 use crate::words::shown;
 use core::time::Duration;
@@ -16,14 +16,15 @@ use std::path::Path;
 pub(crate) fn write_campaign<'a>(
     path: &Path,
     results: &CampaignResults,
-    failures: impl Iterator<Item = &'a Kind<'a>>,
+    failures: impl Iterator<Item = &'a FailureKind<'a>>,
     input: &ReportInput<'_>,
-    known: &Known<'_>,
+    known: &AcceptedRuns<'_>,
     output: &mut Output,
 ) {
     let campaign = results.campaign();
     let tally = results.tally();
     let scenario = campaign.scenario.as_deref();
+
     let mut properties = Properties::new(scenario);
     properties.add_passes(&tally);
     properties.add_known(known, results.runs());
@@ -38,11 +39,13 @@ pub(crate) fn write_campaign<'a>(
             properties.add_failure(violation.property, with_reproduction(Finding::of(violation), kind));
         }
     }
+
     let name = scenario.map_or(&campaign.strategy, |scenario| &scenario.name);
     // Results have no count of events for a failed run, so its records stand in.
     let work = results.failed().fold(tally.events, |sum, run| sum.saturating_add(run.record));
     let mut report = Report::new(Package::Fuzz);
     let suite = report.add_properties(name, None, properties, Duration::from_micros(work));
+
     let holes = results.holes();
     for (name, value) in [
         ("runs", Some(results.runs().to_string())),
@@ -58,10 +61,11 @@ pub(crate) fn write_campaign<'a>(
             suite.add_property((name, plain(&value).as_str()));
         }
     }
+
     report.write(Some(path), input.extent.reason(), input.nodes.context, output);
 }
 
-fn with_reproduction(finding: Finding, kind: &Kind<'_>) -> Finding {
+fn with_reproduction(finding: Finding, kind: &FailureKind<'_>) -> Finding {
     let finding = finding.with("failing runs of this kind", kind.group.all.len()).with("replay", &kind.line);
     match kind.saved.as_ref().map(|saved| (&saved.path, &saved.capsule.story)) {
         Some((Some(path), _)) => finding.with("capsule", shown(path)),
@@ -71,7 +75,7 @@ fn with_reproduction(finding: Finding, kind: &Kind<'_>) -> Finding {
 }
 
 /// Returns the line that makes GitHub annotate the commit.
-pub(crate) fn annotation(one: &Kind<'_>) -> String {
+pub(crate) fn annotation(one: &FailureKind<'_>) -> String {
     let escaped = |text: &str| plain(text).replace('%', "%25").replace('\n', "%0A");
     let property = one.violations().first().map(|violation| violation.property);
     let property = property.or(one.group.shortest.property).map_or("no violation", Property::name);

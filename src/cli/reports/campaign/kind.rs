@@ -1,11 +1,12 @@
-//! One kind of failure of a campaign: replays its shortest run, shrinks and saves it, and describes it as text and JSON.
+//! One kind of failure of a campaign: replays its shortest run, shrinks and saves it, and describes it as
+//! text and JSON.
 
 use super::{ReportInput, SEEDS_SHOWN, replay_command};
 use crate::campaign_results::{Campaign, FailedRun, Group};
 use crate::cli::Failure;
 use crate::cli::args::ReportOptions;
 use crate::cli::context::Context;
-use crate::cli::reports::capsules::{self, Saved};
+use crate::cli::reports::capsules::{self, SavedCapsule};
 use crate::cli::reports::harm;
 use crate::cli::reports::play::verdict;
 use crate::cli::terminal::output::Output;
@@ -21,7 +22,7 @@ use crate::words::shown;
 use serde_json::{Value, json};
 
 /// A kind of failure with its shortest run.
-pub(crate) struct Kind<'a> {
+pub(crate) struct FailureKind<'a> {
     pub(crate) group: &'a Group<'a>,
     accepted: &'a Accepted,
     /// The run; none for results of another `sim_version`, where the seed gives another run.
@@ -29,12 +30,12 @@ pub(crate) struct Kind<'a> {
     replay: Replay,
     /// The command that replays it.
     pub(crate) line: String,
-    pub(crate) saved: Option<Saved>,
+    pub(crate) saved: Option<SavedCapsule>,
     /// The result of the search for its harm, if there was one.
     pub(super) harm: Option<harm::Report>,
 }
 
-impl<'a> Kind<'a> {
+impl<'a> FailureKind<'a> {
     /// Returns a kind of failure as the results describe it, without a replay.
     pub(super) fn recorded(group: &'a Group<'a>, replay: &Replay, accepted: &'a Accepted) -> Self {
         let line = replay.line(group.shortest.seed.0, &group.shortest.digest);
@@ -124,8 +125,13 @@ impl<'a> Kind<'a> {
                         "cause": null,
                     })
                 });
+                let name = match scenario {
+                    Some(scenario) => scenario.name.clone(),
+                    None => format!("fuzz_{}", campaign.strategy),
+                };
+
                 json!({
-                    "name": scenario.map_or_else(|| format!("fuzz_{}", campaign.strategy), |scenario| scenario.name.clone()),
+                    "name": name,
                     "implementation": campaign.implementation,
                     "seed": found.seed,
                     "verdict": "FAIL",
@@ -143,8 +149,10 @@ impl<'a> Kind<'a> {
                 })
             }
         };
+
         let saved = self.saved.as_ref();
-        let capsule = saved.map(|Saved { capsule, path, .. }| capsules::about(path.as_deref(), capsule));
+        let capsule =
+            saved.map(|SavedCapsule { capsule, path, .. }| capsules::about(path.as_deref(), capsule));
         run["capsule"] = capsule.unwrap_or_default();
         run["harm"] = self.harm.as_ref().map(harm::Report::json).unwrap_or_default();
         run
@@ -157,11 +165,11 @@ pub(super) fn replay<'a>(
     input: &ReportInput<'a>,
     group: &'a Group<'a>,
     output: &mut Output,
-) -> Result<Kind<'a>, Failure> {
+) -> Result<FailureKind<'a>, Failure> {
     let found = group.shortest;
     let mut replay = replay_command(campaign, input);
     let Some(mut run) = ReplayedFailure::of(found, campaign, input.strategy, input.stop)? else {
-        return Ok(Kind::recorded(group, &replay, input.accepted));
+        return Ok(FailureKind::recorded(group, &replay, input.accepted));
     };
 
     if campaign.scenario.as_ref().is_none_or(|file| file.mutation.is_none()) && run.drop_needless_bug() {
@@ -171,16 +179,25 @@ pub(super) fn replay<'a>(
         replay.mutation = None;
     }
     let line = replay.line(found.seed.0, &Fingerprint::of(&run.outcome));
-    Ok(Kind { group, accepted: input.accepted, replayed: Some(run), replay, line, saved: None, harm: None })
+    Ok(FailureKind {
+        group,
+        accepted: input.accepted,
+        replayed: Some(run),
+        replay,
+        line,
+        saved: None,
+        harm: None,
+    })
 }
 
-/// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that can take minutes.
+/// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that
+/// can take minutes.
 pub(super) fn save(
     args: &ReportOptions,
     input: &ReportInput<'_>,
-    one: &Kind<'_>,
+    one: &FailureKind<'_>,
     output: &mut Output,
-) -> Result<Option<Saved>, Failure> {
+) -> Result<Option<SavedCapsule>, Failure> {
     let Some(run) = one.replayed.as_ref().filter(|_| !args.no_capsule) else { return Ok(None) };
     Ok(capsules::save(
         &args.capsules,
@@ -193,7 +210,7 @@ pub(super) fn save(
     )?)
 }
 
-fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &Kind<'_>) -> bool {
+fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>) -> bool {
     // Shrinking keeps only the first violation.
     !args.no_shrink && !input.stop.is_set() && !one.begins_accepted()
 }
@@ -202,11 +219,13 @@ fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &Kind<'_>) -> boo
 pub(super) fn find_harm(
     args: &ReportOptions,
     input: &ReportInput<'_>,
-    one: &Kind<'_>,
+    one: &FailureKind<'_>,
     output: &mut Output,
 ) -> Result<Option<harm::Report>, Failure> {
     match &one.saved {
-        Some(Saved { capsule, path: Some(path), .. }) if !args.no_harm && shrinks(args, input, one) => {
+        Some(SavedCapsule { capsule, path: Some(path), .. })
+            if !args.no_harm && shrinks(args, input, one) =>
+        {
             Ok(input
                 .stop
                 .unless_abandoned(harm::search(path, capsule, input.nodes.context, output))?
@@ -228,14 +247,15 @@ fn print_stalls(scenario: &Scenario, limits: Limits, output: &mut Output) -> Res
 }
 
 /// Prints the other seeds of a kind of failure, and its files.
-pub(super) fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
+pub(super) fn print_saved(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failure> {
     let all = &one.group.all;
     if all.len() > 1 {
         let seeds: Vec<String> = all.iter().take(SEEDS_SHOWN).map(|found| found.seed.to_string()).collect();
         let more = if all.len() > SEEDS_SHOWN { ", …" } else { "" };
         output.line(&format!("{} runs fail in this way: seeds {}{more}", all.len(), seeds.join(", ")))?;
     }
-    if let Some(Saved { capsule, path, page }) = &one.saved {
+
+    if let Some(SavedCapsule { capsule, path, page }) = &one.saved {
         if let Some(path) = path {
             output.line(&format!("capsule: {}", shown(path)))?;
         }
@@ -256,7 +276,7 @@ pub(super) fn print_saved(one: &Kind<'_>, output: &mut Output) -> Result<(), Fai
 }
 
 /// Prints the harm of a kind of failure, and the entry that would accept the failure.
-pub(super) fn print_harm_and_entry(one: &Kind<'_>, output: &mut Output) -> Result<(), Failure> {
+pub(super) fn print_harm_and_entry(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failure> {
     for line in one.harm.iter().flat_map(harm::Report::lines) {
         output.line(&line)?;
     }

@@ -1,4 +1,5 @@
-//! The report of a campaign as text and JSON. `page.rs` writes it as a page, and [`junit`] writes the reports for build servers.
+//! The report of a campaign as text and JSON. `page.rs` writes it as a page, and [`junit`] writes the reports
+//! for build servers.
 
 mod junit;
 mod kind;
@@ -16,10 +17,10 @@ use crate::fuzz::{CANARY, CANARY_RUNS, States, Strategy, Tally, canary, has_cana
 use crate::record::Recognition;
 use crate::report::{self, Replay};
 use crate::scenario::{Expect, Seed};
-use crate::search::{Accepted, Known, StopFlag};
+use crate::search::{Accepted, AcceptedRuns, StopFlag};
 use crate::text::escaped;
 use crate::words::counted;
-use kind::{Kind, find_harm, print_harm_and_entry, print_saved, replay, save};
+use kind::{FailureKind, find_harm, print_harm_and_entry, print_saved, replay, save};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -104,7 +105,7 @@ pub(crate) fn print_report(
     output: &mut Output,
 ) -> Result<Exit, Failure> {
     let version = results.campaign().sim_version;
-    let mut known = Known::new(input.accepted);
+    let mut known = AcceptedRuns::new(input.accepted);
     let groups = results.groups_where(|run| !known.add(run));
     let all_accepted = Extent::Incomplete(
         "every run ended in an accepted failure, so none was checked to its end".to_string(),
@@ -112,10 +113,11 @@ pub(crate) fn print_report(
     let is_vacuous =
         known.runs == results.runs() && known.runs > 0 && matches!(input.extent, Extent::Complete);
     let input = &ReportInput { extent: if is_vacuous { &all_accepted } else { input.extent }, ..*input };
+
     if version != SIM_VERSION && !groups.is_empty() && args.format == Format::Json {
         output.info(&format!(
-            "these results have sim_version {version}, this program has {SIM_VERSION}: replay failures with the program that \
-             found them"
+            "these results have sim_version {version}, this program has {SIM_VERSION}: replay failures with \
+             the program that found them"
         ));
     }
     if args.format == Format::Text
@@ -126,6 +128,7 @@ pub(crate) fn print_report(
         if tally.runs > 0 {
             output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
         }
+
         let accepted = known.occurred().into_iter().map(|(_, line)| line).filter(|_| !output.quiet);
         let notes: Vec<String> =
             accepted.chain(tally.warnings.lines()).chain(input.nodes.context.loss_warning()).collect();
@@ -133,12 +136,14 @@ pub(crate) fn print_report(
         for note in recognition.into_iter().chain(notes) {
             output.line(&note)?;
         }
+
         // A search that stops at a failure leaves out the later runs on purpose.
         if !matches!(results.holes()[..], [(start, _)] if start == first.run + 1) {
             print_missing(results, output);
         }
         output.info(&format!("first failure in run {}", first.run + 1));
     }
+
     let mut failures = Vec::new();
     for group in groups.iter().take(GROUPS_SHOWN) {
         let mut one = replay(results.campaign(), input, group, output)?;
@@ -146,16 +151,19 @@ pub(crate) fn print_report(
             // Printed first, since shrinking and writing files can fail.
             print_result(&one.text(version, output), true, output)?;
         }
+
         one.saved = save(args, input, &one, output)?;
         if args.format == Format::Text {
             print_saved(&one, output)?;
         }
+
         one.harm = find_harm(args, input, &one, output)?;
         if args.format == Format::Text {
             print_harm_and_entry(&one, output)?;
         }
         failures.push(one);
     }
+
     if args.format == Format::Json {
         let runs = failures.iter().map(|one| one.json(results.campaign())).collect();
         let about =
@@ -171,13 +179,14 @@ pub(crate) fn print_report(
             .find_map(|kind| kind.explain(input.nodes.context))
             .map_or(Ok(()), |command| output.next(&command))?;
     }
+
     let replay = replay_command(results.campaign(), input);
     let rest: Vec<_> = groups
         .iter()
         .skip(GROUPS_SHOWN)
-        .map(|group| Kind::recorded(group, &replay, input.accepted))
+        .map(|group| FailureKind::recorded(group, &replay, input.accepted))
         .collect();
-    let all: Vec<&Kind<'_>> = failures.iter().chain(&rest).collect();
+    let all: Vec<&FailureKind<'_>> = failures.iter().chain(&rest).collect();
     if let Some(path) = &args.junit {
         junit::write_campaign(path, results, all.iter().copied(), input, &known, output);
     }
@@ -187,11 +196,16 @@ pub(crate) fn print_report(
         output.not_written(Failure::file(path, error));
     }
     if args.github {
-        failures.iter().for_each(|one| output.warn(&junit::annotation(one)));
+        for one in &failures {
+            output.warn(&junit::annotation(one));
+        }
     }
+
     let reason = input.extent.reason();
     if !groups.is_empty() {
-        reason.iter().for_each(|reason| output.info(reason));
+        if let Some(reason) = &reason {
+            output.info(reason);
+        }
         return Ok(Exit::Violation);
     }
     if let (Extent::Nothing(_) | Extent::Incomplete(_), Some(reason)) = (input.extent, reason) {
@@ -200,7 +214,7 @@ pub(crate) fn print_report(
     Ok(input.extent.exit())
 }
 
-/// Returns what was recognised in the nodes, if they are programs. The results have it unless every run has failed.
+/// Returns what was recognised in the nodes, if they are programs. The results have it if any run passed.
 fn recognition(results: &CampaignResults) -> Option<Recognition> {
     results.tally().recognition.or_else(|| {
         let node = crate::node::find(results.campaign().implementation.as_deref()?)?;
@@ -230,9 +244,11 @@ pub(crate) fn ranges(holes: &[(u64, u64)]) -> String {
 }
 
 /// Returns a warning if most runs end in an accepted failure: they check nothing after it.
-pub(crate) fn mostly_accepted(results: &CampaignResults, known: &Known<'_>) -> Option<String> {
+pub(crate) fn mostly_accepted(results: &CampaignResults, known: &AcceptedRuns<'_>) -> Option<String> {
     (known.runs > results.runs() / 2).then(|| {
-        "warning: most runs end in an accepted failure, and check nothing after it: fix or avoid the most frequent".to_string()
+        "warning: most runs end in an accepted failure, and check nothing after it: fix or avoid the most \
+         frequent"
+            .to_string()
     })
 }
 
@@ -240,7 +256,7 @@ pub(crate) fn mostly_accepted(results: &CampaignResults, known: &Known<'_>) -> O
 fn print_pass(
     results: &CampaignResults,
     input: &ReportInput<'_>,
-    known: &Known<'_>,
+    known: &AcceptedRuns<'_>,
     output: &mut Output,
 ) -> std::io::Result<()> {
     let campaign = results.campaign();
@@ -251,6 +267,7 @@ fn print_pass(
         let is_interrupted = matches!(input.extent, Extent::Interrupted);
         return if is_interrupted { output.line("INTERRUPTED before a run had ended") } else { Ok(()) };
     }
+
     // Random scenarios damage disks on purpose, so a node that stays down is no news.
     let is_urgent =
         tally.warnings.worst().is_some() || (campaign.scenario.is_some() && tally.warnings.is_urgent());
@@ -258,10 +275,12 @@ fn print_pass(
     if output.quiet && !is_urgent && lost.is_none() && mostly.is_none() {
         return Ok(());
     }
+
     if output.verbose {
         let which = if known.runs > 0 { " that passed" } else { "" };
         output.line(&format!("in the {}{which}:\n{}", counted(tally.runs, "run"), tally.text()))?;
     }
+
     let what =
         all_as(campaign.scenario.as_ref().map_or(Expect::Pass, |scenario| scenario.expect), &tally.warnings);
     let runs = escaped(&report::on_node(&counted(results.runs(), "run"), campaign.implementation.as_deref()));
@@ -274,6 +293,7 @@ fn print_pass(
     for note in occurred.chain(known.not_occurred(results.runs())).chain(mostly) {
         output.line(&format!("  {note}"))?;
     }
+
     let unchecked = Some(some_names(tally.never_checked())).filter(|names| !names.is_empty());
     let unchecked = unchecked.map(|names| format!("no run had anything to check for {names}"));
     let excused = campaign.scenario.as_ref().filter(|_| tally.excused > 0);
@@ -288,6 +308,7 @@ fn print_pass(
     for note in warnings.chain(recognition).chain(unchecked).chain(states) {
         output.line(&format!("  {note}"))?;
     }
+
     let replay = replay_command(campaign, input);
     let next = look_at_warning(&tally.warnings, &replay);
     let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
@@ -326,7 +347,7 @@ fn about(
     results: &CampaignResults,
     input: &ReportInput<'_>,
     groups: &[Group<'_>],
-    known: &Known<'_>,
+    known: &AcceptedRuns<'_>,
 ) -> Value {
     let campaign = results.campaign();
     let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
@@ -340,6 +361,10 @@ fn about(
             "seeds": group.all.iter().take(SEEDS_SHOWN).map(|found| found.seed).collect::<Vec<Seed>>(),
         })
     });
+
+    let mut warnings = results.tally().warnings.lines();
+    warnings.extend(mostly_accepted(results, known));
+
     json!({
         "sim_version": campaign.sim_version,
         key: campaign.seeds,
@@ -352,7 +377,7 @@ fn about(
         "failures": kinds.collect::<Vec<_>>(),
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": input.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
-        "warnings": results.tally().warnings.lines().into_iter().chain(mostly_accepted(results, known)).collect::<Vec<_>>(),
+        "warnings": warnings,
         "tally": Tally { recognition: None, ..results.tally() },
         "situations": results.tally().estimate(),
         "coverage": input.states.map(|states| json!({
@@ -362,7 +387,8 @@ fn about(
     })
 }
 
-/// Searches for an injected bug that every search must find, and returns the run that found it. Skipped with `--mutation`.
+/// Searches for an injected bug that every search must find, and returns the run that found it. Skipped with
+/// `--mutation`.
 pub(crate) fn find_canary(
     strategy: Strategy,
     campaign: &Campaign,
@@ -375,6 +401,7 @@ pub(crate) fn find_canary(
         output.detail("the search is not tested first: this build has no injected bugs");
         return Ok(None);
     }
+
     let Some(run) = canary(strategy) else {
         let what = format!("{CANARY_RUNS} runs did not find the injected bug {CANARY}");
         return Err(Failure::new(Exit::Internal, format!("the search does not work: {what}")));

@@ -1,12 +1,12 @@
 //! The page of a campaign: its kinds of failure, the accepted findings, and what its runs reached.
 //!
-//! It must not depend on the wall clock: a resumed or merged campaign has the same page as an undisturbed one.
+//! It must not depend on the wall clock: resuming or merging a campaign does not change its page.
 
-use super::{Extent, Kind, ReportInput, mostly_accepted, ranges, recognition};
+use super::{Extent, FailureKind, ReportInput, mostly_accepted, ranges, recognition};
 use crate::campaign_results::CampaignResults;
 use crate::fuzz::Tally;
 use crate::report;
-use crate::search::Known;
+use crate::search::AcceptedRuns;
 use crate::view::{Content, Document};
 use crate::violation::Property;
 use crate::words::{counted, shown};
@@ -16,9 +16,9 @@ use std::path::Path;
 pub(super) fn write(
     path: &Path,
     results: &CampaignResults,
-    failures: &[&Kind<'_>],
+    failures: &[&FailureKind<'_>],
     input: &ReportInput<'_>,
-    known: &Known<'_>,
+    known: &AcceptedRuns<'_>,
 ) -> io::Result<()> {
     let campaign = results.campaign();
     let tally = results.tally();
@@ -75,7 +75,7 @@ pub(super) fn write(
     std::fs::write(path, page.finish())
 }
 
-fn failure(kind: &Kind<'_>, page: &Path) -> Vec<Content> {
+fn failure(kind: &FailureKind<'_>, page: &Path) -> Vec<Content> {
     let headline = kind.violations().first().map(|violation| violation.headline());
     let first = kind.group.all.iter().map(|found| found.run).min().unwrap_or_default() + 1;
     let what = kind.what();
@@ -84,6 +84,7 @@ fn failure(kind: &Kind<'_>, page: &Path) -> Vec<Content> {
         Some(route) => Content::Link(text.to_string(), route),
         None => Content::Text(format!("Report: {}", shown(report))),
     };
+
     let parts = [
         headline.map(Content::Strong),
         Some(if what.contains('\n') { Content::Code(what) } else { Content::Text(what) }),
@@ -115,18 +116,21 @@ fn add_reach(page: &mut Document, tally: &Tally) {
     let rows: Vec<_> =
         reached.into_iter().map(|(what, runs)| (what, Content::Share(runs, tally.runs))).collect();
     page.table(["a run", &format!("of {} that passed", counted(tally.runs, "run"))], &rows);
+
     let estimate = tally.estimate();
     if let Some(estimate) = &estimate {
         let next = estimate
             .runs_per_new
             .map(|runs| format!(" Finding the next takes about {}.", counted(runs, "run")));
         page.paragraph(&Content::Text(format!(
-            "The runs reached {} of state, such as a leader that installs a snapshot. At least {} more are estimated to exist.{}",
+            "The runs reached {} of state, such as a leader that installs a snapshot. At least {} more are \
+             estimated to exist.{}",
             counted(estimate.reached, "kind"),
             estimate.unseen,
             next.unwrap_or_default()
         )));
     }
+
     let never = never.into_iter().map(|(what, _)| format!("no run {what}"));
     let unchecked =
         tally.never_checked().map(|property| format!("no run had anything to check for {property}"));
@@ -140,6 +144,7 @@ fn add_reach(page: &mut Document, tally: &Tally) {
         page.paragraph(&Content::Text("No run reached these states. Some may be impossible:".to_string()));
     }
     page.list(&states);
+
     page.heading("Checks");
     let count = |property: &Property| {
         let count = tally.judged.get(property.name())?;

@@ -1,6 +1,8 @@
-//! JUnit reports: the file, the names and times of its tests, and the text of a failure. `docs/ci.md` describes them.
+//! JUnit reports: the file, the names and times of its tests, and the text of a failure. `docs/ci.md`
+//! describes them.
 //!
-//! No name depends on a seed or a result, because build servers follow a test by its name from one build to the next.
+//! No name depends on a seed or a result, because build servers follow a test by its name from one build to
+//! the next.
 
 mod properties;
 
@@ -38,7 +40,8 @@ impl Package {
     }
 }
 
-/// Writes a report that stays if the program is killed. Otherwise an earlier report would be taken for that of this command.
+/// Writes a report that stays if the program is killed. Otherwise an earlier report would be taken for that
+/// of this command.
 pub(crate) fn begin(path: &Path, package: Package) -> Result<(), Failure> {
     if path.metadata().is_ok_and(|there| !there.is_file()) {
         // A pipe or a device would get two reports.
@@ -51,8 +54,8 @@ pub(crate) fn begin(path: &Path, package: Package) -> Result<(), Failure> {
     )
 }
 
-/// Replaces the report of an earlier command if the command line cannot be parsed. Its inputs are unknown then, so no other
-/// kind of file is replaced.
+/// Replaces the report of an earlier command if the command line cannot be parsed. Its inputs are unknown
+/// then, so no other kind of file is replaced.
 pub(crate) fn refuse(error: &clap::Error) {
     if !error.use_stderr() {
         return;
@@ -126,7 +129,9 @@ impl Report {
     ) -> &mut TestSuite {
         let class = self.new_class(name);
         let mut suite = TestSuite::new(&class);
-        // Build servers add up the times of the tests, so the shares are whole milliseconds that add up exactly.
+
+        // Build servers add up the times of the tests, so the shares are whole milliseconds that add up
+        // exactly.
         let mut millis = u64::try_from(time.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX);
         let has_run = |test: &TestCase| !matches!(test.status, TestCaseStatus::Skipped { .. });
         let mut sharing = tests.iter().filter(|test| has_run(test)).count() as u64;
@@ -141,6 +146,7 @@ impl Report {
             }
             suite.add_test_case(test);
         }
+
         self.suites.push(suite);
         self.suites.last_mut().expect("a suite was just added")
     }
@@ -206,7 +212,8 @@ fn warn(suite: &mut TestSuite, warnings: &[String]) {
     }
 }
 
-/// Why a test failed. Some build servers show only the message and others only the body, so the body repeats the message.
+/// Why a test failed. Some build servers show only the message and others only the body, so the body repeats
+/// the message.
 pub(crate) struct Finding {
     message: String,
     lines: Vec<String>,

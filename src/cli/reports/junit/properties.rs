@@ -1,5 +1,5 @@
-//! One test for each property of a scenario. It passes only if a run that passed has checked the property, and not every such run
-//! waived it.
+//! One test for each property of a scenario. It passes only if a run that passed has checked the property,
+//! and not every such run waived it.
 
 use super::{Finding, failed, passed, skipped};
 use crate::execute::{Outcome, Verdict};
@@ -7,7 +7,7 @@ use crate::fingerprint::Fingerprint;
 use crate::fuzz::{Tally, Warnings};
 use crate::report::Replay;
 use crate::scenario::{End, Expect, Scenario, Step};
-use crate::search::Known;
+use crate::search::AcceptedRuns;
 use crate::violation::Property;
 use crate::words::counted;
 use quick_junit::TestCase;
@@ -63,6 +63,7 @@ impl<'a> Properties<'a> {
     /// Adds one run.
     pub(crate) fn add_run(&mut self, outcome: &Outcome, replay: &Replay) {
         let line = || replay.line(outcome.seed, &Fingerprint::of(outcome));
+
         match outcome.verdict {
             Verdict::Passed | Verdict::FailedAsExpected(_) => {
                 let mut tally = Tally::default();
@@ -107,7 +108,7 @@ impl<'a> Properties<'a> {
     }
 
     /// Adds the accepted failures among `runs` runs.
-    pub(crate) fn add_known(&mut self, known: &Known<'_>, runs: u64) {
+    pub(crate) fn add_known(&mut self, known: &AcceptedRuns<'_>, runs: u64) {
         for (property, line) in known.occurred() {
             let property = property.or_else(|| self.expected()).unwrap_or(Property::Expectation);
             self.evidence.entry(property).or_default().accepted.push(line);
@@ -145,6 +146,7 @@ impl<'a> Properties<'a> {
         if omitted > 0 {
             findings.push(Finding::new(format!("{} not shown", counted(omitted, "more failure"))));
         }
+
         let count = |counts: &BTreeMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
         let waived = count(&self.warnings.waived);
         let broken = count(&self.warnings.broken);
@@ -158,6 +160,7 @@ impl<'a> Properties<'a> {
         } else {
             String::new()
         };
+
         let causes: Vec<&str> = self.warnings.causes.keys().map(|cause| cause.phrase()).collect();
         match (self.expected(), why_not.or_else(|| (waived > 0).then(|| causes.join(", ")))) {
             _ if !findings.is_empty() => failed(name, &findings),
