@@ -5,6 +5,8 @@ pub(crate) use crate::tools::{lacks, skipped, succeeds};
 
 use seaworthy::execute::{Limits, Outcome, Verdict, run};
 use seaworthy::scenario::Scenario;
+use std::io::Write;
+use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -169,6 +171,19 @@ pub(crate) fn kill(signal: &str, target: impl std::fmt::Display) -> bool {
 /// Returns the size of a bulk test: `full` if `SEAWORTHY_FULL_TESTS` is set, as it is every night, and `short` otherwise.
 pub(crate) fn bulk<T>(short: T, full: T) -> T {
     if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { full } else { short }
+}
+
+/// Returns whether `part` of a test must wait for the night, and then reports it as skipped.
+#[track_caller]
+pub(crate) fn skips_until_night(part: &str) -> bool {
+    let is_skipped = bulk(true, false);
+    if is_skipped {
+        // The test harness would hide the output of `eprintln!`, because the test passes.
+        let line = format!("SKIPPED: {}: only with SEAWORTHY_FULL_TESTS=1: {part}\n", Location::caller());
+        std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
+    }
+
+    is_skipped
 }
 
 /// Asserts that a generated file of the repository has this text. With SEAWORTHY_BLESS=1, writes it.

@@ -1,6 +1,6 @@
 //! A trace alone gives the verdict: a new judge that reads only the file agrees with the run.
 
-use crate::support::{can_run, example_scenarios};
+use crate::support::{can_run, example_scenarios, skips_until_night};
 use seaworthy::adapter::AnyProcess;
 use seaworthy::oracles::Judge;
 use seaworthy::record::{Directive, MessageFacts, Note, Record};
@@ -9,7 +9,7 @@ use sim_core::trace::{End, Header, Trace, TraceWriter};
 use sim_core::{Observer, Stamp};
 use std::collections::BTreeSet;
 
-/// Longer runs are cut off here, as livelocks: they would take most of the time.
+/// The gate cuts off longer runs here, as livelocks: they would take most of the time.
 const EVENTS_MAX: u64 = 1_500;
 
 /// Writes records as a trace, and reads them back.
@@ -36,11 +36,14 @@ fn name(record: &Record) -> Option<String> {
 
 #[test]
 fn the_trace_of_every_example_scenario_gives_its_verdict() {
+    let cuts_runs = skips_until_night("the traces of long runs are compared to their end");
+
     // The directives without which some result changes.
     let mut needed = BTreeSet::new();
     for (path, scenario) in example_scenarios().iter().filter(|(_, scenario)| can_run(scenario)) {
         let mut records = Vec::new();
-        let run = Run::new(scenario).limits(Limits { events_max: EVENTS_MAX });
+        let limits = if cuts_runs { Limits { events_max: EVENTS_MAX } } else { Limits::of(scenario) };
+        let run = Run::new(scenario).limits(limits);
         let outcome = run.observer(&mut records).run().unwrap();
         let records = through_a_file(scenario.nodes, &records);
         let result = |judge: Judge| {

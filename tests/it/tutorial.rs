@@ -1,6 +1,6 @@
 //! Runs the commands on pages of the documentation in a shell, and compares their output with the lines below them.
 
-use crate::support::{assert_current, bulk, directory_with, rest_after, root, shell, text};
+use crate::support::{assert_current, directory_with, rest_after, root, shell, skips_until_night, text};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -83,7 +83,7 @@ fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_
         let example = examples(&old).swap_remove(index);
         if example.line.contains("cargo test") {
             // This compiles the library again, which takes minutes. Its seeds are random, so the page has only parts.
-            if bulk(false, true) {
+            if !skips_until_night("the `cargo test` of the tutorial") {
                 let target = format!(
                     "export CARGO_TARGET_DIR='{}/tutorial-target' RUST_BACKTRACE=0",
                     env!("CARGO_TARGET_TMPDIR")

@@ -1,6 +1,6 @@
 //! How the command line chooses, names and describes a Go package.
 
-use crate::support::{Package, Ran, bulk, go, program};
+use crate::support::{Package, Ran, go, program, skips_until_night};
 use std::process::Stdio;
 
 /// A Raft that does nothing, unless its bug is switched on.
@@ -130,7 +130,7 @@ fn concurrent_first_starts_compile_once_and_a_damaged_cache_is_repaired() {
         package.path().join("cache/go").read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
     files.retain(|path| path.extension().is_none_or(|ending| ending != "lock"));
     assert_eq!(files.len(), 2, "{files:?}");
-    if bulk(true, false) {
+    if skips_until_night("a damaged file of the cache is compiled again") {
         return;
     }
     let code = files.iter().find(|path| path.extension().unwrap() == "code").unwrap();

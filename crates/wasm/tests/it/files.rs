@@ -1,6 +1,6 @@
 //! The package `os` on the simulated disk, the faults of that disk, and the user's stores for hashicorp/raft.
 
-use crate::support::{Package, Ran, bulk, go, program, root};
+use crate::support::{Package, Ran, bulk, go, program, root, skips_until_night};
 use serde_json::Value;
 
 const FILES: &str = "crates/wasm/tests/files";
@@ -192,11 +192,11 @@ fn an_upgrade_finds_a_store_that_cannot_read_its_old_files() {
     let mut get = std::process::Command::new("go");
     get.args(["get", "github.com/hashicorp/raft@v1.7.2"]).current_dir(older.path());
     // Another version must be compiled too.
-    let previous = if bulk(false, true) {
+    let previous = if skips_until_night("an upgrade from hashicorp/raft 1.7.2") {
+        root().join(STORES)
+    } else {
         Ran::of(&mut get).ends(0, &[]);
         older.path().join("filestore")
-    } else {
-        root().join(STORES)
     };
     let upgrade = |directory, command| Ran::of(program(directory, command).arg("--previous").arg(&previous));
     let search = "fuzz --seed 1 --runs 4 --no-harm";

@@ -1,6 +1,6 @@
 //! hashicorp/raft 1.7.3: its findings, our fixes for them, and a state machine of the user.
 
-use crate::support::{Package, bulk, go, root};
+use crate::support::{Package, bulk, go, root, skips_until_night};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;
@@ -61,8 +61,12 @@ fn the_search_finds_the_reported_bugs_and_nothing_unknown() {
         // The configuration with which a cluster begins is no change.
         let tally = |name: &str| report["tally"][name].as_u64().unwrap();
         assert!((1..tally("runs")).contains(&tally("changed_members")), "{}", report["tally"]);
+
+        if skips_until_night("the search finds the reported bugs of hashicorp/raft") {
+            continue;
+        }
         let accepted = report["accepted"].as_array().unwrap();
-        for signature in bulk(&REPORTED[..0], &REPORTED[..]) {
+        for signature in REPORTED {
             let is_it = |one: &&Value| one["signature"].as_str().unwrap().contains(signature);
             assert!(
                 accepted.iter().filter(is_it).any(|one| one["count"].as_u64().unwrap() > 0),
@@ -96,7 +100,7 @@ fn with_our_fixes_the_findings_and_the_search_pass() {
     apply.arg("apply").arg(root().join(EXAMPLE).join("fixes.patch")).current_dir(&library);
     assert!(apply.env("GIT_CEILING_DIRECTORIES", package.path()).status().unwrap().success());
     // Compiling a second copy of the library takes too long for the gate.
-    if bulk(false, true) {
+    if !skips_until_night("hashicorp/raft passes with our fixes") {
         for (name, _) in FINDINGS {
             let text =
                 fs::read_to_string(root().join(EXAMPLE).join(format!("findings/{name}.json"))).unwrap();

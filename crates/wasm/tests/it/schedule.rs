@@ -1,6 +1,6 @@
 //! Stalls as steps, in the schedules of capsules, and in minimal reproductions.
 
-use crate::support::{Ran, bulk, go};
+use crate::support::{Ran, go, skips_until_night};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -111,18 +111,17 @@ fn random_stalls_are_written_out_and_shrunk() {
     replay(capsule.to_string().replace(".go:", ".go:99")).ends(5, &["can no longer be repeated", "stall"]);
 
     let unshrunk = std::fs::read(&path).unwrap();
-    let shrunk: Vec<Value> = (0..bulk(1, 2))
-        .map(|_| {
-            std::fs::write(&path, &unshrunk).unwrap();
-            run(&format!("shrink {name} --output small.json")).ends(0, &[]);
-            read(&directory.join("small.json"))
-        })
-        .collect();
-    assert_eq!(shrunk.first(), shrunk.last());
-    let steps = shrunk[0]["steps"].to_string();
-    assert!(
-        shrunk[0]["steps"].as_array().unwrap().len() <= 12 && !steps.contains("stall_randomly"),
-        "{steps}"
-    );
+    let shrink = || {
+        std::fs::write(&path, &unshrunk).unwrap();
+        run(&format!("shrink {name} --output small.json")).ends(0, &[]);
+        read(&directory.join("small.json"))
+    };
+    let shrunk = shrink();
+    if !skips_until_night("shrinking twice gives the same scenario") {
+        assert_eq!(shrink(), shrunk);
+    }
+
+    let steps = shrunk["steps"].to_string();
+    assert!(shrunk["steps"].as_array().unwrap().len() <= 12 && !steps.contains("stall_randomly"), "{steps}");
     run("run small.json").ends(1, &["election_safety"]);
 }

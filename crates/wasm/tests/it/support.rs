@@ -1,6 +1,8 @@
 //! Starts the program.
 
 pub(crate) use crate::package::Package;
+use std::io::Write;
+use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -12,6 +14,19 @@ pub(crate) fn root() -> &'static Path {
 /// Returns the size of a bulk test: the second one with `SEAWORTHY_FULL_TESTS`.
 pub(crate) fn bulk<T>(gate: T, night: T) -> T {
     if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { night } else { gate }
+}
+
+/// Returns whether `part` of a test must wait for the night, and then reports it as skipped.
+#[track_caller]
+pub(crate) fn skips_until_night(part: &str) -> bool {
+    let is_skipped = bulk(true, false);
+    if is_skipped {
+        // The test harness would hide the output of `eprintln!`, because the test passes.
+        let line = format!("SKIPPED: {}: only with SEAWORTHY_FULL_TESTS=1: {part}\n", Location::caller());
+        std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
+    }
+
+    is_skipped
 }
 
 /// Returns the cache that all tests share, so that each package is compiled once.

@@ -1,6 +1,6 @@
 //! The Raft in `examples/threaded` and its injected bugs, and that runs of both example programs can be reproduced.
 
-use crate::support::{Package, Ran, bulk, go, program, root};
+use crate::support::{Package, Ran, bulk, go, program, root, skips_until_night};
 use serde_json::Value;
 use std::path::Path;
 
@@ -39,7 +39,8 @@ fn each_scenario_fails_with_its_bug_and_passes_without_it() {
 
 #[test]
 fn the_default_search_finds_and_shrinks_each_bug() {
-    for (bug, ..) in &BUGS[..bulk(1, BUGS.len())] {
+    let count = if skips_until_night("the search for all bugs but the first") { 1 } else { BUGS.len() };
+    for (bug, ..) in &BUGS[..count] {
         let package = Package::new(&[]);
         let mut fuzz = program(THREADED, &format!("fuzz --seed 1 --runs 5000 --mutation {bug} --capsules"));
         Ran::of(fuzz.arg(package.path())).ends(1, &["minimal reproduction"]);
